@@ -175,7 +175,7 @@ const STORAGE: Row = {
       6,
       graph({
         title: 'Queued webhook events',
-        description: 'A growing queue means that a webhook fails. Run cairn notify status.',
+        description: 'A growing queue means that a webhook fails. Run cairn webhook list.',
         empty: 'No webhooks',
         queries: { '{{hook}}': 'max by (hook) (cairn_notify_waiting{$S})' },
       }),

@@ -59,7 +59,7 @@ function problems(matchers: string): string {
     or on (${NAME}) ${level(1, ',reason="drained"')}`
 }
 
-/** Counts the services whose worst name has a status, as `cairn services` shows it. */
+/** Counts the services whose worst name has a status, as `cairn service list` shows it. */
 export function countServices(status: 'down' | 'degraded', matchers = ''): string {
   const level = status === 'down' ? 3 : 2
   const worst = `max by (namespace, group, service) (${problems(matchers)})`

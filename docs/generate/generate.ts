@@ -16,6 +16,7 @@ export const ROOT: URL = new URL('../../', import.meta.url)
 
 /** The pages of the manual that have generated tables. Their other text is written by hand. */
 export const PAGES_WITH_TABLES: readonly string[] = [
+  'docs/reference/cli.md',
   'docs/reference/metadata.md',
   'docs/reference/service-files.md',
   'docs/reference/health-checks.md',

@@ -2,6 +2,9 @@ import { CHECK_OPTIONS } from '../../src/core/registry/checkers/check-options.ts
 import { CHECK_TYPES, COMMON_OPTIONS } from '../../src/core/registry/checkers/check-types.ts'
 import { POLICY_KEYS, type ValueForm } from '../../src/core/registry/policy-keys.ts'
 import { toSentence } from './service-file-schema.ts'
+import { FORMER_SPELLINGS } from '../../src/app/cli/aliases.ts'
+import { COMMAND_NAMES, COMMAND_SPECS } from '../../src/app/cli/command-table.ts'
+import { LOCAL_COMMANDS } from '../../src/app/cli/local-command-help.ts'
 
 // A table in the manual that follows the line `<!-- generated:NAME -->` has one row for each row of
 // a table in the code. Its first columns are generated. The page keeps its header and any further
@@ -39,7 +42,15 @@ function optionRows(isCommon: boolean): readonly (readonly string[])[] {
     ])
 }
 
+function commandRows(name: string): readonly (readonly string[])[] {
+  const spec = COMMAND_SPECS.get(name)
+  const pages = [...(spec?.verbHelp?.values() ?? [spec ?? LOCAL_COMMANDS.get(name)])]
+  return pages.flatMap((page) => (page ? [[code(page.usage), toSentence(page.summary)]] : []))
+}
+
 const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  commands: COMMAND_NAMES.toSorted().flatMap(commandRows),
+  'former-commands': FORMER_SPELLINGS.map((row) => row.map((words) => code(`cairn ${words}`))),
   'check-types': Object.entries(CHECK_TYPES).map(([name, { healthyIf, options }]) => {
     return [code(name.toLowerCase()), healthyIf, options.map(code).join(', ')]
   }),

@@ -144,3 +144,8 @@ export interface NamespaceAliasResponse {
   readonly alias: string
   readonly changed: boolean
 }
+
+export interface RoleChangeResponse {
+  /** Absent before 0.5.0. */
+  readonly changed?: boolean
+}

@@ -24,6 +24,8 @@ export interface HostInstanceJson extends Pick<
   readonly name: string
   /** True if no other host has a healthy instance of the service. */
   readonly isLast: boolean
+  /** The service's DNS names that would have no healthy instance without the host. Since 0.5.0. */
+  readonly namesAtRisk?: readonly string[]
   /** Present if an override keeps the address offline after the application restarts. */
   readonly isKeptOffline?: true | undefined
   /** Present if a host drain has marked the instance with the metadata key `host-drain`. */

@@ -31,6 +31,7 @@ export interface ApiResponses {
   'PUT /service/weights': services.ServiceResponse
   'PUT /service/metadata': services.ServiceResponse
   'GET /service/routing': services.RoutingResponse
+  'POST /service/impact': services.ImpactResponse
   'PUT /service/canary': services.CanaryResponse
   'PUT /service/threshold': services.ThresholdResponse
   'PUT /service/check': services.CheckUpdateResponse
@@ -88,9 +89,9 @@ export interface ApiResponses {
   'POST /users/keys': admin.NewKeyResponse
   'DELETE /users/keys': EmptyResponse
   'GET /roles': readonly admin.RoleJson[]
-  'POST /roles/users': EmptyResponse
-  'DELETE /roles/users': EmptyResponse
-  'POST /roles/rights': EmptyResponse
+  'POST /roles/users': admin.RoleChangeResponse
+  'DELETE /roles/users': admin.RoleChangeResponse
+  'POST /roles/rights': admin.RoleChangeResponse
   'DELETE /roles/rights': EmptyResponse
   'POST /access/renew-keys': EmptyResponse
   'POST /access/close': EmptyResponse

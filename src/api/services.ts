@@ -220,6 +220,23 @@ export interface RoutingResponse {
   })[]
 }
 
+/** An item of the parameter `instances` of POST `service/impact`. */
+export interface InstanceEditJson extends InstanceSelector {
+  /** Selects one kind, if the address has both. */
+  readonly isEphemeral?: boolean | undefined
+  readonly weight?: number | undefined
+  /** False also stands for a drain or a removal. */
+  readonly enabled?: boolean | undefined
+  /** The keys to add or replace. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined
+  /** True to remove the instance's override. */
+  readonly reset?: boolean | undefined
+}
+export interface ImpactResponse {
+  /** The DNS names that have a healthy instance, and would have none after the change. */
+  readonly namesAtRisk: readonly string[]
+}
+
 export interface ThresholdResponse {
   readonly protectThreshold: number
 }

@@ -1,6 +1,7 @@
 import { fstatSync, readFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { dirname } from 'node:path'
+import { isatty } from 'node:tty'
 import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
@@ -68,6 +69,13 @@ function waitForSignal(): Promise<true> {
   })
 }
 
+/** Reads a line from the terminal. Returns '' after Ctrl+C or Ctrl+D. */
+async function ask(question: string): Promise<string> {
+  const { createInterface } = await import('node:readline/promises')
+  using terminal = createInterface({ input: process.stdin, output: process.stderr })
+  return await terminal.question(question).catch(() => '')
+}
+
 async function runCommand(
   command: Extract<Command, { kind: 'backup' | 'restore' | 'extract' | 'job' }>,
 ): Promise<void> {
@@ -79,6 +87,7 @@ async function runCommand(
         write,
         writeStderr,
         waitForSignal,
+        ask: isatty(0) && isatty(2) ? ask : undefined,
       })
       // Resolve file arguments relative to the caller's directory.
       process.chdir(callerDirectory() || '.')

@@ -1,7 +1,11 @@
 import type { ResponderSettings } from '../../core/dns/answer/responder.ts'
 import type { RrlSettings } from '../../core/dns/rrl/rrl-policy.ts'
 import type { TransferAccess } from '../../core/dns/transfer/access.ts'
-import type { WorkerForwardSettings, UpstreamLoopEvent } from './forward/worker-settings.ts'
+import type {
+  ForwardFailureEvent,
+  WorkerForwardSettings,
+  UpstreamLoopEvent,
+} from './forward/worker-settings.ts'
 import type { ForwardStatusRequest, ForwardStatusReply } from './forward/worker-messages.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
@@ -156,5 +160,6 @@ export type FromWorker =
    */
   | { readonly kind: 'sockets'; readonly sockets: readonly KeptSocket[] }
   | UpstreamLoopEvent
+  | ForwardFailureEvent
   | ForwardStatusReply
   | FromTransferProxy

@@ -10,7 +10,7 @@ import { clearReaderSlot, type TableMemory } from '../../core/dns/table/memory.t
 import { READERS_MAX } from '../../core/dns/table/layout.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { expandWildcards, hasWildcard } from './local-addresses.ts'
-import type { UpstreamLoopEvent } from './forward/worker-settings.ts'
+import type { ForwardFailureEvent, UpstreamLoopEvent } from './forward/worker-settings.ts'
 import { ForwardStatusRequests } from './forward/status-requests.ts'
 import type { ForwardState } from './forward/worker-messages.ts'
 import { QueryLog } from './query-log.ts'
@@ -289,6 +289,7 @@ export class DnsWorkerPool {
       else if (message.kind === 'sockets') this.#sockets.set(index, message.sockets)
       else if (message.kind === 'realtime_refused') this.#reportRealtimeDenied(index, message.code)
       else if (message.kind === 'upstream_loop') this.#reportLoop(index, message)
+      else if (message.kind === 'forward_failed') this.#reportForwardFailure(index, message)
       else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
       else if (message.kind !== 'stopped') this.#relayTransfer(running, message)
     })
@@ -352,6 +353,15 @@ export class DnsWorkerPool {
    */
   #reportLoop(worker: number, { upstream, how }: UpstreamLoopEvent): void {
     this.#options.telemetry.event('warn', 'dns_upstream_loop', { worker, upstream, how })
+  }
+
+  #reportForwardFailure(worker: number, { name, upstreams, failures }: ForwardFailureEvent): void {
+    this.#options.telemetry.event('warn', 'dns_forward_failed', {
+      worker,
+      name,
+      upstreams,
+      failures,
+    })
   }
 
   #reportDeath(worker: number, error: unknown): void {

@@ -323,6 +323,7 @@ function openForwarding(
     slots,
     isAuthoritative: isOurs,
     onLoop: reportLoop,
+    onFailure: post,
   })
 }
 

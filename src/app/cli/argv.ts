@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
-import { resolveCommand, resolveFlag, resolveSubcommand } from './aliases.ts'
-import { COMMAND_NAMES, COMMAND_SPECS } from './command-table.ts'
+import { PLURALS, resolveCommand, resolveFlag, resolveSubcommand } from './aliases.ts'
+import { COMMAND_SPECS, verbsOf } from './command-table.ts'
 import { hasInvalidUtf8 } from '../settings/utf8-check.ts'
 import { envAndFlagOf, type SettingInfo } from '../settings/list.ts'
 import type { SettingFlag } from '../settings/read.ts'
@@ -8,6 +8,9 @@ import { DEPRECATED_SETTINGS } from '../settings/deprecated.ts'
 import { didYouMean } from '../settings/suggest.ts'
 import { normalizeFlags } from './flags.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
+import { LOCAL_COMMANDS } from './local-command-help.ts'
+import { SHORT_FLAGS } from './nouns.ts'
+import { suggestCommand, suggestCommandFlag } from './suggestions.ts'
 
 const SWITCHES = ['help', 'version', 'check-config', 'print-config', 'with-settings'] as const
 type Switch = (typeof SWITCHES)[number]
@@ -50,7 +53,9 @@ const WITH_FILE: ReadonlySet<string> = new Set(['backup', 'restore'])
  * command, because the same flag may require a value in another command.
  */
 function switchFlagsOf(argv: readonly string[]): ReadonlySet<string> {
-  const command = argv.map(resolveCommand).find((word) => COMMAND_SPECS.has(word))
+  const command = argv
+    .map(resolveCommand)
+    .find((word, i) => COMMAND_SPECS.has(word) && !takesValue(argv[i - 1] ?? ''))
   const names = new Set<string>()
   for (const [name, { flags }] of COMMAND_SPECS) {
     if (command !== undefined && name !== command) continue
@@ -59,6 +64,17 @@ function switchFlagsOf(argv: readonly string[]): ReadonlySet<string> {
   }
   return names
 }
+
+/** Returns true if an argument is a flag whose value is the next argument in every command. */
+function takesValue(word: string): boolean {
+  if (['-c', '-n', '--config', '--server'].includes(word)) return true
+  const flag = word.startsWith('--') ? word.slice(2) : ''
+  const choices = commandsWith(flag).map((name) => COMMAND_SPECS.get(name)?.flags[flag])
+  return choices.length > 0 && !choices.some((values) => values?.includes('true'))
+}
+
+/** The flags whose empty value removes what they have set. */
+const REMOVABLE: ReadonlySet<string> = new Set(['alias', 'description', 'app', 'labels'])
 
 /** Returns the commands that accept a flag. */
 function commandsWith(flag: string): readonly string[] {
@@ -114,7 +130,10 @@ class CommandLineParser {
    * value and is skipped.
    */
   #unknown: OptionToken | undefined
-  #hasUnknownCommand = false
+  /** An unknown command, followed by its arguments. */
+  readonly #unknownWords: string[] = []
+  /** The command as it was typed. */
+  #typedCommand = ''
   #config: string | undefined
   #command: CommandLine['command'] | undefined
   readonly #topics: string[] = []
@@ -140,24 +159,14 @@ class CommandLineParser {
       if (token.kind === 'option') this.#option(token, this.#tokens[i + 1])
       else if (token.kind === 'positional') this.#positional(token, this.#tokens[i - 1])
     }
+    this.#resolvePlural()
+    const [unknown, ...rest] = this.#unknownWords
+    if (unknown !== undefined)
+      this.#errors.unshift(`unknown command ${unknown}${suggestCommand(unknown, rest)}`)
     const command = this.#command ?? 'server'
+    if (unknown === undefined) this.#checkFlags(command)
     if (WITH_FILE.has(command) && this.#file === undefined) {
       this.#errors.push(`${command} needs a file: cairn ${command} FILE`)
-    }
-    if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
-      const commands = ['backup', ...COMMAND_SPECS.keys()]
-      this.#errors.push(`--server applies only to these commands: ${commands.join(', ')}`)
-    }
-    if (this.#switches.has('with-settings') && command !== 'backup') {
-      this.#errors.push('--with-settings applies only to the command backup')
-    }
-    if (this.#settingsTo !== undefined && command !== 'restore') {
-      this.#errors.push('--settings-to applies only to the command restore')
-    }
-    for (const option of this.#options.keys()) {
-      const commands = commandsWith(option)
-      if (commands.includes(command)) continue
-      this.#errors.push(`--${option} applies only to these commands: ${commands.join(', ')}`)
     }
     return {
       command,
@@ -171,6 +180,40 @@ class CommandLineParser {
       config: this.#config,
       flags: this.#flags,
       errors: this.#errors,
+    }
+  }
+
+  /** Reads `hosts` as `host list`, and `services show web` as `service show web`. */
+  #resolvePlural(): void {
+    const [first] = this.#args
+    const noun = PLURALS.get(this.#typedCommand)
+    if (noun !== undefined && first === undefined)
+      this.#args.push(resolveSubcommand(noun, 'list', verbsOf(noun)))
+    if (this.#command !== 'services') return
+    // A single argument is the released pattern, even if it is `list`.
+    const hasNewFlag = this.#options.has('status') || this.#options.has('limit')
+    if (this.#args.length < 2 && !hasNewFlag) return
+    const verb = resolveSubcommand('service', first ?? '', verbsOf('service'))
+    if (verbsOf('service').includes(verb)) this.#args[0] = verb
+    else this.#args.unshift('list')
+    this.#command = 'service'
+  }
+
+  #checkFlags(command: string): void {
+    if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
+      this.#errors.push(`--server does not apply to ${command}`)
+    }
+    if (this.#switches.has('with-settings') && command !== 'backup') {
+      this.#errors.push('--with-settings applies only to the command backup')
+    }
+    if (this.#settingsTo !== undefined && command !== 'restore') {
+      this.#errors.push('--settings-to applies only to the command restore')
+    }
+    for (const option of this.#options.keys()) {
+      if (commandsWith(option).includes(command) || `${command} ${option}` === 'settings output')
+        continue
+      const advice = suggestCommandFlag(command, this.#args[0] ?? '', option)
+      this.#errors.push(`--${option} does not apply to ${command}${advice}`)
     }
   }
 
@@ -192,7 +235,7 @@ class CommandLineParser {
   }
 
   #valueOf({ name, value }: OptionToken, expected: string): string | undefined {
-    if (value !== undefined && value !== '') return value
+    if (value !== undefined && (value !== '' || REMOVABLE.has(name))) return value
     this.#errors.push(`--${name} needs ${expected}`)
     return undefined
   }
@@ -218,6 +261,8 @@ class CommandLineParser {
   }
 
   #suggestFlag(name: string): string {
+    const own = suggestCommandFlag(this.#command ?? '', this.#args[0] ?? '', name)
+    if (own !== '') return own
     const names = [...this.#settings.values()].flatMap(({ flag, isHidden }) => {
       return isHidden === true ? [] : [flag]
     })
@@ -235,23 +280,27 @@ class CommandLineParser {
     }
     this.#topics.push(this.#topics.length === 0 ? resolveCommand(value) : value)
     if (this.#command !== undefined && COMMAND_SPECS.has(this.#command)) {
-      this.#args.push(this.#args.length === 0 ? resolveSubcommand(this.#command, value) : value)
+      this.#args.push(
+        this.#args.length === 0
+          ? resolveSubcommand(this.#command, value, verbsOf(this.#command))
+          : value,
+      )
       return
     }
     if (WITH_FILE.has(this.#command ?? '') && this.#file === undefined) {
       this.#file = value
       return
     }
-    const command = COMMAND_NAMES.find((name) => name === resolveCommand(value))
-    if (command === undefined) {
-      // The words after an unknown command are its arguments, not further commands.
-      if (this.#hasUnknownCommand) return
-      this.#hasUnknownCommand = true
-      this.#errors.push(`unknown command ${value}${didYouMean(value, COMMAND_NAMES)}`)
+    const command = resolveCommand(value)
+    const isKnown = COMMAND_SPECS.has(command) || LOCAL_COMMANDS.has(command)
+    // The words after an unknown command are its arguments, not further commands.
+    if (!isKnown || this.#unknownWords.length > 0) {
+      this.#unknownWords.push(value)
     } else if (this.#command !== undefined && this.#command !== command) {
       this.#errors.push(`expected one command, but got ${this.#command} and ${command}`)
     } else {
       this.#command = command
+      this.#typedCommand = value
     }
   }
 
@@ -299,7 +348,8 @@ class CommandLineParser {
 
   #takesArgument(): boolean {
     const command = this.#command ?? 'server'
-    const usage = COMMAND_SPECS.get(command)?.usage
+    const spec = COMMAND_SPECS.get(command)
+    const usage = (spec?.verbHelp?.get(this.#args[0] ?? '') ?? spec)?.usage
     if (usage === undefined) return WITH_FILE.has(command) && this.#file === undefined
     return usage.includes('...') || this.#args.length < usage.split(' ').length - 1
   }
@@ -319,11 +369,14 @@ function tokenize(
     server: { type: 'string' },
     'with-settings': { type: 'boolean' },
     'settings-to': { type: 'string' },
-    output: { type: 'string', short: 'o' },
   }
   for (const { flags } of COMMAND_SPECS.values()) {
     for (const name of Object.keys(flags)) {
-      options[name] ??= { type: switchFlags.has(name) ? 'boolean' : 'string' }
+      const short = SHORT_FLAGS[name]
+      options[name] ??= {
+        type: switchFlags.has(name) ? 'boolean' : 'string',
+        ...(short && { short }),
+      }
     }
   }
   for (const [name, { arity }] of settings) {

@@ -1,12 +1,6 @@
 import { LOCAL_COMMANDS } from './local-command-help.ts'
 import { APPLY_USAGE, EXPORT_USAGE, parseApplyCommand, parseExportCommand } from './apply/usage.ts'
-import {
-  ACCESS_FLAGS,
-  ACCESS_HELP,
-  ACCESS_COMMAND_NAMES as ACCESS_COMMANDS,
-  parseAccessCommand,
-  verbsOf,
-} from './auth/usage.ts'
+import { ACCESS_COMMAND_NAMES, ACCESS_NOUNS, parseAccessCommand } from './auth/usage.ts'
 import {
   BRIDGE_FLAGS,
   BRIDGE_HELP,
@@ -19,8 +13,11 @@ import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
 import { DOCTOR_USAGE, parseDoctorCommand } from './doctor/usage.ts'
 import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
 import type { CommandContext, CommandSpec, CommandUsage } from './command-types.ts'
-import { NAMESPACE_USAGE, parseNamespaceCommand } from './namespace/usage.ts'
-import { NOTIFY_USAGE, parseNotifyCommand } from './notify/usage.ts'
+import { NAMESPACE_NOUN, parseNamespaceCommand } from './namespace/usage.ts'
+import { HOST_NOUN } from './host/usage.ts'
+import { parseNoun } from './nouns.ts'
+import { INSTANCE_NOUN, parseServiceNoun, SERVICE_NOUN } from './services/noun-usage.ts'
+import { WEBHOOK_NOUN } from './webhook/usage.ts'
 import { parsePrometheusCommand, PROMETHEUS_USAGE } from './prometheus/usage.ts'
 import {
   parseServiceCommand,
@@ -46,6 +43,26 @@ function defineCommand<Args extends object>(
     parse(...input) {
       const args = parse(...input)
       return typeof args === 'string' ? args : (context) => run(args, context)
+    },
+  }
+}
+
+/** Lets `--namespace` take the name or DNS alias of a namespace too, except in the given verbs. */
+function withNamespaceNames(spec: CommandSpec, ...except: readonly string[]): CommandSpec {
+  return {
+    ...spec,
+    parse(args, flags, env) {
+      const job = spec.parse(args, flags, env)
+      const typed = flags.get('namespace')
+      if (typeof job === 'string' || typed === undefined || except.includes(args[0] ?? ''))
+        return job
+      return async (context) => {
+        const id = await (
+          await import('./namespace/lookup.ts')
+        ).resolveNamespace(context.url, typed)
+        const resolved = spec.parse(args, new Map([...flags, ['namespace', id]]), env)
+        return (typeof resolved === 'string' ? job : resolved)(context)
+      }
     },
   }
 }
@@ -107,7 +124,7 @@ const DOCTOR = defineCommand(DOCTOR_USAGE, parseDoctorCommand, async (args, cont
   (await import('./doctor/run.ts')).runDoctor(args, context),
 )
 
-const NAMESPACE = defineCommand(NAMESPACE_USAGE, parseNamespaceCommand, async (args, context) =>
+const NAMESPACE = defineCommand(NAMESPACE_NOUN, parseNamespaceCommand, async (args, context) =>
   (await import('./namespace/commands.ts')).runNamespace(args, context),
 )
 
@@ -115,8 +132,31 @@ const CANARY = defineCommand(CANARY_USAGE, parseCanaryCommand, async (args, cont
   (await import('./services/canary.ts')).runCanary(args, context),
 )
 
-const NOTIFY = defineCommand(NOTIFY_USAGE, parseNotifyCommand, async (args, context) =>
-  (await import('./notify/commands.ts')).runNotify(args, context),
+function webhookCommand(isFormer: boolean): CommandSpec {
+  return defineCommand(
+    { ...WEBHOOK_NOUN, isFormer },
+    (words, flags) => parseNoun(WEBHOOK_NOUN, words, flags),
+    async (args, context) =>
+      (await import('./webhook/commands.ts')).runWebhook(args, context, isFormer),
+  )
+}
+
+const HOST = defineCommand(
+  HOST_NOUN,
+  (words, flags) => parseNoun(HOST_NOUN, words, flags),
+  async (args, context) => (await import('./host/commands.ts')).runHost(args, context),
+)
+
+const SERVICE = defineCommand(
+  SERVICE_NOUN,
+  (words, flags) => parseServiceNoun(SERVICE_NOUN, words, flags),
+  async (args, context) => (await import('./services/commands.ts')).runService(args, context),
+)
+
+const INSTANCE = defineCommand(
+  INSTANCE_NOUN,
+  (words, flags) => parseServiceNoun(INSTANCE_NOUN, words, flags),
+  async (args, context) => (await import('./services/commands.ts')).runInstance(args, context),
 )
 
 const PROMETHEUS = defineCommand(PROMETHEUS_USAGE, parsePrometheusCommand, async (args, context) =>
@@ -132,13 +172,13 @@ const SERVICES = SERVICE_VERBS.map((verb) => {
       return (await import('./services/commands.ts')).runServiceCommand(args, context)
     },
   )
-  return [verb, spec] as const
+  // `register` creates the namespace that it names.
+  return [verb, spec.isFormer || verb === 'register' ? spec : withNamespaceNames(spec)] as const
 })
 
-const ACCESS = ACCESS_COMMANDS.map((command) => {
-  const about = { ...ACCESS_HELP[command], verbs: verbsOf(command), flags: ACCESS_FLAGS[command] }
+const ACCESS = ACCESS_COMMAND_NAMES.map((command) => {
   const spec = defineCommand(
-    about,
+    ACCESS_NOUNS[command],
     (positionals, flags) => parseAccessCommand(command, positionals, flags),
     async (args, context) => {
       const { runAccessCommand } = await import('./auth/commands.ts')
@@ -173,8 +213,16 @@ const COMPLETION: CommandSpec = {
   eval "$(cairn completion zsh)"      in ~/.zshrc
 `,
   verbs: ['bash', 'zsh'],
-  flags: {},
-  parse([shell = '', ...rest]) {
+  flags: { namespace: undefined, group: undefined },
+  parse([shell = '', ...rest], flags) {
+    // The completion script runs `completion names KIND PREFIX`.
+    if (shell === 'names') {
+      return async ({ url, write }) => {
+        const { fetchCompletions } = await import('./completion-names.ts')
+        write((await fetchCompletions(url, rest, flags)).map((name) => `${name}\n`).join(''))
+        return 0
+      }
+    }
     if (rest.length > 0 || (shell !== 'bash' && shell !== 'zsh'))
       return 'usage: cairn completion bash|zsh'
     return async ({ write }) => {
@@ -190,19 +238,24 @@ const COMPLETION: CommandSpec = {
  * `settings`, `backup` and `restore`, which are in `LOCAL_COMMANDS`.
  */
 export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, CommandSpec>([
+  ['service', withNamespaceNames(SERVICE)],
+  ['instance', withNamespaceNames(INSTANCE)],
+  ['host', HOST],
   ...SERVICES,
-  ['canary', CANARY],
+  ['canary', withNamespaceNames(CANARY)],
   ['namespace', NAMESPACE],
   ['apply', APPLY],
-  ['export', EXPORT],
+  ['export', withNamespaceNames(EXPORT)],
   ['unit', UNIT],
-  ['config', CONFIG],
+  // These verbs work before the namespace exists, and `watch` also while the server is down.
+  ['config', withNamespaceNames(CONFIG, 'watch', 'import')],
   ['import', IMPORT],
   ['bridge', BRIDGE],
   ['cluster', CLUSTER],
   ['deploy', DEPLOY],
   ...ACCESS,
-  ['notify', NOTIFY],
+  ['webhook', webhookCommand(false)],
+  ['notify', webhookCommand(true)],
   ['prometheus', PROMETHEUS],
   ['status', STATUS],
   ['doctor', DOCTOR],
@@ -211,4 +264,13 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
 ])
 
 /** The names of all commands that have a help page. */
-export const COMMAND_NAMES: readonly string[] = [...LOCAL_COMMANDS.keys(), ...COMMAND_SPECS.keys()]
+export const COMMAND_NAMES: readonly string[] = [
+  ...LOCAL_COMMANDS.keys(),
+  ...[...COMMAND_SPECS].filter(([, { isFormer }]) => !isFormer).map(([name]) => name),
+]
+
+/** Returns the subcommands of a command, including former spellings. */
+export function verbsOf(command: string): readonly string[] {
+  const { subcommands, verbs = [] } = COMMAND_SPECS.get(command) ?? {}
+  return subcommands === undefined ? verbs : Object.keys(subcommands)
+}

@@ -36,6 +36,8 @@ export interface ClientCommandContext {
    * process.
    */
   readonly waitForSignal: () => Promise<true>
+  /** Asks the user for a line. Absent without a terminal. */
+  readonly ask?: ((question: string) => Promise<string>) | undefined
 }
 
 /**
@@ -51,11 +53,35 @@ export interface CommandContext extends ClientCommandContext {
 /** Runs a parsed command and resolves to its exit code. */
 export type CommandJob = (context: CommandContext) => Promise<number>
 
+export interface FlagSpec {
+  /** The placeholder of the value in the help. Empty for a switch. */
+  readonly value: string
+  readonly text: string
+  readonly choices?: readonly string[]
+}
+export type FlagSpecs = Readonly<Record<string, FlagSpec>>
+
+export interface Subcommand {
+  /** The positional arguments. Those in brackets are optional, and `...` repeats the last. */
+  readonly synopsis: string
+  /** Absent for a former spelling, which help and completion omit. */
+  readonly summary?: string
+  readonly flags?: FlagSpecs
+  /** The flags of which at least one is required. */
+  readonly needsOneOf?: readonly string[]
+}
+
 /** The definition of a CLI command that calls a running server. */
 export interface CommandSpec extends CommandHelp {
   /** The allowed subcommands, if the first argument is one of a fixed set. */
   readonly verbs?: readonly string[]
   readonly flags: Flags
+  /** `defineNoun` sets this property and the next two. */
+  readonly subcommands?: Readonly<Record<string, Subcommand>>
+  readonly commonFlags?: FlagSpecs
+  readonly verbHelp?: ReadonlyMap<string, CommandHelp>
+  /** True for a former spelling, which help and completion omit. */
+  readonly isFormer?: boolean
   /**
    * Parses the arguments after the command name. Returns a function that runs the command, or an
    * error message if the arguments are invalid.

@@ -1,48 +1,112 @@
 import { LOCAL_COMMANDS } from './local-command-help.ts'
 import type { CommandSpec } from './command-types.ts'
 import { listSettings } from '../settings/list.ts'
+import { SHORT_FLAGS } from './nouns.ts'
 
 /**
  * Dummy host name and core count, needed to list the settings. They affect only default values,
  * which shell completion does not use.
  */
 const ANY_HOST = { name: '', cores: 1 }
+const COMMON_FLAGS = ['--server', '--config', '--help', '--version']
+/** The placeholders of a synopsis whose values `cairn completion names` lists. */
+const NAME_KINDS = /^\[?(SERVICE|NAMESPACE|DATAID|HOST|USER|ROLE)\]?$/
 
 /**
  * Generates the bash completion script, which zsh also loads through bashcompinit. The shell
  * completes file names wherever the script has no candidates.
  */
 export function completionScript(shell: string, specs: ReadonlyMap<string, CommandSpec>): string {
-  const common = ['--server', '--config', '--help', '--version']
   const settings = listSettings(ANY_HOST).map(({ flag }) => `--${flag}`)
-  const serverFlags = [...common, '--check-config', '--print-config', ...settings].join(' ')
-  const commands = [...LOCAL_COMMANDS.keys(), ...specs.keys(), 'help', 'version']
-  const verbs = [...specs, ['help', { verbs: commands }] as const].flatMap(([name, { verbs }]) =>
-    verbs === undefined ? [] : [`    2:${name}:*) words='${verbs.join(' ')}' ;;\n`],
-  )
-  const flags = [...specs].map(([name, { flags }]) => {
-    const commandFlags = Object.keys(flags).map((flag) => `--${flag}`)
-    return `    *:${name}:-*) words='${[...commandFlags, ...common].join(' ')}' ;;\n`
-  })
-  const values = [...specs].flatMap(([name, { flags }]) =>
-    Object.entries(flags).flatMap(([flag, choices]) => {
-      if (choices === undefined || choices.includes('true')) return []
-      const spellings = flag === 'output' ? `${name}:--output|${name}:-o` : `${name}:--${flag}`
-      return [`    ${spellings}) words='${choices.join(' ')}' ;;\n`]
-    }),
-  )
+  const serverFlags = [...COMMON_FLAGS, '--check-config', '--print-config', ...settings].join(' ')
+  const current = [...specs].filter(([, { isFormer }]) => !isFormer).map(([name]) => name)
+  const commands = [...LOCAL_COMMANDS.keys(), ...current, 'help', 'version'].join(' ')
+  const cases = (list: (name: string, spec: CommandSpec) => readonly string[]): string =>
+    [...specs].flatMap(([name, spec]) => list(name, spec).map((row) => `    ${row} ;;`)).join('\n')
   return `${shell === 'zsh' ? 'autoload -U +X bashcompinit && bashcompinit\n' : ''}_cairn() {
-  local words= word="\${COMP_WORDS[COMP_CWORD]}"
-  case "\${COMP_WORDS[1]}:\${COMP_WORDS[COMP_CWORD-1]}" in
-${values.join('')}    *:--config|*:-c) ;;
-    *) case "$COMP_CWORD:\${COMP_WORDS[1]}:$word" in
-    1:*:-*) words='${serverFlags}' ;;
-    1:*) words='${commands.join(' ')}' ;;
-${flags.join('')}${verbs.join('')}    *:-*) words='${serverFlags}' ;;
+  local offer= kind= word= flag= noun= verb= part= last= count=0 i
+  local -a typed scope
+  # Bash splits words at : and =, which names and URLs contain.
+  for ((i = 1; i <= COMP_CWORD; i++)); do
+    last=$part part=\${COMP_WORDS[i]}
+    if [[ $i == 1 || $part == [:=]* || ( $last == [:=]* && $part == [!-]* ) ]]; then word+=$part
+    else typed+=("$word"); word=$part; fi
+  done
+  for last in "\${typed[@]}"; do
+    case "$flag" in --server|--config|-c|--namespace|-n|--group) scope+=("$flag" "$last") ;; esac
+    if [[ -n $flag ]]; then flag=; continue; fi
+    case "$noun:$last" in
+    *:--server=*|*:--config=*|*:--namespace=*|*:--group=*) scope+=("$last") ;;
+${cases(switchCases)}
+    *:-*=*|*:--check-config|*:--with-settings) ;;
+    *:-*) flag=$last ;;
+    *) count=$((count + 1)); case $count in 1) noun=$last ;; 2) verb=$last ;; esac ;;
+    esac
+  done
+  [[ $word == -* ]] && flag=
+  case "$noun:$flag" in
+${cases(valueCases)}
+    *:--namespace|*:-n) kind=NAMESPACE ;;
+    *:-*) ;;
+    *) case "$count:$noun:$verb:$word" in
+${cases(flagCases)}
+    *:-*) offer='${serverFlags}' ;;
+    0:*|1:help:*) offer='${commands}' ;;
+${cases(argumentCases)}
     esac ;;
   esac
-  COMPREPLY=($(compgen -W "$words" -- "$word"))
+  if [[ -z $kind ]]; then COMPREPLY=($(compgen -W "$offer" -- "$word")); return; fi
+  [[ $part == [:=]* ]] && part=
+  COMPREPLY=()
+  scope+=(-- names $kind "$word")
+  for last in $("\${COMP_WORDS[0]}" completion "\${scope[@]}" 2>/dev/null); do
+    COMPREPLY+=("\${last#"\${word%"$part"}"}")
+  done
 }
 complete -o default -F _cairn cairn
 `
+}
+
+function patternOf(command: string, flag: string): string {
+  const short = SHORT_FLAGS[flag]
+  return `${command}:--${flag}${short === undefined ? '' : `|${command}:-${short}`}`
+}
+
+function switchCases(name: string, { flags }: CommandSpec): readonly string[] {
+  const switches = Object.keys(flags).filter((flag) => flags[flag]?.includes('true'))
+  return switches.length === 0
+    ? []
+    : [`${switches.map((flag) => patternOf(name, flag)).join('|')})`]
+}
+
+function valueCases(name: string, { flags }: CommandSpec): readonly string[] {
+  return Object.entries(flags).flatMap(([flag, choices]) => {
+    if (choices === undefined || choices.includes('true')) return []
+    return `${patternOf(name, flag)}) offer='${choices.join(' ')}'`
+  })
+}
+
+function flagCases(name: string, spec: CommandSpec): readonly string[] {
+  const row = (verb: string, flags: object): string => {
+    const words = [...Object.keys(flags).map((flag) => `--${flag}`), ...COMMON_FLAGS]
+    return `*:${name}:${verb}:-*) offer='${words.join(' ')}'`
+  }
+  const verbs = Object.entries(spec.subcommands ?? {})
+  return [
+    ...verbs.map(([verb, { flags }]) => row(verb, { ...flags, ...spec.commonFlags })),
+    row('*', spec.commonFlags ?? spec.flags),
+  ]
+}
+
+function argumentCases(name: string, { usage, verbs, verbHelp }: CommandSpec): readonly string[] {
+  // The hosts of `deploy` are not in the registry.
+  if (name === 'deploy') return []
+  const own = usage.replace(/^(why|doctor) \S+/, '$1 SERVICE')
+  const names = [...(verbHelp ?? [['*', { usage: own }] as const])].flatMap(([verb, help]) => {
+    return help.usage.split(' ').flatMap((word, i) => {
+      const [, kind] = NAME_KINDS.exec(word) ?? []
+      return kind === undefined ? [] : `${i}:${name}:${verb}:*) kind=${kind}`
+    })
+  })
+  return verbs ? [`1:${name}:*|2:help:${name}:*) offer='${verbs.join(' ')}'`, ...names] : names
 }

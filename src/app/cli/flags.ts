@@ -1,4 +1,4 @@
-import { didYouMean } from '../settings/suggest.ts'
+import { suggestForGuess, suggestSpelling } from './guesses.ts'
 import { parseBoolean, parseChoice } from '../../kernel/keywords.ts'
 
 /** The flags of a command, each with its allowed values, or undefined if any value is allowed. */
@@ -51,7 +51,10 @@ export function unknownVerbMessage(
   verbs: readonly string[],
 ): string {
   if (name === '') return `${command} needs a subcommand: ${verbs.join(', ')}`
-  const advice = didYouMean(name, verbs) || `; use one of ${verbs.join(', ')}`
+  const advice =
+    suggestForGuess(`${command} ${name}`) ||
+    suggestSpelling(name, verbs) ||
+    `; use one of ${verbs.join(', ')}`
   return `unknown subcommand ${command} ${name}${advice}`
 }
 
@@ -80,7 +83,8 @@ function checkArgumentCount(
 ): string | undefined {
   const names = synopsis === '' ? [] : synopsis.split(' ')
   const required = names.filter((word) => !word.startsWith('[')).length
-  if (positionals.length >= required && positionals.length <= names.length) return undefined
+  const most = /\S\.{3}\]?$/.test(synopsis) ? Infinity : names.length
+  if (positionals.length >= required && positionals.length <= most) return undefined
   return `usage: cairn ${command} ${synopsis}`.trimEnd()
 }
 

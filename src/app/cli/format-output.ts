@@ -1,4 +1,6 @@
 import type { Format } from './flags.ts'
+import { formatTerminalTable } from './terminal-table.ts'
+import { findTerminal, humanize, paint, wrapText } from './terminal.ts'
 
 /** One record of command output, printed as a table row or as an item of a JSON or YAML list. */
 export type OutputRow = Readonly<
@@ -36,8 +38,16 @@ function formatTable(rows: readonly OutputRow[], headings: Headings): string {
     names.map((name) => (headings[name] ?? name).toUpperCase()),
     ...rows.map((row) => cellsOf(row, names)),
   ]
+  const screen = findTerminal()
+  if (screen !== undefined) {
+    const columns = names.map((field, i) => {
+      const [heading = '', ...rest] = cells.map((line) => line[i] ?? '')
+      return { field, heading, cells: rest }
+    })
+    return formatTerminalTable(columns, screen)
+  }
   const widths = names.map((_, column) =>
-    Math.max(...cells.map((line) => line[column]?.length ?? 0)),
+    cells.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),
   )
   return cells.map((line) => `${formatLine(line, widths)}\n`).join('')
 }
@@ -68,4 +78,28 @@ function formatLine(line: readonly string[], widths: readonly number[]): string 
 
 export function formatJson(value: unknown): string {
   return `${JSON.stringify(value, undefined, 2)}\n`
+}
+
+/** Formats one object. As a table, it has a line for each value or list item that is not empty. */
+export function formatObject(fields: Readonly<Record<string, unknown>>, format: Format): string {
+  if (format === 'json') return formatJson(fields)
+  const entries = Object.entries(fields)
+  if (format === 'yaml')
+    return entries.map(([name, value]) => `${name}: ${JSON.stringify(value ?? null)}\n`).join('')
+  const screen = findTerminal()
+  const indent = Math.max(...entries.map(([name]) => name.length)) + 2
+  const lines = entries.flatMap(([name, value]) => {
+    const label = name.replace(/^md5$|^id$|^./, (first) => first.toUpperCase())
+    return [value ?? '']
+      .flat()
+      .map((item: unknown) => humanize(sanitizeForTerminal(String(item))))
+      .filter((text) => text !== '')
+      .flatMap((text) => {
+        // A single word, such as a DNS name, stays on one line so that it can be copied.
+        const parts = screen && text.includes(' ') ? wrapText(text, screen.width - indent) : [text]
+        return screen && name === 'status' ? parts.map((part) => paint(text, part, screen)) : parts
+      })
+      .map((line, i) => `${(i === 0 ? label : '').padEnd(indent)}${line}\n`)
+  })
+  return lines.join('')
 }

@@ -1,10 +1,12 @@
-import { resolveCommand } from './aliases.ts'
+import { FORMER_SPELLINGS, resolveCommand, resolveSubcommand } from './aliases.ts'
 import { LOCAL_COMMANDS, type CommandHelp } from './local-command-help.ts'
 import type { SettingInfo } from '../settings/list.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
 import { formatSettingsHelp } from '../settings/show.ts'
 import { didYouMean } from '../settings/suggest.ts'
-import { COMMAND_NAMES, COMMAND_SPECS } from './command-table.ts'
+import { COMMAND_NAMES, COMMAND_SPECS, verbsOf } from './command-table.ts'
+import { suggestCommand } from './suggestions.ts'
+import { wrapText } from './terminal.ts'
 
 /**
  * The most commonly used settings, which `cairn help settings` lists. A test checks that these keys
@@ -43,12 +45,13 @@ const NAMED_PAGES: Readonly<Record<(typeof NAMED_SECTIONS)[number], string>> = {
 
 /** The headings of the general help, each with its commands. A test checks that none is missing. */
 const COMMAND_GROUPS: Readonly<Record<string, string>> = {
-  'Look and diagnose': 'status services why checks history doctor health',
-  'Change services': 'apply export register deregister drain override policy canary unit',
-  'Databases, configs and Nacos': 'primary reinstate config namespace import bridge',
-  'Run servers': 'server settings cluster deploy backup restore prometheus notify',
-  'Control access': 'auth user role',
-  Other: 'help version completion',
+  'Look and diagnose': 'status why history doctor',
+  'Manage objects, with list, show, add, set, delete and more':
+    'service instance host config namespace user role key webhook',
+  'Change services': 'apply export register canary primary reinstate',
+  'Run servers': 'server settings auth cluster deploy backup restore prometheus',
+  'Work with Nacos': 'import bridge',
+  Other: 'help version completion health unit',
 }
 
 /** The summaries of the commands that have no help page. */
@@ -62,7 +65,10 @@ export function helpText(topics: readonly string[], table: readonly SettingInfo[
   const [topic, section] = topics
   if (topic === undefined) return generalHelp()
   if (topic === 'all') return formatSettingsHelp(table)
-  const about = LOCAL_COMMANDS.get(topic) ?? COMMAND_SPECS.get(topic)
+  const spec = COMMAND_SPECS.get(topic)
+  if (spec?.isFormer) return formerHelp(topic, table)
+  const verb = resolveSubcommand(topic, section ?? '', verbsOf(topic))
+  const about = LOCAL_COMMANDS.get(topic) ?? spec?.verbHelp?.get(verb) ?? spec
   if (about === undefined) return sectionHelp(topic, table)
   if (topic !== 'settings') return `${commandHelp(about)}${settingsHint(topic, table)}`
   if (section !== undefined) return sectionHelp(section, table)
@@ -74,9 +80,17 @@ Common settings and their defaults:
 ${formatSettingsHelp(common)}`
 }
 
+function formerHelp(command: string, table: readonly SettingInfo[]): string {
+  const spellings = FORMER_SPELLINGS.filter(([former]) => former.split(' ')[0] === command)
+  const lines = spellings.map(
+    ([former, current]) => `cairn ${former} still works, and is now cairn ${current}.\n`,
+  )
+  return `${lines.join('')}\n${helpText(spellings[0]?.[1].split(' ') ?? [], table)}`
+}
+
 function commandHelp({ usage, summary, details }: CommandHelp): string {
   const sentence = summary.replace(/^./, (first) => first.toUpperCase())
-  return `Usage: cairn ${usage}\n\n  ${sentence}.\n\n${details}`
+  return `Usage: cairn ${usage}\n\n  ${wrapText(`${sentence}.`, 78).join('\n  ')}\n\n${details}`
 }
 
 /**
@@ -116,7 +130,9 @@ export function checkTopics(
     ...NAMED_SECTIONS,
   ]
   if (topic === undefined || known.includes(topic)) return undefined
-  return `unknown help topic ${topic}${didYouMean(topic, known)}`
+  if (!isSection && COMMAND_SPECS.has(topic)) return undefined
+  const command = isSection ? '' : suggestCommand(topic, topics.slice(1))
+  return `unknown help topic ${topic}${command || didYouMean(topic, known)}`
 }
 
 function sectionsOf(table: readonly SettingInfo[]): readonly string[] {
@@ -137,10 +153,15 @@ function generalHelp(): string {
   return `Cairn: service discovery over DNS, compatible with Nacos.
 Usage: cairn COMMAND [ARGUMENT...]
 
-${groups.join('')}Flags:
+${groups.join('')}Examples:
+  cairn service list --status down,degraded
+  cairn instance add web 10.0.0.7:8080 --check http:/healthz
+  cairn host drain 10.0.0.7 --wait
+
+Flags:
   -c, --config FILE  settings; default: /etc/cairn/cairn.toml and conf.d/*.toml
   --server URL,...   servers to connect to (or CAIRN_SERVER); default: this host
 
-For a command's arguments and flags, run cairn help COMMAND.
+For a command's arguments and flags, run cairn help COMMAND [SUBCOMMAND].
 `
 }

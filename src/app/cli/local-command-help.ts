@@ -30,6 +30,8 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
     dns.fail_open = false          in the settings file
     CAIRN_DNS_FAIL_OPEN=false      in the environment
     --dns.fail-open=false          on the command line
+
+  -o, --output table|json|yaml
 `,
     },
   ],

@@ -24,6 +24,8 @@ import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
 import { parseServerList } from '../settings/urls.ts'
 import type { Build } from '../build.ts'
+import { checkFlagValues, formatIn, FORMATS, normalizeFlags } from './flags.ts'
+import { formatRows } from './format-output.ts'
 
 /** The process inputs needed to parse the command line, injected by the caller. */
 export interface CliContext extends SettingsFileSystem {
@@ -94,10 +96,7 @@ export function readCommand(context: CliContext): Command {
   const toleratesErrors = spec !== undefined && parsed.switches.size === 0
   if (errors.length > 0 && !toleratesErrors) return settingsError(errors)
   if (parsed.command === 'settings' || parsed.switches.has('print-config')) {
-    return {
-      kind: 'print',
-      text: `${formatEffectiveSettings(rows)}${formatSettingsWarnings(warnings)}`,
-    }
+    return printSettings(loaded, parsed.options)
   }
   const runnable = { settings, rows, warnings, file }
   if (command === 'restore') return { kind: command, ...runnable, target }
@@ -119,6 +118,23 @@ export function readCommand(context: CliContext): Command {
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
   const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
   return { kind: 'check', ...runnable, text: `settings ok (${files.join(', ') || 'no file'})\n` }
+}
+
+function printSettings(
+  { rows, warnings }: Omit<Runnable<'serve'>, 'kind'>,
+  options: ReadonlyMap<string, string>,
+): Command {
+  const flags = normalizeFlags({ output: FORMATS }, options)
+  const error = checkFlagValues({ output: FORMATS }, flags)
+  if (error !== undefined) return usageError([error], 'settings')
+  const list = rows.map(({ key, formatted, isSecret, origin }) => {
+    return { name: key, value: isSecret ? '' : formatted, isSecret, from: origin }
+  })
+  const toml = `${formatEffectiveSettings(rows)}${formatSettingsWarnings(warnings)}`
+  return {
+    kind: 'print',
+    text: formatIn(flags) === 'table' ? toml : formatRows(list, formatIn(flags)),
+  }
 }
 
 function backupCommand(

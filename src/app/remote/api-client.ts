@@ -84,9 +84,9 @@ export class ConfigApi {
     return asObject<Shape>(await getCairnApi(this.#url, route, { ...this.#scope, ...params }))
   }
 
-  /** Sends a POST request to a route under `/cairn/v1/config`. */
-  async postCairn(path: string, params: Form): Promise<void> {
-    await callCairnApi(this.#url, 'POST', `config/${path}`, { ...this.#scope, ...params })
+  /** Sends a write request to a route under `/cairn/v1/config`. */
+  async postCairn(path: string, params: Form, method: 'POST' | 'PUT' = 'POST'): Promise<void> {
+    await callCairnApi(this.#url, method, `config/${path}`, { ...this.#scope, ...params })
   }
 
   async delete(path: string, params: Form): Promise<void> {
@@ -172,6 +172,7 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'POST /nacos/v1/cs/configs/listener',
   'POST /nacos/v3/client/ns/instance',
   'DELETE /nacos/v3/client/ns/instance',
+  'POST /cairn/v1/service/impact',
   'PUT /cairn/v1/instance',
   'POST /cairn/v1/instance/drain',
   'DELETE /cairn/v1/instance/drain',
@@ -297,8 +298,8 @@ export async function checkNamespace(
   if (named !== undefined) {
     throw new CairnError('not_found', `unknown namespace ${id}; use its ID, ${named.id}`)
   }
-  const advice = didYouMean(id, ids) || '; create it on the Namespaces page of the console'
-  throw new CairnError('not_found', `unknown namespace ${id}${advice}`)
+  const advice = didYouMean(id, ids) || `; create it with cairn namespace add ${id}`
+  throw new CairnError('not_found', `namespace ${id} does not exist${advice}`)
 }
 
 /**
@@ -341,7 +342,7 @@ async function explainDenial(message: string, url: URL, init: RequestInit): Prom
 /** Returns the namespace in which a request needs permission, or undefined if it names none. */
 function requestedNamespace(url: URL, { body }: RequestInit): string | undefined {
   // These routes name a namespace but require an administrator.
-  if (url.pathname.includes('/cairn/v1/access/')) return undefined
+  if (/\/(?:cairn\/v1|core)\/(?:access|namespace)\b/.test(url.pathname)) return undefined
   const params = body instanceof URLSearchParams ? body : url.searchParams
   const id = params.get('namespaceId') ?? params.get('tenant') ?? undefined
   return id === '' ? 'public' : id
@@ -366,8 +367,8 @@ export async function errorFromResponse(response: Response): Promise<CairnError>
 const NACOS_DENIAL = /(?:unknown user|token invalid|token expired|authorization failed)!/
 const NACOS_TOO_LARGE = /^invalid content, over/
 const ACCOUNT_LOOKUP_MS = 2_000
-const NO_KEY = 'Use sudo on the server, or set CAIRN_KEY (see cairn help user).'
-const NEW_KEY = 'An administrator can create a new one: cairn user key USER'
+const NO_KEY = 'Use sudo on the server, or set CAIRN_KEY (see cairn help key).'
+const NEW_KEY = 'An administrator can create a new one: cairn key add USER'
 const STALE_OPERATOR_KEY =
   'the server rejected the operator key from the data directory. ' +
   'Check that server.data_dir matches the running server. ' +
@@ -451,4 +452,17 @@ export async function callCairnApi(
   const json = parseJson(await response.text())
   if (json !== undefined) return json
   throw foreignResponseError(response.status, target)
+}
+
+/** Sends a request to a route under `/nacos/v3/`, and returns the response's `data` field. */
+export function callNacosApi(
+  url: string,
+  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  form: Form,
+): Promise<unknown> {
+  const body = new URLSearchParams(form)
+  if (method === 'POST' || method === 'PUT')
+    return requestData(routeUrl(url, `/nacos/v3/${path}`), { method, body })
+  return requestData(routeUrl(url, `/nacos/v3/${path}?${body.toString()}`), { method })
 }

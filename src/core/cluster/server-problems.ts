@@ -103,7 +103,7 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     severity: 'warning',
     message: `Webhook ${subject} is failing: ${detail}`,
     advice: 'Repair the receiver, and then run',
-    command: `cairn notify test ${subject}`,
+    command: `cairn webhook test ${subject}`,
   }),
 }
 

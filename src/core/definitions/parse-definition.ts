@@ -258,7 +258,7 @@ class DefinitionParser {
 
 const RESERVED_KEYS = [
   [OWNER_KEY, 'use --owner'],
-  [DRAIN_KEY, 'use cairn drain'],
+  [DRAIN_KEY, 'use cairn instance drain'],
 ] as const
 
 /** Converts each form of value to the text that is stored in metadata. */

@@ -356,6 +356,6 @@ export function readOverridableFields(value: unknown): OverridableFields {
 function tooManyRules(): CairnError {
   const message =
     `the service's per-address overrides would exceed ${RULES_LENGTH_MAX} characters in total: ` +
-    'remove some with cairn override --undo'
+    'remove some with cairn instance set --reset'
   return new CairnError('too_large', message)
 }

@@ -97,7 +97,7 @@ type PolicyKeys = {
   readonly split: PolicyKey
 }
 
-/** The policy keys, by their names in service files and in `cairn policy`. */
+/** The policy keys, by their names in service files and in `cairn service set`. */
 export const POLICY_KEYS: PolicyKeys = {
   ttl: row('dns.ttl', TTL, 'V0_2', 'TTL of the DNS records'),
   answers: row('dns.answers', COUNT, 'V0_2', 'maximum number of instances in an answer'),

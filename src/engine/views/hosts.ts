@@ -14,6 +14,8 @@ import { describedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
+import { listNamesAtRisk } from './names-at-risk.ts'
+import type { ServiceViews } from './service-views.ts'
 
 /** The number of instances on one address, by state. */
 type HostCounts = Record<InstanceStateCode, number>
@@ -32,6 +34,8 @@ export interface HostInstanceView {
   readonly role: InstanceRole | undefined
   /** True if no other host has a healthy instance of the service. */
   readonly isLast: boolean
+  /** The DNS names, without the zone, that would have no healthy instance without the host. */
+  readonly namesAtRisk: readonly string[]
 }
 
 interface HostView {
@@ -41,6 +45,7 @@ interface HostView {
 }
 
 interface Deps {
+  readonly serviceViews: ServiceViews
   readonly registry: Pick<Registry, 'snapshot'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
 }
@@ -87,10 +92,12 @@ export class HostViews {
       const local = list.filter(isOnHost)
       count += local.length
       const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')
+      const edit = (one: Instance): Instance => (isOnHost(one) ? { ...one, enabled: false } : one)
+      const namesAtRisk = listNamesAtRisk(this.#deps, service, { edit })
       for (const instance of local.slice(0, limit - instances.length)) {
         const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
         const role = allRolesOf(service)?.get(instance.key)
-        instances.push({ ref, instance, state, reason, role, isLast })
+        instances.push({ ref, instance, state, reason, role, isLast, namesAtRisk })
       }
     })
     return { count, instances }

@@ -30,6 +30,8 @@ import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
+import type { IntendedChange } from '../../core/routing/impact.ts'
+import { listNamesAtRisk } from './names-at-risk.ts'
 
 /** Number of instances described per event-loop tick. */
 const SLICE = 1_000
@@ -219,6 +221,19 @@ export class ServiceDetails {
       }
       const { dns } = serviceViews.describe(stored)
       return { dns, names, total: list.length, instances, shares }
+    })
+  }
+
+  /** Returns the names that a change puts at risk, or undefined if the service does not exist. */
+  impact(
+    grant: Grant<ReadService>,
+    change: IntendedChange,
+  ): Promise<readonly string[] | undefined> {
+    return this.#scans.enqueue(grant.client, async () => {
+      const service = this.#deps.naming.find(grant)
+      if (service === undefined) return undefined
+      if (service.instances.size >= SLICE) await this.#scans.pause()
+      return listNamesAtRisk(this.#deps, service, change)
     })
   }
 

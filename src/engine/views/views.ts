@@ -121,7 +121,7 @@ export function createViews(
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceListView(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceViews, failOpen }),
-    hostViews: new HostViews(deps),
+    hostViews: new HostViews({ ...deps, serviceViews }),
     serviceHealth: new ServiceHealthView(deps),
     serviceFacts: new ServiceFactsView(deps),
     targets: new PrometheusTargets(deps),

@@ -159,7 +159,7 @@ const CALLERS = [
 ] as const
 
 /** Matches read-only routes. */
-const READING = /^GET |\/(?:listener|export|check)$/
+const READING = /^GET |\/service\/impact$|\/(?:listener|export|check)$/
 
 async function headersOf(
   fixture: HttpFixture,

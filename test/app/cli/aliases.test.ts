@@ -20,6 +20,14 @@ function help(line: string): string {
 
 test.each([
   ['access', 'auth'],
+  ['hosts', 'host list'],
+  ['configs ls', 'config list'],
+  ['services describe web', 'service show web'],
+  ['services --status down', 'service list --status down'],
+  ['namespace create dev', 'namespace add dev'],
+  ['config put a -', 'config set a -'],
+  ['user rm ann -y', 'user delete ann --yes'],
+  ['--namespace host drain --undo a :80', 'drain a :80 --undo --namespace host'],
   ['access show -o json', 'auth status -o json'],
   ['access close --yes prod', 'auth enable --yes prod'],
   ['--yes access close', '--yes auth enable'],
@@ -40,6 +48,8 @@ test.each([
   ['role grant give take', ['grant', 'give', 'take']],
   ['auth enable open', ['enable', 'open']],
   ['user show access', ['show', 'access']],
+  ['config get a', ['get', 'a']],
+  ['user remove ann', ['remove', 'ann']],
   ['why access', ['access']],
   ['deploy -- --back', ['--back']],
 ])('an argument that equals a former name is unchanged: %s', (line, args) => {

@@ -186,11 +186,22 @@ test('--listen is short for --server.listen, and their values are combined', () 
 test.each([
   ['serve', 'unknown command serve, did you mean server?'],
   ['auth enabel', 'unknown subcommand auth enabel, did you mean enable?'],
+  ['key frob', 'unknown subcommand key frob; use one of list, add, delete'],
+  ['get services', 'unknown command get, did you mean cairn service list?'],
+  ['rm config a', 'unknown command rm, did you mean cairn config delete a?'],
   [
-    'config delete',
-    'unknown subcommand config delete; use one of get, set, list, diff, history, ' +
-      'rollback, export, import, watch, gray',
+    'undrain web :80',
+    'unknown command undrain, did you mean cairn instance undrain SERVICE ADDRESS:PORT?',
   ],
+  [
+    'unregister',
+    'unknown command unregister, did you mean cairn instance delete SERVICE ADDRESS:PORT?',
+  ],
+  ['undeploy', 'unknown command undeploy'],
+  ['host undrian', 'unknown subcommand host undrian, did you mean undrain?'],
+  ['events -f', 'unknown command events, did you mean cairn history --follow?'],
+  ['service set web --ttl 5s', 'unknown flag --ttl; write KEY=VALUE, such as ttl=5s'],
+  ['instance drain web :80 --weight 2', '--weight does not apply to instance drain'],
   ['server settings', 'expected one command, but got server and settings'],
   ['--dns.tttl 4s', 'unknown flag --dns.tttl, did you mean --dns.ttl?'],
   ['--nope', 'unknown flag --nope'],
@@ -235,12 +246,20 @@ test.each([
 })
 
 test.each([
-  ['cairn dra', 1, 'drain'],
+  ['cairn ins', 1, 'instance'],
+  ['cairn dra', 1, ''],
+  ['cairn instance drain --w', 3, '--wait'],
+  ['cairn service show w', 3, 'names SERVICE w'],
+  ['cairn service delete -y -n dev w', 6, '-n dev names SERVICE w'],
+  ['cairn why --server a : 1 w', 6, '--server a:1 names SERVICE w'],
+  ['cairn why providers : c', 4, 'names SERVICE c'],
+  ['cairn config get a', 3, 'names DATAID a'],
+  ['cairn config list --namespace p', 4, 'names NAMESPACE p'],
   ['cairn config rol', 2, 'rollback'],
   ['cairn cluster sta', 2, 'status'],
   ['cairn services --na', 2, '--namespace'],
   ['cairn server --dns.fail', 2, '--dns.fail-open'],
-  ['cairn help dra', 2, 'drain'],
+  ['cairn help ins', 2, 'instance'],
   ['cairn why orders --type SR', 4, 'SRV'],
   ['cairn services -o j', 3, 'json'],
   // No completions are offered, so the shell falls back to file names.
@@ -248,7 +267,8 @@ test.each([
   ['cairn config set a.yaml ""', 4, ''],
   ['cairn server --config ""', 3, ''],
 ])('a shell completes %j', (line, at, completed) => {
-  const script = `COMP_WORDS=(${line}); COMP_CWORD=${at}; _cairn; echo "\${COMPREPLY[*]}"`
+  // This stand-in for the command offers its own arguments.
+  const script = `cairn() { shift; echo "$*" | sed 's/-- //'; }; COMP_WORDS=(${line}); COMP_CWORD=${at}; _cairn; echo "\${COMPREPLY[*]}"`
   const { stdout } = spawnSync(
     'bash',
     ['-c', `${completionScript('bash', COMMAND_SPECS)}\n${script}`],

@@ -27,7 +27,7 @@ test('a large outage fits the terminal, with names, ages and a safe command', ()
   expect(lines.filter((line) => line.length > 110 || /\p{Cc}/u.test(line))).toEqual([])
   expect(text).toMatch(/^a;b in Shop +down +4 min +the last instance stopped/m)
   expect(text).toContain(
-    "For 592 more: cairn services\nFor the instances: cairn why 'a;b' --namespace 7f3c",
+    "For 592 more: cairn service list\nFor the instances: cairn why 'a;b' --namespace 7f3c",
   )
 })
 

@@ -242,7 +242,10 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     machine.write('/etc/resolv.conf', `nameserver ${ADDRESS}\nsearch nacos\noptions timeout:2\n`)
     const { findings, problems } = doctor({ args: ['orders'] })
     expect(problems).toEqual([])
-    expect(findings.find(({ check }) => check === 'failover')?.message).toMatch(/lookups fail$/)
+    expect(findings.find(({ check }) => check === 'failover')).toMatchObject({
+      status: 'skip',
+      message: expect.stringMatching(/lookups fail$/),
+    })
   })
 
   test('reports an nsswitch.conf that ends lookups before DNS', () => {

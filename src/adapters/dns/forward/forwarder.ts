@@ -20,6 +20,8 @@ import { ResolutionDriver } from './resolution-driver.ts'
 
 /** How long a client waits for a refresh before it is served stale data (RFC 8767 §5). */
 const CLIENT_TIMER_MS = 1_800
+/** The least time between two reports of failed lookups. */
+const FAILURE_REPORT_MS = 60_000
 /** Maximum total client queries waiting for upstream lookups, to bound memory. */
 const WAITERS_MAX = 10_000
 /**
@@ -38,6 +40,8 @@ export interface ForwarderDeps {
   readonly count: (scalar: Scalar, by: number) => void
   /** Records the duration of one upstream lookup, in seconds. */
   readonly observe: (seconds: number) => void
+  /** Reports a failed lookup, with the number of failures since the last report. */
+  readonly onFailure: (question: ForwardQuestion, route: ForwardRoute, count: number) => void
 }
 
 /**
@@ -70,6 +74,8 @@ export class Forwarder {
   readonly #lookups = new Map<string, Lookup>()
   readonly #admission: ForwardAdmission<Lookup>
   #waiters = 0
+  #unreported = 0
+  #reportedAt = -Infinity
 
   constructor(deps: ForwarderDeps) {
     this.#deps = deps
@@ -195,12 +201,22 @@ export class Forwarder {
       failures.delete(question)
     } else {
       count('forward_failures', 1)
+      this.#reportFailure(lookup)
       failures.record(question, now())
       if (cache.holdStale(question, now())) result = undefined
     }
     const next = this.#admission.release(client)
     this.#end(lookup, result)
     if (next !== undefined) this.#start(next)
+  }
+
+  #reportFailure({ question, route }: Lookup): void {
+    const { now, onFailure } = this.#deps
+    this.#unreported++
+    if (now() - this.#reportedAt < FAILURE_REPORT_MS) return
+    onFailure(question, route, this.#unreported)
+    this.#unreported = 0
+    this.#reportedAt = now()
   }
 
   #end(lookup: Lookup, result: ResolvedQuestion | undefined): void {

@@ -13,7 +13,11 @@ import type { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { formatName } from '../../../core/dns/name.ts'
 import { clientNetworkOf } from '../../../kernel/ip.ts'
 import { CryptoRng } from './crypto-rng.ts'
-import type { WorkerForwardSettings, UpstreamLoopEvent } from './worker-settings.ts'
+import type {
+  ForwardFailureEvent,
+  WorkerForwardSettings,
+  UpstreamLoopEvent,
+} from './worker-settings.ts'
 import type { ForwardState } from './worker-messages.ts'
 import { Forwarder } from './forwarder.ts'
 import { LoopDetector } from './loop-detector.ts'
@@ -47,6 +51,7 @@ export interface WorkerForwardingDeps {
    * itself or forwards queries back to it.
    */
   readonly onLoop: (upstream: string, how: UpstreamLoopEvent['how']) => void
+  readonly onFailure: (event: ForwardFailureEvent) => void
 }
 
 /**
@@ -88,7 +93,22 @@ export class WorkerForwarding {
     }
     const limits = { inFlightMax, perClientMax, queueMax: inFlightMax * QUEUE_FACTOR }
     const observe = (seconds: number): void => observeForward(deps.slots, seconds)
-    this.#forwarder = new Forwarder({ ...shared, cache: this.#cache, failures, limits, observe })
+    this.#forwarder = new Forwarder({
+      ...shared,
+      cache: this.#cache,
+      failures,
+      limits,
+      observe,
+      onFailure({ name }, route, count) {
+        const upstreams = route.upstreams.map(formatUpstream).join()
+        deps.onFailure({
+          kind: 'forward_failed',
+          name: formatName(name),
+          upstreams,
+          failures: count,
+        })
+      },
+    })
     const onLoop = (upstream: Upstream, isLooping: boolean): void => {
       this.#recordLoop(formatUpstream(upstream), isLooping)
     }

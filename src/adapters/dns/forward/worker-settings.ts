@@ -42,3 +42,12 @@ export interface UpstreamLoopEvent {
   readonly upstream: string
   readonly how: 'is_own' | 'loops' | 'loops_no_more'
 }
+
+/** A lookup that no upstream server answered. */
+export interface ForwardFailureEvent {
+  readonly kind: 'forward_failed'
+  readonly name: string
+  readonly upstreams: string
+  /** The number of failed lookups since the worker's last event, including this lookup. */
+  readonly failures: number
+}

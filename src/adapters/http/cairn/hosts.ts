@@ -10,7 +10,8 @@ import { listReply, stringifyRows } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 
 /** Returns the endpoints that list the hosts, and the instances on one host. */
-export function hostEndpoints({ hostViews, clock }: HttpDeps): readonly AnyEndpoint[] {
+export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  const { hostViews, clock } = deps
   const list = endpoint({
     route: 'GET /hosts',
     parse: ({ params }) => ({
@@ -33,14 +34,18 @@ export function hostEndpoints({ hostViews, clock }: HttpDeps): readonly AnyEndpo
     access: listsNamespaces,
     async handle({ ip, limit }, grant) {
       const { count, instances } = await hostViews.get(grant, ip, limit)
-      const rows = await stringifyRows(clock, instances, instanceToJson)
+      const { zone } = deps.dns()
+      const rows = await stringifyRows(clock, instances, (view) => instanceToJson(view, zone))
       return listReply<HostResponse>({ count }, 'instances', rows)
     },
   })
   return [list, get]
 }
 
-function instanceToJson({ ref, instance, reason, ...status }: HostInstanceView): HostInstanceJson {
+function instanceToJson(
+  { ref, instance, reason, ...status }: HostInstanceView,
+  zone: string,
+): HostInstanceJson {
   const { namespace, group, name } = ref
   const { ip, port, cluster, kind, drain, copiedFrom, override } = instance
   const isKeptOffline = override?.scope === 'address' && reason === 'switched_off'
@@ -54,6 +59,7 @@ function instanceToJson({ ref, instance, reason, ...status }: HostInstanceView):
     isEphemeral: kind === 'ephemeral',
     copiedFrom,
     ...status,
+    namesAtRisk: status.namesAtRisk.map((dns) => `${dns}.${zone}`),
     isKeptOffline: isKeptOffline || undefined,
     hasHostDrainKey: instance.metadata.has('host-drain') || undefined,
     reason: reason ?? null,

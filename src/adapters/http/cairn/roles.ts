@@ -1,5 +1,6 @@
 import type { RoleJson, PermissionJson } from '../../../api/administration.ts'
 import {
+  ANONYMOUS,
   parseAccountName,
   parseRoleName,
   type AccountName,
@@ -73,11 +74,13 @@ function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly Any
     parse: parseUserAndRole,
     access: admin,
     async handle({ name, role }, grant) {
+      await accountAdmin.sync(grant)
+      const isRepeated = role === ADMIN_ROLE && accounts.isAdmin(name)
       const outcome = await (role === ADMIN_ROLE
         ? accountAdmin.setAdmin(grant, name, true)
         : accountAdmin.assignRole(grant, name, role))
-      // Assigning a role that the user already has is a no-op.
-      return userChangeReply(outcome === 'not_found' ? outcome : 'done', name)
+      if (outcome === 'not_found') return userChangeReply(outcome, name)
+      return jsonReply({ changed: outcome === 'done' && !isRepeated })
     },
   })
   const revoke = endpoint({
@@ -86,12 +89,15 @@ function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly Any
     parse: parseUserAndRole,
     access: admin,
     async handle({ name, role }, grant) {
+      await accountAdmin.sync(grant)
+      const isRepeated = role === ADMIN_ROLE && !accounts.isAdmin(name)
       const outcome = await (role === ADMIN_ROLE
         ? accountAdmin.setAdmin(grant, name, false)
         : accountAdmin.revokeRole(grant, name, role))
       if (outcome === 'last_administrator') throw lastAdminError(name)
-      if (outcome === 'done') return EMPTY_JSON_REPLY
-      const exists = accounts.list(grant).some((account) => account.name === name)
+      if (outcome === 'done') return jsonReply({ changed: !isRepeated })
+      const exists =
+        name === ANONYMOUS || accounts.list(grant).some((account) => account.name === name)
       const message = exists
         ? `user ${name} does not have role ${role}`
         : `user ${name} does not exist`
@@ -108,7 +114,9 @@ function permissionEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[]
     parse: parseRolePermission,
     access: admin,
     handle: ({ role, right }, grant) =>
-      mapMaybePromise(accountAdmin.addPermission(grant, role, right), () => EMPTY_JSON_REPLY),
+      mapMaybePromise(accountAdmin.addPermission(grant, role, right), (outcome) =>
+        jsonReply({ changed: outcome === 'done' }),
+      ),
   })
   const forbid = endpoint({
     route: 'DELETE /roles/rights',

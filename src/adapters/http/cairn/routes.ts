@@ -34,6 +34,7 @@ import { meEndpoint, signInEndpoints } from './sign-in.ts'
 import { cairnUserEndpoints } from './users.ts'
 import { webhookEndpoints } from './webhooks.ts'
 import { promotionEndpoints } from './promotion.ts'
+import { impactEndpoint } from './impact.ts'
 
 /**
  * Registers Cairn's own API, for features that Nacos lacks. Parameters come in the query or a form,
@@ -53,6 +54,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     weightsEndpoint(deps),
     metadataEndpoint(deps),
     routingEndpoint(deps),
+    impactEndpoint(deps),
     canaryEndpoint(deps),
     thresholdEndpoint(deps),
     ...hostEndpoints(deps),

@@ -1,23 +1,25 @@
-import type {
-  Me,
-  User,
-  NewKeyResponse,
-  AuditResponse,
-  AuditRecordJson,
-  RoleJson,
-  PermissionJson,
-} from '../../../api/administration.ts'
+import type { Me, User, AuditResponse, AuditRecordJson } from '../../../api/administration.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
-import { errorMessage } from '../../../kernel/errors.ts'
-import { checkNamespace, getCairnApi, callCairnApi, type Form } from '../../remote/api-client.ts'
+import { getCairnApi, callCairnApi } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { didYouMean } from '../../settings/suggest.ts'
 import { randomPassword, readOldPassword, readPassword } from './password.ts'
 import { closeAccess, openAccess, showAccess, type AccessCommandContext } from './auth-mode.ts'
 import { warnIfNotReplicated } from './replication.ts'
 import type { AccessArgs } from './usage.ts'
+import { ChangeReport, confirm, countOf } from '../changes.ts'
+import { addKey, deleteKey, listKeys } from './keys.ts'
+import {
+  allow,
+  deleteRole,
+  disallow,
+  emptyRoleWarnings,
+  grantRole,
+  listRoles,
+  revokeRole,
+  showRole,
+} from './roles.ts'
 
 /**
  * Runs one subcommand. Failure is reported by throwing. A string result describes the change, and
@@ -25,7 +27,7 @@ import type { AccessArgs } from './usage.ts'
  */
 type VerbHandler = (args: AccessArgs, context: AccessCommandContext) => Promise<unknown>
 
-/** Runs `cairn user`, `cairn role` or `cairn auth` and returns the exit code. */
+/** Runs `cairn user`, `cairn role`, `cairn key` or `cairn auth` and returns the exit code. */
 export async function runAccessCommand(
   args: AccessArgs,
   context: AccessCommandContext,
@@ -43,6 +45,10 @@ export async function runAccessCommand(
  * applied the change yet.
  */
 const REVOCATIONS: ReadonlySet<string> = new Set([
+  'user delete',
+  'user set',
+  'key delete',
+  'role delete',
   'user remove',
   'user password',
   'role revoke',
@@ -56,27 +62,22 @@ const HANDLERS: Readonly<Record<string, VerbHandler>> = {
     await callCairnApi(url, 'DELETE', 'users', { username })
     return `removed user ${username}`
   },
+  'user delete': deleteUser,
+  'user set': setPassword,
   'user password': setPassword,
   'user key': manageKey,
   'user list': showUsers,
   'user show': showUsers,
   'role list': listRoles,
   'role grant': grantRole,
-  async 'role revoke'({ positionals: [username = '', role = ''] }, { url }) {
-    await callCairnApi(url, 'DELETE', 'roles/users', { username, role })
-    return `revoked role ${role} from ${username}`
-  },
-  async 'role allow'({ positionals: [role = '', resource = '', action = ''] }, { url }) {
-    const isChanged = await postToRole(url, 'roles/rights', { role, resource, action })
-    const permission = `the permission ${resource} ${action}`
-    return isChanged
-      ? `added ${permission} to role ${role}`
-      : `role ${role} already has ${permission}; nothing changed`
-  },
-  async 'role disallow'({ positionals: [role = '', resource = '', action = ''] }, { url }) {
-    await callCairnApi(url, 'DELETE', 'roles/rights', { role, resource, action })
-    return `removed the permission ${resource} ${action} from role ${role}`
-  },
+  'role revoke': revokeRole,
+  'role allow': allow,
+  'role disallow': disallow,
+  'role show': showRole,
+  'role delete': deleteRole,
+  'key list': listKeys,
+  'key add': addKey,
+  'key delete': deleteKey,
   'auth status': showAccess,
   'auth log': showChanges,
   'auth disable': openAccess,
@@ -96,62 +97,6 @@ async function addUser(
   printCredentials({ username, password: isMade ? password : '' }, write, output)
   writeStderr(await emptyRoleWarnings(url, role.split(',').filter(Boolean)))
   return `added user ${username}`
-}
-
-async function grantRole(
-  { positionals: [username = '', role = ''] }: AccessArgs,
-  { url, writeStderr }: ClientCommandContext,
-): Promise<string> {
-  const isChanged = await postToRole(url, 'roles/users', { username, role })
-  writeStderr(await emptyRoleWarnings(url, [role]))
-  return isChanged
-    ? `granted role ${role} to ${username}`
-    : `${username} already has role ${role}; nothing changed`
-}
-
-/** Sends an idempotent request about a role. Returns true if the role differs afterwards. */
-async function postToRole(url: string, path: string, form: Form): Promise<boolean> {
-  const read = async (): Promise<string> => {
-    const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
-    return JSON.stringify(roles.filter(({ role }) => role === form['role']))
-  }
-  const before = await read()
-  await callCairnApi(url, 'POST', path, form)
-  return before !== (await read())
-}
-
-/**
- * Returns warnings for roles that grant no permissions. Such a role may be defined later, but is
- * usually a typo.
- */
-async function emptyRoleWarnings(url: string, names: readonly string[]): Promise<string> {
-  const toCheck = names.filter((name) => !['admin', 'metrics'].includes(name))
-  if (toCheck.length === 0) return ''
-  const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
-  const warnings = toCheck.map(async (name) => {
-    const permissions = asObjects(roles.find(({ role }) => role === name)?.rights)
-    if (permissions.length === 0) return emptyRoleWarning(name, roles)
-    const [, namespace = ''] = /^(?:client|reader|writer)@(.*)$/.exec(name) ?? []
-    return checkNamespace(namespace, url).then(
-      () => '',
-      (error: unknown) => `warning: ${errorMessage(error)}\n`,
-    )
-  })
-  return (await Promise.all(warnings)).join('')
-}
-
-function emptyRoleWarning(name: string, roles: readonly Unvalidated<RoleJson>[]): string {
-  const [, namespace] = name.split('@')
-  const builtIn =
-    namespace === undefined
-      ? ['admin', 'metrics']
-      : ['client', 'reader', 'writer'].map((kind) => `${kind}@${namespace}`)
-  const defined = roles
-    .filter(({ rights }) => asObjects(rights).length > 0)
-    .map(({ role }) => asString(role))
-  const suggestion = didYouMean(name, [...new Set([...builtIn, ...defined])])
-  const advice = suggestion || `. To add one: cairn role allow ${name} 'NAMESPACE:*:*' r`
-  return `warning: the role ${name} has no permissions${advice}\n`
 }
 
 async function setPassword(
@@ -194,22 +139,26 @@ function printCredentials(
   else if (password !== '') write(`password of ${username}: ${password}\n`)
 }
 
-async function manageKey(
-  { positionals, flags, output }: AccessArgs,
-  { url, write }: ClientCommandContext,
-): Promise<string> {
-  const [username = ''] = positionals
-  const id = flags.get('remove-key')
-  if (id !== undefined) {
-    await callCairnApi(url, 'DELETE', 'users/keys', { username, id })
-    return `removed API key ${id} of ${username}`
-  }
-  const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
-  const created = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
-  const row = { key: asString(created.key), ends: asString(created.ends) }
-  // Print the key on a line of its own so that scripts can capture it.
-  write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
-  return `created an API key for ${username}`
+async function manageKey(args: AccessArgs, context: ClientCommandContext): Promise<string> {
+  const [username = ''] = args.positionals
+  const id = args.flags.get('remove-key')
+  if (id === undefined) return addKey(args, context)
+  await callCairnApi(context.url, 'DELETE', 'users/keys', { username, id })
+  return `removed API key ${id} of ${username}`
+}
+
+async function deleteUser(args: AccessArgs, context: ClientCommandContext): Promise<void> {
+  const [username = ''] = args.positionals
+  // The server explains why the built-in user cannot be deleted.
+  const [user] =
+    username === 'anonymous'
+      ? []
+      : asObjects<User>(await getCairnApi(context.url, 'users', { username }))
+  const { length } = asObjects(user?.keys)
+  const subject = `the user ${username}${length > 0 ? ` and ${countOf(length, 'API key')}` : ''}`
+  await confirm(args, context, `Delete ${subject}?`)
+  await callCairnApi(context.url, 'DELETE', 'users', { username })
+  new ChangeReport(args, context).add(`deleted ${subject}`).finish()
 }
 
 async function showUsers(
@@ -295,24 +244,4 @@ function changeRow({
     what: asString(what).replaceAll('_', ' '),
     of: asString(subject),
   }
-}
-
-async function listRoles(
-  { output }: AccessArgs,
-  { url, write, writeStderr }: ClientCommandContext,
-): Promise<void> {
-  const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
-  if (output === 'json') return write(formatJson(roles))
-  if (roles.length === 0) writeStderr('no user has a role yet; see cairn help role\n')
-  const rows = roles.map(({ role, rights, users }) => {
-    const permissions = asObjects(rights).map(formatPermission).join(', ')
-    return { role: asString(role), users: asStrings(users).join(' '), rights: permissions }
-  })
-  write(formatRows(rows, output, { rights: 'permissions' }))
-}
-
-function formatPermission({ resource, action, except }: Unvalidated<PermissionJson>): string {
-  const all = `${asString(resource)} ${asString(action)}`
-  const closed = asStrings(except).join(' ')
-  return closed === '' ? all : `${all} except in ${closed}`
 }

@@ -1,161 +1,168 @@
-import type { CommandHelp } from '../local-command-help.ts'
 import {
-  formatIn,
-  FORMATS,
-  BOOLEAN_VALUES,
-  checkArguments,
-  unknownVerbMessage,
-  type Flags,
-  type Format,
-} from '../flags.ts'
+  defineNoun,
+  parseNoun,
+  switchFlag,
+  valueFlag,
+  YES_FLAG,
+  type Noun,
+  type NounArgs,
+} from '../nouns.ts'
 
-export const ACCESS_COMMAND_NAMES = ['user', 'role', 'auth'] as const
+export const ACCESS_COMMAND_NAMES = ['user', 'role', 'key', 'auth'] as const
 type AccessCommand = (typeof ACCESS_COMMAND_NAMES)[number]
 
-type ByVerb = Readonly<Record<string, string>>
-
-/** The positional arguments of each subcommand. Those in brackets are optional. */
-const ARGUMENTS: Readonly<Record<AccessCommand, ByVerb>> = {
-  user: {
-    add: 'NAME',
-    remove: 'NAME',
-    password: 'NAME',
-    key: 'NAME',
-    list: '',
-    show: 'NAME',
-  },
-  role: {
-    list: '',
-    grant: 'USER ROLE',
-    revoke: 'USER ROLE',
-    allow: 'ROLE RESOURCE r|w|rw',
-    disallow: 'ROLE RESOURCE r|w|rw',
-  },
-  auth: {
-    status: '',
-    enable: '[NAMESPACE]',
-    disable: '[NAMESPACE]',
-    log: '',
-    'revoke-tokens': '',
-  },
+const GENERATE = { generate: switchFlag('generate a password and print it once') }
+const KEY_FLAGS = {
+  days: valueFlag('NUMBER', 'days until the key expires; default: never'),
+  note: valueFlag('TEXT', 'description of the key'),
 }
+const CREDENTIALS = `  On the server's host, run cairn as root or as the server's user, which needs
+  no credentials and ignores CAIRN_KEY. Otherwise, set CAIRN_KEY to an API key.
+`
 
-export function verbsOf(command: AccessCommand): readonly string[] {
-  return Object.keys(ARGUMENTS[command])
-}
-
-const OUTPUT = { output: FORMATS }
-
-export const ACCESS_FLAGS: Readonly<Record<AccessCommand, Flags>> = {
-  user: {
-    admin: BOOLEAN_VALUES,
-    role: undefined,
-    generate: BOOLEAN_VALUES,
-    'without-password': BOOLEAN_VALUES,
-    days: undefined,
-    note: undefined,
-    'remove-key': undefined,
-    ...OUTPUT,
+const USER = defineNoun({
+  name: 'user',
+  summary: 'users and their passwords',
+  subcommands: {
+    list: { synopsis: '', summary: 'list all users' },
+    show: { synopsis: 'USER', summary: 'show a user and its API keys' },
+    add: {
+      synopsis: 'NAME',
+      summary: 'create a user for a person or an application',
+      flags: {
+        admin: switchFlag('grant all permissions'),
+        role: valueFlag('ROLE', 'grant a role, such as client@prod'),
+        ...GENERATE,
+        'without-password': switchFlag('the user can use only API keys'),
+      },
+    },
+    set: {
+      synopsis: 'USER',
+      summary: 'change the password and revoke the login tokens of the old one',
+      flags: { password: switchFlag('read the new password'), ...GENERATE },
+      needsOneOf: ['password', 'generate'],
+    },
+    delete: {
+      synopsis: 'USER',
+      summary: 'delete a user with its login tokens and API keys',
+      flags: YES_FLAG,
+    },
+    remove: { synopsis: 'NAME' },
+    password: { synopsis: 'NAME', flags: GENERATE },
+    key: { synopsis: 'NAME', flags: { ...KEY_FLAGS, 'remove-key': valueFlag('ID', '') } },
   },
-  role: OUTPUT,
-  auth: { yes: BOOLEAN_VALUES, limit: undefined, ...OUTPUT },
-}
+  lenientVerbs: ['list', 'show', 'add', 'remove', 'password', 'key'],
+  notes: `  add and set prompt for the password on a terminal, and otherwise read one line
+  from standard input. If it is empty, a random one is generated and printed.
+  To change a user's roles, use cairn role grant and cairn role revoke.
 
-export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
-  user: {
-    usage: 'user SUBCOMMAND ...',
-    summary: 'manage users: add, remove, password, key, list, show',
-    details: `  add NAME        create a user for a person or an application
-                    --admin                grant all permissions
-                    --role ROLE            grant a role, such as client@prod
-  remove NAME     delete a user and revoke its login tokens and API keys
-  password NAME   change the password and revoke the login tokens of the old one
-  key NAME        create an API key and print it once. Applications use the key as a
-                  password, scripts as a bearer token (Authorization: Bearer KEY)
-                    --days NUMBER          days until the key expires; default: never
-                    --note TEXT            description of the key
-                    --remove-key ID        revoke a key. cairn user show lists the IDs,
-                                           and each key starts with cairn_ID_
-  list            list all users
-  show NAME       show a user and its API keys
+${CREDENTIALS}`,
+})
 
-  add and password prompt for the password on a terminal, and otherwise read one line from
-  standard input. If the password is empty, a random one is generated and printed once.
-  --generate             generate a password without prompting
-  --without-password     create a user that can use only API keys
-  -o, --output table|json|yaml
-
-  On the server's host, run cairn as root or as the server's user, which needs no
-  credentials and ignores CAIRN_KEY. Otherwise, set that variable to an API key.
-`,
+const ROLE = defineNoun({
+  name: 'role',
+  summary: 'roles with their permissions and users',
+  subcommands: {
+    list: { synopsis: '', summary: 'list roles with their permissions and users' },
+    show: { synopsis: 'ROLE', summary: 'show the permissions and users of a role' },
+    grant: { synopsis: 'USER ROLE', summary: 'grant a role to a user' },
+    revoke: { synopsis: 'USER ROLE', summary: 'revoke a role from a user' },
+    allow: {
+      synopsis: 'ROLE RESOURCE r|w|rw',
+      summary: 'add a permission, and create the role if necessary',
+    },
+    disallow: { synopsis: 'ROLE RESOURCE r|w|rw', summary: 'remove a permission from a role' },
+    delete: {
+      synopsis: 'ROLE',
+      summary: 'revoke a role from all users and delete it',
+      flags: YES_FLAG,
+    },
   },
-  role: {
-    usage: 'role SUBCOMMAND ...',
-    summary: 'manage roles: list, grant, revoke, allow, disallow',
-    details: `  list                            list roles with their permissions and users
-  grant USER ROLE                 grant a role to a user
-  revoke USER ROLE                revoke a role from a user
-  allow ROLE RESOURCE r|w|rw      add a read, write or read-write permission to a role
-  disallow ROLE RESOURCE r|w|rw   remove a permission from a role
-
-  Built-in roles, where prod can be any namespace:
+  notes: `  Built-in roles, where prod can be any namespace ID:
     client@prod     register and discover services and read configs in prod
     reader@prod     read everything in prod
     writer@prod     read and write everything in prod
     admin           all permissions
     metrics         read /metrics
 
-  RESOURCE is NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID, where *
-  matches any text:
+  RESOURCE is NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID,
+  where * matches any text:
     cairn role allow deploy 'prod:*:config/*' rw
     cairn role allow auditor '*:*:*' r
-
-  -o, --output table|json|yaml
 `,
-  },
-  auth: {
-    usage: 'auth [SUBCOMMAND ...]',
-    summary: 'manage authentication: status, enable, disable and more',
-    details: `  status                show whether authentication is enabled, which clients rely on
-                        anonymous access, and which were denied (default subcommand)
-  enable [NAMESPACE]    require authentication in one namespace or in all
-                          --yes             proceed even if clients have relied on
-                                            anonymous access in the last 10 minutes
-  disable [NAMESPACE]   allow full access without credentials in one namespace or in all
-  log                   show the audit log of changes to users, permissions, namespaces
-                        and Nacos switches, newest first; 1000 entries are retained
-                          --limit NUMBER    maximum number of entries
-  revoke-tokens         revoke the login tokens of all users; passwords and API keys
-                        remain valid
+})
 
-  -o, --output table|json|yaml
-`,
+const KEY = defineNoun({
+  name: 'key',
+  summary: 'API keys for scripts and applications',
+  subcommands: {
+    list: { synopsis: '[USER]', summary: 'list API keys, without their secrets' },
+    add: { synopsis: 'USER', summary: 'create an API key and print it once', flags: KEY_FLAGS },
+    delete: { synopsis: 'ID', summary: 'revoke an API key', flags: YES_FLAG },
   },
+  notes: `  A key starts with cairn_ID_. Applications use it as a password, and scripts as
+  a bearer token (Authorization: Bearer KEY).
+
+${CREDENTIALS}`,
+})
+
+const AUTH = defineNoun({
+  name: 'auth',
+  summary: 'turn authentication on or off, and read the audit log',
+  subcommands: {
+    status: {
+      synopsis: '',
+      summary: 'show whether authentication is enabled, and anonymous and denied clients (default)',
+    },
+    enable: {
+      synopsis: '[NAMESPACE]',
+      summary: 'require authentication in one namespace or in all',
+      flags: {
+        yes: switchFlag('even if clients have relied on anonymous access in the last 10 minutes'),
+      },
+    },
+    disable: {
+      synopsis: '[NAMESPACE]',
+      summary: 'allow full access without credentials in one namespace or in all',
+    },
+    log: {
+      synopsis: '',
+      summary: 'show the last 1000 changes to users, permissions, namespaces and Nacos switches',
+      flags: { limit: valueFlag('NUMBER', 'maximum number of entries') },
+    },
+    'revoke-tokens': {
+      synopsis: '',
+      summary: 'revoke all login tokens; passwords and API keys remain valid',
+    },
+  },
+  lenientVerbs: ['status', 'enable', 'disable', 'log', 'revoke-tokens'],
+})
+
+export const ACCESS_NOUNS: Readonly<Record<AccessCommand, Noun>> = {
+  user: USER,
+  role: ROLE,
+  key: KEY,
+  auth: AUTH,
 }
 
-/** The parsed arguments of `cairn user`, `cairn role` or `cairn auth`. */
-export interface AccessArgs {
+export interface AccessArgs extends Omit<NounArgs, 'verb'> {
   /** The command and subcommand, such as `user add`. */
   readonly action: string
-  readonly positionals: readonly string[]
-  readonly flags: ReadonlyMap<string, string>
-  readonly output: Format
 }
 
-/**
- * Parses the arguments of `cairn user`, `cairn role` or `cairn auth`. Returns an error message if
- * they are invalid.
- */
+/** Parses the arguments of a command that controls access, or returns an error message. */
 export function parseAccessCommand(
   command: AccessCommand,
   [name = command === 'auth' ? 'status' : '', ...positionals]: readonly string[],
   flags: ReadonlyMap<string, string>,
 ): AccessArgs | string {
-  const verbs = ARGUMENTS[command]
-  const synopsis = Object.hasOwn(verbs, name) ? verbs[name] : undefined
-  if (synopsis === undefined) return unknownVerbMessage(command, name, verbsOf(command))
   const action = `${command} ${name}`
-  const error = checkArguments(action, synopsis, positionals, ACCESS_FLAGS[command], flags)
-  if (error !== undefined) return error
-  return { action, positionals, flags, output: formatIn(flags) }
+  if (flags.has('password') && positionals.length > 1) {
+    return '--password takes no value: type the password at the prompt, or pipe it to the command'
+  }
+  if (action === 'user set' && (flags.has('role') || flags.has('admin'))) {
+    return 'to change roles, use cairn role grant USER ROLE or cairn role revoke USER ROLE'
+  }
+  const args = parseNoun(ACCESS_NOUNS[command], [name, ...positionals], flags)
+  return typeof args === 'string' ? args : { ...args, action }
 }

@@ -52,7 +52,7 @@ export async function checkBridge(args: CheckArgs, context: CommandContext): Pro
       for (const url of splitServers(target.url))
         rows.push(...(await checkServer({ ...target, ...args.grpc, url })))
     }
-    context.write(formatRows(rows.map(rowOf), 'table', { what: 'check', found: 'result' }))
+    context.write(formatRows(rows.map(rowOf), args.output, { what: 'check', found: 'result' }))
     return rows.every(({ advice }) => advice === undefined) ? 0 : 1
   } finally {
     release()

@@ -26,12 +26,13 @@ export const BRIDGE_HELP: CommandHelp = {
   summary: 'inspect bridges to running Nacos servers: status, check',
   details: `  status        show each bridge's connection state, its imported and exported totals,
                 and the clients that still subscribe to the remote registry
-                  -o table|json|yaml
   check [URL]   test the connection to a Nacos server, without changing any data.
                 Without URL, test the bridges in this host's settings file
                   --username NAME    Nacos user; set NACOS_PASSWORD or --password too
                   --grpc-port PORT   gRPC port, if not the HTTP port plus 1000
                   --grpc-tls on|off  whether gRPC uses TLS, if it differs from the URL
+
+  -o, --output table|json|yaml
 
   To configure a bridge, add a section [bridge.NAME] with url = "http://HOST:8848".
 `,
@@ -47,6 +48,7 @@ export type BridgeArgs =
       readonly username: string
       readonly password: string
       readonly grpc: GrpcOptions
+      readonly output: Format
     }
 
 /** Parses the arguments of `cairn bridge`. Returns an error message if they are invalid. */
@@ -67,5 +69,12 @@ export function parseBridgeCommand(
   if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not valid UTF-8'
   const grpc = parseGrpcFlags(flags)
   if (typeof grpc === 'string') return grpc
-  return { verb, url: positionals[0], username: flags.get('username') ?? '', password, grpc }
+  return {
+    verb,
+    url: positionals[0],
+    username: flags.get('username') ?? '',
+    password,
+    grpc,
+    output: formatIn(flags),
+  }
 }

@@ -16,6 +16,8 @@ import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-outpu
 import { runGray } from './gray.ts'
 import type { ConfigArgs } from './usage.ts'
 import { syncToFile, watchConfig } from './watch.ts'
+import { ChangeReport, existsError, notFoundError } from '../changes.ts'
+import { deleteConfig, showConfig, updateAttributes } from './details.ts'
 
 const PAGE_SIZE = 500
 const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
@@ -26,7 +28,7 @@ const PRESERVED_FIELDS = ['type', 'desc', 'use', 'effect', 'schema', 'encryptedD
 
 type ConfigContext = Omit<ClientCommandContext, 'zone'>
 
-interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr'> {
+interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr' | 'ask'> {
   readonly api: ConfigApi
   readonly args: ConfigArgs
   readonly print: (rows: readonly OutputRow[]) => void
@@ -35,10 +37,10 @@ interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr'> {
 /** Runs `cairn config` and returns the exit code. */
 export function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
   if (args.verb === 'watch' && args.sync !== undefined) return syncToFile(args, args.sync, context)
-  const { url, write, writeStderr } = context
+  const { url, write, writeStderr, ask } = context
   const api = new ConfigApi(url, args.namespace, args.group)
   const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output, HEADINGS))
-  return HANDLERS[args.verb]({ api, args, write, writeStderr, print }, ...args.positionals)
+  return HANDLERS[args.verb]({ api, args, write, writeStderr, ask, print }, ...args.positionals)
 }
 
 type VerbHandler = (context: VerbContext, first: string, second: string) => Promise<number>
@@ -51,11 +53,24 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     else print([{ ...rowOf(config), content }])
     return 0
   },
+  show: showConfig,
+  delete: deleteConfig,
+  async add(context, dataId, file) {
+    if (await context.api.find(dataId)) throw existsError('config', dataId)
+    return HANDLERS.set(context, dataId, file)
+  },
   async set(context, dataId, file) {
+    if (file === '' && Object.keys(context.args.attributes).length > 0) {
+      return new ChangeReport(context.args, context)
+        .add(...(await updateAttributes(context, dataId)))
+        .finish()
+    }
     const { type } = context.args
     const content = readUtf8File(file)
     const published = await publish(context, dataId, content, type === undefined ? {} : { type })
     await warnOfSyntax(context, { dataId, file }, asString(published['type']), content)
+    for (const change of await updateAttributes(context, dataId))
+      context.writeStderr(`${sanitizeForTerminal(change)}\n`)
     return 0
   },
   async list({ api, args, print, writeStderr }, pattern) {
@@ -136,7 +151,7 @@ async function warnOfSyntax(
 async function requireConfig(api: ConfigApi, dataId: string): Promise<JsonObject> {
   const config = await api.find(dataId)
   if (config !== undefined) return config
-  throw new CairnError('not_found', `config ${dataId} not found in ${api.scopeLabel}`)
+  throw notFoundError('config', dataId, ` in ${api.scopeLabel}`)
 }
 
 /**

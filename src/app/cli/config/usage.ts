@@ -1,82 +1,97 @@
-import {
-  BOOLEAN_VALUES,
-  formatIn,
-  FORMATS,
-  checkArguments,
-  unknownVerbMessage,
-  type Format,
-} from '../flags.ts'
+import type { Format } from '../flags.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
-import type { CommandUsage } from '../command-types.ts'
+import {
+  choiceFlag,
+  defineNoun,
+  parseNoun,
+  SCOPE_FLAGS,
+  switchFlag,
+  valueFlag,
+  YES_FLAG,
+  type Noun,
+} from '../nouns.ts'
 import { GRAY_FLAGS, parseGrayCommand, type GrayArgs } from './gray-usage.ts'
 
-/** The positional arguments of each subcommand. Those in brackets are optional. */
-const ARGUMENTS = {
-  get: 'DATAID',
-  set: 'DATAID FILE',
-  list: '[PATTERN]',
-  diff: 'DATAID FILE',
-  history: 'DATAID',
-  rollback: 'DATAID VERSION',
-  export: 'FILE [PATTERN]',
-  import: 'FILE',
-  watch: 'DATAID',
-  gray: 'SUBCOMMAND DATAID [FILE]',
-} as const
+const RELEASED_VERBS = [
+  'get',
+  'set',
+  'list',
+  'diff',
+  'history',
+  'rollback',
+  'export',
+  'import',
+  'watch',
+  'gray',
+] as const
+type Verb = (typeof RELEASED_VERBS)[number] | 'show' | 'add' | 'delete'
 
-type Verb = keyof typeof ARGUMENTS
-const VERBS: readonly string[] = Object.keys(ARGUMENTS)
-
-export const CONFIG_USAGE: CommandUsage = {
-  usage: 'config SUBCOMMAND ...',
-  summary: 'read and change configs: get, set, list, diff and more',
-  verbs: VERBS,
-  flags: {
-    namespace: undefined,
-    group: undefined,
-    type: CONTENT_TYPES,
-    output: FORMATS,
-    policy: ['abort', 'skip', 'overwrite'],
-    to: undefined,
-    check: undefined,
-    run: undefined,
-    once: BOOLEAN_VALUES,
-    timeout: undefined,
-    tag: undefined,
-    ips: undefined,
-    beta: BOOLEAN_VALUES,
-    force: BOOLEAN_VALUES,
-  },
-  details: `  get DATAID              print the content
-  set DATAID FILE         publish a file; - is standard input
-  list [PATTERN]          list data IDs, types and MD5 hashes; * matches any text
-  diff DATAID FILE        show what publishing the file would change
-  history DATAID          list versions with author, time and message, newest first
-  rollback DATAID VERSION republish an earlier version
-  export FILE [PATTERN]   export configs to a zip file that Nacos can also import
-  import FILE             import configs from a zip file
-  watch DATAID            print one line for each change until interrupted
-  gray start DATAID FILE  publish a file to some clients only; needs --tag or --ips
-  gray show DATAID        list gray releases; with --tag or --beta, print the content
-  gray stop DATAID        return the clients to the formal release; needs --tag or --beta
-  gray promote DATAID     publish a gray release to all clients; needs --tag or --beta
-
-  --namespace ID, --group NAME     default: public and DEFAULT_GROUP
-  --type TYPE                      for set: json, yaml, toml, properties, xml, html, text
-  --policy abort|skip|overwrite    for import, if a config exists; default: abort
-  --to FILE                        for watch: keep the content in FILE
-  --check COMMAND                  with --to: change FILE only if COMMAND accepts $NEW_FILE
-  --run COMMAND                    with --to: run COMMAND in sh after each change of FILE
-  --timeout DURATION               time limit of each COMMAND; default: 60s
-  --once                           with --to: update FILE once and exit
-  --tag TAG                        for gray: clients with the label Vipserver-Tag=TAG
-  --ips ADDRESS,...                for gray start: clients at these addresses (beta release)
-  --beta                           for gray: the release that --ips started
-  --force                          for gray promote: overwrite what was published meanwhile
-  -o, --output table|json|yaml
-`,
+const TYPE = { type: { value: 'TYPE', text: CONTENT_TYPES.join(', '), choices: CONTENT_TYPES } }
+const ATTRIBUTES = {
+  description: valueFlag('TEXT', ''),
+  app: valueFlag('NAME', 'the application that the config belongs to'),
+  labels: valueFlag('TAG,...', "Nacos' config tags"),
 }
+
+export const CONFIG_USAGE: Noun<Verb> = defineNoun({
+  name: 'config',
+  summary: 'configs of applications, with versions and gray releases',
+  subcommands: {
+    list: { synopsis: '[PATTERN]', summary: 'list the configs of a namespace' },
+    show: { synopsis: 'DATAID', summary: 'describe a config' },
+    get: { synopsis: 'DATAID', summary: 'print the content' },
+    add: {
+      synopsis: 'NAME FILE',
+      summary: 'publish a file as a new config',
+      flags: { ...TYPE, ...ATTRIBUTES },
+    },
+    set: {
+      synopsis: 'DATAID [FILE]',
+      summary: 'publish a file, or change only attributes',
+      flags: { ...TYPE, ...ATTRIBUTES },
+    },
+    delete: { synopsis: 'DATAID', summary: 'delete a config; its history stays', flags: YES_FLAG },
+    diff: { synopsis: 'DATAID FILE', summary: 'show what publishing the file would change' },
+    history: { synopsis: 'DATAID', summary: 'list versions with author, time and message' },
+    rollback: { synopsis: 'DATAID VERSION', summary: 'republish an earlier version' },
+    export: { synopsis: 'FILE [PATTERN]', summary: 'write a zip file that Nacos can also import' },
+    import: {
+      synopsis: 'FILE',
+      summary: 'import configs from a zip file',
+      flags: {
+        policy: choiceFlag(['abort', 'skip', 'overwrite'], 'if a config exists; default: abort'),
+      },
+    },
+    watch: {
+      synopsis: 'DATAID',
+      summary: 'print one line for each change until interrupted',
+      flags: {
+        to: valueFlag('FILE', 'keep the content in FILE'),
+        check: valueFlag('COMMAND', 'change FILE only if COMMAND accepts $NEW_FILE'),
+        run: valueFlag('COMMAND', 'run COMMAND in sh after each change of FILE'),
+        timeout: valueFlag('DURATION', 'time limit of each COMMAND; default: 60s'),
+        once: switchFlag('update FILE once and exit'),
+      },
+    },
+    gray: {
+      synopsis: 'start|show|stop|promote DATAID [FILE]',
+      summary:
+        'publish a file to some clients only, show or stop that release, or publish it to all',
+      flags: {
+        tag: valueFlag('TAG', 'clients with the label Vipserver-Tag=TAG'),
+        ips: valueFlag('ADDRESS,...', 'start: clients at these addresses (beta release)'),
+        beta: switchFlag('the release that --ips started'),
+        force: switchFlag('promote: overwrite what was published meanwhile'),
+      },
+    },
+  },
+  commonFlags: SCOPE_FLAGS,
+  lenientVerbs: RELEASED_VERBS,
+  notes: `  The FILE - is standard input. In PATTERN, * matches any text. For watch and
+  import, --namespace takes only an ID.
+`,
+})
 
 const DEFAULT_TIMEOUT = '60s'
 const TIMEOUT_MAX_MS = 86_400_000
@@ -102,6 +117,9 @@ export interface ConfigArgs {
   readonly group: string | undefined
   readonly type: string | undefined
   readonly policy: string
+  /** The values of `--description`, `--app` and `--labels`. */
+  readonly attributes: Readonly<Record<string, string>>
+  readonly mayAsk: boolean
   readonly sync: SyncOptions | undefined
   readonly gray: GrayArgs | undefined
   readonly output: Format
@@ -112,26 +130,25 @@ export function parseConfigCommand(
   [name = '', ...positionals]: readonly string[],
   flags: ReadonlyMap<string, string>,
 ): ConfigArgs | string {
-  if (!isVerb(name)) return unknownVerbMessage('config', name, VERBS)
   const gray =
     name === 'gray' ? parseGrayCommand(positionals, CONFIG_USAGE.flags, flags) : undefined
   if (typeof gray === 'string') return gray
   // Ignoring such a flag would publish to all clients what was meant for a few.
   const grayFlag = GRAY_FLAGS.find((flag) => gray === undefined && flags.has(flag))
   if (grayFlag !== undefined) return `--${grayFlag} applies only to config gray`
-  const error = checkArguments(
-    `config ${name}`,
-    ARGUMENTS[name],
-    positionals,
-    CONFIG_USAGE.flags,
-    flags,
-  )
-  if (error !== undefined) return error
-  const sync = parseSyncOptions(name, flags)
+  const args = parseNoun(CONFIG_USAGE, [name, ...positionals], flags)
+  if (typeof args === 'string') return args
+  const attributes = [...flags].filter(([flag]) => flag in ATTRIBUTES)
+  if (name === 'set' && positionals.length < 2 && (attributes.length === 0 || flags.has('type'))) {
+    return 'usage: cairn config set DATAID FILE'
+  }
+  const sync = parseSyncOptions(args.verb, flags)
   if (typeof sync === 'string') return sync
   const [first = '', second = ''] = positionals
   return {
-    verb: name,
+    verb: args.verb,
+    mayAsk: args.mayAsk,
+    attributes: Object.fromEntries(attributes),
     positionals: [first, second],
     namespace: flags.get('namespace') ?? '',
     group: flags.get('group'),
@@ -139,7 +156,7 @@ export function parseConfigCommand(
     policy: flags.get('policy') ?? 'abort',
     sync,
     gray,
-    output: formatIn(flags),
+    output: args.output,
   }
 }
 
@@ -162,8 +179,4 @@ function parseSyncOptions(
     return { file, check, command, timeoutMs, isOnce: once === 'true' }
   }
   return `--timeout must be a duration of at most 24h, such as 30s, not "${timeout}"`
-}
-
-function isVerb(name: string): name is Verb {
-  return Object.hasOwn(ARGUMENTS, name)
 }

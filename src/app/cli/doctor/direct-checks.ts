@@ -39,13 +39,27 @@ export async function probeName(server: DnsAddress, name: string): Promise<Probe
   return { query: v6, response: await queryDns(server, v6) }
 }
 
-/** Reports what the server returns for the name that the user passed. */
-export function checkName({ query: { name }, response }: Probe, zone: string): Finding {
+/** Reports what the server returns for the name that the user passed, and may have forwarded. */
+export function checkName(
+  { query: { name }, response }: Probe,
+  zone: string,
+  upstreams: readonly string[],
+): Finding {
   if (hasRecords(response)) {
     const records = response.records.map(({ data }) => data).join(', ')
     return ok('name', `the server returns ${records} for ${name}`)
   }
   const message = `the server returns ${describeResponse(response)} for ${name}`
-  const hint = name.endsWith(`.${zone}`) ? '' : `The names of services end with .${zone}. `
+  if (upstreams.length > 0) {
+    return fail(
+      'name',
+      message,
+      `Its zone is forwarded to ${upstreams.join(', ')}. Check the name there.`,
+    )
+  }
+  // Only these codes can result from a wrong suffix. SERVFAIL is the failure of an upstream server.
+  const isUnknown = response.rcode === 'NXDOMAIN' || response.rcode === 'REFUSED'
+  const hint =
+    !isUnknown || name.endsWith(`.${zone}`) ? '' : `The names of services end with .${zone}. `
   return fail('name', message, `${hint}For the cause, run: cairn why ${name}`)
 }

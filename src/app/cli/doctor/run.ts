@@ -1,7 +1,8 @@
 import { lookup } from 'node:dns/promises'
 import type { Me } from '../../../api/administration.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
-import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
 import { localServerUrl } from '../backup.ts'
 import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
@@ -84,7 +85,7 @@ async function checkDns(
     members = own.response.records.map(({ data }) => ({ ...server, host: data }))
     findings.push(...(await checkLiveMembers(server, zone, me)))
     probe = name === undefined ? undefined : await probeName(server, name)
-    if (probe !== undefined) findings.push(checkName(probe, zone))
+    if (probe !== undefined) findings.push(checkName(probe, zone, await findUpstreams(url, probe)))
     if (name !== undefined && me !== undefined) findings.push(...(await checkStatus(url, name)))
     if (probe === undefined || !hasRecords(probe.response)) {
       const candidates = [await probeService(url, me, server), own]
@@ -102,6 +103,15 @@ async function checkDns(
     ? skip('lookup', 'fix the failures above first')
     : await checkLookup(args.name ?? probe?.query.name, setup)
   return [...findings, real, checkFailover(setup, Number(me?.members) > 1), ...outside]
+}
+
+/** Returns the upstream servers of a name without records, if `dns.forward_zones` covers it. */
+async function findUpstreams(url: string, { query, response }: Probe): Promise<readonly string[]> {
+  if (hasRecords(response)) return []
+  const route = `/cairn/v1/dns/explain?name=${encodeURIComponent(query.name)}&type=${query.type}`
+  const explanation = await getJson<DnsExplainResponse>(url, route).catch(() => undefined)
+  const { suffix, servers } = asObject<DnsExplainResponse['forwarded']>(explanation?.forwarded)
+  return suffix === '.' ? [] : asStrings(servers)
 }
 
 /** Returns the DNS port that the server reports, or else the most likely one. */

@@ -144,7 +144,7 @@ function checkKey(url: string, { name, isOpen }: Unvalidated<Me>): Finding {
     const advice = 'Check that server.data_dir matches the running server.'
     return fail('credentials', 'the server rejects the key in the data directory', advice)
   }
-  const advice = 'An administrator can create a new one: cairn user key USER'
+  const advice = 'An administrator can create a new one: cairn key add USER'
   return fail('credentials', 'the API key in CAIRN_KEY is invalid or has expired', advice)
 }
 

@@ -45,7 +45,7 @@ export function parseDoctorCommand(
   })
   const invalid = [name, outside].find((text) => text !== undefined && !DNS_NAME.test(text))
   if (invalid !== undefined) {
-    return `${JSON.stringify(invalid)} is not a DNS name; cairn services lists each service's name`
+    return `${JSON.stringify(invalid)} is not a DNS name; cairn service list shows the names`
   }
   const address = flags.get('dns-server')
   const dnsServer = address === undefined ? undefined : splitHostAndPort(address)

@@ -45,7 +45,10 @@ export async function findAliasWarnings(
   return asObjects<VisibleNamespace>(namespaces)
     .map(({ id, dnsLabel }) => [asString(id), asString(dnsLabel)] as const)
     .filter(([id, alias]) => alias !== '' && ids.includes(id))
-    .map(([id, alias]) => `a DNS alias is not imported; run: cairn namespace alias ${id} ${alias}`)
+    .map(
+      ([id, alias]) =>
+        `a DNS alias is not imported; run: cairn namespace set ${id} --alias ${alias}`,
+    )
 }
 
 function isNacosCheck({ check, hasPassword }: Readonly<Record<string, unknown>>): boolean {

@@ -9,7 +9,7 @@ import type { ImportReport } from './report.ts'
 // The import deletes nothing, because Cairn cannot tell what was removed in Nacos from what was
 // added in Cairn. It names the differences instead.
 
-const KEPT = 'which Nacos does not have. Use cairn policy to remove obsolete keys'
+const KEPT = 'which Nacos does not have. Use cairn service set to remove obsolete keys'
 
 export function instanceLabel({ ip, port, clusterName }: Form): string {
   return `${formatAddress(ip ?? '', port ?? '')} in ${clusterName}`
@@ -27,13 +27,13 @@ export function warnOfServiceSurplus(
 ): void {
   const labels = new Set(copied?.instances.map(instanceLabel))
   for (const label of new Set(existing.instances.map(instanceLabel)).difference(labels)) {
-    const remedy = 'cairn deregister. Keep it if its application has moved to Cairn'
+    const remedy = 'cairn instance delete. Keep it if its application has moved to Cairn'
     report.warnOfSurplus(`instance ${path} ${label}`, remedy)
   }
   const clusters = new Set(copied?.clusters.map(({ clusterName }) => clusterName))
   for (const { clusterName } of existing.clusters.filter(hasChecks)) {
     if (clusters.has(clusterName)) continue
-    report.warnOfSurplus(`the health check of cluster ${path} ${clusterName}`, 'cairn policy')
+    report.warnOfSurplus(`the health check of cluster ${path} ${clusterName}`, 'cairn service set')
   }
   const sourceMetadata = metadataOf(copied?.settings)
   const keys = Object.keys(dnsMetadataOf(existing.settings))

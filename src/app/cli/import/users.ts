@@ -175,7 +175,7 @@ class AccountCopier {
     for (const [name, { imported, roles }] of this.#users) {
       if (imported !== true) continue
       if (!this.#initial.sourceUsers.has(name)) {
-        this.#report.warnOfSurplus(`imported user ${name}`, `cairn user remove ${name}`)
+        this.#report.warnOfSurplus(`imported user ${name}`, `cairn user delete ${name}`)
         continue
       }
       for (const role of asStrings(roles)) {
@@ -244,7 +244,7 @@ async function createUser(
   const isLdap = username.startsWith(LDAP_PREFIX)
   const hash = isLdap ? '' : sourceHash
   await to.postCairn('users', { username, hash, imported: 'true' })
-  const command = `cairn user password ${username}`
+  const command = `cairn user set ${username} --password`
   if (hash === '') {
     const why = isLdap ? 'Cairn does not support LDAP' : 'Nacos did not return its hash'
     report.warn(`user ${username} has no password, because ${why}. Set one: ${command}`)
@@ -261,7 +261,7 @@ function warnOfNewPassword(user: Unvalidated<User>, hash: string, report: Import
   const change = user.importedSalt === undefined ? 'may have' : 'has'
   report.warn(
     `user ${name} ${change} a newer password in Nacos, which is not imported. ` +
-      `Unless you have set it in Cairn, do so: cairn user password ${name}`,
+      `Unless you have set it in Cairn, do so: cairn user set ${name} --password`,
   )
 }
 
@@ -275,7 +275,7 @@ function warnOfLdapPasswords(users: readonly Unvalidated<User>[], report: Import
     if (!name.startsWith(LDAP_PREFIX) || user['password'] !== true) continue
     report.warn(
       `user ${name} may have the default password of Nacos from an earlier import. ` +
-        `Unless you have changed it, do so: cairn user password ${name}`,
+        `Unless you have changed it, do so: cairn user set ${name} --password`,
     )
   }
 }

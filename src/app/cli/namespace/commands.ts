@@ -1,37 +1,193 @@
-import type { NamespaceAliasResponse } from '../../../api/administration.ts'
-import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asString } from '../../../kernel/json.ts'
-import { callCairnApi, fetchVisibleNamespaces } from '../../remote/api-client.ts'
+import type { Me, NamespaceAliasResponse, VisibleNamespace } from '../../../api/administration.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import {
+  callCairnApi,
+  callNacosApi,
+  fetchVisibleNamespaces,
+  getCairnApi,
+} from '../../remote/api-client.ts'
+import {
+  ChangeReport,
+  confirm,
+  countOf,
+  describeChange,
+  describeChanges,
+  existsError,
+  notFoundError,
+  warn,
+} from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { formatRows, sanitizeForTerminal } from '../format-output.ts'
-import type { NamespaceArgs } from './usage.ts'
+import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
+import type { NounArgs } from '../nouns.ts'
+import { hasCode } from '../services/lookups.ts'
+import { resolveNamespace } from './lookup.ts'
+import type { NamespaceVerb } from './usage.ts'
+
+const ROUTE = 'admin/core/namespace'
+
+type VerbHandler = (args: NounArgs, context: ClientCommandContext) => Promise<number>
+
+interface NamespaceInfo extends Readonly<Record<'id' | 'name' | 'description' | 'alias', string>> {
+  readonly strict: boolean
+  readonly services: number
+  readonly configs: number
+  /** False if the namespace exists only because services or configs use its ID. */
+  readonly isDeclared: boolean
+}
 
 /** Runs `cairn namespace`, and returns the exit code. */
-export async function runNamespace(
-  { verb, namespace, alias, output }: NamespaceArgs,
-  { url, write, writeStderr }: ClientCommandContext,
+export function runNamespace(
+  args: NounArgs<NamespaceVerb>,
+  context: ClientCommandContext,
 ): Promise<number> {
-  const all = await fetchVisibleNamespaces(url)
-  if (verb === 'list') {
+  return HANDLERS[args.verb](args, context)
+}
+
+const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
+  async list({ output }, { url, write }) {
+    const all = await fetchVisibleNamespaces(url)
     const rows = all.map(({ name, id, dnsLabel = '', services, configs }) => {
       return { name, id, alias: dnsLabel, services, configs }
     })
     write(formatRows(rows, output))
     return 0
+  },
+  async show(args, { url, write }) {
+    const { isDeclared: _, ...fields } = await requireNamespace(args, url)
+    write(formatObject(fields, args.output))
+    return 0
+  },
+  async add(args, context) {
+    const [id = ''] = args.positionals
+    if (id === '') throw invalid('a namespace needs an ID')
+    const { name = id, description = '' } = Object.fromEntries(args.flags)
+    const existing = await findNamespace(context.url, await resolveNamespace(context.url, id))
+    if (existing?.isDeclared) throw existsError('namespace', id)
+    const form = { namespaceId: id, namespaceName: name, namespaceDesc: description }
+    await callNacosApi(context.url, 'POST', ROUTE, form)
+    const report = new ChangeReport(args, context).add(`created the namespace ${id}`)
+    return update(await requireNamespace(args, context.url), args, context, report)
+  },
+  async set(args, context) {
+    const before = await requireNamespace(args, context.url)
+    const alias = args.flags.get('alias')?.toLowerCase() ?? before.alias
+    if (before.alias !== '' && alias !== before.alias) {
+      warn(context, `names with ${before.alias} would no longer resolve`)
+      await confirm(args, context, 'Continue?')
+    }
+    return update(before, args, context, new ChangeReport(args, context))
+  },
+  async delete(args, context) {
+    const { id, name, alias, services, configs } = await requireNamespace(args, context.url)
+    if (id === 'public') throw invalid('the namespace public is built in and cannot be deleted')
+    if (services + configs > 0) {
+      const content = `${countOf(services, 'service')} and ${countOf(configs, 'config')}`
+      const list = `cairn ${services > 0 ? 'service' : 'config'} list --namespace ${id}`
+      throw new CairnError(
+        'conflict',
+        `namespace ${name} has ${content}; delete them first: ${list}`,
+      )
+    }
+    await confirm(args, context, `Delete the namespace ${name}?`)
+    const report = new ChangeReport(args, context)
+    if (alias !== '')
+      report.add(describeChange('alias', alias, (await putAlias(context.url, id, '')).alias))
+    await callNacosApi(context.url, 'DELETE', ROUTE, { namespaceId: id })
+    return report.add(`deleted the namespace ${name}`).finish()
+  },
+  async alias({ positionals: [typed = '', label = ''], output }, { url, write, writeStderr }) {
+    const namespace = await resolveNamespace(url, typed)
+    const found = (await fetchVisibleNamespaces(url)).find(({ id }) => id === namespace)
+    const { alias, changed } = await putAlias(url, namespace, label)
+    const state = alias === '' ? 'no stored DNS alias' : `the DNS alias ${alias}`
+    const line = `${found?.name ?? namespace} has ${state}${changed ? '' : '; nothing changed'}`
+    if (output === 'table') write(`${sanitizeForTerminal(line)}\n`)
+    else write(formatRows([{ changed, namespace, alias }], output))
+    const before = found?.dnsAlias
+    if (changed && before !== undefined) writeStderr(`names with ${before} no longer resolve\n`)
+    return 0
+  },
+}
+
+async function update(
+  before: NamespaceInfo,
+  { flags }: NounArgs,
+  { url }: ClientCommandContext,
+  report: ChangeReport,
+): Promise<number> {
+  const namespaceId = before.id
+  const from = { name: before.name, description: before.description }
+  const {
+    name = from.name,
+    description = from.description,
+    alias,
+    strict,
+  } = Object.fromEntries(flags)
+  const changes = describeChanges(from, { name, description })
+  if (changes.length > 0) {
+    if (namespaceId === 'public')
+      throw invalid('the namespace public is built in and keeps its name')
+    const form = {
+      namespaceId,
+      namespaceName: name,
+      namespaceDesc: description,
+      expected: JSON.stringify(from),
+    }
+    await callNacosApi(url, before.isDeclared ? 'PUT' : 'POST', ROUTE, form)
+    report.add(...changes)
   }
-  const byId = all.filter(({ id }) => id === namespace)
-  const [found, other] = byId.length > 0 ? byId : all.filter(({ name }) => name === namespace)
-  if (other !== undefined) throw invalid(`several namespaces are named ${namespace}: use the ID`)
-  const form = { namespaceId: found?.id ?? namespace, alias }
+  if (alias !== undefined) {
+    report.add(
+      describeChange('alias', before.alias, (await putAlias(url, namespaceId, alias)).alias),
+    )
+  }
+  if (strict !== undefined) {
+    await callCairnApi(url, 'PUT', 'namespace/strict', { namespaceId, value: strict })
+    report.add(describeChange('strict', String(before.strict), strict))
+  }
+  return report.finish()
+}
+
+async function putAlias(
+  url: string,
+  namespaceId: string,
+  alias: string,
+): Promise<Omit<NamespaceAliasResponse, 'namespace'>> {
   const response = asObject<NamespaceAliasResponse>(
-    await callCairnApi(url, 'PUT', 'namespace/alias', form),
+    await callCairnApi(url, 'PUT', 'namespace/alias', { namespaceId, alias }),
   )
-  const [label, changed] = [asString(response.alias), response.changed === true]
-  const state = label === '' ? 'no stored DNS alias' : `the DNS alias ${label}`
-  const line = `${found?.name ?? namespace} has ${state}${changed ? '' : '; nothing changed'}`
-  if (output === 'table') write(`${sanitizeForTerminal(line)}\n`)
-  else write(formatRows([{ changed, namespace: form.namespaceId, alias: label }], output))
-  const before = found?.dnsAlias
-  if (changed && before !== undefined) writeStderr(`names with ${before} no longer resolve\n`)
-  return 0
+  return { alias: asString(response.alias), changed: response.changed === true }
+}
+
+async function requireNamespace(
+  { positionals: [name = ''] }: NounArgs,
+  url: string,
+): Promise<NamespaceInfo> {
+  const found = await findNamespace(url, await resolveNamespace(url, name))
+  if (found !== undefined) return found
+  // The server denies this request unless the caller sees all namespaces.
+  await getCairnApi(url, 'namespaces')
+  throw notFoundError('namespace', name)
+}
+
+async function findNamespace(url: string, id: string): Promise<NamespaceInfo | undefined> {
+  const { namespaces } = asObject<Me>(await getCairnApi(url, 'me'))
+  const found = asObjects<VisibleNamespace>(namespaces).find((other) => other.id === id)
+  if (found === undefined) return undefined
+  const stored = await callNacosApi(url, 'GET', ROUTE, { namespaceId: id }).catch(
+    (error: unknown) => {
+      if (!hasCode(error, 'not_found')) throw error
+    },
+  )
+  return {
+    name: asString(found.name),
+    id,
+    description: asString(asObject(stored)['namespaceDesc']),
+    alias: asString(found.dnsAlias),
+    strict: found.isStrict === true,
+    services: Number(found.services),
+    configs: Number(found.configs),
+    isDeclared: stored !== undefined,
+  }
 }

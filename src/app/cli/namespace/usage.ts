@@ -1,49 +1,53 @@
-import type { CommandUsage } from '../command-types.ts'
+import { BOOLEAN_VALUES, checkArguments } from '../flags.ts'
 import {
-  BOOLEAN_VALUES,
-  checkArguments,
-  formatIn,
-  FORMATS,
-  unknownVerbMessage,
-  type Format,
-} from '../flags.ts'
+  choiceFlag,
+  defineNoun,
+  parseNoun,
+  switchFlag,
+  valueFlag,
+  YES_FLAG,
+  type Noun,
+  type NounArgs,
+} from '../nouns.ts'
 
-const VERBS = ['list', 'alias'] as const
+export type NamespaceVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | 'alias'
 
-export const NAMESPACE_USAGE: CommandUsage = {
-  usage: 'namespace SUBCOMMAND ...',
-  summary: 'list namespaces, or give one a DNS alias: list, alias',
-  verbs: VERBS,
-  flags: { undo: BOOLEAN_VALUES, output: FORMATS },
-  details: `  list                      list the namespaces with their names, IDs and DNS aliases
-  alias NAMESPACE LABEL     let LABEL stand for the namespace's ID in DNS names, as in
-                            orders.default.LABEL.nacos; an earlier alias stops resolving
-  alias NAMESPACE --undo    remove the alias
+const FIELDS = {
+  name: valueFlag('NAME', 'the name that people see'),
+  description: valueFlag('TEXT', ''),
+  alias: valueFlag('LABEL', 'stands for the ID in DNS names'),
+  strict: choiceFlag(BOOLEAN_VALUES, 'reject configs with syntax errors'),
+}
 
-  NAMESPACE is an ID or a name.
-  -o, --output table|json|yaml
+export const NAMESPACE_NOUN: Noun<NamespaceVerb> = defineNoun({
+  name: 'namespace',
+  summary: 'namespaces and their DNS aliases',
+  subcommands: {
+    list: { synopsis: '', summary: 'list the namespaces' },
+    show: { synopsis: 'NAMESPACE', summary: 'describe a namespace' },
+    add: { synopsis: 'ID', summary: 'create a namespace', flags: FIELDS },
+    set: {
+      synopsis: 'NAMESPACE',
+      summary: 'change the name, DNS alias or other values',
+      flags: { ...FIELDS, ...YES_FLAG },
+      needsOneOf: Object.keys(FIELDS),
+    },
+    delete: { synopsis: 'NAMESPACE', summary: 'delete an empty namespace', flags: YES_FLAG },
+    alias: { synopsis: 'NAMESPACE [LABEL]', flags: { undo: switchFlag('') } },
+  },
+  lenientVerbs: ['list'],
+  notes: `  NAMESPACE is an ID, a name or an alias. With the alias prod, a service has a
+  name such as orders.default.prod.nacos. --alias= removes the alias.
 `,
-}
-
-export interface NamespaceArgs {
-  readonly verb: (typeof VERBS)[number]
-  readonly namespace: string
-  /** Empty to remove the alias. */
-  readonly alias: string
-  readonly output: Format
-}
+})
 
 /** Parses the arguments of `cairn namespace`. Returns an error message if they are invalid. */
 export function parseNamespaceCommand(
-  [name = '', ...positionals]: readonly string[],
+  words: readonly string[],
   flags: ReadonlyMap<string, string>,
-): NamespaceArgs | string {
-  const verb = VERBS.find((candidate) => candidate === name)
-  if (verb === undefined) return unknownVerbMessage('namespace', name, VERBS)
-  const target = flags.get('undo') === 'true' ? 'NAMESPACE' : 'NAMESPACE LABEL'
-  const synopsis = verb === 'alias' ? target : ''
-  const allowed = verb === 'alias' ? NAMESPACE_USAGE.flags : { output: FORMATS }
-  const error = checkArguments(`namespace ${verb}`, synopsis, positionals, allowed, flags)
-  const [namespace = '', alias = ''] = positionals
-  return error ?? { verb, namespace, alias, output: formatIn(flags) }
+): NounArgs<NamespaceVerb> | string {
+  const args = parseNoun(NAMESPACE_NOUN, words, flags)
+  if (typeof args === 'string' || args.verb !== 'alias') return args
+  const synopsis = flags.get('undo') === 'true' ? 'NAMESPACE' : 'NAMESPACE LABEL'
+  return checkArguments('namespace alias', synopsis, args.positionals, {}, flags) ?? args
 }

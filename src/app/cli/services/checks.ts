@@ -21,6 +21,9 @@ import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../
 import { formatCheck } from './check-spec.ts'
 import { serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
+import { humanize } from '../terminal.ts'
+import { warnOfOwnedKeys } from './impact.ts'
+import { findService } from './resolve-service.ts'
 
 type RawChecks = Unvalidated<ServiceChecksResponse>
 type RawInstance = Unvalidated<ServiceChecksResponse['instances'][number]>
@@ -36,9 +39,9 @@ export async function showChecks(
   )
   if (args.output === 'json') write(formatJson(response))
   else {
-    const rows = asObjects<RawInstance>(response.instances).map(instanceRow)
+    const rows = checkRows(response)
     const lines = args.output === 'table' ? summaryLines(response, rows.length) : []
-    const summary = lines.map((line) => `${sanitizeForTerminal(line)}\n`).join('')
+    const summary = lines.map((line) => `${humanize(sanitizeForTerminal(line))}\n`).join('')
     write(summary + formatRows(rows, args.output, { last: 'last result', at: 'checked at' }))
   }
   return 0
@@ -50,9 +53,10 @@ export async function showChecks(
  */
 export async function updateCheck(
   args: ServiceArgs,
-  { url, writeStderr }: Pick<ClientCommandContext, 'url' | 'writeStderr'>,
+  context: ClientCommandContext,
   check: JsonObject | undefined,
 ): Promise<string | undefined> {
+  const { url, writeStderr } = context
   const clusterName = args.flags.get('cluster') ?? ''
   const form = {
     ...serviceParams(args),
@@ -65,6 +69,10 @@ export async function updateCheck(
   )
   for (const warning of warningsOf([response])) writeStderr(`${warning}\n`)
   if (response.changed !== true) return undefined
+  if (before !== undefined) {
+    const key = clusterName === '' ? 'check' : `clusters.${clusterName}.check`
+    warnOfOwnedKeys(context, await findService(url, { ...serviceParams(args), limit: '1' }), [key])
+  }
   const subject = `the check of ${clusterName === '' ? args.name : `cluster ${clusterName}`}`
   const previous = before === undefined ? '' : ` (was ${before})`
   if (check === undefined) return `removed ${subject}${previous}`
@@ -141,12 +149,23 @@ function describeCheck({ check, hasPassword }: JsonObject): string {
 }
 
 function summaryLines(response: RawChecks, shown: number): readonly string[] {
-  const { service, namespace, check, owner, isCurrent, recordedPrimary, total } = response
-  const superseded = asStrings(response.superseded).join(', ')
+  const { service, namespace, check, total } = response
   const lines = [
     `service ${asString(service)} in ${asString(namespace)}`,
     check === null && 'check: tcp (default)',
     ...checkSettingsOf(response).map(([name, text]) => `${name}: ${text}`),
+    ...checkingLines(response),
+    shown === 0 && 'the service has no instances',
+    shown < Number(total) && `showing ${shown} of ${Number(total)} instances, unhealthy first`,
+  ]
+  return lines.filter((line) => line !== false)
+}
+
+/** Says which member checks a service, and what it knows about database roles. */
+export function checkingLines(response: RawChecks): readonly string[] {
+  const { owner, isCurrent, recordedPrimary } = response
+  const superseded = asStrings(response.superseded).join(', ')
+  const lines = [
     ...warningsOf([response, ...asObjects(response.clusters)]),
     typeof owner === 'string' && `checked by member ${owner}`,
     isCurrent === false && 'that member did not respond, so results are missing or old',
@@ -155,10 +174,12 @@ function summaryLines(response: RawChecks, shown: number): readonly string[] {
       response.rolesKnown === false &&
       'this member does not know which instances are currently primary or replica',
     superseded !== '' && `superseded: ${superseded} (see cairn primary)`,
-    shown === 0 && 'the service has no instances',
-    shown < Number(total) && `showing ${shown} of ${Number(total)} instances, unhealthy first`,
   ]
   return lines.filter((line) => line !== false)
+}
+
+export function checkRows({ instances }: RawChecks): readonly OutputRow[] {
+  return asObjects<RawInstance>(instances).map(instanceRow)
 }
 
 function instanceRow(instance: RawInstance): OutputRow {

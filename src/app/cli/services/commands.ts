@@ -4,25 +4,29 @@ import { callCairnApi } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { showChecks } from './checks.ts'
-import { deregister } from './deregister.ts'
+import { deleteInstance, deregister } from './deregister.ts'
 import { runDrain } from './drain.ts'
 import { instanceParams } from './instance-params.ts'
 import { showHistory } from './history.ts'
-import { listServices } from './list.ts'
+import { listServices, listServicesByStatus } from './list.ts'
 import { localAddressFor } from './local-address.ts'
-import { runOverride, stringifyFields } from './override.ts'
-import { runPolicy } from './policy.ts'
+import { runOverride, setInstance, stringifyFields } from './override.ts'
+import { addService, runPolicy, setService } from './policy.ts'
 import { runPrimary } from './primary.ts'
-import { runRegister } from './register.ts'
-import { resolveService } from './resolve-service.ts'
+import { addInstance, runRegister } from './register.ts'
+import { requireInstances, resolveService } from './resolve-service.ts'
 import type { ServiceArgs, ServiceVerb } from './usage.ts'
 import { runWhy } from './why.ts'
+import { humanize } from '../terminal.ts'
+import { deleteService } from './delete-service.ts'
+import type { InstanceVerb, ServiceNounVerb } from './noun-usage.ts'
+import { listInstances, showService } from './show.ts'
 
 type VerbHandler = (args: ServiceArgs, context: ClientCommandContext) => Promise<number>
 
 /** Runs one of the commands for services and instances, and returns the exit code. */
 export function runServiceCommand(
-  args: ServiceArgs,
+  args: ServiceArgs<ServiceVerb>,
   context: ClientCommandContext,
 ): Promise<number> {
   return HANDLERS[args.verb](args, context)
@@ -42,6 +46,37 @@ const HANDLERS: Readonly<Record<ServiceVerb, VerbHandler>> = {
   reinstate: resolving(reinstate),
 }
 
+/** Runs `cairn service`, and returns the exit code. */
+export function runService(
+  args: ServiceArgs<ServiceNounVerb>,
+  context: ClientCommandContext,
+): Promise<number> {
+  if (args.verb === 'list') return listServicesByStatus(args, context)
+  const handlers = { show: showService, add: addService, set: setService, delete: deleteService }
+  return resolving(handlers[args.verb])(args, context)
+}
+
+/** Runs `cairn instance`, and returns the exit code. */
+export function runInstance(
+  args: ServiceArgs<InstanceVerb>,
+  context: ClientCommandContext,
+): Promise<number> {
+  const handlers = {
+    list: listInstances,
+    add: addInstance,
+    set: setInstance,
+    delete: deleteInstance,
+    drain: drainInstance,
+    undrain: drainInstance,
+  }
+  return resolving(handlers[args.verb])(args, context)
+}
+
+async function drainInstance(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
+  await requireInstances(args, context.url)
+  return runDrain(args, context)
+}
+
 /** Wraps a handler so that it accepts a DNS name for the service and `:PORT` for the address. */
 function resolving(handler: VerbHandler): VerbHandler {
   return async (args, context) => {
@@ -57,7 +92,7 @@ async function reinstate(args: ServiceArgs, context: ClientCommandContext): Prom
   const response = asObject<ReinstateResponse>(
     await callCairnApi(context.url, 'DELETE', 'service/superseded', instanceParams(args)),
   )
-  const instance = `${asString(response.service)} ${asString(response.address)}`
+  const instance = `${humanize(asString(response.service))} ${asString(response.address)}`
   const state =
     response.changed === true ? 'no longer superseded' : 'not superseded; nothing changed'
   const isTable = args.output === 'table'

@@ -11,6 +11,10 @@ import { instanceParams } from './instance-params.ts'
 import { mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
+import { ChangeReport, confirm } from '../changes.ts'
+import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
+import { ownerOf } from './instance-state.ts'
+import { requireInstances } from './resolve-service.ts'
 
 /**
  * Maximum number of polls to confirm a deregistration. In a cluster, the removal takes a moment to
@@ -31,34 +35,61 @@ interface Registration {
   readonly ip: string
   /** True if a connected gRPC client holds the instance, which the server then does not remove. */
   readonly isHeld: boolean
+  readonly owner: string
+}
+
+/** Runs `cairn instance delete`, which fails for a missing instance. */
+export async function deleteInstance(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  await requireInstances(args, context.url)
+  return deregister(args, context)
 }
 
 /**
- * Runs `cairn deregister`. Returns exit code 1 if the instance is still registered afterwards,
+ * Removes an instance. Returns exit code 1 if the instance is still registered afterwards,
  * unless a connected client holds it.
  */
 export async function deregister(
   args: ServiceArgs,
   context: ClientCommandContext,
 ): Promise<number> {
-  const { url, write, writeStderr } = context
+  const { url, writeStderr } = context
   const form = instanceParams(args)
   const kinds = selectKinds(args.flags.get('persistent'))
   const instance = describeInstance(form)
   const found = (await mayReadService(url, form)) ? await findRegistrations(url, form) : undefined
   const cluster = args.flags.get('cluster') || selectCluster(found ?? [])
   const targets = found?.filter((entry) => entry.cluster === cluster && kinds.includes(entry.kind))
+  const leaving = targets?.filter(({ isHeld }) => !isHeld) ?? []
+  if (leaving.length > 0) {
+    const isEphemeral = leaving.length > 1 ? undefined : leaving[0]?.kind === 'ephemeral'
+    warnOfOwners(
+      context,
+      'the instance',
+      leaving.map(({ owner }) => owner),
+    )
+    warnOfOutages(
+      context,
+      await fetchImpact(args, url, instanceEdit(args, { cluster, isEphemeral, enabled: false })),
+    )
+  }
+  await confirm(args, context, `Delete the instance ${instance}?`)
+  const report = new ChangeReport(args, context)
 
   if (found === undefined || targets === undefined || targets.length === 0) {
     // The registration may not have reached this member yet.
     for (const kind of kinds) await remove(url, form, kind)
+    if (args.output !== 'table') report.finish()
     return reportUnmatched(instance, found, args.flags.get('cluster') ?? '', writeStderr)
   }
 
   for (const { kind, ip } of targets) await remove(url, { ...form, ip, clusterName: cluster }, kind)
   const remaining = await waitForRemoval(url, form, targets)
   const removed = targets.filter((target) => !includes(remaining, target))
-  for (const target of removed) write(`deregistered ${instance} (${describe([target])})\n`)
+  for (const target of removed) report.add(`deregistered ${instance} (${describe([target])})`)
+  if (args.output !== 'table') report.finish()
   if (remaining.length > 0)
     writeStderr(`${instance} is still registered (${describe(remaining)})\n`)
   if (remaining.some((entry) => entry.isHeld && includes(targets, entry))) {
@@ -66,7 +97,9 @@ export async function deregister(
     writeStderr(describeHolder({ ...form, clusterName: isAmbiguous ? cluster : '' }))
   }
   if (isSettled(targets, remaining)) return 0
-  writeStderr('Its client may have registered it again. Stop the client, or use cairn drain.\n')
+  writeStderr(
+    'Its client may have registered it again. Stop the client, or use cairn instance drain.\n',
+  )
   return 1
 }
 
@@ -80,8 +113,8 @@ function describeHolder(form: Form): string {
     .join(' ')
   return (
     'warning: a connected gRPC client holds the instance, so it stays until that client stops.\n' +
-    `To remove it from DNS:      cairn drain ${target}\n` +
-    `From Nacos clients as well: cairn override ${target} --enabled false\n`
+    `To remove it from DNS:      cairn instance drain ${target}\n` +
+    `From Nacos clients as well: cairn instance set ${target} --enabled false\n`
   )
 }
 
@@ -167,7 +200,8 @@ async function findRegistrations(
         ({ ip, port }) =>
           port === Number(form['port']) && isSameHost(asString(ip), form['ip'] ?? ''),
       )
-      .map(({ isEphemeral, cluster, ip, client }) => ({
+      .map(({ isEphemeral, cluster, ip, client, metadata }) => ({
+        owner: ownerOf({ isEphemeral, metadata }),
         ip: asString(ip),
         kind: isEphemeral === true ? 'ephemeral' : 'persistent',
         cluster: asString(cluster),

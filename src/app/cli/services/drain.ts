@@ -10,33 +10,38 @@ import { findService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { rejectOldServer } from './lookups.ts'
+import { humanize } from '../terminal.ts'
+import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
-const LISTED_MAX = 100
-
-/** Runs `cairn drain`, which removes an instance from DNS answers without deregistering it. */
+/** Removes an instance from DNS answers without deregistering it, or ends such a drain. */
 export async function runDrain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const { flags, output } = args
-  const method = flags.get('undo') === 'true' ? 'DELETE' : 'POST'
+  const method = args.verb === 'undrain' || flags.get('undo') === 'true' ? 'DELETE' : 'POST'
   const form = { ...instanceParams(args), owner: flags.get('owner') ?? '' }
   if (form.owner !== '') await rejectOldServer(context.url, serviceParams(args))
+  if (method === 'POST') {
+    await confirmOutages(
+      args,
+      context,
+      await fetchImpact(args, context.url, instanceEdit(args, { enabled: false })),
+    )
+  }
   const response = asObject<DrainResponse>(
     await callCairnApi(context.url, method, 'instance/drain', form),
   )
-  const { changed: _changed, clearInMs: _clearInMs, keptClusters, ...fields } = response
+  const { changed, clearInMs: _clearInMs, keptClusters, ...fields } = response
   const writeText = output === 'table' ? context.write : context.writeStderr
   const { service, ip, port } = response
-  const instance = `${asString(service)} ${formatAddress(asString(ip), Number(port))}`
-  if (output !== 'table') context.write(formatRows([stringifyFields(fields)], output))
+  const instance = `${humanize(asString(service))} ${formatAddress(asString(ip), Number(port))}`
+  const row = { ...stringifyFields(fields), changed: changed !== false }
+  if (output !== 'table') context.write(formatRows([row], output))
   if (output === 'table' || response.changed === false)
-    writeText(`${instance} ${describeDrain(response)}\n`)
+    writeText(`${instance} ${humanize(describeDrain(response))}\n`)
   for (const cluster of asStrings(keptClusters)) {
     const note = `the drain in cluster ${cluster} stays; to end it, add --cluster ${cluster}`
     context.writeStderr(`${sanitizeForTerminal(note)}\n`)
-  }
-  if (method === 'POST' && (await isFullyDrained(args, context.url))) {
-    context.writeStderr('every instance of the service is drained, so DNS will return none\n')
   }
   if (flags.get('wait') !== 'true') return 0
   if (await waitForCaches(args, context, response)) {
@@ -45,15 +50,6 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   }
   context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
   return 1
-}
-
-/** Returns false if the service has too many instances to list, or cannot be fetched. */
-async function isFullyDrained(args: ServiceArgs, url: string): Promise<boolean> {
-  const query = { ...serviceParams(args), limit: String(LISTED_MAX) }
-  const service = await findService(url, query).catch(() => undefined)
-  const instances = asObjects<InstanceJson>(service?.instances)
-  const isComplete = instances.length > 0 && instances.length < LISTED_MAX
-  return isComplete && instances.every(({ drain }) => drain !== null)
 }
 
 function describeDrain({ drain, changed, clearOfCachesAt, keptClusters }: RawDrain): string {

@@ -3,6 +3,7 @@ import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid, errorMessage, type CairnError } from '../../../kernel/errors.ts'
 import { validateCheckSpec } from './check-spec.ts'
 import { parseTime } from '../../../kernel/time.ts'
+import { NAME_STATUSES } from '../../../core/routing/status-reasons.ts'
 
 const WEIGHT_MAX = 10_000
 
@@ -23,6 +24,10 @@ const VALIDATORS: Readonly<Record<string, (text: string) => unknown>> = {
     if (!isTime) throw formatError('--for must be a duration such as 90m, 8h or 7d', text)
   },
   at: (text) => parseTimeFlag(text, Temporal.Now.instant()),
+  status(text) {
+    const isKnown = new Set(text.split(',')).isSubsetOf(new Set(NAME_STATUSES))
+    if (!isKnown) throw formatError(`--status must list some of ${NAME_STATUSES.join()}`, text)
+  },
   limit(text) {
     if (!/^[1-9]\d*$/.test(text)) throw formatError('--limit must be a positive integer', text)
   },

@@ -5,13 +5,13 @@ import type {
   PastChangeJson,
   PastInstanceJson,
 } from '../../../api/history.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
+import type { JsonObject, Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import type { FieldEdit } from '../../../core/history/change-types.ts'
 import { ROLE_FIELD } from '../../../core/history/routing-fields.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
-import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
+import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeFlag } from './flag-validation.ts'
 import { serviceParams } from './instance-params.ts'
@@ -20,8 +20,11 @@ import { findRemovedService } from './removed-service.ts'
 import { routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
+import { followHistory } from './follow-history.ts'
+import { resolveService } from './resolve-service.ts'
 
 const DEFAULT_LIMIT = '50'
+const FOLLOW_BACKLOG = 10
 /** The default number of changes that `cairn history --at TIME` lists from before that time. */
 const DEFAULT_LIMIT_WITH_AT = '5'
 /** Maximum requests per command. The server scans only part of its history for each request. */
@@ -34,6 +37,7 @@ export async function showHistory(
   context: ClientCommandContext,
 ): Promise<number> {
   const { flags, name, output } = args
+  if (flags.get('follow') === 'true') return follow(await resolveService(args, context), context)
   const at = parseTimeFlag(flags.get('at'), Temporal.Now.instant())
   const isPointInTime = name !== '' && at !== undefined
   const limit = flags.get('limit') ?? (isPointInTime ? DEFAULT_LIMIT_WITH_AT : DEFAULT_LIMIT)
@@ -49,6 +53,24 @@ export async function showHistory(
   if (hasHistory(found)) return 0
   if (output === 'table') context.writeStderr(`no history for ${name || 'that time'}${hint}\n`)
   return name === '' ? 0 : 4
+}
+
+function follow(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
+  process.stdout.once('error', () => process.exit())
+  const read = async (limit: number): Promise<readonly JsonObject[]> =>
+    asObjects((await fetchHistory(args, context.url, { limit: String(limit), at: '' })).changes)
+  const format = (change: JsonObject): string => {
+    if (args.output === 'json') return `${JSON.stringify(change)}\n`
+    if (args.output === 'yaml') return formatRows([fullRowOf(change)], 'yaml')
+    const cells = Object.values(fullRowOf(change))
+      .map(asString)
+      .filter((cell) => cell !== '' && cell !== 'DEFAULT_GROUP')
+    return `${sanitizeForTerminal(cells.join('  '))}\n`
+  }
+  return followHistory(
+    { backlog: Number(args.flags.get('limit') ?? FOLLOW_BACKLOG), read, format },
+    context,
+  )
 }
 
 type RawHistory = Unvalidated<ServiceHistoryResponse>

@@ -13,8 +13,11 @@ import { matchesGlob, parseGlob } from '../../../kernel/glob.ts'
 import { fetchVisibleNamespaces, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { resolveService } from './resolve-service.ts'
+import { describeScope, resolveService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
+import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
+import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace/lookup.ts'
+import { findTerminal } from '../terminal.ts'
 
 /** The largest page size that the server allows. */
 const PAGE_SIZE = 10_000
@@ -44,7 +47,62 @@ export interface ServiceRow extends OutputRow {
   readonly canary: readonly string[]
 }
 
-/** Runs `cairn services` and returns the exit code. */
+/** The number of rows on a terminal, unless `--limit` sets another. */
+const SHOWN_MAX = 100
+const STATUS_ORDER = ['down', 'degraded', 'ok', 'stopped']
+
+/** Runs `cairn service list`. */
+export async function listServicesByStatus(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  const { url, write, writeStderr } = context
+  const { flags, output } = args
+  const matching = await fetchServices(args, url)
+  const statuses = flags.get('status')?.split(',')
+  const all = (matching.length > 0 ? matching : await fetchByDnsName(args, context))
+    .filter(({ status }) => statuses?.includes(status) ?? true)
+    .toSorted((a, b) => STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status))
+  if (all.length === 0) await rejectMissingNamespace(url, flags.get('namespace'))
+  const isTable = output === 'table'
+  const rows = all.slice(
+    0,
+    Number(flags.get('limit') ?? (isTable && findTerminal() ? SHOWN_MAX : Infinity)),
+  )
+  write(formatRows(isTable ? await describeServices(rows, url) : rows, output))
+  if (all.length === 0 && isTable) writeStderr('no services found\n')
+  if (rows.length < all.length) {
+    writeStderr(
+      `showing ${rows.length} of ${all.length} services; use a pattern, --status or --limit\n`,
+    )
+  }
+  return 0
+}
+
+async function describeServices(
+  rows: readonly ServiceRow[],
+  url: string,
+): Promise<readonly OutputRow[]> {
+  const labelOf = await fetchNamespaceLabels(url)
+  return rows.map(({ service, status, group, ...row }) => ({
+    service,
+    status,
+    healthy: `${row.healthy}/${row.instances}`,
+    group,
+    namespace: labelOf(row.namespace),
+    dns: row.dns.replace(/\.$/, ''),
+    note: [
+      ...row.reasons.map((text) =>
+        text.replace(':', ': ').replace(/\w+$/, (code) => describeStatusReasons([code])),
+      ),
+      ...row.canary.map((part) => `canary ${part}%`),
+      ...(row.overridden > 0 ? [`${row.overridden} overridden`] : []),
+      ...row.from.map((bridge) => `from ${bridge}`),
+    ].join('; '),
+  }))
+}
+
+/** Runs `cairn services`, which keeps its released columns in a pipe. */
 export async function listServices(
   args: ServiceArgs,
   context: ClientCommandContext,
@@ -55,6 +113,10 @@ export async function listServices(
   if (rows.length === 0 && args.name !== '') throw noMatchError(args)
   if (rows.length === 0 && args.output === 'table')
     writeStderr(`no services are registered${describeScope(args)}\n`)
+  if (args.output === 'table' && findTerminal()) {
+    write(formatRows(await describeServices(rows, url), 'table'))
+    return 0
+  }
   const unused = [
     ...(rows.some(({ from }) => from.length > 0) ? [] : ['from']),
     ...(rows.some(({ status }) => status !== '') ? [] : ['status', 'reasons']),
@@ -102,12 +164,11 @@ export async function fetchByDnsName(
 }
 
 function noMatchError(args: ServiceArgs): CairnError {
-  return new CairnError('not_found', `no service matches ${args.name}${describeScope(args)}`)
-}
-
-function describeScope({ flags }: ServiceArgs): string {
-  const places = ['group', 'namespace'].filter((flag) => flags.has(flag))
-  return places.map((flag) => ` in ${flag} ${flags.get(flag)}`).join('')
+  const advice = ['list', 'ls'].includes(args.name) ? ', did you mean cairn service list?' : ''
+  return new CairnError(
+    'not_found',
+    `no service matches ${args.name}${describeScope(args)}${advice}`,
+  )
 }
 
 type ServiceFilter = Pick<ServiceArgs, 'name' | 'flags'>

@@ -1,42 +1,126 @@
-import type { OverrideJson, InstanceIdentityJson, OverrideResponse } from '../../../api/services.ts'
+import type {
+  OverrideJson,
+  InstanceEditJson,
+  InstanceIdentityJson,
+  OverrideResponse,
+} from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { callCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { instanceParams } from './instance-params.ts'
-import { OVERRIDE_FLAGS, type ServiceArgs } from './usage.ts'
+import type { ServiceArgs } from './usage.ts'
 import { parseMetadataFlag } from './flag-validation.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { STANDBY_KEY } from '../../../core/registry/routing.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { ChangeReport, describeChanges, warn } from '../changes.ts'
+import { humanize } from '../terminal.ts'
+import { confirmOutages, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
+import { ownerOf, removeMetadata, valuesOf, type RawInstance } from './instance-state.ts'
+import { findInstances, requireInstances } from './resolve-service.ts'
 
-/**
- * Runs `cairn override`, which overrides the values that an instance's client registered, or
- * removes the override.
- */
+type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
+
+/** Runs `cairn instance set`, and reports the values that differ afterwards. */
+export async function setInstance(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  const { url } = context
+  const edit = editOf(args.flags)
+  // The override of an address can outlive its instance.
+  const [before] = await (edit.reset ? findInstances(args, url) : requireInstances(args, url))
+  await confirmEdit(args, context, before, edit)
+  const entries = Object.entries(edit.metadata ?? {})
+  const removed = entries.filter(([, value]) => value === '').map(([key]) => key)
+  if (removed.length > 0 && (args.flags.has('for') || args.flags.has('address'))) {
+    throw invalid('--for and --address cannot be combined with the removal of a metadata key')
+  }
+  const metadata = edit.metadata && Object.fromEntries(entries.filter(([, value]) => value !== ''))
+  const response = await sendEdit(args, url, { ...edit, metadata })
+  if (removed.length > 0) {
+    const target = {
+      ip: asString(response.ip),
+      clusterName: asString(response.cluster),
+      ephemeral: String(before?.isEphemeral !== false),
+    }
+    await removeMetadata(url, { ...instanceParams(args), ...target }, removed)
+  }
+  const [after] = await findInstances(args, url)
+  const changes = before && after ? describeChanges(valuesOf(before), valuesOf(after)) : []
+  const report = new ChangeReport(args, context).add(...changes)
+  if (response.changed !== false && (changes.length === 0 || after?.isEphemeral === true)) {
+    report.add(describeResult({ ...response, service: args.name }, response.override, args.flags))
+  }
+  return report.finish()
+}
+
+/** Runs `cairn override`, the former spelling of `cairn instance set`. */
 export async function runOverride(
   args: ServiceArgs,
   context: ClientCommandContext,
 ): Promise<number> {
   const { url, write } = context
   const { flags, output } = args
-  const isUndo = flags.get('undo') === 'true'
-  const params = isUndo ? {} : overrideParams(flags)
-  const form = { ...instanceParams(args), ...params }
-  const response = await callCairnApi(url, isUndo ? 'DELETE' : 'POST', 'instance/override', form)
-  const { override: result, changed, ...target } = asObject<OverrideResponse>(response)
+  const [before] = await findInstances(args, url)
+  await confirmEdit(args, context, before, editOf(flags))
+  const { override: result, changed, ...target } = await sendEdit(args, url, editOf(flags))
   const suffix = changed === false ? '; nothing changed' : ''
-  if (output === 'table') write(`${describeResult(target, result, flags)}${suffix}\n`)
+  if (output === 'table') write(`${humanize(describeResult(target, result, flags))}${suffix}\n`)
   else write(formatRows([{ ...stringifyFields(target), override: JSON.stringify(result) }], output))
   return 0
 }
 
-function overrideParams(flags: ServiceArgs['flags']): Form {
-  const fields = OVERRIDE_FLAGS.filter((name) => flags.has(name)).map((name) => {
-    const text = flags.get(name) ?? ''
-    return [name, name === 'metadata' ? JSON.stringify(parseMetadataFlag(text)) : text]
+function editOf(flags: ServiceArgs['flags']): Edit {
+  const { weight, enabled, metadata, standby, reset, undo } = Object.fromEntries(flags)
+  if ((reset ?? undo) === 'true') return { reset: true }
+  const pairs = { ...parseMetadataFlag(metadata ?? ''), ...(standby && { [STANDBY_KEY]: standby }) }
+  return {
+    weight: weight === undefined ? undefined : Number(weight),
+    enabled: enabled === undefined ? undefined : enabled === 'true',
+    metadata: (metadata ?? standby) === undefined ? undefined : pairs,
+  }
+}
+
+async function confirmEdit(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  instance: RawInstance | undefined,
+  edit: Edit,
+): Promise<void> {
+  if (instance === undefined) return
+  if (!edit.reset) {
+    warnOfOwners(context, 'the instance', [ownerOf(instance)])
+    if (
+      asObject(instance.override)['scope'] === 'address' &&
+      args.flags.get('address') !== 'true'
+    ) {
+      warn(context, 'without --address, later instances at this address do not get the new values')
+    }
+  }
+  const change = instanceEdit(args, {
+    ...edit,
+    cluster: asString(instance.cluster),
+    isEphemeral: instance.isEphemeral === true,
   })
-  const scope = flags.get('address') === 'true' ? 'address' : 'instance'
-  return { ...Object.fromEntries(fields), scope, for: flags.get('for') ?? '' }
+  await confirmOutages(args, context, await fetchImpact(args, context.url, change))
+}
+
+async function sendEdit(
+  args: ServiceArgs,
+  url: string,
+  { reset, ...values }: Edit,
+): Promise<Unvalidated<OverrideResponse>> {
+  const params = instanceParams(args)
+  if (reset) return asObject(await callCairnApi(url, 'DELETE', 'instance/override', params))
+  const fields = Object.entries(values).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, JSON.stringify(value)] as const],
+  )
+  const scope = args.flags.get('address') === 'true' ? 'address' : 'instance'
+  const form = { ...params, ...Object.fromEntries(fields), scope, for: args.flags.get('for') ?? '' }
+  return asObject(await callCairnApi(url, 'POST', 'instance/override', form))
 }
 
 export function stringifyFields(target: JsonObject): Form {
@@ -53,10 +137,11 @@ function describeResult(
   if (result === null || typeof result === 'string') return `${instance} has no override`
   const { ends, scope } = asObject<OverrideJson>(result)
   // All fields set by one command expire at the same time.
-  const until = Object.entries(asObject(ends)).find(([field]) =>
-    flags.has(field.split('.')[0] ?? ''),
+  const until = Object.entries(asObject(ends)).find(
+    ([field]) =>
+      flags.has(field.split('.')[0] ?? '') || (flags.has('standby') && field.endsWith(STANDBY_KEY)),
   )?.[1]
   const end = scope === 'address' ? '' : ', or until the instance is removed'
   if (typeof until === 'string') return `${instance} is overridden until ${until}${end}`
-  return `${instance} is overridden until you run --undo${end}`
+  return `${instance} is overridden until you run cairn instance set --reset${end}`
 }

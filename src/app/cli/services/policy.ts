@@ -1,47 +1,100 @@
 import type { RouteJson, ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { isRoutingKey } from '../../../core/registry/routing.ts'
-import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, type JsonObject } from '../../../kernel/json.ts'
-import { getCairnApi, requestData, requestOrThrow } from '../../remote/api-client.ts'
+import {
+  asObject,
+  asObjects,
+  asString,
+  type JsonObject,
+  type Unvalidated,
+} from '../../../kernel/json.ts'
+import { callCairnApi, callNacosApi, getCairnApi, requestOrThrow } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { readCheckSpec } from './check-spec.ts'
 import { checkSettingsOf, updateCheck } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
-import { metadataKeyOf } from './policy-settings.ts'
-import { findService, rejectShadowing } from './resolve-service.ts'
+import { metadataKeyOf, THRESHOLD_KEY } from './policy-settings.ts'
+import { findService, rejectShadowing, requireService } from './resolve-service.ts'
 import { invalidMetadataLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
-import { rejectOldServer } from './lookups.ts'
+import { hasCode, rejectOldServer } from './lookups.ts'
+import { ChangeReport, describeChange, existsError } from '../changes.ts'
+import { isNamespaceMissing, rejectMissingNamespace } from '../namespace/lookup.ts'
+import { confirmOutages, fetchImpact, warnOfOwnedKeys } from './impact.ts'
 
 /** The keys that every release applies. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['ttl', 'answers', 'locality'])
 
-/** Runs `cairn policy`, which shows or changes a service's DNS settings and health check. */
+type RawService = Unvalidated<ServiceResponse>
+
+/** Runs `cairn service add`. */
+export async function addService(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  await rejectMissingNamespace(context.url, args.flags.get('namespace'))
+  if (await findService(context.url, { ...serviceParams(args), limit: '1' }))
+    throw existsError('service', args.name)
+  return changePolicy(args, context, undefined)
+}
+
+/** Runs `cairn service set`. */
+export async function setService(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  return changePolicy(args, context, await requireService(args, context.url))
+}
+
+/** Runs `cairn policy`, which creates a missing service unless all its settings are removals. */
 export async function runPolicy(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   if (args.policy.size === 0) return showPolicy(args, context)
-  const { url, write } = context
-  const changes: string[] = []
-  // Each change is printed at once, so that the output is complete even if a later step fails.
-  const report = (change: string): void => {
-    changes.push(change)
-    if (args.output === 'table') write(`${sanitizeForTerminal(change)}\n`)
-  }
+  const service = await fetchService(args, context.url).catch((error: unknown) => {
+    if (!hasCode(error, 'not_found') || args.policy.values().every((value) => value === ''))
+      throw error
+    return undefined
+  })
+  return changePolicy(args, context, service)
+}
+
+/** Stores the policy on the command line. Creates the service if `service` is undefined. */
+async function changePolicy(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  service: RawService | undefined,
+): Promise<number> {
+  const { url } = context
+  const report = new ChangeReport(args, context)
   const spec = args.policy.get('check')
   const check = spec === undefined || spec === '' ? undefined : readCheckSpec(spec)
   if (args.policy.entries().some(([key, value]) => value !== '' && !OLD_KEYS.has(key))) {
     await rejectOldServer(url, serviceParams(args))
   }
-  const metadata = await fetchOrCreate(args, url, report)
+  const from = asObject(service?.metadata)
+  const { to, changes } = planMetadata(args, from)
+  if (service === undefined) report.add(await createService(args, context))
+  else if (changes.size > 0) {
+    await confirmOutages(
+      args,
+      context,
+      await fetchImpact(args, url, { metadata: JSON.stringify(to) }),
+    )
+  }
   // The check goes first, because a role route returns nothing until checks report roles.
-  const checkChange = spec === undefined ? undefined : await updateCheck(args, context, check)
-  if (checkChange !== undefined) report(checkChange)
-  for (const change of await updateMetadata(args, url, metadata)) report(change)
-  if (args.output !== 'table')
-    write(formatRows([{ changed: changes.length > 0, changes }], args.output))
-  else if (changes.length === 0) write('no changes\n')
+  if (spec !== undefined) report.add(await updateCheck(args, context, check))
+  if (changes.size > 0) {
+    await requestOrThrow(routeUrl(url, '/cairn/v1/service/metadata'), {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ ...serviceParams(args), from, to }),
+    })
+  }
+  report.add(...changes.values())
+  const threshold = await updateThreshold(args, url, Number(service?.protectThreshold ?? 0))
+  report.add(threshold).finish()
+  warnOfOwnedKeys(context, service, [...changes.keys(), ...(threshold ? [THRESHOLD_KEY] : [])])
   if (
     args.policy.entries().some(([key, value]) => value !== '' && isRoutingKey(metadataKeyOf(key)))
   ) {
@@ -72,7 +125,8 @@ async function showPolicy(
   args: ServiceArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
-  const settings = Object.entries(await fetchMetadata(args, url)).flatMap(([name, value]) => {
+  const { metadata } = await fetchService(args, url)
+  const settings = Object.entries(asObject(metadata)).flatMap(([name, value]) => {
     const path = pathOfMetadata(name)
     return path[0] === 'metadata' ? [] : [[path.join('.'), asString(value)] as const]
   })
@@ -85,52 +139,56 @@ async function showPolicy(
   return 0
 }
 
-async function fetchMetadata(args: ServiceArgs, url: string): Promise<JsonObject> {
-  const query = { ...serviceParams(args), limit: '1' }
-  return asObject(asObject<ServiceResponse>(await getCairnApi(url, 'service', query)).metadata)
+async function fetchService(args: ServiceArgs, url: string): Promise<RawService> {
+  return asObject(await getCairnApi(url, 'service', { ...serviceParams(args), limit: '1' }))
 }
 
-/** Returns a service's metadata. Creates a missing service, unless all settings are removals. */
-async function fetchOrCreate(
+async function createService(
   args: ServiceArgs,
-  url: string,
-  report: (change: string) => void,
-): Promise<JsonObject> {
-  try {
-    return await fetchMetadata(args, url)
-  } catch (error) {
-    const isMissing = error instanceof CairnError && error.code === 'not_found'
-    if (!isMissing || args.policy.values().every((value) => value === '')) throw error
-  }
+  { url, writeStderr }: ClientCommandContext,
+): Promise<string> {
   await rejectShadowing(args, url)
-  const body = new URLSearchParams(serviceParams(args))
-  await requestData(routeUrl(url, '/nacos/v3/admin/ns/service'), { method: 'POST', body })
-  report(`created the service ${args.name}`)
-  return {}
+  const namespace = args.flags.get('namespace')
+  const isNamespaceNew = await isNamespaceMissing(url, namespace)
+  await callNacosApi(url, 'POST', 'admin/ns/service', serviceParams(args))
+  if (isNamespaceNew) writeStderr(`created the namespace ${namespace}\n`)
+  return `created the service ${args.name}`
 }
 
-/** Writes the changed keys by compare-and-swap, and returns a line for each. */
-async function updateMetadata(
-  args: ServiceArgs,
-  url: string,
+/** Returns the new metadata, and a line for each policy key that changes. */
+function planMetadata(
+  { policy }: ServiceArgs,
   from: JsonObject,
-): Promise<readonly string[]> {
+): { readonly to: JsonObject; readonly changes: ReadonlyMap<string, string> } {
   const to = new Map(Object.entries(from))
-  const changes: string[] = []
-  for (const [key, value] of args.policy) {
+  const changes = new Map<string, string>()
+  for (const [key, value] of policy) {
     const name = metadataKeyOf(key)
     const before = asString(from[name])
-    if (key === 'check' || (value === '' ? !to.has(name) : value === before)) continue
+    if (
+      key === 'check' ||
+      key === THRESHOLD_KEY ||
+      (value === '' ? !to.has(name) : value === before)
+    )
+      continue
     if (value === '') to.delete(name)
     else to.set(name, value)
-    const previous = before === '' ? '' : ` (was ${before})`
-    changes.push(value === '' ? `removed ${key}${previous}` : `set ${key} to ${value}${previous}`)
+    changes.set(key, describeChange(key, before, value) ?? `removed ${key}`)
   }
-  if (changes.length === 0) return changes
-  await requestOrThrow(routeUrl(url, '/cairn/v1/service/metadata'), {
-    method: 'PUT',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ ...serviceParams(args), from, to: Object.fromEntries(to) }),
-  })
-  return changes
+  return { to: Object.fromEntries(to), changes }
+}
+
+async function updateThreshold(
+  args: ServiceArgs,
+  url: string,
+  before: number,
+): Promise<string | undefined> {
+  const protectThreshold = String(Number(args.policy.get(THRESHOLD_KEY) ?? before))
+  const change = describeChange(THRESHOLD_KEY, String(before), protectThreshold)
+  if (change !== undefined)
+    await callCairnApi(url, 'PUT', 'service/threshold', {
+      ...serviceParams(args),
+      protectThreshold,
+    })
+  return change
 }

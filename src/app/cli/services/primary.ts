@@ -84,7 +84,7 @@ function describeNaming(
 function describeOmission(server: Unvalidated<PrimaryServerJson>): readonly string[] {
   const address = asString(server.address)
   if (server.role === 'primary' && server.isDrained === true) {
-    return [`${address} is drained or disabled, so DNS omits it. See cairn drain --undo.`]
+    return [`${address} is drained or disabled, so DNS omits it. See cairn instance undrain.`]
   }
   if (server.role !== 'superseded' || server.reports !== 'replica') return []
   return [`${address} stays superseded until it replicates from the primary, or cairn reinstate.`]

@@ -1,4 +1,5 @@
-import type { InstanceJson, RegisterResponse } from '../../../api/services.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { RegisterResponse } from '../../../api/services.ts'
 import { NACOS_ERROR_CODES } from '../../../adapters/bridge/error-mapping.ts'
 import type { TokenProvider } from '../../../client/token-provider.ts'
 import { NacosError } from '../../../client/errors.ts'
@@ -10,7 +11,7 @@ import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
 import type { Transport } from '../../../client/transport.ts'
 import type { ClientRuntime } from '../../../client/runtime.ts'
 import { CHECK_KEY, PENDING_KEY } from '../../../core/registry/clusters.ts'
-import { isSameHost, formatAddress } from '../../../kernel/address.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
 import {
@@ -22,18 +23,49 @@ import {
 } from '../../remote/api-client.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import { asObject, asString } from '../../../kernel/json.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { readCheckSpec } from './check-spec.ts'
 import { updateCheck } from './checks.ts'
 import { parseMetadataFlag } from './flag-validation.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
-import { findService, rejectShadowing, relativeDnsName } from './resolve-service.ts'
+import {
+  describeCreations,
+  findInstances,
+  findService,
+  rejectShadowing,
+  relativeDnsName,
+} from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 import { addressWarning } from './address-warning.ts'
+import { STANDBY_KEY } from '../../../core/registry/routing.ts'
+import { describeChanges, existsError, warn } from '../changes.ts'
+import { rejectMissingNamespace } from '../namespace/lookup.ts'
+import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
+import { instancesAt, ownerOf, valuesOf, type RawInstance } from './instance-state.ts'
 
 const RESPONSE_MS = 5_000
+const LOOKUP_MS = 1_000
+
+/** Runs `cairn instance add`, which never replaces an instance. */
+export async function addInstance(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  await rejectMissingNamespace(context.url, args.flags.get('namespace'))
+  const existing = inCluster(await findInstances(args, context.url), args)
+  if (existing !== undefined)
+    throw existsError('instance', formatAddress(asString(existing.ip), Number(existing.port)))
+  return runRegister({ ...args, flags: new Map([...args.flags, ['persistent', 'true']]) }, context)
+}
+
+function inCluster(
+  instances: readonly RawInstance[],
+  { flags }: ServiceArgs,
+): RawInstance | undefined {
+  return instances.find(({ cluster }) => cluster === (flags.get('cluster') ?? 'DEFAULT'))
+}
 
 /**
  * Runs `cairn register`. For an ephemeral instance the command keeps running until it is stopped,
@@ -44,18 +76,39 @@ export async function runRegister(
   context: ClientCommandContext,
 ): Promise<number> {
   const { name, address, flags } = args
-  const { weight = '1', metadata = '', check } = Object.fromEntries(flags)
-  const pairs = parseMetadataFlag(metadata)
+  const { weight = '1', metadata = '', check, standby } = Object.fromEntries(flags)
+  const pairs = {
+    ...parseMetadataFlag(metadata),
+    ...(standby === 'true' && { [STANDBY_KEY]: standby }),
+  }
   await rejectShadowing(args, context.url)
   const warning = addressWarning(address?.ip ?? '')
   if (warning !== undefined) context.writeStderr(`warning: ${warning}\n`)
+  // Registering must not depend on these lookups.
+  const lookups = Promise.all([
+    describeCreations(args, context.url),
+    findInstances(args, context.url),
+  ]).catch(() => undefined)
+  const [creations = [], existing = []] =
+    (await Promise.race([lookups, sleep(LOOKUP_MS, undefined, { ref: false })])) ?? []
+  const before = inCluster(existing, args)
+  if (before !== undefined && Number(weight) === 0) {
+    warnOfOutages(context, await fetchImpact(args, context.url, instanceEdit(args, { weight: 0 })))
+  }
   // The check goes first, or the default TCP check would end the pending state.
   const change = check && (await updateCheck(args, context, readCheckSpec(check)))
   if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)
-  const report = (outcome: string): Promise<void> =>
-    printResult(args, context, outcome, change !== undefined)
+  const report = (outcome: string): Promise<void> => {
+    for (const line of creations) context.writeStderr(`${line}\n`)
+    return printResult(args, context, outcome, change !== undefined, before)
+  }
   if (flags.get('persistent') === 'true') {
-    const form = { ...instanceParams(args), weight, metadata: JSON.stringify(pairs) }
+    const form = {
+      ...instanceParams(args),
+      weight,
+      metadata: JSON.stringify(pairs),
+      ...(args.verb === 'add' && { expected: '{"exists":false}' }),
+    }
     await report(await registerPersistent(context.url, form, check !== undefined))
     return 0
   }
@@ -93,10 +146,12 @@ async function registerPersistent(url: string, form: Form, isPending: boolean): 
 /** Prints the outcome of a registration, the DNS name, and what keeps the instance out of DNS. */
 async function printResult(
   args: ServiceArgs,
-  { url, zone, write, writeStderr }: ClientCommandContext,
+  context: ClientCommandContext,
   outcome: string,
   isCheckChanged: boolean,
+  before: RawInstance | undefined,
 ): Promise<void> {
+  const { url, zone, write, writeStderr } = context
   const { ip = '', port = '' } = args.address ?? {}
   const address = formatAddress(ip, port)
   // The registration has succeeded, so a failure of this lookup is not an error.
@@ -111,16 +166,21 @@ async function printResult(
     const unchanged = `${address} is already registered${isCheckChanged ? '' : '; nothing changed'}`
     write(`${outcome === 'unchanged' ? unchanged : `${outcome} ${address}`}\nDNS name: ${dns}\n`)
   }
-  const found = asObjects<InstanceJson>(service?.instances).find((other) => {
-    const isInCluster = other.cluster === (args.flags.get('cluster') ?? 'DEFAULT')
-    return isSameHost(asString(other.ip), ip) && other.port === Number(port) && isInCluster
-  })
+  const found = inCluster(instancesAt(service, args), args)
+  const replaced = before && found ? describeChanges(valuesOf(before), valuesOf(found)) : []
+  if (before !== undefined && replaced.length > 0) {
+    warn(
+      context,
+      `replaced the instance: ${replaced.join(', ')}. To keep values, use cairn instance set`,
+    )
+    warnOfOwners(context, 'the instance', [ownerOf(before)])
+  }
   if (found !== undefined && found.drain !== null) {
     writeStderr(
-      `the instance is still drained; to end that: cairn drain ${dns} ${address} --undo\n`,
+      `the instance is still drained; to end that: cairn instance undrain ${dns} ${address}\n`,
     )
   } else if (found?.reason === 'pending') {
-    writeStderr(`the instance is pending until a check passes; see cairn checks ${dns}\n`)
+    writeStderr(`the instance is pending until a check passes; see cairn service show ${dns}\n`)
   }
   if (/^[\w-]+\.[\w-]+$/.test(args.name) && !args.flags.has('group')) {
     const example = `${args.name}.${zone.replace(/\.$/, '')}`

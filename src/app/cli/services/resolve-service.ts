@@ -3,18 +3,24 @@ import type { ServiceResponse } from '../../../api/services.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
 import { hasCode, mayReadService, requestExplanation } from './lookups.ts'
 import { decodeServiceName } from './removed-service.ts'
 import type { ServiceArgs } from './usage.ts'
+import { formatAddress } from '../../../kernel/address.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
+import { notFoundError } from '../changes.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
+import { isNamespaceMissing, rejectMissingNamespace } from '../namespace/lookup.ts'
+import { instancesAt, type RawInstance } from './instance-state.ts'
 
 const LOOKUP_MS = 2_000
 
 type ServiceName = Pick<ServiceArgs, 'name' | 'flags'> &
-  Partial<Pick<ServiceArgs, 'verb' | 'policy'>>
+  Partial<Pick<ServiceArgs, 'verb' | 'policy' | 'address'>>
 
 /**
  * Replaces a DNS name in the arguments with the name, group and namespace of its service. A DNS
@@ -50,9 +56,13 @@ export async function resolveService<Args extends ServiceName>(
  * Throws if a command would not have the expected effect on an extra name. A new instance might not
  * match the name's route, and a route meant for the name would replace the route of the service.
  */
-function rejectExtraName({ name, verb, policy }: ServiceName, service: string): void {
+function rejectExtraName({ name, verb, policy, address }: ServiceName, service: string): void {
   const problem = `${name} is an extra name of the service ${service}`
-  if (verb === 'register') throw invalid(`${problem}; register the instance in ${service}`)
+  if (verb === 'delete' && address === undefined) {
+    throw invalid(`${problem}; to remove the name, run cairn service set ${service} names.LABEL=`)
+  }
+  if (verb === 'register' || verb === 'add')
+    throw invalid(`${problem}; register the instance in ${service}`)
   if (policy !== undefined && policy.size > 0) {
     throw invalid(`${problem}; to change its route, set names.LABEL in the policy of ${service}`)
   }
@@ -101,6 +111,73 @@ export async function findService(
     if (hasCode(error, 'not_found', 'permission_denied')) return undefined
     throw error
   }
+}
+
+/** Fetches a service. Throws if it does not exist, and names a namesake in another scope. */
+export async function requireService(
+  args: ServiceArgs,
+  url: string,
+): Promise<Unvalidated<ServiceResponse>> {
+  try {
+    return asObject(await getCairnApi(url, 'service', serviceParams(args)))
+  } catch (error) {
+    if (!hasCode(error, 'not_found') || error instanceof MissingRouteError) throw error
+  }
+  await rejectMissingNamespace(url, args.flags.get('namespace'))
+  const found = await getCairnApi(url, 'services/search', {
+    search: args.name,
+    limit: '100',
+  }).catch(() => undefined)
+  const other = asObjects(asObject(found)['services']).find(({ name }) => name === args.name)
+  const { namespace, group } = other ?? {}
+  const scope = `--namespace ${asString(namespace)} --group ${asString(group)}`
+  const place =
+    other === undefined ? describeScope(args) : ` here, but with ${sanitizeForTerminal(scope)}`
+  throw notFoundError('service', args.name, place)
+}
+
+export function describeScope({ flags }: ServiceName): string {
+  const places = ['group', 'namespace'].filter((flag) => flags.has(flag))
+  return places.map((flag) => ` in ${flag} ${flags.get(flag)}`).join('')
+}
+
+/**
+ * Fetches the instances at the address on the command line, and throws if there is none. Returns an
+ * empty list if the caller may not read the service, because it may still have write permission.
+ */
+export async function requireInstances(
+  args: ServiceArgs,
+  url: string,
+): Promise<readonly RawInstance[]> {
+  if (!(await mayReadService(url, serviceParams(args)))) return []
+  const instances = instancesAt(await requireService(args, url), args)
+  if (instances.length > 0) return instances
+  const { ip = '', port = '' } = args.address ?? {}
+  const cluster = args.flags.has('cluster') ? `cluster ${args.flags.get('cluster')} of ` : ''
+  throw notFoundError('instance', formatAddress(ip, port), ` in ${cluster}${args.name}`, 'SERVICE')
+}
+
+/** Like `requireInstances`, but returns an empty list instead of throwing. */
+export async function findInstances(
+  args: ServiceArgs,
+  url: string,
+): Promise<readonly RawInstance[]> {
+  return instancesAt(await findService(url, serviceParams(args)), args)
+}
+
+/** Returns a line for the namespace and the service that a registration would create. */
+export async function describeCreations(
+  args: ServiceArgs,
+  url: string,
+): Promise<readonly string[]> {
+  const params = { ...serviceParams(args), limit: '1' }
+  if (!(await mayReadService(url, params)) || (await findService(url, params))) return []
+  const namespace = args.flags.get('namespace')
+  const isNew = await isNamespaceMissing(url, namespace)
+  return [
+    ...(isNew ? [`created the namespace ${namespace}`] : []),
+    `created the service ${args.name}`,
+  ]
 }
 
 async function explain(url: string, name: string): Promise<Unvalidated<DnsExplainResponse>> {

@@ -1,17 +1,11 @@
 import { CHECK_TYPE_NAMES } from '../../../core/registry/checkers/check-types.ts'
 import { parseHost, parsePort } from '../../../core/registry/ids.ts'
-import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { splitAddress } from '../../../kernel/address.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
-import type { CommandHelp } from '../local-command-help.ts'
-import {
-  formatIn,
-  FORMATS,
-  BOOLEAN_VALUES,
-  checkArguments,
-  type Flags,
-  type Format,
-} from '../flags.ts'
+import type { CommandUsage } from '../command-types.ts'
+import type { NounArgs } from '../nouns.ts'
+import { wrapText } from '../terminal.ts'
+import { formatIn, FORMATS, BOOLEAN_VALUES, checkArguments, type Flags } from '../flags.ts'
 import { validateServiceFlags } from './flag-validation.ts'
 import { parsePolicy } from './policy-settings.ts'
 
@@ -30,27 +24,25 @@ export const SERVICE_VERBS = [
 ] as const
 export type ServiceVerb = (typeof SERVICE_VERBS)[number]
 
-const CHECK_HELP = `  CHECK is TYPE[:PATH][,OPTION=VALUE...] or a JSON object. Examples:
-    tcp    https:/healthz,interval=5s    postgres,user=monitor,password_file=FILE
-  TYPE is one of ${CHECK_TYPE_NAMES}.
+export const CHECK_HELP: string = `  CHECK is TYPE[:PATH][,OPTION=VALUE...] or a JSON object:
+    tcp   https:/healthz,interval=5s   postgres,user=monitor,password_file=FILE
+  ${wrapText(`TYPE is one of ${CHECK_TYPE_NAMES}.`, 78).join('\n  ')}
 `
-const POLICY_HELP = Object.entries(POLICY_KEYS)
-  .map(([name, { example, description }]) => `  ${name}=${example}`.padEnd(33) + description)
-  .join('\n')
 
-export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
-  services: {
-    usage: 'services [PATTERN]',
-    summary: 'list services, their health and their DNS names',
-    details: `  PATTERN matches any part of the service name; * matches any text.
-  A DNS name is also accepted.
-  HEALTHY does not count instances that are drained or disabled.
+type Help = Omit<CommandUsage, 'flags'>
 
-  --namespace ID       only this namespace; the default namespace is public
-  --group NAME         only groups with this text in their name
-  -o, --output table|json|yaml
-`,
-  },
+/** Declares a former spelling, whose help is that of the current one. */
+function former(usage: string): Help {
+  return { usage, summary: '', details: '', isFormer: true }
+}
+
+export const SERVICE_HELP: Readonly<Record<ServiceVerb, Help>> = {
+  services: former('services [PATTERN]'),
+  checks: former('checks SERVICE'),
+  deregister: former('deregister SERVICE ADDRESS:PORT'),
+  drain: former('drain SERVICE ADDRESS:PORT'),
+  override: former('override SERVICE ADDRESS:PORT'),
+  policy: former('policy SERVICE [KEY=VALUE...]'),
   why: {
     usage: 'why NAME',
     summary: 'explain the DNS response for a name',
@@ -71,16 +63,8 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
 
   --at TIME                      show the instances that DNS returned at TIME: 14:03
                                  (UTC), 20m (20 minutes ago) or 2026-12-24T14:03+01:00
+  -f, --follow                   print new changes until interrupted, oldest first
   --limit NUMBER                 maximum number of changes; default: 50
-  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
-  -o, --output table|json|yaml
-`,
-  },
-  checks: {
-    usage: 'checks SERVICE',
-    summary: 'show health check settings, latest results and database roles',
-    details: `  SERVICE is a service name or a DNS name. To change the check, use cairn policy.
-
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 `,
@@ -91,74 +75,11 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
     details: `  SERVICE is a service name or a DNS name. :PORT means this host's address on the
   route to the server. The command prints the resulting DNS name.
 
-  --persistent                   register a persistent instance and exit
+  --persistent                   like cairn instance add, but replace all values
+                                 of an instance that exists
   --check CHECK                  set the health check of the service, or of --cluster;
                                  a new instance enters DNS when its first check passes
   --weight NUMBER, --cluster NAME, --metadata KEY=VALUE,...
-  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
-  -o, --output table|json|yaml
-
-${CHECK_HELP}`,
-  },
-  deregister: {
-    usage: 'deregister SERVICE ADDRESS:PORT',
-    summary: 'remove an instance',
-    details: `  SERVICE is a service name or a DNS name. :PORT means this host's address.
-  Removes ephemeral and persistent instances, and prints the removed instances.
-  The instance of a connected gRPC client stays; the command warns and exits 0.
-  Exits 1 if any other instance is still registered, and 0 if it was not registered.
-
-  --persistent                   remove only a persistent instance
-  --cluster NAME                 required if the address exists in several clusters
-  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
-`,
-  },
-  drain: {
-    usage: 'drain SERVICE ADDRESS:PORT',
-    summary: 'remove an instance from DNS before shutting it down',
-    details: `  SERVICE is a service name or a DNS name. The instance stays registered. The command
-  prints the time by which the address will have expired from all DNS caches.
-  Nacos clients keep using the instance; see cairn help override.
-  :PORT means this host's address on the route to the server.
-
-  --wait                         return only when the caches have expired
-  --undo                         return the instance to DNS
-  --owner LABEL                  label the drain; with --undo, end only a drain that
-                                 has this label, so that an operator's drain stays
-  --cluster NAME                 only this cluster; default: every cluster
-  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
-  -o, --output table|json|yaml
-`,
-  },
-  override: {
-    usage: 'override SERVICE ADDRESS:PORT',
-    summary: "override an instance's weight, enabled state or metadata",
-    details: `  SERVICE is a service name or a DNS name. An override takes precedence over the
-  client's values, even after re-registration. It is removed together with the instance.
-  For a persistent instance, cairn register also ends it, and --for and --address fail.
-
-  --weight NUMBER, --enabled true|false, --metadata KEY=VALUE,...
-  --for 90m|8h|7d                remove the override after this time
-  --address                      also apply to later instances at this address; the
-                                 override then expires after 7 days by default
-  --undo                         remove the override and restore the client's values
-  --cluster NAME                 required if the address exists in several clusters
-  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
-  -o, --output table|json|yaml
-`,
-  },
-  policy: {
-    usage: 'policy SERVICE [KEY=VALUE...]',
-    summary: "show or set a service's TTL, routing and health check",
-    details: `  SERVICE is a service name or a DNS name. The service is created if necessary.
-  KEY= removes a setting. Without KEY=VALUE, the command shows the policy.
-
-${POLICY_HELP}
-  names.LABEL=version=v2         an extra DNS name with its own route
-  check=CHECK                    the health check
-  Separate the selectors of a route, and the parts of a split, with ;
-
-  --cluster NAME                 set the check of this cluster only
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 
@@ -170,7 +91,8 @@ ${CHECK_HELP}`,
     details: `  SERVICE is a service name or a DNS name. Without an address, shows each server's
   role, timeline and write position, and which server was primary first. With an
   address, makes that server the primary in DNS and supersedes the other claimants.
-  The command changes nothing in the databases.
+  The command changes nothing in the databases. To let a superseded server be the
+  primary again, see cairn help reinstate.
 
   --force                        replace a primary that works or that an operator named
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
@@ -199,7 +121,7 @@ const OUTPUT: Flags = { output: FORMATS }
 export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
   services: { ...SCOPE, ...OUTPUT },
   why: { ...SCOPE, type: TYPES, client: undefined, ...OUTPUT },
-  history: { ...SCOPE, at: undefined, limit: undefined, ...OUTPUT },
+  history: { ...SCOPE, at: undefined, limit: undefined, follow: BOOLEAN_VALUES, ...OUTPUT },
   checks: { ...SCOPE, ...OUTPUT },
   register: {
     ...INSTANCE,
@@ -209,7 +131,7 @@ export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
     check: undefined,
     ...OUTPUT,
   },
-  deregister: { ...INSTANCE, persistent: BOOLEAN_VALUES },
+  deregister: { ...INSTANCE, persistent: BOOLEAN_VALUES, ...OUTPUT },
   drain: { ...INSTANCE, undo: BOOLEAN_VALUES, wait: BOOLEAN_VALUES, owner: undefined, ...OUTPUT },
   override: {
     ...INSTANCE,
@@ -227,19 +149,19 @@ export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
 }
 
 /** The instance fields that an operator can override. */
-export const OVERRIDE_FLAGS = ['weight', 'enabled', 'metadata'] as const
+const OVERRIDE_FLAGS = ['weight', 'enabled', 'metadata'] as const
 
 /** The parsed arguments of a command for services and instances. */
-export interface ServiceArgs {
-  readonly verb: ServiceVerb
+export interface ServiceArgs<Verb extends string = string> extends Omit<
+  NounArgs<Verb>,
+  'positionals'
+> {
   /** A service name, pattern or DNS name. Empty if the argument was omitted. */
   readonly name: string
   /** `ip` is empty for `:PORT`. */
   readonly address: { readonly ip: string; readonly port: string } | undefined
-  /** The `KEY=VALUE` arguments of `cairn policy`. */
+  /** The `KEY=VALUE` arguments of `cairn service set`. */
   readonly policy: ReadonlyMap<string, string>
-  readonly flags: ReadonlyMap<string, string>
-  readonly output: Format
 }
 
 /** Parses the arguments of a service command. Returns an error message if they are invalid. */
@@ -247,27 +169,40 @@ export function parseServiceCommand(
   verb: ServiceVerb,
   positionals: readonly string[],
   flags: ReadonlyMap<string, string>,
-): ServiceArgs | string {
+): ServiceArgs<ServiceVerb> | string {
   const synopsis = SERVICE_HELP[verb].usage.slice(verb.length + 1)
-  const fixed = verb === 'policy' ? positionals.slice(0, 1) : positionals
   const error =
-    checkArguments(verb, synopsis, fixed, SERVICE_FLAGS[verb], flags) ??
-    validateServiceFlags(flags) ??
+    checkArguments(verb, synopsis, positionals, SERVICE_FLAGS[verb], flags) ??
     (verb === 'override' ? checkOverrideFlags(flags) : undefined)
   if (error !== undefined) return error
   if (flags.get('wait') === 'true' && flags.get('undo') === 'true') {
     return '--wait cannot be combined with --undo'
   }
+  if (flags.get('follow') === 'true' && flags.has('at'))
+    return '--follow cannot be combined with --at'
+  const args = { verb, positionals, flags, output: formatIn(flags), mayAsk: false }
+  return parseServiceArguments(args, verb === 'policy')
+}
+
+/** Parses a service's name, followed by a policy or an address. Returns a message for an error. */
+export function parseServiceArguments<Verb extends string>(
+  { positionals, ...args }: NounArgs<Verb>,
+  takesPolicy: boolean,
+): ServiceArgs<Verb> | string {
+  const { verb, flags } = args
+  const error = validateServiceFlags(flags)
+  if (error !== undefined) return error
+  const fixed = takesPolicy ? positionals.slice(0, 1) : positionals
   const policy = readPolicy(positionals.slice(fixed.length), flags)
   if (typeof policy === 'string') return policy
   const [name = '', address] = fixed
   // The other verbs accept it, so that an instance registered this way can be removed.
-  if (verb === 'register' && address?.includes('://') === true) {
+  if (['register', 'add'].includes(verb) && address?.includes('://') === true) {
     return `${address} is a URL, which DNS cannot return; use ADDRESS:PORT`
   }
   const parsed = address === undefined ? undefined : parseAddress(address)
   if (typeof parsed === 'string') return parsed
-  return { verb, name, address: parsed, policy, flags, output: formatIn(flags) }
+  return { ...args, name, address: parsed, policy }
 }
 
 function readPolicy(

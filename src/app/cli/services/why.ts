@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DnsExplainResponse, AnswerRecordJson, ExplainedInstance } from '../../../api/dns.ts'
 import type { OverrideJson } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { hashLabel } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
@@ -17,6 +17,7 @@ import { invalidMetadataLines, routeLines } from './route-text.ts'
 import { describeStatus } from './status-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { humanize } from '../terminal.ts'
 
 export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
 
@@ -53,7 +54,7 @@ export async function runWhy(
       ...statusLines(explanation),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
-    write(`${lines.join('\n')}\n${rows}`)
+    write(`${humanize(lines.join('\n'))}\n${rows}`)
   }
   const isKnown = explanation.service !== undefined || isHidden(explanation)
   return isKnown || asObjects(explanation.answer).length > 0 ? 0 : 4
@@ -227,13 +228,14 @@ function cnameText({ decided, answer }: RawExplanation): string {
 function headline(explanation: RawExplanation): string {
   const { name, type, rcode, service, hint, decided, instances } = explanation
   const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(service)
-  const { by } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
+  const { by, servers } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
+  const upstreams = asStrings(servers).join(' or ')
   const isEmpty = decided !== undefined && asObjects(instances).length === 0
   return [
     `${asString(name)} ${asString(type)}: ${asString(rcode)}`,
     service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
     cnameText(explanation),
-    by === undefined ? '' : `, from ${asString(by)}`,
+    by === undefined ? upstreams && `, forwarded to ${upstreams}` : `, from ${asString(by)}`,
     isEmpty
       ? `: the service has no instances. See cairn history ${asString(name).replace(/\.$/, '')}`
       : '',

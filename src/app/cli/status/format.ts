@@ -1,4 +1,3 @@
-import { styleText } from 'node:util'
 import type { ClusterProblemJson } from '../../../api/cluster.ts'
 import { listNames } from '../../../core/cluster/problems.ts'
 import { formatServiceArguments } from '../../../core/cluster/service-problems.ts'
@@ -6,20 +5,12 @@ import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
 import { asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import type { StatusReport, TroubledName } from './report.ts'
-
-export interface Screen {
-  /** The number of columns, which is infinite in a pipe. */
-  readonly width: number
-  readonly hasColor: boolean
-  /** Wall-clock ms. */
-  readonly now: number
-}
+import { formatAge, paint, wrapText, type Screen } from '../terminal.ts'
 
 /** These limits keep the report on one screen. Further problems get one line each. */
 const [EXPLAINED_MAX, NAMES_MAX] = [3, 8]
 const LABEL_WIDTH = 9
 const INDENT = ' '.repeat(LABEL_WIDTH)
-const COLORS = { ok: 'green', warning: 'yellow', error: 'red' } as const
 const HEADLINES = {
   ok: 'No problem found.',
   warning: 'Something needs attention.',
@@ -102,7 +93,7 @@ function formatNames({ names, services }: StatusReport, screen: Screen): readonl
   return [
     `${heading}REASON`,
     ...rows,
-    ...(more > 0 ? [`For ${more} more: cairn services`] : []),
+    ...(more > 0 ? [`For ${more} more: cairn service list`] : []),
     sanitizeForTerminal(`For the instances: cairn why ${formatServiceArguments(first)}`),
   ]
 }
@@ -116,25 +107,7 @@ function labelOf({ name, group, namespace, namespaceName, extraName }: TroubledN
   return sanitizeForTerminal(parts.join(''))
 }
 
-function formatAge(ms: number): string {
-  if (Number.isNaN(ms)) return '-'
-  const seconds = Math.max(0, Math.floor(ms / 1_000))
-  if (seconds < 60) return `${seconds} s`
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`
-  const hours = Math.floor(seconds / 3_600)
-  return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} d`
-}
-
 /** Breaks a text that starts in column `indent` at spaces, and indents the further lines. */
 function wrap(text: string, indent: number, { width }: Screen): string {
-  const lines: string[] = []
-  for (const word of sanitizeForTerminal(text).split(' ')) {
-    const fits = indent + (lines.at(-1)?.length ?? Infinity) + word.length < width
-    lines.push(fits ? `${lines.pop()} ${word}` : word)
-  }
-  return lines.join(`\n${' '.repeat(indent)}`)
-}
-
-function paint(level: StatusReport['status'], text: string, { hasColor }: Screen): string {
-  return hasColor ? styleText(COLORS[level], text, { validateStream: false }) : text
+  return wrapText(sanitizeForTerminal(text), width - indent).join(`\n${' '.repeat(indent)}`)
 }

@@ -5,6 +5,7 @@ import { formatJson } from '../format-output.ts'
 import { formatStatus } from './format.ts'
 import { fetchStatusReport } from './report.ts'
 import type { StatusArgs } from './usage.ts'
+import { findTerminal } from '../terminal.ts'
 
 const IF_DOWN =
   'If Cairn is down, it answers no DNS queries. Check on its host:\n' +
@@ -20,12 +21,7 @@ export async function runStatus(
       throw error
     throw new CairnError(error.code, `${error.message}\n${IF_DOWN}`, { cause: error })
   })
-  const { stdout } = process
-  const screen = {
-    width: stdout.columns || Infinity,
-    hasColor: stdout.isTTY && stdout.hasColors(),
-    now: Date.now(),
-  }
+  const screen = findTerminal() ?? { width: Infinity, hasColor: false, now: Date.now() }
   write(isJson ? formatJson(report) : formatStatus(report, screen))
   return report.status === 'error' ? EXIT.FAILED : 0
 }

@@ -43,7 +43,7 @@ export function describeDrain(targets: Instances): string {
   const texts = hostTexts()
   const warn = (describe: (names: string) => string, matches: Instances): string =>
     matches.length === 0 ? '' : describe(namesOf(matches))
-  const last = targets.filter(({ isLast, state }) => isLast && state === 'well')
+  const last = targets.filter(({ namesAtRisk = [] }) => namesAtRisk.length > 0)
   const primaries = targets.filter(({ role }) => role === 'primary')
   return sentences(
     warn(texts.drainsLast, last),
@@ -119,6 +119,11 @@ async function restore(targets: Instances, refetch: () => void, offline: number)
 
 async function removeMark(id: ServiceIdParams, instance: HostInstanceJson): Promise<void> {
   const { ip, port, cluster: clusterName, isEphemeral: ephemeral } = instance
+  if (instance.isKeptOffline) {
+    // Only a different value removes the mark from the override of the address.
+    const params = { ...instanceParamsOf(id, instance), metadata: 'host-drain=false' }
+    await apiSend('PUT', `${INSTANCE_API}/partial`, params)
+  }
   const instances = JSON.stringify([{ ip, port, clusterName, ephemeral }])
   await apiSend('DELETE', `${INSTANCE_API}/metadata/batch`, { ...id, instances, metadata: MARK })
 }

@@ -1,4 +1,10 @@
-import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../../api/services.ts'
+import type {
+  ImpactResponse,
+  InstanceEditJson,
+  InstanceJson,
+  ServiceResponse,
+  SaveWeightsBody,
+} from '../../../api/services.ts'
 import { ApiRequestError, apiSend, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../shell/confirm-dialog.tsx'
@@ -74,8 +80,8 @@ export class InstanceActions {
 
   async drain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    const isLast = this.#isLastHealthy(instance)
-    if (isLast && !(await this.#confirmLastHealthy(texts.drain))) return
+    const names = await this.#namesServedOnlyBy(instance)
+    if (!(await this.#confirmRisk(names, texts.drain))) return
     let clearAt = ''
     const isDone = await this.#run(
       sendInstanceAction(this.#serviceId, instance, 'drain').then(({ clearOfCachesAt = '' }) => {
@@ -84,7 +90,7 @@ export class InstanceActions {
     )
     if (!isDone) return
     const isUsed = subscriberWarning(this.#service, instance) !== undefined
-    const text = isUsed || isLast ? texts.drainingDns : texts.draining
+    const text = isUsed || names.length > 0 ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
@@ -98,8 +104,8 @@ export class InstanceActions {
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
     const texts = serviceTexts()
-    const isRisky = !enabled && this.#isLastHealthy(instance)
-    if (isRisky && !(await this.#confirmLastHealthy(texts.takeOffline))) return
+    const names = enabled ? [] : await this.#namesServedOnlyBy(instance)
+    if (!(await this.#confirmRisk(names, texts.takeOffline))) return
     const action = enabled ? 'on' : 'off'
     if (!(await this.#run(sendInstanceAction(this.#serviceId, instance, action)))) return
     const text = enabled ? texts.isOnline : texts.isOffline
@@ -121,7 +127,7 @@ export class InstanceActions {
     const texts = serviceTexts()
     const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
     const address = formatInstanceEndpoint(instance)
-    const last = this.#isLastHealthy(instance) ? `${texts.removesLast} ` : ''
+    const last = (await this.#namesServedOnlyBy(instance)).length > 0 ? `${texts.removesLast} ` : ''
     const effect = instance.isEphemeral ? removeEphemeral : removePersistent
     const text = withOwnerWarning(last + effect, instanceOwners(instance))
     if (!(await confirmDialog({ title: removeTitle(address), text, confirmText: texts.remove })))
@@ -149,13 +155,14 @@ export class InstanceActions {
 
   /** Saves all edited weights atomically. Returns false if nothing was saved. */
   async saveWeights(draft: WeightDraft): Promise<boolean> {
-    const isRisky = this.#service.well > 0 && this.#countHealthyWith(draft) === 0
-    if (isRisky && !(await this.#confirmLastHealthy(serviceTexts().saveWeights))) return false
     const weights = this.#service.instances.flatMap((instance) => {
       const { ip, port, cluster, weight: from } = instance
       const to = draft.get(instanceRowKey(instance))
       return to === undefined || to === from ? [] : [{ ip, port, cluster, from, to }]
     })
+    const edits = weights.map(({ ip, port, cluster, to }) => ({ ip, port, cluster, weight: to }))
+    const names = edits.some(({ weight }) => weight === 0) ? await this.#namesAtRisk(edits) : []
+    if (!(await this.#confirmRisk(names, serviceTexts().saveWeights))) return false
     return this.#putWeights(weights, true)
   }
 
@@ -181,30 +188,21 @@ export class InstanceActions {
     return isDone
   }
 
-  #isLastHealthy(instance: InstanceJson): boolean {
-    const { well, route } = this.#service
-    // A route may have no substitute for its only instance, such as the primary of a database.
-    const isOnlyMatch =
-      instance.share === 1 &&
-      route?.step === (route?.steps.length ?? 0) - 1 &&
-      route.split.length === 0
-    return instance.state === 'well' && (well === 1 || isOnlyMatch)
+  /** Returns the names that edits would leave without a healthy instance, if the server tells. */
+  async #namesAtRisk(edits: readonly InstanceEditJson[]): Promise<readonly string[]> {
+    const params = { ...this.#serviceId, instances: JSON.stringify(edits) }
+    const request = apiSend<ImpactResponse>('POST', 'cairn/v1/service/impact', params)
+    return (await request.catch(() => undefined))?.namesAtRisk ?? []
   }
 
-  /** Returns the number of healthy instances that DNS would return with the edited weights. */
-  #countHealthyWith(draft: WeightDraft): number {
-    const { instances, well } = this.#service
-    return instances.reduce((count, instance) => {
-      const to = draft.get(instanceRowKey(instance))
-      if (to === undefined) return count
-      if (instance.state === 'well') return to === 0 ? count - 1 : count
-      const isRestored = instance.reason === 'weight_zero' && instance.drain === null && to > 0
-      return isRestored ? count + 1 : count
-    }, well)
+  #namesServedOnlyBy({ ip, port, cluster, isEphemeral }: InstanceJson): Promise<readonly string[]> {
+    return this.#namesAtRisk([{ ip, port, cluster, isEphemeral, enabled: false }])
   }
 
-  #confirmLastHealthy(confirmText: string): Promise<boolean> {
-    const { lastHealthy: title, lastHealthyDetail: text } = serviceTexts()
-    return confirmDialog({ title, text, confirmText })
+  /** Asks for confirmation if any name is at risk. */
+  async #confirmRisk(names: readonly string[], confirmText: string): Promise<boolean> {
+    const { lastHealthy: title, lastHealthyDetail } = serviceTexts()
+    const text = `${names.join(', ')}: ${lastHealthyDetail}`
+    return names.length === 0 || confirmDialog({ title, text, confirmText })
   }
 }

@@ -83,7 +83,7 @@ function RecoveryHints({ name }: { name: string }) {
     <>
       <p class="faint">
         {fillText(texts.forgotPassword, {
-          command: <code>cairn user password {name === '' ? 'NAME' : name}</code>,
+          command: <code>cairn user set {name === '' ? 'NAME' : name} --password</code>,
         })}
       </p>
       <p class="faint">

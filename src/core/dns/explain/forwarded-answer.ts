@@ -28,7 +28,9 @@ export function withForwardedAnswer(
   { message, ede, ...forwarded }: ForwardedAnswer,
 ): Explanation {
   const answers = readAnswerRecords(message)
-  const { suggestion, hint } = explanation
+  const { hint } = explanation
+  // A name in a zone of `dns.forward_zones` is not a misspelled service name.
+  const suggestion = (forwarded.suffix ?? '.') === '.' ? explanation.suggestion : undefined
   const isFound = answers.length > 0
   const cause = HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded)
   return {

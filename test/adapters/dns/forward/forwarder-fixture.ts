@@ -21,6 +21,10 @@ export class ForwarderFixture implements Disposable {
     staleMs: millis(86_400_000),
   })
   readonly counts: Map<string, number> = new Map()
+  /** The number of failures in each report. */
+  readonly reports: number[] = []
+  /** Moves the forwarder's clock forward. */
+  skewMs = 0
   readonly forwarder: Forwarder
   readonly #upstreams: readonly Upstream[]
 
@@ -34,9 +38,10 @@ export class ForwarderFixture implements Disposable {
       rng: new CryptoRng(),
       resolution: { randomizesCase: true, ttlMax: 86_400, negativeTtlMax: 3_600 },
       limits: { inFlightMax: 1_000, perClientMax: 1_000, queueMax: 1_000, ...limits },
-      now: () => performance.now(),
+      now: () => performance.now() + this.skewMs,
       count: (scalar, by) => this.counts.set(scalar, (this.counts.get(scalar) ?? 0) + by),
       observe: () => undefined,
+      onFailure: (_question, _route, count) => this.reports.push(count),
     })
   }
 

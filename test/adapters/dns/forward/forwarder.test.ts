@@ -196,3 +196,13 @@ test('an upstream that supports neither EDNS nor case preservation still works',
   const last = upstream.heard.at(-1)
   expect([last?.via, last?.name, last?.packet[11]]).toEqual(['udp', 'second.example.', 0])
 })
+
+test('failed lookups are reported once a minute, with their number', async () => {
+  const dead = await FakeUpstream.start()
+  using fixture = new ForwarderFixture([dead])
+  await dead[Symbol.asyncDispose]()
+  for (const name of ['a', 'b', 'c']) await fixture.resolve(`${name}.example.`)
+  fixture.skewMs = 60_000
+  await fixture.resolve('d.example.')
+  expect(fixture.reports).toEqual([1, 3])
+})

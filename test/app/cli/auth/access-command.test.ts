@@ -163,7 +163,7 @@ test('denied clients are listed with the reason', async () => {
 test('a mistyped namespace is neither closed nor opened', async () => {
   await register('prod')
   const yes = { yes: 'true' }
-  const error = 'unknown namespace prd, did you mean prod?'
+  const error = 'namespace prd does not exist, did you mean prod?'
   await expect(cairn('auth enable prd', yes)).rejects.toThrow(error)
   await cairn('auth enable prod', yes)
   await expect(cairn('auth disable prd')).rejects.toThrow(error)
@@ -188,7 +188,7 @@ test('granting a role without permissions prints a warning', async () => {
   await cairn('role grant ann writer@prd')
   expect(notes).toBe(
     "warning: the role reader has no permissions. To add one: cairn role allow reader 'NAMESPACE:*:*' r\n" +
-      'added user bob\nwarning: unknown namespace prd, did you mean prod?\n' +
+      'added user bob\nwarning: namespace prd does not exist, did you mean prod?\n' +
       'granted role writer@prd to ann\n',
   )
 })

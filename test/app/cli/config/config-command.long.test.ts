@@ -163,10 +163,15 @@ G/x/y         not named GROUP/DATAID
 })
 
 test.each([
-  ['a mistyped namespace', 'set a FILE', { namespace: 'typo' }, /unknown namespace typo/],
-  ['a mistyped namespace', 'list', { namespace: 'typo' }, /unknown namespace typo/],
-  ['another group', 'get lone', { group: 'G' }, /config lone not found in group G of namespace/],
-  ['no config', 'history none', {}, /config none not found in group DEFAULT_GROUP/],
+  ['a mistyped namespace', 'set a FILE', { namespace: 'typo' }, /namespace typo does not exist/],
+  ['a mistyped namespace', 'list', { namespace: 'typo' }, /namespace typo does not exist/],
+  [
+    'another group',
+    'get lone',
+    { group: 'G' },
+    /config lone does not exist in group G of namespace/,
+  ],
+  ['no config', 'history none', {}, /config none does not exist in group DEFAULT_GROUP/],
   ['GBK', 'set lone GBK', {}, /not valid UTF-8.*iconv/],
   ['an empty file', 'set lone EMPTY', {}, /cannot be empty/],
   ['no file', 'diff lone NONE', {}, /NONE: no such file/],

@@ -23,7 +23,7 @@ test('revoked users, roles, permissions and passwords are named with their comma
   expect(await target.runJson(flags)).toMatchObject({
     result: 0,
     warnings: containing(
-      'cairn user remove leaver',
+      'cairn user delete leaver',
       "cairn role disallow buyers 'dev:*:*' rw",
       'cairn role revoke nacos admin',
       'cairn role revoke shop buyers',

@@ -129,7 +129,9 @@ test('a registration lasts as long as its command', async () => {
   const { hosts } = await fixture.json('GET /nacos/v1/ns/instance/list?serviceName=orders')
   expect(hosts).toMatchObject([{ weight: 2, metadata: { zone: 'a', v: '' } }])
   stop(true)
-  expect(await running).toBe('registered; press Ctrl+C to deregister\nDNS name: orders.nacos\n')
+  expect(await running).toBe(
+    'note: created the service orders\nregistered; press Ctrl+C to deregister\nDNS name: orders.nacos\n',
+  )
   expect(await fixture.hosts('serviceName=orders')).toBe('')
 })
 
@@ -147,7 +149,9 @@ test('a registration continues when the server key changes', async () => {
   url = withKey(operatorKey)
   expect((await fetchWithKey(`${url}/cairn/v1/access/close`, { method: 'POST' })).status).toBe(200)
   stop(true)
-  expect(await running).toBe('registered; press Ctrl+C to deregister\nDNS name: orders.nacos\n')
+  expect(await running).toBe(
+    'note: created the service orders\nregistered; press Ctrl+C to deregister\nDNS name: orders.nacos\n',
+  )
   await fetchWithKey(`${url}/cairn/v1/access/open`, { method: 'POST' })
   url = open
   expect(await fixture.hosts('serviceName=orders')).toBe('')
@@ -202,7 +206,7 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   expect(why).toMatch(/^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n/)
   expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\nStatus: ok\n.*\nyes +10\.0/)
   expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
-    /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\nnote: .*\n$/,
+    /^note: .*\nDEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\n$/,
   )
   expect(await cairn('drain orders 10.0.0.7:8080', { undo: 'true' })).toBe(
     'DEFAULT_GROUP@@orders 10.0.0.7:8080 is no longer drained\n',
@@ -227,7 +231,7 @@ test('drain and override accept the DNS name of a service', async () => {
   await fetchWithKey(`${url}/nacos/v1/ns/instance?${query}`, { method: 'POST' })
   const target = 'orders.shop.prod.nacos 10.0.0.7:80'
   expect(await cairn(`override ${target}`, { weight: '2' })).toMatch(/^shop@@orders .* overridden/)
-  expect(await cairn(`drain ${target}`)).toMatch(/^shop@@orders 10\.0\.0\.7:80 is drained/)
+  expect(await cairn(`drain ${target}`)).toMatch(/^shop@@orders 10\.0\.0\.7:80 is drained/m)
   expect(await cairn('why orders', scope)).toMatch(/ 10\.0\.0\.7:80 .*draining.*weight 2/)
   // Without the zone, or with a group, the argument is only ever a service name.
   const missing = { code: 'not_found' }
@@ -397,9 +401,13 @@ test('register refuses a URL as the address', async () => {
 test('register reports the change and the DNS name', async () => {
   const line = 'register web.shop.prod.nacos :8443'
   const name = 'DNS name: web.shop.prod.nacos\n'
-  expect(await cairn(line, PERSISTENT)).toBe(`registered 127.0.0.1:8443\n${name}`)
+  expect(await cairn(line, PERSISTENT)).toContain(
+    `created the service web\nregistered 127.0.0.1:8443\n${name}`,
+  )
   expect(await cairn(line, PERSISTENT)).toContain('nothing changed')
-  expect(await cairn(line, { ...PERSISTENT, weight: '2' })).toBe(`updated 127.0.0.1:8443\n${name}`)
+  expect(await cairn(line, { ...PERSISTENT, weight: '2' })).toContain(
+    `updated 127.0.0.1:8443\n${name}note: warning: replaced the instance: set weight to 2 (was 1)`,
+  )
   expect(await cairn('services web.shop.prod.nacos')).toMatch(/^web +shop .* prod /m)
   await cairn('drain web.shop.prod.nacos :8443')
   expect(await cairn(line, PERSISTENT)).toContain('note: the instance is still drained')
@@ -410,13 +418,13 @@ test('register reports the change and the DNS name', async () => {
 test('a service whose name looks like a DNS name keeps that name', async () => {
   await cairn('register web.nacos :80', { ...PERSISTENT, group: 'DEFAULT_GROUP' })
   await cairn('register web :80', PERSISTENT)
-  expect(await cairn('drain web.nacos :80')).toMatch(/^DEFAULT_GROUP@@web\.nacos /)
+  expect(await cairn('drain web.nacos :80')).toMatch(/^DEFAULT_GROUP@@web\.nacos /m)
 })
 
 test('an instance registered with a check is pending in why, services and history', async () => {
   const flags = { ...PERSISTENT, check: 'https:/healthz,interval=5s,rise=2' }
   expect(await cairn('register web :8443', flags)).toMatch(
-    /^set the check of web to https:\/healthz,interval=5s,rise=2,status=200\nregistered .*pending/s,
+    /check of web to https:\/healthz,interval=5s,rise=2,status=200\n.*registered .*pending/s,
   )
   expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
   expect(await cairn('services')).toMatch(/PENDING .*\nweb .* 1 +stopped +starting\n$/)
@@ -517,7 +525,7 @@ test('an older server accepts a persistent registration and is too old for check
   await once(old.listen(0, '127.0.0.1'), 'listening')
   url = `http://127.0.0.1:${(old.address() as AddressInfo).port}`
   expect(await cairn('register web :80', { ...PERSISTENT, weight: '2' })).toBe(
-    'registered 127.0.0.1:80\nDNS name: web.nacos\n',
+    'note: created the service web\nregistered 127.0.0.1:80\nDNS name: web.nacos\n',
   )
   const error = 'the server is too old'
   await expect(cairn('register web :80', { ...PERSISTENT, check: 'tcp' })).rejects.toThrow(error)
@@ -561,7 +569,7 @@ test('policy warns about a split selector that matches no instance', async () =>
 test('drain warns only when no instance remains', async () => {
   for (const port of [80, 81]) await cairn(`register web :${port}`, PERSISTENT)
   expect(await cairn('drain web :80')).not.toContain('note:')
-  expect(await cairn('drain web :81')).toContain('note: every instance of the service is drained')
+  expect(await cairn('drain web :81')).toContain('web.nacos would have no healthy instance')
 })
 
 test('why retries while explanations are rate-limited', async () => {

@@ -10,13 +10,26 @@ import type { Format } from '../flags.ts'
 import type { CommandContext } from '../command-types.ts'
 import { createWebhookClient, loadWebhook } from '../../server/webhooks.ts'
 import type { NotifySettings } from '../../settings/sections/notify.ts'
-import type { NotifyArgs } from './usage.ts'
+import type { NounArgs } from '../nouns.ts'
+import { notFoundError } from '../changes.ts'
+import { hasCode } from '../services/lookups.ts'
 
-type TestArgs = Extract<NotifyArgs, { readonly verb: 'test' }>
+interface TestArgs {
+  readonly webhook: string
+  readonly output: Format
+  /** True for `cairn notify`, which exits with 4 whatever keeps the server from testing. */
+  readonly isFormer: boolean
+}
 
-/** Runs `cairn notify` and returns the exit code. */
-export function runNotify(args: NotifyArgs, context: CommandContext): Promise<number> {
-  return args.verb === 'status' ? showStatus(args.output, context) : testWebhook(args, context)
+/** Runs `cairn webhook` and returns the exit code. */
+export function runWebhook(
+  { verb, positionals: [webhook = ''], output }: NounArgs,
+  context: CommandContext,
+  isFormer: boolean,
+): Promise<number> {
+  return verb === 'test'
+    ? testWebhook({ webhook, output, isFormer }, context)
+    : showStatus(output, context)
 }
 
 async function showStatus(
@@ -81,6 +94,7 @@ async function testStoredWebhook(args: TestArgs, context: CommandContext): Promi
     )
     return reportDelivery(args, taken === true ? undefined : asString(fault), '', context)
   } catch (error) {
+    if (!args.isFormer) throw hasCode(error, 'not_found') ? notFoundError('webhook', name) : error
     const names = local.settings.notify.map((entry) => entry.name)
     const available = names.join(', ') || 'none'
     const source = local.file ?? 'the settings'

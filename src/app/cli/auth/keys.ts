@@ -1,0 +1,55 @@
+import type { NewKeyResponse, User } from '../../../api/administration.ts'
+import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { ChangeReport, confirm, notFoundError } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatRows } from '../format-output.ts'
+import type { AccessArgs } from './usage.ts'
+
+type KeyRow = Readonly<Record<'id' | 'user' | 'ends' | 'note', string>>
+
+export async function listKeys(
+  { positionals: [username = ''], output }: AccessArgs,
+  { url, write, writeStderr }: ClientCommandContext,
+): Promise<void> {
+  const rows = await fetchKeys(url, username)
+  if (rows.length === 0 && output === 'table') writeStderr('no keys found\n')
+  write(formatRows(rows, output, { ends: 'expires' }))
+}
+
+export async function addKey(
+  { positionals: [username = ''], flags, output }: AccessArgs,
+  { url, write }: ClientCommandContext,
+): Promise<string> {
+  const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
+  const created = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
+  const row = { key: asString(created.key), ends: asString(created.ends) }
+  // Print the key on a line of its own so that scripts can capture it.
+  write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
+  return `created an API key for ${username}`
+}
+
+export async function deleteKey(args: AccessArgs, context: ClientCommandContext): Promise<void> {
+  // A whole key is reduced to its ID, so that no message repeats the secret.
+  const id = (args.positionals[0] ?? '').replace(/^cairn_([^_]+)_.*/s, '$1')
+  const key = (await fetchKeys(context.url, '')).find((row) => row.id === id)
+  if (key === undefined) throw notFoundError('key', id)
+  await confirm(args, context, `Delete the key ${id} of ${key.user}?`)
+  await callCairnApi(context.url, 'DELETE', 'users/keys', { username: key.user, id })
+  new ChangeReport(args, context).add(`deleted the key ${id} of ${key.user}`).finish()
+}
+
+async function fetchKeys(url: string, username: string): Promise<readonly KeyRow[]> {
+  return asObjects<User>(await getCairnApi(url, 'users', { username })).flatMap(
+    ({ name, keys }) => {
+      return asObjects<User['keys'][number]>(keys).map(({ id, ends, note }) => {
+        return {
+          id: asString(id),
+          user: asString(name),
+          ends: asString(ends),
+          note: asString(note),
+        }
+      })
+    },
+  )
+}

@@ -1,0 +1,41 @@
+import { asObject, asObjects, asString } from '../../kernel/json.ts'
+import { callCairnApi } from '../remote/api-client.ts'
+import { resolveNamespace } from './namespace/lookup.ts'
+
+/** The shell is blocked meanwhile. */
+const TIMEOUT_MS = 3_000
+/** Any client can register a name, so one that the shell would interpret is not offered. */
+const PLAIN_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:@/+-]*$/u
+
+/** The route, the list in its response and the field of an item, by placeholder. */
+const SOURCES: ReadonlyMap<string, readonly [route: string, list: string, field: string]> = new Map(
+  [
+    ['SERVICE', ['services', 'services', 'name']],
+    ['DATAID', ['configs', 'configs', 'name']],
+    ['NAMESPACE', ['me', 'namespaces', 'id']],
+    ['HOST', ['hosts', 'hosts', 'ip']],
+    ['USER', ['users', '', 'name']],
+    ['ROLE', ['roles', '', 'role']],
+  ],
+)
+
+/** Returns the names on the server that complete `prefix` for a placeholder such as `SERVICE`. */
+export async function fetchCompletions(
+  url: string,
+  [kind = '', prefix = '']: readonly string[],
+  flags: ReadonlyMap<string, string>,
+): Promise<readonly string[]> {
+  const source = SOURCES.get(kind)
+  if (source === undefined) return []
+  const [route, list, field] = source
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const namespaceId = await resolveNamespace(url, flags.get('namespace') ?? '', signal)
+  const query = { namespaceId, search: prefix, limit: '10000' }
+  const response = await callCairnApi(url, 'GET', route, query, signal)
+  const names = asObjects(list === '' ? response : asObject(response)[list])
+    .filter(({ group }) => group === undefined || group === (flags.get('group') ?? group))
+    .map((item) => asString(item[field]))
+  return [...new Set(names)]
+    .filter((name) => name.startsWith(prefix) && PLAIN_WORD.test(name))
+    .toSorted()
+}

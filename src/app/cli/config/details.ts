@@ -1,0 +1,106 @@
+import type { ConfigClientsResponse, ConfigResponse, ConfigText } from '../../../api/configs.ts'
+import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
+import type { ConfigApi } from '../../remote/api-client.ts'
+import { ChangeReport, confirm, countOf, describeChanges, notFoundError, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatObject } from '../format-output.ts'
+import type { ConfigArgs } from './usage.ts'
+
+interface DetailsContext extends Pick<ClientCommandContext, 'write' | 'writeStderr' | 'ask'> {
+  readonly api: ConfigApi
+  readonly args: ConfigArgs
+}
+
+type Attributes = Readonly<Record<'description' | 'app' | 'labels', string>>
+
+/** Runs `cairn config show`. */
+export async function showConfig(
+  { api, args, write }: DetailsContext,
+  dataId: string,
+): Promise<number> {
+  const { group, published, attributes, gray } = await fetchConfig(api, dataId)
+  const {
+    type,
+    bytes,
+    md5,
+    number: version,
+    at: changed,
+    by,
+    message,
+  } = asObject<ConfigText>(published)
+  const listeners = (await fetchListeners(api, dataId)).length
+  const fields = { name: dataId, group, type, bytes, md5, version, changed, by, message }
+  write(formatObject({ ...fields, ...attributes, gray, listeners }, args.output))
+  return 0
+}
+
+/** Runs `cairn config delete`. */
+export async function deleteConfig(context: DetailsContext, dataId: string): Promise<number> {
+  const { api, args } = context
+  const { published, gray } = await fetchConfig(api, dataId)
+  if (!published) throw notFoundError('config', dataId, ', apart from gray releases')
+  const { length } = await fetchListeners(api, dataId)
+  if (length > 0) warn(context, `${dataId} has ${countOf(length, 'listener')}`)
+  await confirm(args, context, `Delete the config ${dataId}?`)
+  await api.delete('config', { dataId })
+  const kept =
+    gray.length === 0
+      ? []
+      : await fetchConfig(api, dataId).then(
+          (rest) => rest.gray,
+          () => [],
+        )
+  for (const release of kept)
+    warn(context, `the gray release ${release} stays; see cairn config gray stop`)
+  const stopped = new Set(gray).difference(new Set(kept))
+  return new ChangeReport(args, context)
+    .add(
+      `deleted the config ${dataId}`,
+      ...Array.from(stopped, (release) => `stopped the gray release ${release}`),
+    )
+    .finish()
+}
+
+/** Stores `--description`, `--app` and `--labels`, and returns a line for each change. */
+export async function updateAttributes(
+  { api, args }: DetailsContext,
+  dataId: string,
+): Promise<readonly string[]> {
+  if (Object.keys(args.attributes).length === 0) return []
+  const { attributes: before } = await fetchConfig(api, dataId)
+  const { description: desc, app: appName, labels: configTags } = { ...before, ...args.attributes }
+  await api.postCairn('details', { dataId, desc, appName, configTags }, 'PUT')
+  return describeChanges(before, (await fetchConfig(api, dataId)).attributes)
+}
+
+async function fetchListeners(api: ConfigApi, dataId: string): Promise<readonly unknown[]> {
+  return asObjects((await api.getCairn<ConfigClientsResponse>('clients', { dataId })).clients)
+}
+
+interface ConfigDetails {
+  readonly group: string
+  readonly published: unknown
+  readonly attributes: Attributes
+  readonly gray: readonly string[]
+}
+
+async function fetchConfig(api: ConfigApi, dataId: string): Promise<ConfigDetails> {
+  const { group, about, published, trial, tagged } = await api.getCairn<ConfigResponse>('', {
+    dataId,
+  })
+  const gray = [
+    ...(trial ? ['beta'] : []),
+    ...asObjects(tagged).map(({ tag }) => `tag:${asString(tag)}`),
+  ]
+  if (!published && gray.length === 0) {
+    await api.checkNamespace()
+    throw notFoundError('config', dataId, ` in ${api.scopeLabel}`)
+  }
+  const { description, app, labels } = asObject<ConfigResponse['about']>(about)
+  const attributes = {
+    description: asString(description),
+    app: asString(app),
+    labels: asStrings(labels).join(),
+  }
+  return { group: asString(group), published, attributes, gray }
+}

@@ -1,0 +1,25 @@
+import { defineNoun, switchFlag, YES_FLAG, type Noun } from '../nouns.ts'
+
+export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
+
+export const HOST_NOUN: Noun<HostVerb> = defineNoun({
+  name: 'host',
+  summary: 'all instances on one machine, for maintenance',
+  subcommands: {
+    list: { synopsis: '[TEXT]', summary: 'list the hosts whose address contains TEXT' },
+    show: { synopsis: 'HOST', summary: 'list the instances on a host' },
+    drain: {
+      synopsis: 'HOST',
+      summary: "remove a host's instances from DNS and from Nacos clients",
+      flags: {
+        wait: switchFlag('return only when DNS caches have expired'),
+        keep: switchFlag('keep applications that restart out of traffic, for up to 7 days'),
+        ...YES_FLAG,
+      },
+    },
+    undrain: { synopsis: 'HOST', summary: 'end a host drain; other drains stay' },
+  },
+  notes: `  HOST is an address or a host name, as instances have registered it. The
+  commands cover all namespaces that you may read.
+`,
+})

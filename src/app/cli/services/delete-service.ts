@@ -1,0 +1,67 @@
+import type { InstanceJson } from '../../../api/services.ts'
+import { formatAddress } from '../../../kernel/address.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import { callNacosApi } from '../../remote/api-client.ts'
+import { ChangeReport, confirm, countOf } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { fetchImpact, warnOfOutages, warnOfOwners } from './impact.ts'
+import { serviceParams } from './instance-params.ts'
+import type { RawInstance } from './instance-state.ts'
+import { fetchServices } from './list.ts'
+import { hasCode } from './lookups.ts'
+import { requireService } from './resolve-service.ts'
+import type { ServiceArgs } from './usage.ts'
+
+/** Runs `cairn service delete`. */
+export async function deleteService(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  const { url } = context
+  const service = await requireService(args, url).catch(async (error: unknown) => {
+    if (!hasCode(error, 'not_found') || !(await isListed(args, url))) throw error
+    return undefined
+  })
+  const instances = asObjects<InstanceJson>(service?.instances)
+  const live = instances.filter(isLive).length
+  if (live > 0) {
+    const problem = `service ${args.name} has ${countOf(live, 'instance')} of clients or bridges`
+    throw new CairnError('conflict', `${problem}, which would create it again; stop them first`)
+  }
+  warnOfOwners(
+    context,
+    'the service',
+    asObjects(service?.owners).map(({ name }) => asString(name)),
+  )
+  warnOfOutages(context, await fetchImpact(args, url, { all: 'true' }))
+  const content = instances.length === 0 ? '' : ` and ${countOf(instances.length, 'instance')}`
+  await confirm(args, context, `Delete the service ${args.name}${content}?`)
+  const report = new ChangeReport(args, context)
+  for (const { ip, port, cluster, isEphemeral } of instances) {
+    const instance = {
+      ip: asString(ip),
+      port: String(port),
+      clusterName: asString(cluster),
+      ephemeral: String(isEphemeral),
+    }
+    await callNacosApi(url, 'DELETE', 'admin/ns/instance', { ...serviceParams(args), ...instance })
+    report.add(`deleted the instance ${formatAddress(instance.ip, instance.port)}`)
+  }
+  await callNacosApi(url, 'DELETE', 'admin/ns/service', serviceParams(args))
+  return report.add(`deleted the service ${args.name}`).finish()
+}
+
+function isLive({ isEphemeral, copiedFrom, client }: RawInstance): boolean {
+  return (
+    copiedFrom !== undefined || (isEphemeral === true && asObject(client)['isConnected'] !== false)
+  )
+}
+
+/** A service that has left the registry is listed while it is down. Deleting it ends the outage. */
+async function isListed({ name, flags }: ServiceArgs, url: string): Promise<boolean> {
+  const rows = await fetchServices({ name, flags: new Map([['namespace', ''], ...flags]) }, url)
+  return rows.some(
+    ({ service, group }) => service === name && group === (flags.get('group') ?? 'DEFAULT_GROUP'),
+  )
+}

@@ -1,0 +1,91 @@
+import type { ImpactResponse, InstanceEditJson, ServiceResponse } from '../../../api/services.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { callCairnApi, type Form } from '../../remote/api-client.ts'
+import { confirm, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { serviceParams } from './instance-params.ts'
+import { hasCode, mayReadService } from './lookups.ts'
+import type { ServiceArgs } from './usage.ts'
+
+/**
+ * Returns the DNS names that a change would leave without a healthy instance. Returns none if the
+ * caller may not read the service or the server cannot tell, which must not prevent the change.
+ */
+export async function fetchImpact(
+  args: ServiceArgs,
+  url: string,
+  change: Form,
+): Promise<readonly string[]> {
+  const params = serviceParams(args)
+  if (!(await mayReadService(url, params))) return []
+  try {
+    const response = await callCairnApi(url, 'POST', 'service/impact', { ...params, ...change })
+    return asStrings(asObject<ImpactResponse>(response).namesAtRisk)
+  } catch (error) {
+    if (
+      hasCode(
+        error,
+        'not_found',
+        'permission_denied',
+        'invalid_argument',
+        'unavailable',
+        'internal',
+      )
+    )
+      return []
+    throw error
+  }
+}
+
+/** Returns the parameters of `fetchImpact` for an edit of the instance on the command line. */
+export function instanceEdit(
+  { address, flags }: ServiceArgs,
+  edit: Partial<InstanceEditJson>,
+): Form {
+  const target = { ip: address?.ip, port: Number(address?.port), cluster: flags.get('cluster') }
+  return { instances: JSON.stringify([{ ...target, ...edit }]) }
+}
+
+export function warnOfOutages(context: ClientCommandContext, names: readonly string[]): void {
+  for (const name of new Set(names)) warn(context, `${name} would have no healthy instance`)
+}
+
+/** Warns of the names that would have no healthy instance, and asks if there are any. */
+export async function confirmOutages(
+  args: Pick<ServiceArgs, 'mayAsk'>,
+  context: ClientCommandContext,
+  names: readonly string[],
+): Promise<void> {
+  warnOfOutages(context, names)
+  if (names.length > 0) await confirm(args, context, 'Continue?')
+}
+
+/** Warns that the service files of `owners` declare `subject`. */
+export function warnOfOwners(
+  context: ClientCommandContext,
+  subject: string,
+  owners: readonly string[],
+): void {
+  const names = [...new Set(owners)].filter((name) => name !== '').join(', ')
+  if (names === '') return
+  warn(
+    context,
+    `the service file of ${names} declares ${subject}; the next cairn apply will undo this change`,
+  )
+}
+
+/** Warns of each changed policy key that a service file declares. */
+export function warnOfOwnedKeys(
+  context: ClientCommandContext,
+  service: Unvalidated<ServiceResponse> | undefined,
+  changed: readonly string[],
+): void {
+  for (const key of changed) {
+    const owners = asObjects(service?.owners).filter(({ keys }) => asStrings(keys).includes(key))
+    warnOfOwners(
+      context,
+      key,
+      owners.map(({ name }) => asString(name)),
+    )
+  }
+}

@@ -1,0 +1,146 @@
+import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
+import { NAME_STATUSES } from '../../../core/routing/status-reasons.ts'
+import { BOOLEAN_VALUES } from '../flags.ts'
+import {
+  choiceFlag,
+  defineNoun,
+  formatTerm,
+  parseNoun,
+  SCOPE_FLAGS,
+  switchFlag,
+  valueFlag,
+  YES_FLAG,
+  type Noun,
+} from '../nouns.ts'
+import { CHECK_HELP, parseServiceArguments, type ServiceArgs } from './usage.ts'
+
+type CommonVerb = 'list' | 'add' | 'set' | 'delete'
+export type ServiceNounVerb = CommonVerb | 'show'
+export type InstanceVerb = CommonVerb | 'drain' | 'undrain'
+
+const POLICY_HELP = Object.entries(POLICY_KEYS)
+  .map(([name, { example, description }]) => formatTerm(`  ${name}=${example}`, description))
+  .join('')
+
+export const SERVICE_NOUN: Noun<ServiceNounVerb> = defineNoun({
+  name: 'service',
+  summary: 'services with their TTL, routing and health check',
+  subcommands: {
+    list: {
+      synopsis: '[PATTERN]',
+      summary: 'list the services of all namespaces and groups, problems first',
+      flags: {
+        status: valueFlag('STATUS,...', `only these of ${NAME_STATUSES.join(', ')}`),
+        limit: valueFlag('NUMBER', 'default: 100 on a terminal, otherwise all'),
+      },
+    },
+    show: {
+      synopsis: 'SERVICE',
+      summary: 'show names, status, policy, instances and check results',
+    },
+    add: { synopsis: 'NAME [KEY=VALUE...]', summary: 'create a service' },
+    set: {
+      synopsis: 'SERVICE KEY=VALUE...',
+      summary: 'change the named keys of a service',
+      flags: { cluster: valueFlag('NAME', 'set the check of this cluster only'), ...YES_FLAG },
+    },
+    delete: {
+      synopsis: 'SERVICE',
+      summary: 'delete a service and its persistent instances',
+      flags: YES_FLAG,
+    },
+  },
+  commonFlags: SCOPE_FLAGS,
+  notes: `  SERVICE is a service name or a DNS name. PATTERN matches any part of a name,
+  and * matches any text.
+
+  The keys of add and set, where KEY= removes a value:
+${POLICY_HELP}  names.LABEL=version=v2        an extra DNS name with its own route
+  check=CHECK                   the health check
+  protect_threshold=0.5         Nacos' protect threshold, from 0 to 1
+  metadata.KEY=VALUE            other metadata
+  Separate the selectors of a route, and the parts of a split, with ;
+
+${CHECK_HELP}`,
+})
+
+const TARGET = 'SERVICE ADDRESS:PORT'
+const VALUES = {
+  weight: valueFlag('NUMBER', 'relative share of traffic, from 0 to 10000'),
+  standby: choiceFlag(BOOLEAN_VALUES, 'in DNS only while no other instance is healthy'),
+  metadata: valueFlag('KEY=VALUE,...', ''),
+}
+const EDITS = ['weight', 'enabled', 'standby', 'metadata']
+
+export const INSTANCE_NOUN: Noun<InstanceVerb> = defineNoun({
+  name: 'instance',
+  summary: 'the addresses of a service, with weights and drains',
+  subcommands: {
+    list: { synopsis: 'SERVICE', summary: 'list the instances of a service' },
+    add: {
+      synopsis: TARGET,
+      summary: 'add a persistent instance, and its service if necessary',
+      flags: {
+        ...VALUES,
+        check: valueFlag(
+          'CHECK',
+          "set the service's health check; the instance enters DNS when it passes",
+        ),
+      },
+    },
+    set: {
+      synopsis: TARGET,
+      summary: 'change only the named values, overriding those of the client',
+      flags: {
+        ...VALUES,
+        metadata: valueFlag('KEY=VALUE,...', 'KEY= removes a key'),
+        enabled: choiceFlag(BOOLEAN_VALUES, 'false hides it from DNS and Nacos clients'),
+        for: valueFlag('90m|8h|7d', 'ephemeral only: undo the change after this time'),
+        address: switchFlag(
+          'ephemeral only: also change later instances at this address, for 7 days by default',
+        ),
+        reset: switchFlag('restore the registered values'),
+        ...YES_FLAG,
+      },
+      needsOneOf: [...EDITS, 'reset'],
+    },
+    delete: {
+      synopsis: TARGET,
+      summary: 'remove an instance, unless a connected gRPC client holds it',
+      flags: { persistent: switchFlag('remove only a persistent instance'), ...YES_FLAG },
+    },
+    drain: {
+      synopsis: TARGET,
+      summary: 'remove an instance from DNS; Nacos clients keep using it',
+      flags: {
+        wait: switchFlag('return only when DNS caches have expired'),
+        owner: valueFlag('LABEL', 'label the drain'),
+        ...YES_FLAG,
+      },
+    },
+    undrain: {
+      synopsis: TARGET,
+      summary: 'return a drained instance to DNS',
+      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label') },
+    },
+  },
+  commonFlags: { cluster: valueFlag('NAME', 'the Nacos cluster of the instance'), ...SCOPE_FLAGS },
+  notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
+  the route to the server.
+
+${CHECK_HELP}`,
+})
+
+/** Parses the arguments of `cairn service` or `cairn instance`, or returns an error message. */
+export function parseServiceNoun<Verb extends string>(
+  noun: Noun<Verb>,
+  words: readonly string[],
+  flags: ReadonlyMap<string, string>,
+): ServiceArgs<Verb> | string {
+  const args = parseNoun(noun, words, flags)
+  if (typeof args === 'string') return args
+  if (flags.get('reset') === 'true' && EDITS.some((flag) => flags.has(flag))) {
+    return '--reset cannot be combined with new values'
+  }
+  return parseServiceArguments(args, noun.name === 'service')
+}

@@ -1,0 +1,152 @@
+import type {
+  InstanceJson,
+  NameStatusJson,
+  ServiceChecksResponse,
+  ServiceResponse,
+} from '../../../api/services.ts'
+import { pathOfMetadata } from '../../../core/definitions/definition.ts'
+import { describeFailure } from '../../../core/registry/check-failures.ts'
+import { formatAddress } from '../../../kernel/address.ts'
+import {
+  asObject,
+  asObjects,
+  asString,
+  type JsonObject,
+  type Unvalidated,
+} from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+import { warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatJson, formatObject, formatRows, type OutputRow } from '../format-output.ts'
+import { checkingLines, checkRows, checkSettingsOf } from './checks.ts'
+import { serviceParams } from './instance-params.ts'
+import { describeState, valuesOf, type RawInstance } from './instance-state.ts'
+import { requireService } from './resolve-service.ts'
+import { invalidMetadataLines, routeLines } from './route-text.ts'
+import { describeStatus } from './status-text.ts'
+import type { ServiceArgs } from './usage.ts'
+
+type RawService = Unvalidated<ServiceResponse>
+
+/** Keeps `cairn service show` near one screen. Instances with problems come first. */
+const SHOWN_MAX = 30
+
+/** Runs `cairn service show`. */
+export async function showService(
+  args: ServiceArgs,
+  { url, write }: ClientCommandContext,
+): Promise<number> {
+  const service = await requireService(args, url)
+  const checks = asObject<ServiceChecksResponse>(
+    await getCairnApi(url, 'service/checks', serviceParams(args)),
+  )
+  if (args.output !== 'table') {
+    write(formatObject({ namespace: checks.namespace, ...service, checks }, args.output))
+    return 0
+  }
+  const results = new Map(checkRows(checks).map((row) => [keyOf(row), row]))
+  const rows = Array.from(
+    asObjects<InstanceJson>(service.instances).slice(0, SHOWN_MAX),
+    (instance) => {
+      const { note = '', ...row } = instanceRow({ ...instance, error: null })
+      const { last = '', role = '' } = results.get(keyOf(row)) ?? {}
+      return { ...row, role, 'last check': last === 'not checked' ? '' : last, note }
+    },
+  )
+  write(formatObject(summarize(service, checks), 'table'))
+  if (rows.length > 0) write(`\n${formatRows(rows, 'table')}`)
+  const more = totalOf(service) - rows.length
+  if (more > 0) write(`For ${more} more: cairn instance list ${asString(service.dns)}\n`)
+  return 0
+}
+
+function keyOf({ address, cluster }: OutputRow): string {
+  return JSON.stringify([address, cluster])
+}
+
+function totalOf({ well, unhealthy, draining, off }: RawService): number {
+  return Number(well) + Number(unhealthy) + Number(draining) + Number(off)
+}
+
+function summarize(service: RawService, checks: Unvalidated<ServiceChecksResponse>): JsonObject {
+  const statuses = asObjects<NameStatusJson>(service.statuses ?? [service.status])
+  return {
+    service: service.name,
+    group: service.group === 'DEFAULT_GROUP' ? '' : service.group,
+    namespace: checks.namespace === 'public' ? '' : checks.namespace,
+    status: statuses.map((status) => {
+      return describeStatus(status) + (status.extraName ? ` (${asString(status.extraName)})` : '')
+    }),
+    names: [...new Set(asObjects(service.names).map(({ name }) => name))],
+    policy: [
+      ...Object.entries(asObject(service.metadata)).map(([key, value]) => {
+        return `${pathOfMetadata(key).join('.')}=${asString(value)}`
+      }),
+      service.protectThreshold ? `protect_threshold=${Number(service.protectThreshold)}` : '',
+    ],
+    routing: routeLines(service.route),
+    check: [
+      checks.check === null ? 'tcp (default)' : '',
+      ...checkSettingsOf(checks).map(([name, text]) =>
+        name === 'check' ? text : `${name}: ${text}`,
+      ),
+      ...checkingLines(checks),
+    ],
+    owners: asObjects(service.owners).map(({ name }) => name),
+    warnings: invalidMetadataLines(service.invalidMetadata),
+  }
+}
+
+/** Runs `cairn instance list`. */
+export async function listInstances(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  const service = await requireService(args, context.url)
+  const all = asObjects<InstanceJson>(service.instances)
+  const instances = all.filter(({ cluster }) => cluster === (args.flags.get('cluster') ?? cluster))
+  const rows = Array.from(instances, (instance) => {
+    return {
+      ...instanceRow(instance),
+      kind: instance.isEphemeral === true ? 'ephemeral' : 'persistent',
+      metadata: metadataOf(instance),
+    }
+  })
+  context.write(args.output === 'json' ? formatJson(instances) : formatRows(rows, args.output))
+  if (rows.length === 0 && args.output === 'table') context.writeStderr('no instances found\n')
+  if (all.length < totalOf(service))
+    warn(context, `showing ${all.length} of ${totalOf(service)} instances`)
+  return 0
+}
+
+/** Dubbo registers dozens of keys, which would bury the table. */
+const METADATA_WIDTH = 60
+
+function metadataOf(instance: RawInstance): string {
+  const pairs = Object.entries(valuesOf(instance)).flatMap(([key, value]) => {
+    return key.startsWith('metadata.') ? `${key.slice('metadata.'.length)}=${value}` : []
+  })
+  const text = pairs.join(' ')
+  return text.length > METADATA_WIDTH ? 'see -o json' : text
+}
+
+function instanceRow(instance: RawInstance): OutputRow {
+  const { reason, error, override, copiedFrom } = instance
+  const notes = [
+    reason === 'silent' && 'no heartbeat',
+    reason === 'told_unhealthy' && 'marked unhealthy',
+    typeof error === 'string' && (describeFailure(error) ?? error),
+    valuesOf(instance)['standby'] === 'true' && 'standby',
+    Boolean(override) && 'overridden',
+    copiedFrom !== undefined && `from ${asString(copiedFrom)}`,
+  ]
+  return {
+    address: formatAddress(asString(instance.ip), Number(instance.port)),
+    status: describeState(instance),
+    role: asString(instance.role),
+    weight: Number(instance.weight),
+    share: `${Math.round(Number(instance.share) * 100)}%`,
+    cluster: asString(instance.cluster),
+    note: notes.filter((note) => note !== false).join(', '),
+  }
+}

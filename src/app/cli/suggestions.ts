@@ -1,0 +1,43 @@
+import { FORMER_SPELLINGS, resolveCommand, resolveSubcommand } from './aliases.ts'
+import { COMMAND_NAMES, COMMAND_SPECS } from './command-table.ts'
+import { suggestForGuess, suggestSpelling } from './guesses.ts'
+
+/** Returns the end of the message about an unknown command, given the words after that command. */
+export function suggestCommand(word: string, [next = '', ...rest]: readonly string[]): string {
+  const noun = next === 'services' || next === 'svc' ? 'service' : resolveCommand(next)
+  const isList = ['get', 'show'].includes(word) && rest.length === 0
+  const verb = findVerb(noun, isList ? 'list' : word)
+  if (verb !== undefined) return `, did you mean cairn ${[noun, verb, ...rest].join(' ')}?`
+  const guess = suggestForGuess(word)
+  if (guess !== '') return guess
+  const commands = COMMAND_NAMES.flatMap((name) => {
+    const found = findVerb(name, word)
+    return found === undefined ? [] : `cairn ${name} ${found}`
+  })
+  if (commands.length > 0) return `; the noun comes first: ${commands.slice(0, 3).join(', ')}`
+  const [, current] =
+    FORMER_SPELLINGS.find(([former]) => {
+      return suggestSpelling(word, former.split(' ', 1)) !== ''
+    }) ?? []
+  return suggestSpelling(word, COMMAND_NAMES) || (current ? `, did you mean ${current}?` : '')
+}
+
+function findVerb(noun: string, word: string): string | undefined {
+  const verbs = COMMAND_SPECS.get(noun)?.verbs ?? []
+  const verb = resolveSubcommand(noun, word, verbs)
+  return verbs.includes(verb) ? verb : undefined
+}
+
+/** Returns the end of the message about a flag that a command lacks. Empty for a local command. */
+export function suggestCommandFlag(command: string, verb: string, flag: string): string {
+  const spec = COMMAND_SPECS.get(command)
+  if (spec === undefined || flag.includes('.')) return ''
+  if (flag === 'json' && 'output' in spec.flags) return ', did you mean -o json?'
+  const subcommand = spec.subcommands?.[verb]
+  const own = subcommand ? { ...subcommand.flags, ...spec.commonFlags } : spec.flags
+  const names = [...Object.keys(own), 'server']
+  const close = suggestSpelling(flag, [...names, 'config', 'help'])
+  if (close !== '') return close.replace('mean ', 'mean --')
+  if (subcommand?.synopsis?.includes('KEY=VALUE')) return '; write KEY=VALUE, such as ttl=5s'
+  return `; use --${names.join(', --')}`
+}

@@ -1,0 +1,88 @@
+import { humanize, paint, widthOf, wrapText, type Screen } from './terminal.ts'
+
+export interface Column {
+  readonly field: string
+  readonly heading: string
+  readonly cells: readonly string[]
+}
+
+const GAP = '  '
+/** A column is hidden if all its cells are empty or have these values. */
+const DEFAULTS: Readonly<Record<string, string>> = {
+  group: 'DEFAULT_GROUP',
+  cluster: 'DEFAULT',
+  namespace: 'public',
+}
+const STATUS_FIELDS: ReadonlySet<string> = new Set(['status', 'health', 'answered'])
+/** The fields that a narrow terminal omits, in this order. A `show` command or a pipe has them. */
+const OPTIONAL_FIELDS = ['md5', 'dns']
+/** Sentences are wrapped down to this width before any name is. */
+const SENTENCE_WIDTH = 22
+/** Narrower columns would be harder to read than overlong lines. */
+const WIDTH_MIN = 8
+
+/** Formats a table for people. Cells that do not fit are wrapped, so that no text is lost. */
+export function formatTerminalTable(all: readonly Column[], screen: Screen): string {
+  let columns = all
+    .filter(({ field, cells }, i) => {
+      return i === 0 || cells.some((cell) => cell !== '' && cell !== DEFAULTS[field])
+    })
+    .map((column, i) => measure(column, i === 0, screen))
+  const excess = (): number =>
+    columns.reduce((sum, { width }) => sum + width + GAP.length, -GAP.length) - screen.width
+  for (const optional of OPTIONAL_FIELDS) {
+    const slack = columns.reduce((sum, { width, softMin }) => sum + width - softMin, 0)
+    if (excess() > slack) columns = columns.filter(({ field }) => field !== optional)
+  }
+  while (excess() > 0) {
+    const byWidth = columns.toSorted((a, b) => b.width - a.width)
+    const widest = byWidth.find(({ width, softMin }) => width > softMin) ?? byWidth[0]
+    if (widest === undefined || widest.width <= WIDTH_MIN) break
+    widest.width--
+  }
+  return (columns[0]?.lines ?? []).map((_, row) => formatRow(columns, row, screen)).join('')
+}
+
+interface MeasuredColumn {
+  readonly field: string
+  /** The heading, followed by the cells. */
+  readonly lines: readonly string[]
+  /** The least width that breaks no word. */
+  readonly softMin: number
+  width: number
+}
+
+function measure(
+  { field, heading, cells }: Column,
+  isFirst: boolean,
+  screen: Screen,
+): MeasuredColumn {
+  const texts = cells.map((cell) => {
+    if (field === 'group' && cell === DEFAULTS[field]) return '-'
+    // A log begins with its times. They are compared with other logs, so they stay absolute.
+    return isFirst && /^[\d-]{10}T/.test(cell)
+      ? cell.replace(/\.\d+Z$/, 'Z')
+      : humanize(cell, screen)
+  })
+  const lines = [heading, ...texts]
+  const width = widestOf(lines)
+  const longestWord = widestOf(lines.flatMap((line) => line.split(' ')))
+  return { field, lines, width, softMin: Math.min(width, Math.max(SENTENCE_WIDTH, longestWord)) }
+}
+
+function widestOf(texts: readonly string[]): number {
+  return texts.reduce((max, text) => Math.max(max, widthOf(text)), 0)
+}
+
+function formatRow(columns: readonly MeasuredColumn[], row: number, screen: Screen): string {
+  const cells = columns.map(({ lines, width }) => wrapText(lines[row] ?? '', width))
+  return Array.from({ length: Math.max(...cells.map(({ length }) => length)) }, (_, line) => {
+    const parts = columns.map(({ field, width, lines }, i) => {
+      const text = cells[i]?.[line] ?? ''
+      const isStatus = row > 0 && text !== '' && STATUS_FIELDS.has(field)
+      const padding = ' '.repeat(Math.max(0, width - widthOf(text)))
+      return (isStatus ? paint(lines[row] ?? '', text, screen) : text) + padding
+    })
+    return `${parts.join(GAP).trimEnd()}\n`
+  }).join('')
+}

@@ -1,0 +1,105 @@
+import { globSync, readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { parseCommandLine } from '../../../src/app/cli/argv.ts'
+import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
+
+/** The command for each write request of the console. */
+const COMMANDS: Readonly<Record<string, string>> = {
+  'POST ns/service': 'service add web',
+  'DELETE ns/service': 'service delete web',
+  'PUT service/metadata': 'service set web ttl=5s metadata.team=shop',
+  'PUT service/threshold': 'service set web protect_threshold=0.5',
+  'PUT service/check': 'service set web check=tcp',
+  'DELETE service/check': 'service set web check=',
+  'PUT service/canary': 'canary promote web',
+  'PUT service/primary': 'primary db :5432',
+  'DELETE service/superseded': 'reinstate db :5432',
+  'PUT instance': 'instance add web :80 --standby',
+  'PUT service/weights': 'instance set web :80 --weight 2',
+  'PUT ns/instance/partial': 'instance set web :80 --enabled false',
+  'POST instance/override': 'host drain vm1 --keep',
+  'DELETE instance/override': 'instance set web :80 --reset',
+  'DELETE ns/instance': 'instance delete web :80',
+  'POST instance/drain': 'instance drain web :80',
+  'DELETE instance/drain': 'instance undrain web :80',
+  'DELETE ns/instance/metadata/batch': 'host undrain vm1',
+  'POST cs/config': 'config set a FILE',
+  'PUT config/details': 'config set a --description x --app y --labels z',
+  'DELETE cs/config': 'config delete a',
+  'DELETE cs/config/batch': 'config delete a',
+  'DELETE cs/config/beta': 'config gray stop a --beta',
+  'POST config/promote': 'config gray promote a --beta',
+  'POST configs/export': 'config export FILE',
+  'POST configs/unpack': 'config import FILE',
+  'POST core/namespace': 'namespace add dev',
+  'PUT core/namespace': 'namespace set dev --name x --description y',
+  'PUT namespace/alias': 'namespace set dev --alias d',
+  'PUT namespace/strict': 'namespace set dev --strict false',
+  'DELETE core/namespace': 'namespace delete dev',
+  'POST users': 'user add ann',
+  'PUT users/password': 'user set ann --password',
+  'DELETE users': 'user delete ann',
+  'POST users/keys': 'key add ann',
+  'DELETE users/keys': 'key delete ID',
+  'POST roles/users': 'role grant ann r',
+  'DELETE roles/users': 'role revoke ann r',
+  'POST roles/rights': 'role allow r *:*:* r',
+  'DELETE roles/rights': 'role disallow r *:*:* r',
+  'POST access/*': 'auth enable',
+  'POST webhooks/test': 'webhook test team',
+}
+
+const NO_SESSION = 'Commands use a key instead of a session.'
+
+/** Why the other requests have no command. */
+const REASONS: Readonly<Record<string, string>> = {
+  'POST login': NO_SESSION,
+  'PUT login': NO_SESSION,
+  'DELETE login': NO_SESSION,
+  'POST service/impact': 'It changes nothing, and commands send it before their changes.',
+  'POST config/check': 'It serves the editor. config set checks the syntax itself.',
+  'POST config/merge': 'Merging needs an editor. Use config set, and then config gray stop.',
+  'POST service/check/test':
+    'It previews an unsaved form. service show has the results of a saved check.',
+}
+
+/** Finds the console's write requests. A call that cannot be read is returned as it is written. */
+function findActions(): ReadonlySet<string> {
+  const source = globSync(`${import.meta.dirname}/../../../src/console/**/*.{ts,tsx}`)
+    .map((path) => readFileSync(path, 'utf8'))
+    .join('\n')
+  const constants = new Map(
+    source.matchAll(/const (\w+_API) = '(.+)'/g).map(([, name, path]) => [name, path]),
+  )
+  const calls = source
+    .replaceAll(/\$\{(\w+_API)\}/g, (_, name: string) => constants.get(name) ?? name)
+    .replaceAll(/\b\w+_API\b/g, (name) => `'${constants.get(name)}'`)
+    .replaceAll(/`([\w/]+)\$\{[^}]*\? '(\w+)' : '(\w+)'\}`/g, "'$1$2' '$1$3'")
+    .replaceAll(/buildApiUrl\(('.+?').*\n.* upload\b.*/g, 'upload($1)')
+    .replaceAll(/(?<!function )\b(?:upload|download)(?:<.*?>)?\(/g, "apiSend('POST', ")
+    .matchAll(/(?<!function )\b(?:apiSend|sendJson)(?:<[^(]*>)?\(([^,]+),([^,)]+)/g)
+  const actions = calls.flatMap(([, methods = '', paths = '']) => {
+    return literalsOf(methods).flatMap((method) =>
+      literalsOf(paths).map((path) => `${method} ${path}`),
+    )
+  })
+  return new Set(
+    actions.map((action) =>
+      action.replace(/cairn\/v1\/|nacos\/v3\/admin\//, '').replace(/\$\{.*\}/, '*'),
+    ),
+  )
+}
+
+function literalsOf(code: string): readonly string[] {
+  return code.match(/['`].+?['`]/g)?.map((literal) => literal.slice(1, -1)) ?? [code]
+}
+
+test('every action of the console has a command or a reason', () => {
+  expect([...findActions()].toSorted()).toEqual(Object.keys({ ...COMMANDS, ...REASONS }).toSorted())
+})
+
+test.each(Object.entries(COMMANDS))('%s is cairn %s', (_, line) => {
+  const { command, args, options, errors } = parseCommandLine(line.split(' '), [])
+  expect(errors).toEqual([])
+  expect(COMMAND_SPECS.get(command)?.parse(args, options, {})).toBeTypeOf('function')
+})

@@ -74,6 +74,11 @@ export class StallDetector {
     return this.#readAt
   }
 
+  /** Returns true if the client of a request that has just been read may already have given up. */
+  mayBeOverdue(backlogMs: number): boolean {
+    return this.watchRequest(() => true, backlogMs)()
+  }
+
   /**
    * Returns a test for whether the client of a request that has just been read has given it up. A
    * client that leaves at once has not: it merely does not wait for the response. `backlogMs` is

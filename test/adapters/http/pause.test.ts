@@ -85,23 +85,26 @@ test('a write is given up once its client has left and 2.5 s have passed', async
   patient.socket.destroy()
 })
 
-test("a write's age includes its wait in the accept backlog of a slow server", async () => {
+test('a write that was given up in the accept backlog of a slow server has no effect', async () => {
   await using fixture = new HttpFixture()
   const open = await listen(fixture)
-  using _queue = vi.spyOn(FairScheduler.prototype, 'run').mockImplementation(() => undefined)
-  const abandoned: unknown[] = []
   fixture.server.server.on('connection', () => fixture.clock.pass(250))
-  fixture.server.server.on('request', (request: IncomingMessage) => {
-    const { isAbandoned } = fixture.admission.ageOf(request)
-    request.socket.once('close', () => abandoned.push(isAbandoned?.()))
-  })
-  const post = () => open().end(`POST ${INSTANCE} HTTP/1.1\r\nHost: x\r\n\r\n`)
-  for (let i = 0; i < 20; i++) post()
-  await expect.poll(() => abandoned).toHaveLength(20)
-  post()
-  await expect.poll(() => abandoned).toHaveLength(21)
-  expect([abandoned[0], abandoned[19], abandoned[20]]).toEqual([false, true, false])
+  const sendAndLeave = (ip: string) =>
+    once(
+      open()
+        .end(`${register(ip)} HTTP/1.1\r\nHost: x\r\n\r\n`)
+        .resume(),
+      'close',
+    )
+  const ahead = Array.from({ length: 20 }, open)
+  const patient = open()
+  await Promise.all([sendAndLeave('10.0.0.1'), send(patient, register('10.0.0.2'), /ok$/)])
+  // Without a backlog, a client need not wait for the response.
+  await send(patient, LIST, /}$/)
+  await sendAndLeave('10.0.0.3')
+  expect(await fixture.hosts('serviceName=a')).toBe('10.0.0.2:80/DEFAULT+ 10.0.0.3:80/DEFAULT+')
   expect(fixture.member.stalls.lastStall()).toBe(0)
+  for (const socket of [patient, ...ahead]) socket.destroy()
 })
 
 test('an idle connection from before a stall is closed', async () => {

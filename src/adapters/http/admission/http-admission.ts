@@ -120,7 +120,7 @@ export class HttpAdmission {
       this.#ages.set(request, this.#watch(connection, response))
     if (response.socket === null) this.#queue(connection, request, response, start)
     else if (hasBody(request)) start()
-    else this.#scheduler.run(schedulerKey(connection, request), unlessClosed(response, start))
+    else this.#run(connection, request, unlessClosed(response, start))
   }
 
   /** Returns what decides whether a request is stale. GET and HEAD requests never are. */
@@ -140,7 +140,16 @@ export class HttpAdmission {
   schedule(request: IncomingMessage, response: ServerResponse, work: () => void): void {
     const connection = this.#connections.find(request.socket)
     if (connection === undefined) return work()
-    this.#scheduler.run(schedulerKey(connection, request), unlessClosed(response, work))
+    this.#run(connection, request, unlessClosed(response, work))
+  }
+
+  #run(connection: HttpConnection, request: IncomingMessage, work: () => void): void {
+    const key = schedulerKey(connection, request)
+    if (connection.backlogMs === 0 || !this.#stalls.mayBeOverdue(connection.backlogMs)) {
+      return this.#scheduler.run(key, work)
+    }
+    // The client may have left long ago, but Node reads the end of a stream one iteration later.
+    setImmediate(() => setImmediate(() => this.#scheduler.run(key, work)))
   }
 
   #queue(

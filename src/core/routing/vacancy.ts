@@ -21,6 +21,8 @@ export interface Vacancy {
   readonly loss: (typeof LOSSES)[number]
   /** The address of the last instance. */
   readonly last?: { readonly ip: string; readonly port: number } | undefined
+  /** True if a `deregistered` instance lost its connection without a request to deregister. */
+  readonly isDisconnected?: true | undefined
   /** True if a client has queried or subscribed to the service since the loss, on any member. */
   readonly isInDemand?: true | undefined
   /**
@@ -60,7 +62,7 @@ export function mergeVacancies(own: Vacancy | undefined, other: Vacancy): Vacanc
 
 /** Reads a record that any release may have written. Returns undefined if it is not understood. */
 export function readVacancy(json: unknown): Vacancy | undefined {
-  const { at, loss: text, last, isInDemand, isUnwitnessed } = asObject(json)
+  const { at, loss: text, last, isDisconnected, isInDemand, isUnwitnessed } = asObject(json)
   const loss = LOSSES.find((known) => known === text)
   if (loss === undefined || typeof at !== 'number') return undefined
   const { ip, port } = asObject(last)
@@ -69,6 +71,7 @@ export function readVacancy(json: unknown): Vacancy | undefined {
     at,
     loss,
     last: address,
+    isDisconnected: isDisconnected === true || undefined,
     isInDemand: isInDemand === true || undefined,
     isUnwitnessed: isUnwitnessed === true || undefined,
   }

@@ -154,6 +154,12 @@ export class NameStatuses implements Disposable {
     return this.#vacancies.find(ref)?.last
   }
 
+  /** Returns the host of a service's last instance, if that instance expired or disconnected. */
+  failedHostOf(ref: ServiceRef): string | undefined {
+    const vacancy = this.#vacancies.find(ref)
+    return vacancy?.loss === 'expired' || vacancy?.isDisconnected ? vacancy.last?.ip : undefined
+  }
+
   /** Returns the services whose worst name is in the given class, by ID. */
   problems(problem: Problem): ReadonlyMap<string, ServiceRef> {
     this.#evaluateDirty(Infinity)
@@ -223,12 +229,14 @@ export class NameStatuses implements Disposable {
     const { clock, queries } = this.#deps
     // A member that returns also removes instances that were deregistered while it was away.
     const isPast = this.#startedAt === undefined || ageMs >= SAME_LOSS_MS
-    const isExpired = causeOfChange(change) === 'silent' && !isPast
+    const cause = isPast ? undefined : causeOfChange(change)
     const isCatchingUp = isPast || clock.now() - (this.#startedAt ?? 0) < CATCH_UP_MS
     const isUnwitnessed = (isCatchingUp && (queries?.others.length ?? 0) > 0) || undefined
-    const loss = isWithdrawn(before) ? 'retired' : isExpired ? 'expired' : 'deregistered'
+    const loss = isWithdrawn(before) ? 'retired' : cause === 'silent' ? 'expired' : 'deregistered'
+    const isDisconnected = (loss === 'deregistered' && cause === 'disconnected') || undefined
     const last = { ip: before.ip, port: before.port }
-    this.#vacancies.recordLoss(ref, { at: clock.wall() - ageMs, loss, last, isUnwitnessed })
+    const at = clock.wall() - ageMs
+    this.#vacancies.recordLoss(ref, { at, loss, last, isDisconnected, isUnwitnessed })
   }
 
   #mark(ref: ServiceRef): void {

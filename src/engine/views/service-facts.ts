@@ -20,7 +20,7 @@ const SLICE = 2_000
 
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
-  readonly nameStatuses: Pick<NameStatuses, 'problems' | 'lastInstanceOf'>
+  readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
   readonly roles: Pick<RoleDriver, 'services'>
   readonly probes: Pick<ProbeDriver, 'find'>
   readonly clock: Pick<EngineClock, 'after'>
@@ -88,8 +88,8 @@ export class ServiceFactsView {
           (each) => hasFailed(each) && (status === 'down' || !isClosed(each)),
         )
         const addresses = new Set<string>(failed.map(canonicalHostOf))
-        const last = nameStatuses.lastInstanceOf(ref)
-        if (last !== undefined) addresses.add(canonicalHost(last.ip))
+        const last = nameStatuses.failedHostOf(ref)
+        if (last !== undefined) addresses.add(canonicalHost(last))
         for (const host of addresses) {
           hosts.getOrInsert(host, { host, down: [], degraded: [] })[status].push(ref)
         }

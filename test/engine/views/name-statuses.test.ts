@@ -77,6 +77,21 @@ test('a subscriber makes a closed connection an outage, unless it leaves with th
   expect([fixture.text('job'), fixture.text()]).toEqual(['stopped deregistered', 'down in_demand'])
 })
 
+test.each([
+  ['expired', ONE.ip],
+  ['deregistered', undefined],
+] as const)('all members blame the same host for a gRPC instance that has %s', (reason, host) => {
+  const connected = instance(1, { connection: 'c' as ConnectionId })
+  const [a, b] = cluster()
+  a.subscribed.add('orders')
+  a.put(connected)
+  a.remove(connected, reason)
+  a.clock.pass(10_000)
+  for (const member of [a, b]) {
+    expect([member.text(), member.statuses.failedHostOf(ORDERS)]).toEqual(['down in_demand', host])
+  }
+})
+
 test('neither a drained service nor Dubbo consumers are down, whoever asks for them', () => {
   const fixture = new StatusFixture()
   const consumers = 'consumers:shop.Orders::'

@@ -311,6 +311,19 @@ test('a host is named while several services have failed on it and none is healt
   expect(await problems('?username=ann&password=secret34')).toEqual([])
 })
 
+test('a host whose instances were deregistered is not blamed for their outages', async () => {
+  await using fixture = await withProblems()
+  for (const name of ['mail', 'news']) {
+    const instance = `${INSTANCE}?serviceName=${name}&ip=10.0.0.77&port=80`
+    await fixture.text(`POST ${instance}`)
+    await fixture.text(`DELETE ${instance}`)
+    await fixture.text(`GET ${INSTANCE}/list?serviceName=${name}`)
+  }
+  const overview = await fixture.json('GET /cairn/v1/overview')
+  expect(JSON.stringify(overview)).toMatch(/in_demand.*in_demand/)
+  expect(overview['problems']).toEqual([])
+})
+
 test('the removal of an instance is the last change of its service', async () => {
   await using fixture = await withProblems()
   fixture.clock.pass(1_000)

@@ -68,9 +68,10 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   const toleratedFailures = countToleratedFailures(sorted)
   const members = toleratedFailures === 1 ? '1 member' : `${toleratedFailures} members`
   const tolerance = `tolerates ${toleratedFailures === 0 ? 'no failure' : `the loss of ${members}`}`
-  const layout = facts.isStandalone === true ? 'a standalone server, not in a cluster' : tolerance
+  // After a colon, being standalone would read as the cause of a problem.
+  const layout = facts.isStandalone === true ? ' (standalone server)' : `: ${tolerance}`
   const status = problems.some(isDegrading) ? 'degraded' : 'healthy'
-  return { status, verdict: `${summarize(problems)}: ${layout}`, toleratedFailures, problems }
+  return { status, verdict: summarize(problems) + layout, toleratedFailures, problems }
 }
 
 function withEffect(problem: Problem): ListedProblem {

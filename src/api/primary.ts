@@ -16,10 +16,12 @@ export interface PrimaryServerJson {
   readonly patroniPort?: number | undefined
   /** The position among the rivals of a contest. The server that was primary first has 1. */
   readonly order: number | null
+  /** True if `systemId` proves that the server shares no history with the recorded primary. */
+  readonly isUnrelated?: boolean | undefined
   readonly timeline: string | null
   readonly systemId: string | null
   readonly position: string | null
-  /** When the server reported the three values above. Null if it has reported none. */
+  /** When the server reported the three values above. Null if that is not known. */
   readonly evidenceAt: string | null
 }
 

@@ -38,6 +38,14 @@ function findSource(
   return isSending && second === undefined ? only : undefined
 }
 
+interface KnownLineages {
+  readonly record: PrimaryRecord
+  readonly candidates: readonly {
+    readonly address: string
+    readonly seen?: Pick<Observation, 'lineage'> | undefined
+  }[]
+}
+
 /**
  * Returns true if a server provably shares no history with the recorded primary: its lineage is
  * neither the stored one, nor the one that the recorded primary has now.
@@ -45,10 +53,7 @@ function findSource(
 export function isStranger(
   address: string,
   lineage: string | undefined,
-  {
-    record,
-    candidates,
-  }: { readonly record: PrimaryRecord; readonly candidates: readonly Candidate[] },
+  { record, candidates }: KnownLineages,
 ): boolean {
   if (lineage === undefined || address === record.primary) return false
   if ((record.lineage?.id ?? lineage) === lineage) return false

@@ -13,6 +13,7 @@ import { rolesOf, type InstanceRole } from '../../../core/registry/roles.ts'
 import { usesRoles } from '../../../core/registry/routing.ts'
 import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
 import { addressOf, NO_RECORD, type PrimaryRecord } from '../../../core/roles/primary-record.ts'
+import { isStranger } from '../../../core/roles/replication.ts'
 import { isWithdrawn } from '../../../core/routing/name-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
@@ -72,7 +73,7 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
         namedBy: record.named?.by || null,
         since: since === undefined ? null : isoDate(since),
         isCurrent,
-        servers,
+        servers: markUnrelated(record, servers),
       } satisfies PrimaryResponse)
     },
   })
@@ -96,7 +97,7 @@ interface DatabaseServer extends Pick<PrimaryServerJson, 'isDrained' | 'patroniP
 }
 
 function serverToJson(
-  { contest, superseded }: PrimaryRecord,
+  { contest, superseded, primary, lineage }: PrimaryRecord,
   server: DatabaseServer,
 ): PrimaryServerJson {
   const { address, isRegistered, role, results } = server
@@ -114,10 +115,24 @@ function serverToJson(
     patroniPort: server.patroniPort,
     order: index < 0 ? null : index + 1,
     timeline: evidence?.timeline ?? null,
-    systemId: evidence?.systemId ?? null,
+    systemId: evidence?.systemId ?? (address === primary ? lineage?.id : undefined) ?? null,
     position: evidence?.position ?? null,
     evidenceAt: evidence === undefined ? null : isoDate(at),
   }
+}
+
+function markUnrelated(
+  record: PrimaryRecord,
+  servers: readonly PrimaryServerJson[],
+): readonly PrimaryServerJson[] {
+  const candidates = servers
+    .filter(({ address }) => address === record.primary)
+    .map(({ address, systemId }) => ({ address, seen: { lineage: systemId ?? undefined } }))
+  return servers.map((server) => {
+    const lineage = server.systemId ?? undefined
+    const isUnrelated = isStranger(server.address, lineage, { record, candidates })
+    return isUnrelated ? { ...server, isUnrelated } : server
+  })
 }
 
 function stateOf(

@@ -86,6 +86,12 @@ function describeOmission(server: Unvalidated<PrimaryServerJson>): readonly stri
   if (server.role === 'primary' && server.isDrained === true) {
     return [`${address} is drained or disabled, so DNS omits it. See cairn instance undrain.`]
   }
+  if (
+    server.isUnrelated === true &&
+    (server.role === 'contested' || server.role === 'superseded')
+  ) {
+    return [`${address} has another ID than the recorded primary. It is no copy, and may be empty.`]
+  }
   if (server.role !== 'superseded' || server.reports !== 'replica') return []
   return [`${address} stays superseded until it replicates from the primary, or cairn reinstate.`]
 }

@@ -89,6 +89,7 @@ function Rival({ server, onChoose }: { server: PrimaryServerJson; onChoose: () =
         <b class="mono">{address}</b>
         <RoleTag role={role ?? undefined} />
         {order !== null && <span class="tag">{order === 1 ? texts.first : texts.later}</span>}
+        {server.isUnrelated === true && <span class="tag">{texts.unrelated}</span>}
       </p>
       <dl class="properties">
         <Property name={texts.lastCheck}>

@@ -108,6 +108,35 @@ test('a superseded primary stays out after a restart and after registering again
   expect(await fixture.roles(['primary', 'down'])).toEqual(['superseded', null])
 })
 
+test('an unrelated claimant is pointed out, although the primary is down and Cairn has restarted', async () => {
+  const store = new MemoryStore()
+  const claim = async (fixture: Fixture, n: number, lineage: string): Promise<void> => {
+    const finding = {
+      ...PASSED,
+      role: 'primary',
+      lineage,
+      evidence: { systemId: lineage },
+    } as const
+    fixture.prober.targets.set(`10.0.0.${n}:5432`, { afterMs: 1, finding })
+    await fixture.roles([])
+  }
+  {
+    await using before = await afterFailover(store)
+    await before.roles(['replica', 'primary'])
+    await claim(before, 2, '71')
+  }
+  await using fixture = new Fixture({}, store)
+  await fixture.roles(['down', 'down'])
+  await claim(fixture, 1, '99')
+  const { servers } = await fixture.json(`GET ${PRIMARY}`)
+  expect(
+    asObjects(servers).map(({ role, systemId, isUnrelated }) => [role, systemId, isUnrelated]),
+  ).toEqual([
+    ['contested', '71', undefined],
+    ['contested', '99', true],
+  ])
+})
+
 test('an operator clears a mark, which is audited and idempotent', async () => {
   await using fixture = await afterFailover()
   expect(await fixture.json(REINSTATE)).toMatchObject({ address: '10.0.0.1:5432', changed: true })

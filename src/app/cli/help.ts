@@ -7,6 +7,7 @@ import { didYouMean } from '../settings/suggest.ts'
 import { COMMAND_NAMES, COMMAND_SPECS, verbsOf } from './command-table.ts'
 import { suggestCommand } from './suggestions.ts'
 import { wrapText } from './terminal.ts'
+import { MEMBER_FILES_HELP } from './cluster/usage.ts'
 
 /**
  * The most commonly used settings, which `cairn help settings` lists. A test checks that these keys
@@ -65,6 +66,7 @@ export function helpText(topics: readonly string[], table: readonly SettingInfo[
   const [topic, section] = topics
   if (topic === undefined) return generalHelp()
   if (topic === 'all') return formatSettingsHelp(table)
+  if (topic === 'member-files') return commandHelp(MEMBER_FILES_HELP)
   const spec = COMMAND_SPECS.get(topic)
   if (spec?.isFormer) return formerHelp(topic, table)
   const verb = resolveSubcommand(topic, section ?? '', verbsOf(topic))
@@ -125,7 +127,7 @@ export function checkTopics(
   const isSection = first === 'settings' && second !== undefined
   const topic = isSection ? second : first
   const known = [
-    ...(isSection ? [] : ['all', ...COMMAND_NAMES]),
+    ...(isSection ? [] : ['all', 'member-files', ...COMMAND_NAMES]),
     ...sectionsOf(table),
     ...NAMED_SECTIONS,
   ]

@@ -34,13 +34,22 @@ export function formatTerminalTable(all: readonly Column[], screen: Screen): str
     const slack = columns.reduce((sum, { width, softMin }) => sum + width - softMin, 0)
     if (excess() > slack) columns = columns.filter(({ field }) => field !== optional)
   }
+  // A long namespace or group that all rows share takes less room above the table.
+  const shared = excess() > 0 ? columns.slice(1).filter(isSharedScope) : []
+  const captions = shared.map(({ field, lines }) => `In ${field} ${lines[1]}:\n`)
+  columns = columns.filter((column) => !shared.includes(column))
   while (excess() > 0) {
     const byWidth = columns.toSorted((a, b) => b.width - a.width)
     const widest = byWidth.find(({ width, softMin }) => width > softMin) ?? byWidth[0]
     if (widest === undefined || widest.width <= WIDTH_MIN) break
     widest.width--
   }
-  return (columns[0]?.lines ?? []).map((_, row) => formatRow(columns, row, screen)).join('')
+  const rows = (columns[0]?.lines ?? []).map((_, row) => formatRow(columns, row, screen))
+  return [...captions, ...rows].join('')
+}
+
+function isSharedScope({ field, lines }: MeasuredColumn): boolean {
+  return field in DEFAULTS && lines.length > 2 && new Set(lines.slice(1)).size === 1
 }
 
 interface MeasuredColumn {

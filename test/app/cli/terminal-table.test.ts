@@ -47,3 +47,13 @@ test.each([
 ])('a terminal shows "%s" as "%s"', (text, shown) => {
   expect(humanize(text, SCREEN)).toBe(shown)
 })
+
+test('a namespace that all rows share moves above a table that is too wide', () => {
+  const columns = [
+    { field: 'service', heading: 'SERVICE', cells: [DUBBO, 'web'] },
+    { field: 'namespace', heading: 'NAMESPACE', cells: [UUID, UUID] },
+  ]
+  expect(formatTerminalTable(columns, SCREEN)).toBe(
+    `In namespace ${UUID}:\nSERVICE\n${DUBBO}\nweb\n`,
+  )
+})

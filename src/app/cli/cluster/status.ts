@@ -139,7 +139,7 @@ function outageOf(response: Unvalidated<ClusterResponse>): string | undefined {
  * goes to standard error.
  */
 export async function showOwner(
-  { service, namespace, group }: Extract<ClusterArgs, { readonly verb: 'owner' }>,
+  { service, namespace, group, output }: Extract<ClusterArgs, { readonly verb: 'owner' }>,
   {
     url,
     zone,
@@ -153,12 +153,13 @@ export async function showOwner(
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)
   const response = asObject(await (await requestOrThrow(target, {})).json())
   const address = asString(response['responsibleServer'])
-  write(`${address}\n`)
+  if (output === 'table') write(`${address}\n`)
   const { httpAddresses } = asObject<ClusterResponse>(
     await getCairnApi(url, 'cluster').catch(() => undefined),
   )
   const [owner] = Object.entries(asObject(httpAddresses)).find(([, at]) => at === address) ?? []
-  if (owner !== undefined) writeStderr(`member ${sanitizeForTerminal(owner)}\n`)
+  if (output !== 'table') write(formatRows([{ address, member: owner ?? '' }], output))
+  else if (owner !== undefined) writeStderr(`member ${sanitizeForTerminal(owner)}\n`)
   return 0
 }
 

@@ -17,6 +17,7 @@ import {
   parseMemberSetting,
   type MemberSetting,
 } from '../../settings/sections/cluster.ts'
+import type { CommandHelp } from '../local-command-help.ts'
 
 const VERBS = [
   'init',
@@ -80,7 +81,7 @@ export const CLUSTER_USAGE: CommandUsage = {
             run keepalived for that address, as cairn-keepalived.service does
   owner SERVICE
             show which member runs the heartbeat and health checks of a service
-              --namespace ID, --group NAME
+              --namespace ID, --group NAME, -o table|json|yaml
   share-ca  pass the CA key to all members, once after an upgrade from 0.3.0 or older
   replace-ca [FILE]
             trust a new CA too: the one in FILE, or one that is created as new-ca.pem
@@ -88,8 +89,14 @@ export const CLUSTER_USAGE: CommandUsage = {
   rescue    after permanent loss of quorum, show how recent this member's data is
               --discard              form a new cluster from this member's data
 
-  With member files instead of tokens:
-  init a=ADDRESS b=ADDRESS c=ADDRESS
+  To use member files instead of tokens, see cairn help member-files.
+`,
+}
+
+export const MEMBER_FILES_HELP: CommandHelp = {
+  usage: 'cluster SUBCOMMAND ...',
+  summary: 'form a cluster with member files instead of tokens',
+  details: `  init a=ADDRESS b=ADDRESS c=ADDRESS
             create certificates, settings and a member file for each other host
               --witness c=ADDRESS    for two servers: a third host that runs only etcd
   add NAME=ADDRESS
@@ -99,7 +106,8 @@ export const CLUSTER_USAGE: CommandUsage = {
               NAME=ADDRESS           add a source address to that member's certificate
               --witness NAME=ADDRESS write only the file of that witness
   join FILE
-            configure this host from its member file; --discard as above
+            configure this host from its member file
+              --discard              back up and replace this host's existing data
 `,
 }
 
@@ -126,6 +134,7 @@ export type ClusterArgs =
       readonly service: string
       readonly namespace: string
       readonly group: string
+      readonly output: Format
     }
   | { readonly verb: 'add'; readonly member: MemberSetting; readonly isWitness: boolean }
   | { readonly verb: 'remove'; readonly name: string }
@@ -205,7 +214,7 @@ export function parseClusterCommand(
   if (verb === 'keepalived') return { verb, directory: first }
   if (verb === 'remove' || verb === 'sync') return { verb, name: first }
   const [namespace = '', group = ''] = [flags.get('namespace'), flags.get('group')]
-  return { verb, service: first, namespace, group }
+  return { verb, service: first, namespace, group, output: formatIn(flags) }
 }
 
 const SYNOPSES = {

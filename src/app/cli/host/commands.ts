@@ -75,7 +75,7 @@ async function show(args: NounArgs, { url, write }: ClientCommandContext): Promi
     cluster: asString(instance.cluster),
     group: asString(instance.group),
     namespace: labelOf(asString(instance.namespace)),
-    note: asStrings(instance.namesAtRisk).length > 0 ? 'only healthy host' : '',
+    note: namesAtRiskOf(instance).length > 0 ? 'only healthy host' : '',
   }))
   write(
     args.output === 'table'
@@ -88,11 +88,7 @@ async function show(args: NounArgs, { url, write }: ClientCommandContext): Promi
 async function drainHost(args: NounArgs, context: ClientCommandContext): Promise<number> {
   const { url } = context
   const all = await fetchInstances(args, url)
-  await confirmOutages(
-    args,
-    context,
-    all.flatMap(({ namesAtRisk }) => asStrings(namesAtRisk)),
-  )
+  await confirmOutages(args, context, all.flatMap(namesAtRiskOf))
   const report = new ChangeReport(args, context)
   let clearInMs = 0
   const targets = all.filter((instance) => isOnline(instance) || isHostDrained(instance))
@@ -223,6 +219,11 @@ async function fetchInstances(
 function nameOf({ name, ip, port, namespace }: HostInstance): string {
   const place = namespace === 'public' ? '' : ` in namespace ${asString(namespace)}`
   return `${asString(name)} ${formatAddress(asString(ip), Number(port))}${place}`
+}
+
+/** A server of 0.4.0 tells only whether another host has a healthy instance. */
+function namesAtRiskOf({ namesAtRisk, isLast, state, name }: HostInstance): readonly string[] {
+  return asStrings(namesAtRisk ?? (isLast === true && state === 'well' ? [name] : []))
 }
 
 function remainingMsOf({ drain }: HostInstance): number {

@@ -72,6 +72,11 @@ export async function listServicesByStatus(
   write(formatRows(isTable ? await describeServices(rows, url) : rows, output))
   if (all.length === 0 && isTable) writeStderr('no services found\n')
   if (rows.length < all.length) {
+    const counts = Array.from(
+      Map.groupBy(all, ({ status }) => status),
+      ([status, { length }]) => `${length} ${status}`,
+    )
+    writeStderr(`${counts.join(', ')}\n`)
     writeStderr(
       `showing ${rows.length} of ${all.length} services; use a pattern, --status or --limit\n`,
     )

@@ -82,7 +82,7 @@ test('cluster owner names the member whose address it prints', async () => {
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const printed: string[] = []
   const write = (text: string): void => void printed.push(text)
-  const args = { verb: 'owner', service: 'db', namespace: '', group: '' } as const
+  const args = { verb: 'owner', service: 'db', namespace: '', group: '', output: 'table' } as const
   await showOwner(args, { url, zone: 'nacos', write, writeStderr: write })
   const owner = fixture.members.find(({ address }) => `${address}\n` === printed[0])
   expect(printed).toEqual([`${owner?.address}\n`, `member ${owner?.name}\n`])

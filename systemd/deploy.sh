@@ -246,10 +246,13 @@ swap() { sh "$(swap_tree)/swap.sh" "$other"; }
 save() {
   is_started || return 0
   emit 'backing up the data'
+  # Versions before 0.5.0 would write through a link in the data directory. `mv -T` replaces a link.
+  saved=/var/lib/cairn-before-update.backup
   for _ in 1 2 3; do
-    if timeout 60 $lib/cairn backup /var/lib/cairn/before-update.backup >/dev/null; then return 0; fi
+    if timeout 60 $lib/cairn backup $saved >/dev/null && mv -fT $saved /var/lib/cairn/before-update.backup; then return 0; fi
     sleep 1
   done
+  rm -f $saved $saved.part
   emit 'warning: the backup failed; continuing without one'
 }
 

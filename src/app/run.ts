@@ -1,18 +1,20 @@
 import { fstatSync, readFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { isatty } from 'node:tty'
 import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
+import { actAsOwnerOf } from '../adapters/files/server-user.ts'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
 import { parseRecordJson } from '../kernel/json.ts'
-import { systemErrorCode } from '../kernel/errors.ts'
 import { formatBanner } from './server/banner.ts'
 import { readCommand, type Command } from './cli/parse-command.ts'
 import { describeCommandFailure, describeStartFailure, EXIT } from './cli/exit-codes.ts'
 import { ignoreBrokenPipe } from './cli/broken-pipe.ts'
 import { type Build, readGitCommit } from './build.ts'
 import { readHostFacts } from './host-facts.ts'
+import { readIfPresent } from './cluster/member-certificates.ts'
+import { FILES_DIRECTORY } from './settings/secret-files.ts'
 import { currentCluster } from './cluster/member-list.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
@@ -35,7 +37,7 @@ export async function run(): Promise<void> {
   process.title = 'cairn'
   ignoreBrokenPipe(printError)
   const build = readBuild()
-  const command = parseInvocation(build)
+  const command = parseInvocation(build, readAsOwner)
   if (command.kind === 'print') {
     process.stdout.write(command.text)
   } else if (command.kind === 'check') {
@@ -80,6 +82,7 @@ async function runCommand(
   command: Extract<Command, { kind: 'backup' | 'restore' | 'extract' | 'job' }>,
 ): Promise<void> {
   try {
+    using _ = actAsOwnerOf(command.settings.server.dataDir)
     const { extractSettings, makeBackup, restoreBackup } = await import('./cli/backup.ts')
     if (command.kind === 'job') {
       const { createCommandContext } = await import('./cli/command-context.ts')
@@ -95,7 +98,10 @@ async function runCommand(
       process.exitCode = await withFailover(context.servers, () => command.job(context))
     } else if (command.kind === 'backup') await makeBackup(command, writeLine)
     else if (command.kind === 'extract') await extractSettings(command, writeLine)
-    else await restoreBackup(command, writeLine)
+    else if (command.withSettings) {
+      const { restoreWithSettings } = await import('./cli/restore-settings.ts')
+      await restoreWithSettings(command, writeLine)
+    } else await restoreBackup(command, writeLine)
   } catch (error) {
     const { text, exitCode } = describeCommandFailure(error)
     printError(text)
@@ -103,7 +109,7 @@ async function runCommand(
   }
 }
 
-function parseInvocation(build: Build): Command {
+function parseInvocation(build: Build, readFile: typeof readIfPresent): Command {
   return readCommand({
     argv: process.argv.slice(2),
     env: process.env,
@@ -208,7 +214,7 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   const status = systemd?.status
   // Node writes the cache only on a clean exit, but the next start may follow a power failure.
   flushCompileCache()
-  const read = (): Command => parseInvocation(build)
+  const read = (): Command => parseInvocation(build, readIfPresent)
   const { loadZones, reload: apply } = server
   const extraReloadable = server.cluster === undefined ? [] : ['cluster.members', 'cluster.etcd']
   const reloader = new Reloader({ rows, log, read, loadZones, apply, status, extraReloadable })
@@ -291,11 +297,9 @@ function readBuild(): Build {
   }
 }
 
-function readFile(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
-    throw error
-  }
+/** Reads a file of the settings. A copied secret is read before its data directory is known. */
+function readAsOwner(path: string): string | undefined {
+  const directory = dirname(path)
+  using _ = basename(directory) === FILES_DIRECTORY ? actAsOwnerOf(dirname(directory)) : undefined
+  return readIfPresent(path)
 }

@@ -22,6 +22,8 @@ const TLS = 'src/adapters/tls/'
 const PROXY = 'src/adapters/proxy/'
 /** The server's side of HTTP/2 for gRPC. */
 const HTTP2 = 'src/adapters/http2/'
+/** File access with the identity of the server's user. */
+const FILES = 'src/adapters/files/'
 /** Threads for slow work. */
 const THREADS = 'src/adapters/threads/'
 /** The C library functions that Cairn calls through node:ffi. */
@@ -186,8 +188,9 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/etcd/': ADAPTER,
   'src/adapters/history/': { imports: [...ADAPTER.imports, THREADS] },
   'src/adapters/peers/': ADAPTER,
-  'src/adapters/sqlite/': { imports: [...ADAPTER.imports, THREADS] },
-  'src/adapters/backup/': ADAPTER,
+  [FILES]: { imports: [KERNEL] },
+  'src/adapters/sqlite/': { imports: [...ADAPTER.imports, THREADS, FILES] },
+  'src/adapters/backup/': { imports: [...ADAPTER.imports, FILES] },
   'src/adapters/telemetry/': { ...ADAPTER, types: ['src/engine/'] },
   'src/adapters/schedule/': ADAPTER,
   'src/adapters/bundler/': ADAPTER,

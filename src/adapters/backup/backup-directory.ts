@@ -1,8 +1,10 @@
-import { mkdir, open, readdir, rm, stat } from 'node:fs/promises'
+import { mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Readable } from 'node:stream'
+import { Readable } from 'node:stream'
+import type { BackupFile } from '../../core/store/backup-files.ts'
 import type { DurableStore } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { withFiles } from './settings-files.ts'
 import { streamBackup } from './stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from './write-backup.ts'
 
@@ -26,11 +28,12 @@ export async function addBackup(
   store: DurableStore,
   { path, keep }: BackupDirectory,
   now: Date,
+  files: readonly BackupFile[] = [],
 ): Promise<BackupWriteResult & { readonly file: string }> {
   await mkdir(path, { recursive: true, mode: 0o700 })
   const name = `cairn-${formatFileTimestamp(now)}.backup`
   const file = join(path, name)
-  const written = await writeBackup(streamBackup(store), file)
+  const written = await writeBackup(streamBackup(store, files), file)
   const others = (await readdir(path)).filter((other) => NAME.test(other) && other !== name)
   const partial = others.filter((other) => other.endsWith('.part'))
   const complete = others.filter((other) => other.endsWith('.backup')).toSorted()
@@ -69,12 +72,14 @@ export async function listBackups(
   return { count: names.length, backups }
 }
 
-/** Opens a backup in the directory for reading. Throws `not_found` if there is no such backup. */
+/**
+ * Opens a backup in the directory for reading, without its settings, whose secrets are not for API
+ * users. Throws `not_found` if there is no such backup.
+ */
 export async function openBackup(path: string, name: string): Promise<Readable> {
   const exists = (await listCompleteNames(path)).includes(name)
   if (!exists) throw new CairnError('not_found', 'the backup does not exist')
-  const file = await open(join(path, name))
-  return file.createReadStream()
+  return Readable.from(withFiles(join(path, name), []))
 }
 
 /** Returns the file names of complete backups, newest first. */

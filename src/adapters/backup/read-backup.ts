@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
+import { openToRead } from '../files/owner-fs.ts'
 import { invalid, type CairnError } from '../../kernel/errors.ts'
 import { isFileLine, parseFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { BACKUP_HEADER, parseBackupLine, type BackupEntry } from '../../core/store/backup-lines.ts'
@@ -48,7 +49,8 @@ export async function* readVerifiedLines(path: string): AsyncGenerator<string, v
 /** Yields the lines of a file. `readline` is unsuitable because it also splits at U+2028. */
 async function* readLines(path: string): AsyncGenerator<string, void> {
   let rest = ''
-  for await (const chunk of createReadStream(path, { encoding: 'utf8', highWaterMark: 1 << 20 })) {
+  const options = { fd: openToRead(path), encoding: 'utf8', highWaterMark: 1 << 20 } as const
+  for await (const chunk of createReadStream(path, options)) {
     const lines = (rest + String(chunk)).split('\n')
     rest = lines.pop() ?? ''
     yield* lines

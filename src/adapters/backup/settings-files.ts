@@ -1,11 +1,9 @@
-import { createHash } from 'node:crypto'
 import {
   chmodSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
-  readFileSync,
   renameSync,
   rmSync,
   statSync,
@@ -13,10 +11,12 @@ import {
   type Stats,
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { formatFileLine, type BackupFile } from '../../core/store/backup-files.ts'
-import { BACKUP_HEADER } from '../../core/store/backup-lines.ts'
+import { asOwner } from '../files/server-user.ts'
+import { readFileSync } from '../files/owner-fs.ts'
+import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { readVerifiedLines } from './read-backup.ts'
+import { frameBackup } from './stream-backup.ts'
 
 /** Limits of a settings directory. They stop a backup of, for example, a whole home directory. */
 const FILES_MAX = 10_000
@@ -39,7 +39,7 @@ export function readSettingsDirectory(
   const skipped: string[] = []
   let bytes = 0
   const visit = (directory: string): void => {
-    for (const name of readdirSync(join(root, directory)).toSorted()) {
+    for (const name of asOwner(join(root, directory), (alias) => readdirSync(alias)).toSorted()) {
       const [path, absolute] = [join(directory, name), join(root, directory, name)]
       const stats = statIfPresent(absolute)
       const isSupported = stats?.isFile() === true || lstatSync(absolute).isDirectory()
@@ -69,21 +69,23 @@ function fileId(stats: Stats | undefined): string {
   return stats === undefined ? '' : `${stats.dev} ${stats.ino}`
 }
 
-/** Yields the text of the backup at `path` with `files` added. */
-export async function* addFiles(
+/** Yields the text of the backup at `path`, with `files` in the place of its own. */
+export function withFiles(
   path: string,
   files: readonly BackupFile[],
 ): AsyncGenerator<string, void> {
-  const hash = createHash('sha256')
-  let text = `${BACKUP_HEADER}\n${files.map(formatFileLine).join('')}`
+  return frameBackup(readEntryPages(path), files)
+}
+
+async function* readEntryPages(path: string): AsyncGenerator<string, void> {
+  let text = ''
   for await (const line of readVerifiedLines(path)) {
-    text += `${line}\n`
+    if (!isFileLine(line)) text += `${line}\n`
     if (text.length < 1 << 20) continue
-    hash.update(text)
     yield text
     text = ''
   }
-  yield `${text}{"sha256":"${hash.update(text).digest('hex')}"}\n`
+  yield text
 }
 
 /**
@@ -98,6 +100,10 @@ export function extractFiles(files: readonly BackupFile[], target: string): void
   if (statIfPresent(dirname(root)) === undefined) {
     throw new CairnError('not_found', `${dirname(target)} does not exist`)
   }
+  asOwner(root, (alias) => createTree(files, alias))
+}
+
+function createTree(files: readonly BackupFile[], root: string): void {
   const staging = mkdtempSync(`${root}.part-`)
   try {
     for (const { path, base64 } of files) {

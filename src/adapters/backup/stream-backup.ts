@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { formatFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { BACKUP_HEADER, formatBackupLines } from '../../core/store/backup-lines.ts'
 import type { StoreEvent } from '../../core/store/events.ts'
@@ -14,12 +15,25 @@ const BUFFERED_MAX = 16 * 1024 * 1024
  * Streams a backup as text: a consistent snapshot of all store entries, despite concurrent writes.
  * The store sends the next page only after the previous one is consumed.
  */
-export async function* streamBackup(store: DurableStore): AsyncGenerator<string, void> {
-  const hash = createHash('sha256')
+export async function* streamBackup(
+  store: DurableStore,
+  files: readonly BackupFile[] = [],
+): AsyncGenerator<string, void> {
   using lines = new BackupLineBuffer(store)
-  for (let text = `${BACKUP_HEADER}\n`; text !== ''; text = await lines.next()) {
-    hash.update(text)
-    yield text
+  yield* frameBackup(lines, files)
+}
+
+/** Yields a backup's header, `files`, the `pages` of entry lines, and the checksum. */
+export async function* frameBackup(
+  pages: Iterable<string> | AsyncIterable<string>,
+  files: readonly BackupFile[] = [],
+): AsyncGenerator<string, void> {
+  const head = `${BACKUP_HEADER}\n${files.map(formatFileLine).join('')}`
+  const hash = createHash('sha256').update(head)
+  yield head
+  for await (const page of pages) {
+    hash.update(page)
+    yield page
   }
   yield `{"sha256":"${hash.digest('hex')}"}\n`
 }
@@ -40,8 +54,12 @@ class BackupLineBuffer implements Disposable {
     this.#subscription = store.watch(undefined, async (event) => this.#onEvent(event))
   }
 
+  async *[Symbol.asyncIterator](): AsyncGenerator<string, void> {
+    for (let text = await this.#next(); text !== ''; text = await this.#next()) yield text
+  }
+
   /** Returns the text buffered since the last call, or '' at the end of the backup. */
-  async next(): Promise<string> {
+  async #next(): Promise<string> {
     this.#resume()
     while (this.#buffered === '' && !this.#isComplete && this.#error === undefined) {
       await new Promise<void>((resolve) => (this.#wake = resolve))

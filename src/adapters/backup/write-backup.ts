@@ -1,5 +1,6 @@
 import { open, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { asOwnerAsync } from '../files/server-user.ts'
 import { readBackup } from './read-backup.ts'
 
 export interface BackupWriteResult {
@@ -19,28 +20,24 @@ export async function writeBackup(
   text: AsyncIterable<string | Uint8Array>,
   path: string,
 ): Promise<BackupWriteResult> {
-  const tempPath = `${path}.part`
+  const [name, tempName] = [basename(path), `${basename(path)}.part`]
+  const inDirectory = <T>(action: (alias: string) => Promise<T>): Promise<T> =>
+    asOwnerAsync(dirname(path), action)
+  const removeTemp = (alias: string): Promise<void> => rm(join(alias, tempName), { force: true })
   try {
-    const bytes = await writeSynced(text, tempPath)
+    await inDirectory(removeTemp)
+    await using file = await inDirectory((alias) => open(join(alias, tempName), 'wx', 0o600))
+    for await (const chunk of text) await file.appendFile(chunk)
+    await file.sync()
     let lines = 0
-    for await (const _ of readBackup(tempPath)) lines++
-    await rename(tempPath, path)
-    await syncDirectory(dirname(path))
-    return { bytes, lines }
+    for await (const _ of readBackup(`${path}.part`)) lines++
+    await inDirectory((alias) => rename(join(alias, tempName), join(alias, name)))
+    await inDirectory(syncDirectory)
+    return { bytes: (await file.stat()).size, lines }
   } catch (error) {
-    await rm(tempPath, { force: true })
+    await inDirectory(removeTemp)
     throw error
   }
-}
-
-async function writeSynced(
-  text: AsyncIterable<string | Uint8Array>,
-  path: string,
-): Promise<number> {
-  await using file = await open(path, 'w', 0o600)
-  for await (const chunk of text) await file.appendFile(chunk)
-  await file.sync()
-  return (await file.stat()).size
 }
 
 async function syncDirectory(path: string): Promise<void> {

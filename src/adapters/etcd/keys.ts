@@ -11,6 +11,7 @@ import type { KeyRange } from '../../core/store/write.ts'
  * - `cairn/cluster/members`: the member list and join tokens, which no backup or restore includes.
  * - `cairn/cluster/restart`: the lock of the member that is restarting its etcd.
  * - `cairn/cluster/removal`: the lock of the running removal of a member.
+ * - `cairn/cluster/backup`: the backup schedule for hosts that join.
  *
  * A restore writes to a new DIR and then switches `cairn/store`, so watchers see it atomically.
  */
@@ -20,6 +21,7 @@ export const RESTORE_KEY = 'cairn/restore'
 export const MEMBERS_KEY = 'cairn/cluster/members'
 export const RESTART_KEY = 'cairn/cluster/restart'
 export const REMOVAL_KEY = 'cairn/cluster/removal'
+export const BACKUP_SCHEDULE_KEY = 'cairn/cluster/backup'
 const ENTRIES = `${ROOT}entry/`
 const WRITES = `${ROOT}write/`
 

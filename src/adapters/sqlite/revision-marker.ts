@@ -1,14 +1,4 @@
-import {
-  closeSync,
-  constants,
-  existsSync,
-  fchownSync,
-  openSync,
-  readFileSync,
-  statSync,
-  writeSync,
-} from 'node:fs'
-import { dirname } from 'node:path'
+import { closeSync, constants, existsSync, openSync, readFileSync, writeSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 
 /**
@@ -75,13 +65,6 @@ export class RevisionMarker {
       constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW,
       0o600,
     )
-    const { uid, gid } = statSync(dirname(this.#path))
-    try {
-      // The server must be able to write a marker that `sudo cairn backup` has created.
-      fchownSync(this.#file, uid, gid)
-    } catch {
-      // Only root can change the owner, and only root needs to.
-    }
     return this.#file
   }
 }

@@ -203,8 +203,8 @@ class CommandLineParser {
     if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
       this.#errors.push(`--server does not apply to ${command}`)
     }
-    if (this.#switches.has('with-settings') && command !== 'backup') {
-      this.#errors.push('--with-settings applies only to the command backup')
+    if (this.#switches.has('with-settings') && !WITH_FILE.has(command)) {
+      this.#errors.push('--with-settings applies only to the commands backup and restore')
     }
     if (this.#settingsTo !== undefined && command !== 'restore') {
       this.#errors.push('--settings-to applies only to the command restore')

@@ -1,13 +1,15 @@
 import { accessSync, constants, existsSync, mkdtempDisposableSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
+import { inDirectoryAsOwner } from '../../adapters/files/reach-directory.ts'
+import { findServerPath } from '../../adapters/files/server-user.ts'
 import { formatFileTimestamp } from '../../adapters/backup/backup-directory.ts'
 import { readBackup, readBackupFiles } from '../../adapters/backup/read-backup.ts'
 import {
-  addFiles,
+  withFiles,
   extractFiles,
   readSettingsDirectory,
 } from '../../adapters/backup/settings-files.ts'
-import { streamBackup } from '../../adapters/backup/stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from '../../adapters/backup/write-backup.ts'
 import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import { MEMBER_LIST } from '../../adapters/etcd/proto/cluster.ts'
@@ -16,27 +18,28 @@ import { copyStore } from '../../adapters/sqlite/copy-store.ts'
 import { isDamagedError } from '../../adapters/sqlite/database.ts'
 import { isMissingStore } from '../../adapters/sqlite/missing-store.ts'
 import { restoreSqliteStore } from '../../adapters/sqlite/restore.ts'
-import { SqliteStore } from '../../adapters/sqlite/sqlite-store.ts'
 import { AUTH_PREFIX, ADMINISTRATORS_KEY } from '../../core/auth/records.ts'
 import { planRestoredAccess, type AccessRecords } from '../../core/auth/restore-guard.ts'
+import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
 import type { BackupEntry } from '../../core/store/backup-lines.ts'
 import { revision } from '../../core/store/ids.ts'
 import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
 import { readAccessMode, saveAccessMode } from '../server/access-mode.ts'
 import { hasOperatorKey, localServerFirst, withKey } from '../server/operator-key.ts'
-import { copyOwner } from '../owned-files.ts'
 import { errorWithAdvice, fetchWithKey } from '../remote/api-client.ts'
 import { currentCluster } from '../cluster/member-list.ts'
-import { memberPaths } from '../cluster/member-paths.ts'
+import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
 import { planRestoredPrimaries } from './restore-primaries.ts'
+import { backUpStoppedStore } from './stopped-store.ts'
 import type { Settings } from '../settings/settings.ts'
 import { ServerList } from '../remote/server-list.ts'
 import { displayUrl, routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
 import { formatAddress } from '../../kernel/address.ts'
+import { FILES_DIRECTORY } from '../settings/secret-files.ts'
 import { retry } from './cluster/cluster-host.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
@@ -78,16 +81,27 @@ export async function makeBackup(
   // Once the members hold the CA key, the copy from `cairn cluster init` needs no backup.
   const caKey = existsSync(memberPaths(dataDir).caKey) ? [join(settingsDir, 'cluster/ca.key')] : []
   const { files, skipped } = readSettingsDirectory(settingsDir, [dataDir, target, ...caKey])
-  using scratch = mkdtempDisposableSync(`${target}.part-`)
+  using scratch = makeScratch(target)
   const dataPath = join(scratch.path, 'data')
   const { source } = await backUpData(args, dataPath)
-  const written = await writeBackup(addFiles(dataPath, files), target)
+  const written = await writeBackup(withFiles(dataPath, addSharedFiles(files, dataDir)), target)
   print(`${target}: backup of ${source} and ${settingsDir}, ${written.bytes} bytes`)
   print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
   for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
     print(`not included: ${path}`)
   }
   return written
+}
+
+/** Adds the secrets that `join` and `sync` have put into the data directory. */
+function addSharedFiles(files: readonly BackupFile[], dataDir: string): readonly BackupFile[] {
+  const directory = join(dataDir, FILES_DIRECTORY)
+  if (!existsSync(directory)) return files
+  const added = [{ path: '', mode: 0o700 }, ...readSettingsDirectory(directory, []).files].map(
+    ({ path, mode, base64 }: BackupFile) => ({ path: join(FILES_DIRECTORY, path), mode, base64 }),
+  )
+  // The settings directory may hold older copies, from an extracted backup.
+  return [...new Map([...files, ...added].map((file) => [file.path, file])).values()]
 }
 
 /** Returns the zone directory and the TLS files in use that are not below `directory`. */
@@ -121,12 +135,18 @@ async function backUpData(
     const detail = isServerGiven ? '' : `, and ${path} does not exist`
     throw new CairnError('not_found', `cannot connect to ${url}${detail}`)
   }
-  const isReadOnly = !isWritable(dataDir) || !isWritable(path)
-  using scratch = isReadOnly ? mkdtempDisposableSync(`${target}.part-`) : undefined
-  const storePath = scratch === undefined ? path : join(scratch.path, DURABLE_DB_FILE)
-  if (isReadOnly) copyStore(path, storePath)
-  await using store = await SqliteStore.open(storePath)
-  return { source: dataDir, ...(await writeBackup(streamBackup(store), target)) }
+  // A server that runs as root leaves a database that the directory's owner cannot open.
+  const isOfRoot = findServerPath(path) !== undefined && statSync(path).uid === 0
+  const isReadOnly = !isWritable(dataDir) || !isWritable(path) || isOfRoot
+  using scratch = isReadOnly ? makeScratch(target) : undefined
+  if (scratch !== undefined) await copyStore(path, join(scratch.path, DURABLE_DB_FILE))
+  return { source: dataDir, ...(await backUpStoppedStore(scratch?.path ?? dataDir, target)) }
+}
+
+/** Creates a temporary directory beside `target`, unless the server's user could replace it. */
+function makeScratch(target: string): Disposable & { readonly path: string } {
+  const isSafe = findServerPath(dirname(target)) === undefined
+  return mkdtempDisposableSync(isSafe ? `${target}.part-` : join(tmpdir(), 'cairn-backup-'))
 }
 
 function downloadFromAny(servers: ServerList, target: string): ReturnType<typeof backUpData> {
@@ -158,8 +178,15 @@ export async function extractSettings(
   if (files.length === 0) {
     throw new CairnError('not_found', `${target} was made without --with-settings`)
   }
+  if (files.some(({ path }) => path === BUNDLE_PATH)) {
+    const advice = 'restore its shared settings and zones with --with-settings'
+    throw new CairnError('not_found', `${target} is a scheduled backup: ${advice}`)
+  }
   extractFiles(files, directory)
   print(`extracted the settings from ${target} to ${directory}; no data was restored`)
+  if (!files.some(({ path }) => path === 'etcd.yaml')) return
+  print('etcd.yaml and the [cluster] settings work only with the data directory of that member.')
+  print(`On a new host, do not copy them, but run: cairn restore ${target} --with-settings`)
 }
 
 /**
@@ -176,9 +203,11 @@ export async function countEntries(target: string): Promise<number> {
  * Implements `cairn restore FILE`. The replaced data is first saved as a backup in the data
  * directory.
  */
-export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise<void> {
+export async function restoreBackup(
+  args: BackupArgs & { readonly withSettings?: boolean },
+  print: PrintLine,
+): Promise<void> {
   const { dataDir } = args.settings.server
-  const path = join(dataDir, DURABLE_DB_FILE)
   checkDirAccess(dataDir, constants.R_OK | constants.W_OK | constants.X_OK)
   if (isMissing(args.target)) {
     throw new CairnError('not_found', `${args.target} does not exist; nothing was restored`)
@@ -187,17 +216,31 @@ export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise
   if ((await countEntries(args.target)) === 0) {
     throw new CairnError('conflict', `${args.target} contains no entries; nothing was restored`)
   }
-  if ((await readBackupFiles(args.target)).length > 0) {
-    print(`the settings in ${args.target} are not restored; extract them with --settings-to DIR`)
+  requireMemberFiles(args.settings)
+  if (args.withSettings !== true && (await readBackupFiles(args.target)).length > 0) {
+    print(`the settings in ${args.target} are not restored; see --with-settings`)
   }
   const access = readEtcdAccess(currentCluster(args.settings))
   if (access !== undefined) return restoreCluster(args, access, print)
   const savedPath = await saveReplacedData(dataDir, print)
   await restoreKeepingAuth(args, savedPath, print, async (backup) => {
-    const entries = await restoreSqliteStore(path, backup)
-    copyOwner(dataDir, path)
+    const entries = await inDirectoryAsOwner(dataDir, (directory) => {
+      return restoreSqliteStore(join(directory, DURABLE_DB_FILE), backup)
+    })
     print(`restored ${entries} entries from ${args.target} to ${dataDir}`)
   })
+}
+
+/** Throws if the settings are those of a member whose data directory this host lacks. */
+function requireMemberFiles(settings: Settings): void {
+  if (managedMember(settings) === undefined || !isMissing(settings.cluster.ca)) return
+  throw new CairnError(
+    'not_found',
+    `the settings are those of a cluster member, but ${settings.cluster.ca} does not exist.\n` +
+      'If the cluster still runs, join it again. If all its hosts are lost, delete etcd.yaml and ' +
+      'the settings that `cairn cluster` wrote, normally conf.d/cluster.toml. Then run ' +
+      '`cairn restore FILE --with-settings` and `cairn cluster init`.',
+  )
 }
 
 /**
@@ -211,9 +254,7 @@ async function saveReplacedData(dataDir: string, print: PrintLine): Promise<stri
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0) {
     try {
       const savedPath = join(dataDir, `replaced-${stamp}.backup`)
-      await using store = await SqliteStore.open(path)
-      const { lines } = await writeBackup(streamBackup(store), savedPath)
-      copyOwner(dataDir, savedPath)
+      const { lines } = await backUpStoppedStore(dataDir, savedPath)
       print(`replacing ${lines} entries in ${dataDir}; they are backed up in ${savedPath}`)
       return savedPath
     } catch (error) {
@@ -283,7 +324,6 @@ async function restoreCluster(
     `replaced-${formatFileTimestamp(new Date())}.backup`,
   )
   const { lines } = await makeBackup({ settings, target: savedPath, urls: [] }, () => undefined)
-  copyOwner(settings.server.dataDir, savedPath)
   print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
   await restoreKeepingAuth({ settings, target }, savedPath, print, async (backup) => {
     const entries = await restoreEtcd(client, backup)

@@ -54,8 +54,8 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
       summary: 'replace all data with a backup',
       details: `  Stop a standalone server first. In a cluster, keep all members running.
   The current data is backed up to the data directory before it is replaced.
-  Settings are never replaced.
 
+  --with-settings     also restore the zones, the shared settings and the backup schedule
   --settings-to DIR   extract the backup's settings to a new directory, and restore no data
 `,
     },

@@ -55,9 +55,9 @@ export type Command =
       readonly urls: readonly string[]
       readonly settingsDir: string | undefined
     })
-  | (Runnable<'restore'> & { readonly target: string })
+  | (Runnable<'restore'> & { readonly target: string; readonly withSettings: boolean })
   /** `cairn restore --settings-to`, which must work while the current settings are invalid. */
-  | { readonly kind: 'extract'; readonly target: string; readonly directory: string }
+  | (Runnable<'extract'> & { readonly target: string; readonly directory: string })
   | (Runnable<'job'> & {
       readonly job: CommandJob
       readonly urls: readonly string[]
@@ -85,10 +85,10 @@ export function readCommand(context: CliContext): Command {
   if (parsed.errors.length > 0) return usageError(parsed.errors, parsed.command)
   const target = resolvePath(context, parsed.file) ?? ''
   const directory = resolvePath(context, parsed.settingsTo)
-  if (directory !== undefined) return { kind: 'extract', target, directory }
   const path = resolvePath(context, parsed.config ?? (context.env['CAIRN_CONFIG'] || undefined))
   const { mistakes: errors, ...loaded } = loadSettings(context, path, parsed.flags)
   const { settings, rows, warnings, file } = loaded
+  if (directory !== undefined) return { kind: 'extract', ...loaded, target, directory }
   const { command } = parsed
   const spec = COMMAND_SPECS.get(command)
   // Most commands need only the server's address from the settings, so they can run despite errors
@@ -99,7 +99,14 @@ export function readCommand(context: CliContext): Command {
     return printSettings(loaded, parsed.options)
   }
   const runnable = { settings, rows, warnings, file }
-  if (command === 'restore') return { kind: command, ...runnable, target }
+  if (command === 'restore') {
+    return {
+      kind: command,
+      ...runnable,
+      target,
+      withSettings: parsed.switches.has('with-settings'),
+    }
+  }
   const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
   const urls = server === undefined ? [] : parseServerList(server)
   if (typeof urls === 'string') return usageError([`--server (CAIRN_SERVER) ${urls}`])

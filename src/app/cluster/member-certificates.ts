@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync, renameSync } from 'node:fs'
+import { existsSync } from 'node:fs'
+import { readFileSync, renameSync } from '../../adapters/files/owner-fs.ts'
 import type { CertificateKeyPair } from '../../adapters/certificates/authority.ts'
 import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import { CairnError, systemErrorCode } from '../../kernel/errors.ts'

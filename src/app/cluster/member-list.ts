@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import type { EtcdMember } from '../../adapters/etcd/proto/cluster.ts'
 import { invalid } from '../../kernel/errors.ts'
 import { asObject, asObjects, asString, parseJson, type JsonObject } from '../../kernel/json.ts'

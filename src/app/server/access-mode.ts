@@ -1,5 +1,5 @@
-import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { readFileSync, rmSync } from '../../adapters/files/owner-fs.ts'
 import { PRIVATE_FILE_MODE, writeOwnedFile } from '../owned-files.ts'
 
 // The data directory records whether authentication is required in a file of its own, so that the

@@ -12,11 +12,15 @@ import { streamBackup } from '../../adapters/backup/stream-backup.ts'
 import { scheduleDaily, lastDue } from '../../adapters/schedule/daily.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { BackupStats } from '../../adapters/telemetry/metrics/backups.ts'
+import type { EtcdClient } from '../../adapters/etcd/client.ts'
+import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
 import type { EngineClock, DurableStore } from '../../engine/ports.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import { formatTimeOfDay } from '../settings/sections/backup.ts'
 import type { Settings } from '../settings/settings.ts'
+import { ClusterBackupSchedule } from './backup-schedule.ts'
+import type { SharedSettingsSource } from './shared-settings.ts'
 
 /** A backup download that has stalled for this long is aborted when another one is requested. */
 const STALL_TIMEOUT_MS = 5_000
@@ -32,6 +36,8 @@ const GRACE_MS = 3_600_000
 
 /** Creates the running server's daily backups and streams backups to clients on request. */
 export class BackupManager {
+  readonly schedule: ClusterBackupSchedule
+  #sharedSettings: Pick<SharedSettingsSource, 'pack'> | undefined
   readonly #settings: Pick<Settings, 'backup' | 'server'>
   readonly #store: DurableStore
   readonly #log: Pick<Log, 'event'>
@@ -49,7 +55,9 @@ export class BackupManager {
     store: DurableStore,
     log: Pick<Log, 'event'>,
     clock: Pick<EngineClock, 'now' | 'wall' | 'after'>,
+    etcd?: EtcdClient,
   ) {
+    this.schedule = this.#tasks.use(new ClusterBackupSchedule(settings, etcd))
     this.#clock = clock
     this.#startedAt = clock.now()
     this.#settings = settings
@@ -57,7 +65,9 @@ export class BackupManager {
     this.#log = log
   }
 
-  async start(): Promise<void> {
+  async start(sharedSettings?: Pick<SharedSettingsSource, 'pack'>): Promise<void> {
+    this.#sharedSettings = sharedSettings
+    void this.schedule.start(this.#clock)
     const { time } = this.#settings.backup
     if (time === 'off') return
     this.#tasks.use(await scheduleDaily(time, (due) => void this.#createDue(due)))
@@ -142,6 +152,17 @@ export class BackupManager {
     return { path: resolve(server.dataDir, backup.dir), keep: backup.keep }
   }
 
+  /** Returns no file if the settings cannot be packed, because the data still needs its backup. */
+  async #packSettings(): Promise<readonly BackupFile[]> {
+    try {
+      const base64 = await this.#sharedSettings?.pack()
+      return base64 === undefined ? [] : [{ path: BUNDLE_PATH, mode: 0o600, base64 }]
+    } catch (error) {
+      this.#log.event('warn', 'backup_lacks_settings', { message: errorMessage(error) })
+      return []
+    }
+  }
+
   async #createDue(due: Date): Promise<void> {
     if (this.#clock.wall() - due.getTime() > LATE_THRESHOLD_MS) {
       this.#log.event('warn', 'backup_late', { due: due.toISOString() })
@@ -158,7 +179,7 @@ export class BackupManager {
     const { made, failed } = this.#stats
     try {
       const now = new Date(this.#clock.wall())
-      const { file, bytes } = await addBackup(this.#store, folder, now)
+      const { file, bytes } = await addBackup(this.#store, folder, now, await this.#packSettings())
       const lastSeconds = Math.floor(now.getTime() / 1_000)
       this.#stats = { made: made + 1, failed, lastSeconds, lastBytes: bytes }
       this.#hasLastFailed = false

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import type { EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import { readEtcdPassword } from './cluster-credentials.ts'
 import type { ClusterSection } from '../settings/sections/cluster.ts'

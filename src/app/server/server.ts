@@ -107,7 +107,13 @@ interface Subsystems {
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
   const { settings, storage } = options
   const clock = new SystemClock()
-  const backups = new BackupManager(settings, storage.store, options.log, clock)
+  const backups = new BackupManager(
+    settings,
+    storage.store,
+    options.log,
+    clock,
+    storage.shared?.client,
+  )
   const raft = new RaftStatusReader(settings, clock, () => storage.shared?.access())
   const secrets = new LastGoodFiles(options.log)
   limitListCache(settings.naming.memoryMax / 8)
@@ -143,7 +149,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     if (!options.isAlone) await dns.start()
     await floating?.start({ addresses: dns.workers.listening, port: dns.workers.port })
     await grpc.start(http.listening)
-    await backups.start()
+    await backups.start(subsystems.sharedSettings)
   } catch (error) {
     await stop(false)
     throw error
@@ -311,7 +317,7 @@ function createSubsystems(
     limits: settings.http,
     addresses: settings.server.listen,
   }))
-  const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine })
+  const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine, backups })
   const floating = (subsystems.floating = createFloatingAddress(
     { settings, log, storage },
     subsystems,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import type { ZoneSource } from '../../adapters/dns/zone-files.ts'
 import { OPERATOR_ACCOUNT } from '../../core/auth/ids.ts'
 import { isExempt, type Digests } from '../../core/cluster/differences.ts'
@@ -14,6 +14,7 @@ import { asObject, asString, parseJson } from '../../kernel/json.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { BundledZone, SharedBundle } from '../settings/shared-bundle.ts'
+import type { ClusterBackupSchedule } from './backup-schedule.ts'
 
 const TOPIC = 'shared-settings'
 /** The time that another member has to read, compress and send its zone files. */
@@ -24,6 +25,7 @@ interface SharedSettingsDeps {
   readonly rows: readonly EffectiveSetting[]
   readonly dns: { readonly zoneSources: readonly ZoneSource[] | undefined }
   readonly engine: Pick<Engine, 'cluster' | 'audit'>
+  readonly backups?: { readonly schedule: Pick<ClusterBackupSchedule, 'read'> }
 }
 
 type RunningSettings = Pick<SharedBundle, 'values' | 'contents'> &
@@ -135,6 +137,8 @@ export class SharedSettingsSource {
       zones,
       omitted,
       unshared,
+      // A join needs etcd anyway, but `cairn cluster sync` must work without a quorum.
+      schedule: await this.#deps.backups?.schedule.read().catch(() => undefined),
     })
   }
 }

@@ -1,5 +1,6 @@
-import { existsSync, renameSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
+import { renameSync } from '../../adapters/files/owner-fs.ts'
 import { copyEntries } from '../../adapters/backup/copy-entries.ts'
 import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
 import type { Etcd } from '../../adapters/etcd/client.ts'

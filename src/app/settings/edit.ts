@@ -1,6 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import { invalid } from '../../kernel/errors.ts'
 import { asObject, isObject } from '../../kernel/json.ts'
 import { dropInDirectory, listDropIns } from './files.ts'

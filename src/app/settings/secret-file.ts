@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { isGarbled } from './utf8-check.ts'

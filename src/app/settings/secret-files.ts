@@ -11,6 +11,8 @@ import {
   type RawSetting,
 } from './value-types.ts'
 
+/** The directory, within the data directory, for the copies of files that settings name. */
+export const FILES_DIRECTORY = 'shared-files'
 const PREFIX = 'file:'
 
 /** Returns the TOML value that refers to the file at an absolute path. */

@@ -20,6 +20,19 @@ export interface SharedBundle {
   readonly omitted: readonly string[]
   /** The sender's other settings, in TOML syntax. The receiver only displays them. */
   readonly unshared?: Readonly<Record<string, string>>
+  /** For a new host. Members do not compare schedules, because one member's backups suffice. */
+  readonly schedule?: BackupSchedule | undefined
+}
+
+/** The values of `backup.time` and `backup.keep`. */
+export interface BackupSchedule {
+  readonly time: string
+  readonly keep: number
+}
+
+export function parseSchedule(value: unknown): BackupSchedule | undefined {
+  const { time, keep } = asObject<BackupSchedule>(value)
+  return typeof time === 'string' && typeof keep === 'number' ? { time, keep } : undefined
 }
 
 export interface BundledZone {
@@ -66,6 +79,7 @@ export function unpackBundle(packed: string): SharedBundle {
     zones,
     omitted: asStrings(json.omitted),
     unshared: asTexts(json.unshared),
+    schedule: parseSchedule(json.schedule),
   }
 }
 

@@ -11,6 +11,9 @@ export interface BackupFile {
   readonly base64?: string | undefined
 }
 
+/** The only file of a scheduled backup: the packed shared settings and zones of its server. */
+export const BUNDLE_PATH = '.shared-settings.json.gz'
+
 const PREFIX = '{"path":'
 
 export function isFileLine(line: string): boolean {

@@ -13,7 +13,11 @@ export const BACKUP_HEADER = '{"cairn_backup":1}'
  * deleted value. A later line for a key replaces earlier ones.
  */
 export function formatBackupLines(event: StoreEvent): string {
-  return entriesOf(event)
+  return formatBackupEntries(entriesOf(event))
+}
+
+export function formatBackupEntries(entries: readonly BackupEntry[]): string {
+  return entries
     .map(({ key, revision, value }) => `${JSON.stringify([key, revision, value ?? null])}\n`)
     .join('')
 }

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
+import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { listBackups, openBackup } from '../../../src/adapters/backup/backup-directory.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 
@@ -26,7 +27,9 @@ test('lists only the backups in a directory, newest first', async () => {
 
 test('only what is listed can be read', async () => {
   const folder = withBackups()
-  expect(await text(await openBackup(folder, OLD))).toBe('old')
+  const backup = await text(frameBackup(['["a",1,"v"]\n']))
+  writeFileSync(join(folder, OLD), backup)
+  expect(await text(await openBackup(folder, OLD))).toBe(backup)
   for (const name of ['other.txt', `${LATEST}.part`, `../${OLD}`, `./${OLD}`, '']) {
     await expect(openBackup(folder, name)).rejects.toThrow('the backup does not exist')
   }

@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readBackup, readBackupFiles } from '../../../src/adapters/backup/read-backup.ts'
 import {
-  addFiles,
+  withFiles,
   extractFiles,
   readSettingsDirectory,
 } from '../../../src/adapters/backup/settings-files.ts'
@@ -43,7 +43,7 @@ test('settings files keep their contents and modes, and the entries are unchange
   writeFileSync(at('plain'), backupText(['key', 1, 'value']))
   const { files, skipped } = readSettingsDirectory(at('etc'), [at('etc/data')])
   expect(skipped).toEqual([at('etc/data'), at('etc/parent')])
-  expect(await writeBackup(addFiles(at('plain'), files), at('full'))).toMatchObject({ lines: 1 })
+  expect(await writeBackup(withFiles(at('plain'), files), at('full'))).toMatchObject({ lines: 1 })
   expect(await Array.fromAsync(readBackup(at('full')))).toEqual([
     { key: 'key', revision: 1, value: 'value' },
   ])

@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser } from './config-page.ts'
 import { auditLanguages } from './page-audit.ts'
@@ -130,7 +131,8 @@ test.skipIf(!HAS_CHROMIUM)(
     const folder = makeDirectory()
     const backupDir = join(folder, 'data/backups')
     mkdirSync(backupDir, { recursive: true })
-    writeFileSync(join(backupDir, 'cairn-2026-01-17T12-17-00Z.backup'), 'x'.repeat(3 * 1_024))
+    const pages = await Array.fromAsync(frameBackup([`["a",1,"${'x'.repeat(2_964)}"]\n`]))
+    writeFileSync(join(backupDir, 'cairn-2026-01-17T12-17-00Z.backup'), pages.join(''))
     await using server = await TestServer.start({}, folder)
     await browser.visit(`${server.url}/#/cluster`, async (page) => {
       const rows = page.getByRole('table', { name: 'Backup' }).getByRole('row')
@@ -140,7 +142,7 @@ test.skipIf(!HAS_CHROMIUM)(
       const download = page.waitForEvent('download')
       await rows.nth(1).getByRole('link').press('Enter')
       const path = await (await download).path()
-      expect(readFileSync(path, 'utf8')).toBe('x'.repeat(3 * 1_024))
+      expect(readFileSync(path, 'utf8')).toBe(pages.join(''))
       const now = page.waitForEvent('download')
       await rows.nth(0).getByRole('link').press('Enter')
       expect(readFileSync(await (await now).path(), 'utf8')).toContain('sha256')

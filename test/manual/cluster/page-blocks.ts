@@ -22,7 +22,7 @@ export function readBlocks(page: string): readonly Block[] {
  * Runs each part of a block on the hosts that its comment names, such as `# on b and c`, or else on
  * `a`. `TOKEN` stands for the token that the block has printed for the host. Returns the output.
  */
-export function runBlock(machines: Machines, script: string): string {
+export function runBlock(machines: Pick<Machines, 'do'>, script: string): string {
   let output = ''
   for (const part of script.split(/^(?=# on )/m)) {
     for (const name of (/^# on (.*)/.exec(part)?.[1] ?? 'a').split(/, | and /)) {

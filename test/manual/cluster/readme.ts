@@ -89,9 +89,15 @@ function expectNoVoteBehindFirewall(): void {
 add(...NAMES)
 for (const name of NAMES) machines.do(name, 'systemctl enable --now cairn')
 register(machines, 'a', 'before', '10.9.0.1')
+machines.do(
+  'a',
+  `printf '$TTL 60\\n@ SOA ns admin 1 60 60 60 60\\n@ NS ns\\nns A 192.0.2.1\\n' >/etc/cairn/zones/saved.test.zone`,
+)
 assert.match(follow('Form a cluster'), /tolerates no failure[^]*tolerates the loss of 1/)
 assert.match(follow('Connect clients'), /^10\.9\.0\.7$/m)
 expectCluster('c', 'a', 'b')
+// Only a makes backups, from its next restart.
+machines.do('a', `printf '[backup]\\ntime = "03:17"\\n' >/etc/cairn/conf.d/backup.toml`)
 // The floating address stays set during the following changes of members.
 followClientsPage(machines, installed)
 
@@ -105,8 +111,9 @@ machines.do(
   'b',
   "sed -i 's/^quota-backend-bytes:.*/quota-backend-bytes: 9000000000/' /etc/cairn/etcd.yaml",
 )
+assert.doesNotMatch(machines.do('b', 'cairn cluster status'), /backup/)
 replace('a')
-assert.match(follow('Replace a member'), /tolerates the loss of 1/)
+assert.match(follow('Replace a member'), /backup.time = "03:17"[^]*tolerates the loss of 1/)
 expectCluster('a', 'b', 'c')
 machines.do('a', 'systemctl is-active cairn-keepalived')
 awaitHolder(machines, [...NAMES, 'd'])
@@ -119,6 +126,7 @@ assert.match(follow('Upgrade'), /a, b, c hold the CA key/)
 assert.equal(doorsOpenToD(), 'client\nraft\npeer\n'.repeat(3))
 follow('Replace the CA')
 retry(() => assert.equal(doorsOpenToD(), ''))
+follow('Change the other secrets')
 machines.destroy('d')
 expectCluster('b', 'a', 'c')
 
@@ -139,6 +147,21 @@ awaitNoLeader()
 follow('etcd has lost its data')
 expectCluster('c', 'a', 'b')
 follow('etcd is full')
+
+const backup = retry(
+  () => machines.do('a', 'set -- /var/lib/cairn/backups/*.backup; base64 -w 0 "$1"'),
+  30_000,
+)
+replace(...NAMES)
+machines.do(
+  'a',
+  `systemctl enable --now cairn; cairn health --wait 60; echo ${backup} | base64 -d >cairn.backup`,
+)
+follow('All hosts are lost')
+expectCluster('c', 'a', 'b')
+awaitHolder(machines, NAMES)
+assert.equal(machines.do('c', 'dig +short @10.0.0.2 ns.saved.test'), '192.0.2.1\n')
+assert.match(machines.do('c', 'cairn user list; cairn settings'), /apps[^]*"03:17"/)
 
 machines.do('a', 'cairn cluster remove c')
 retry(() => assert.notEqual(machines.run('c', 'systemctl is-active cairn').status, 0), 30_000)

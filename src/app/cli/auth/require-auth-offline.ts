@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { SqliteStore } from '../../../adapters/sqlite/sqlite-store.ts'
+import type { EntriesFile } from '../../../adapters/sqlite/entries-file.ts'
 import {
   accountEntry,
   ACCOUNT_PREFIX,
@@ -12,24 +12,28 @@ import {
 } from '../../../core/auth/records.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { METRICS_ROLE, STILL_OPEN_ROLE } from '../../../core/auth/roles.ts'
-import { ABSENT, newWriteId } from '../../../core/store/ids.ts'
+import { CairnError } from '../../../kernel/errors.ts'
 import { singleKeyRange, type EntryChange } from '../../../core/store/write.ts'
 import { DURABLE_DB_FILE } from '../../server/storage.ts'
-import { CryptoRng } from '../../../adapters/dns/forward/crypto-rng.ts'
+import { withStoppedStore } from '../stopped-store.ts'
 import { saveAccessMode } from '../../server/access-mode.ts'
 
 /**
  * Enables authentication by editing the database of a stopped server. The HTTP API cannot always be
  * used instead, because a server may refuse to start while authentication is disabled. Returns
- * false if there is no database or the write conflicts.
+ * false if there is no database.
  */
 export async function requireAuthOffline(dataDir: string): Promise<boolean> {
-  const path = join(dataDir, DURABLE_DB_FILE)
-  if (!existsSync(path)) return false
-  await using store = await SqliteStore.open(path)
-  const [adminsEntry] = (await store.read(singleKeyRange(ADMINISTRATORS_KEY))).entries
-  const [anonymous] = (await store.read(singleKeyRange(ACCOUNT_PREFIX + ANONYMOUS))).entries
-  const before = adminsEntry && readAdministrators(adminsEntry.value)
+  if (!existsSync(join(dataDir, DURABLE_DB_FILE))) return false
+  await withStoppedStore(dataDir, closeAccess)
+  saveAccessMode(dataDir, 'closed')
+  return true
+}
+
+function closeAccess(file: EntriesFile): void {
+  const [administrators] = file.page(singleKeyRange(ADMINISTRATORS_KEY)).values
+  const [anonymous] = file.page(singleKeyRange(ACCOUNT_PREFIX + ANONYMOUS)).values
+  const before = administrators === undefined ? undefined : readAdministrators(administrators)
   const names = new Set(before?.names)
   names.delete(ANONYMOUS)
   const changes: EntryChange[] = [
@@ -37,16 +41,10 @@ export async function requireAuthOffline(dataDir: string): Promise<boolean> {
     { key: ROLE_PREFIX + STILL_OPEN_ROLE, value: undefined },
   ]
   if (anonymous !== undefined) {
-    const account = readAccount(ANONYMOUS, anonymous.value)
+    const account = readAccount(ANONYMOUS, anonymous)
     const roles = account.roles.filter((role) => role === METRICS_ROLE)
     changes.push(accountEntry({ ...account, roles }))
   }
-  const written = await store.commit({
-    id: newWriteId(new CryptoRng()),
-    expect: [{ key: ADMINISTRATORS_KEY, revision: adminsEntry?.revision ?? ABSENT }],
-    changes,
-  })
-  if (written === 'conflict') return false
-  saveAccessMode(dataDir, 'closed')
-  return true
+  const [result] = file.write([{ expect: [], changes }])
+  if (result === 'full') throw new CairnError('unavailable', 'the disk is full')
 }

@@ -1,7 +1,8 @@
 // `cairn cluster init` with a list of members also keeps the CA and the plan beside the settings
 // file, because its host need not be a member. Releases before 0.4.0 kept the CA key only there.
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { rmSync } from '../../../adapters/files/owner-fs.ts'
 import type { CertificateKeyPair } from '../../../adapters/certificates/authority.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import {

@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { readFileSync } from '../../../adapters/files/owner-fs.ts'
 import { EtcdClient, type EtcdClientOptions } from '../../../adapters/etcd/client.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { commonNameOf, readIdentity, readIfPresent } from '../../cluster/member-certificates.ts'
@@ -70,7 +71,7 @@ export function printChanges(
 
 /** Returns the name in this host's certificate. A witness has its name in no setting. */
 export function ownName({ paths }: Pick<ClusterHost, 'paths'>): string {
-  return commonNameOf(new X509Certificate(readFileSync(paths.cert)))
+  return commonNameOf(new X509Certificate(readFileSync(paths.cert, 'utf8')))
 }
 
 /** A command's connection to the cluster's etcd. */

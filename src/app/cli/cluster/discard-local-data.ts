@@ -1,5 +1,6 @@
-import { existsSync, renameSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { countEntries, makeBackup } from '../backup.ts'

@@ -1,20 +1,28 @@
-import { spawn } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { findServerPath } from '../../../adapters/files/server-user.ts'
+import {
+  makeDirectories,
+  openToRead,
+  readFileSync,
+  rmSync,
+} from '../../../adapters/files/owner-fs.ts'
 import { EtcdClient, type EtcdClientOptions } from '../../../adapters/etcd/client.ts'
 import { readRaftStatus } from '../../../adapters/etcd/raft-status.ts'
 import { renewEtcdStore } from '../../../adapters/etcd/restore.ts'
 import { buildRaftView, type RaftView } from '../../../core/cluster/raft-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { chownTreeToOwner, copyOwner, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
+import { PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
 import { setYamlKey } from './etcd-yaml.ts'
 import { findEtcd } from './find-etcd.ts'
 
 /** How long to wait for etcd to replay its log and elect itself. A large log takes a while. */
 const START_MAX_MS = 120_000
 const POLL_INTERVAL_MS = 200
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /**
  * Makes the local etcd the only member of its cluster, keeping its data if it has any. The etcd
@@ -42,18 +50,17 @@ export async function forceNewCluster(
     (text, [key, value]) => setYamlKey(text, key, value),
     readFileSync(file, 'utf8'),
   )
-  writeOwnedFile(forced, yaml, PUBLIC_FILE_MODE)
-  if (mkdirSync(dataDir, { recursive: true, mode: 0o700 })) copyOwner(dirname(dataDir), dataDir)
-  const etcd = spawn(findEtcd() ?? 'etcd', ['--config-file', forced], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  })
+  makeDirectories(dataDir, 0o700)
+  const etcd = startEtcd(forced, yaml, dirname(dataDir))
+  const interrupt = (): void => void etcd.kill('SIGKILL')
+  for (const signal of STOP_SIGNALS) process.once(signal, interrupt)
   let stderr = ''
-  etcd.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-2_000)))
+  etcd.stderr?.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-2_000)))
   const exited = once(etcd, 'exit')
   try {
     const deadline = performance.now() + START_MAX_MS
     while ((await queryRaft(access))?.leader === undefined) {
-      if (etcd.exitCode !== null || performance.now() > deadline) {
+      if ((etcd.exitCode ?? etcd.signalCode) !== null || performance.now() > deadline) {
         throw new CairnError('unavailable', `etcd failed to start:\n${stderr}`)
       }
       await setTimeout(POLL_INTERVAL_MS)
@@ -66,10 +73,36 @@ export async function forceNewCluster(
     etcd.kill('SIGTERM')
     await exited
     rmSync(forced)
-    // etcd ran as root, because systemd keeps a service user's directories where that user cannot
-    // reach them outside the unit.
-    chownTreeToOwner(dataDir)
+    for (const signal of STOP_SIGNALS) process.off(signal, interrupt)
   }
+}
+
+/** Writes `yaml` to `file`, and starts etcd with that file as the owner of `serverDir`. */
+function startEtcd(file: string, yaml: string, serverDir: string): ChildProcess {
+  const program = findEtcd() ?? 'etcd'
+  const found = findServerPath(serverDir)
+  if (found === undefined) {
+    writeOwnedFile(file, yaml, PUBLIC_FILE_MODE)
+    return spawn(program, ['--config-file', file], { stdio: ['ignore', 'ignore', 'pipe'] })
+  }
+  // Outside its unit, the user may be unable to reach either the directory or the file by name.
+  const relative = `${['.', ...found.rest].join('/')}/`
+  const absolute = new RegExp(`(?<=[\\s"'])${RegExp.escape(serverDir)}/`, 'g')
+  writeOwnedFile(
+    file,
+    yaml.replaceAll(absolute, () => relative),
+    PUBLIC_FILE_MODE,
+  )
+  using stack = new DisposableStack()
+  const settings = stack.adopt(openToRead(file), closeSync)
+  // The user controls this process, so it gets neither root's environment nor its terminal.
+  return spawn(program, ['--config-file', '/dev/fd/3'], {
+    ...found.user,
+    cwd: found.base,
+    env: { ETCD_UNSUPPORTED_ARCH: process.env['ETCD_UNSUPPORTED_ARCH'] },
+    detached: true,
+    stdio: ['ignore', 'ignore', 'pipe', settings],
+  })
 }
 
 /** Returns the Raft status of the cluster, or undefined if no etcd responds. */

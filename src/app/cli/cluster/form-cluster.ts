@@ -132,7 +132,9 @@ export function listenedAddresses({ home }: ClusterHost): readonly string[] {
 
 function defaultMember(host: ClusterHost): MemberSetting {
   const listened = listenedAddresses(host)
-  const external = host.home.addresses.filter((address) => !/^127\.|:/.test(address))
+  const external = host.home.addresses.filter((address) => {
+    return !/^127\.|:/.test(address) && address !== host.settings.cluster.floatingAddress
+  })
   const candidates = listened.length > 0 ? listened : external
   const { name } = host.settings.server
   const member = parseMemberSetting(formatMemberSetting(name, candidates[0] ?? ''))

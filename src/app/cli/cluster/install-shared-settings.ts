@@ -2,8 +2,9 @@
  * Makes this host's shared settings and zone files equal to another member's. Root writes what an
  * unprivileged server sent, so only shared settings and paths within `dns.zones_dir` are accepted.
  */
-import { existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { linkSync, readFileSync, renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
 import { isExempt } from '../../../core/cluster/differences.ts'
@@ -20,19 +21,19 @@ import { readNamedFile } from '../../server/shared-settings.ts'
 import { planSettingEdits, type SettingChanges } from '../../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, listDropIns } from '../../settings/files.ts'
 import { resolveSettings, type EffectiveSetting, type SettingsResult } from '../../settings/read.ts'
-import { formatSecretReference } from '../../settings/secret-files.ts'
+import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-files.ts'
 import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { LocalSettings } from '../command-types.ts'
 
 /** The drop-in for copied settings that no file sets yet. */
 const DROP_IN = 'shared.toml'
-/** The directory, within the data directory, for the copies of files that settings name. */
-const FILES_DIRECTORY = 'shared-files'
 /** The suffix of the previous version of a zone file, with which the server ignores the file. */
 const REPLACED = '.replaced'
 /** The working directory of cairn.service, which is also its data directory. */
 const SERVICE_DIRECTORY = '/var/lib/cairn'
+
+export const SCHEDULE_KEYS: readonly string[] = ['backup.time', 'backup.keep']
 
 const FORWARDER_KEYS = new Set(['dns.forward', 'dns.forward_zones'])
 /** Matches a loopback upstream in a formatted value, but not a zone like `127.in-addr.arpa.`. */
@@ -45,11 +46,14 @@ type IsKept = (subject: string) => boolean
  * nothing if the resulting settings would be invalid.
  */
 export function installSharedSettings(packed: string, local: LocalSettings): readonly string[] {
+  return installBundle(unpackBundle(packed), local)
+}
+
+export function installBundle(bundle: SharedBundle, local: LocalSettings): readonly string[] {
   const { settings, rows, file } = local
   if (file === undefined) {
     throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
   }
-  const bundle = unpackBundle(packed)
   const omitted = [...bundle.omitted, ...settings.cluster.mayDiffer]
   const isKept: IsKept = (subject) => isExempt(subject, omitted)
   const pathOf = (key: string): string => join(settings.server.dataDir, FILES_DIRECTORY, key)
@@ -119,7 +123,7 @@ function rowOf(rows: readonly EffectiveSetting[], key: string): EffectiveSetting
 }
 
 function planEdits(
-  { values, contents }: SharedBundle,
+  { values, contents, schedule }: SharedBundle,
   rows: readonly EffectiveSetting[],
   isKept: IsKept,
   pathOf: (key: string) => string,
@@ -139,6 +143,11 @@ function planEdits(
     const isSame = readNamedFile(rowOf(rows, key)?.formatted ?? '') === base64
     if (!isKept(key) && !isSame) edits.set(key, JSON.stringify(pathOf(key)))
   }
+  if (schedule !== undefined && rowOf(rows, 'backup.time')?.origin === 'default') {
+    edits.set('backup.time', JSON.stringify(schedule.time))
+    if (rowOf(rows, 'backup.keep')?.origin === 'default')
+      edits.set('backup.keep', String(schedule.keep))
+  }
   for (const { key, formerKey } of rows) {
     if (formerKey !== undefined && edits.has(key)) edits.set(formerKey, undefined)
   }
@@ -150,7 +159,7 @@ function validate(
   file: string,
   texts: ReadonlyMap<string, string>,
   edits: SettingChanges,
-  { contents }: SharedBundle,
+  { values, contents }: SharedBundle,
 ): readonly EffectiveSetting[] {
   // The command's flags are unknown here, so the files alone may be invalid even before the edits.
   const known = new Set(resolveFiles(file, new Map()).mistakes.map(({ what }) => what))
@@ -159,7 +168,10 @@ function validate(
   for (const [key, value] of Object.entries(edits)) {
     const rule = Object.hasOwn(contents, key) ? 'contents' : 'value'
     const isShared = rowOf(rows, key)?.shared?.rule === rule
-    if (value !== undefined && !isShared) problems.push(`${key} is not a shared setting`)
+    const isSchedule =
+      SCHEDULE_KEYS.includes(key) && !Object.hasOwn({ ...values, ...contents }, key)
+    if (value !== undefined && !isShared && !isSchedule)
+      problems.push(`${key} is not a shared setting`)
   }
   if (problems.length === 0) return rows
   throw invalid(`the copied settings are invalid on this host: ${problems.join('; ')}`)
@@ -219,14 +231,10 @@ function installZones({ zones }: SharedBundle, directory: string, isKept: IsKept
   for (const [name, base64] of files) {
     const path = join(directory, name)
     const bytes = Buffer.from(base64, 'base64')
-    const old = existsSync(path) ? readFileSync(path) : undefined
-    if (old?.equals(bytes) === true) continue
+    const old = existsSync(path) ? readFileSync(path, 'base64') : undefined
+    if (old === base64) continue
     const mode = old === undefined ? PUBLIC_FILE_MODE : statSync(path).mode & 0o777
-    if (old !== undefined) {
-      rmSync(path + REPLACED, { force: true })
-      // A copy would follow a symbolic link, and give its target to the directory's owner.
-      linkSync(path, path + REPLACED)
-    }
+    if (old !== undefined) keepReplaced(path)
     writeOwnedFile(path, bytes, mode)
     lines.push(`${path} written${old === undefined ? '' : `   (old file: ${name}${REPLACED})`}`)
   }
@@ -237,4 +245,15 @@ function installZones({ zones }: SharedBundle, directory: string, isKept: IsKept
     lines.push(`${path} removed   (old file: ${name}${REPLACED})`)
   }
   return lines
+}
+
+/** Keeps a zone file under a second name, if possible without a moment in which it is missing. */
+function keepReplaced(path: string): void {
+  rmSync(path + REPLACED, { force: true })
+  try {
+    linkSync(path, path + REPLACED)
+  } catch {
+    // The server's user may not link a file that root has put into its directory.
+    renameSync(path, path + REPLACED)
+  }
 }

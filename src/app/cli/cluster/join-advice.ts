@@ -1,6 +1,7 @@
 import type { EffectiveSetting } from '../../settings/read.ts'
-import { unpackBundle } from '../../settings/shared-bundle.ts'
+import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
+import { SCHEDULE_KEYS } from './install-shared-settings.ts'
 import { hasKeepalived } from './keepalived.ts'
 
 /** The settings whose value on one host says nothing about another. */
@@ -24,16 +25,12 @@ export function adviseOnSettings(
   rows: readonly EffectiveSetting[],
   canFloat: boolean = hasKeepalived(),
 ): readonly string[] {
-  const { values, unshared = {} } = unpackBundle(packed)
-  const lines = rows.flatMap(({ key, formatted }) => {
-    const value = unshared[key] ?? formatted
-    const isOwnAddress = key === 'server.listen' && !/"(?:0\.0\.0\.0|::)"/.test(value)
-    return value === formatted || HOST_KEYS.has(key) || isOwnAddress ? [] : `  ${key} = ${value}`
-  })
+  const bundle = unpackBundle(packed)
+  const lines = listUncopied(bundle, rows)
   if (lines.length > 0) {
     lines.unshift('Not copied from that member. Set those that this host needs, and restart it:')
   }
-  const floating = values['cluster.floating_address']?.replaceAll('"', '')
+  const floating = bundle.values['cluster.floating_address']?.replaceAll('"', '')
   if (floating !== undefined && !canFloat) {
     lines.push(
       'Warning: this host cannot hold the floating address without keepalived.',
@@ -41,4 +38,17 @@ export function adviseOnSettings(
     )
   }
   return lines.map(sanitizeForTerminal)
+}
+
+/** Returns one line for each of the sender's own settings that this host lacks. */
+export function listUncopied(
+  { unshared = {}, schedule }: SharedBundle,
+  rows: readonly EffectiveSetting[],
+): string[] {
+  return rows.flatMap(({ key, formatted }) => {
+    if (schedule !== undefined && SCHEDULE_KEYS.includes(key)) return []
+    const value = unshared[key] ?? formatted
+    const isOwnAddress = key === 'server.listen' && !/"(?:0\.0\.0\.0|::)"/.test(value)
+    return value === formatted || HOST_KEYS.has(key) || isOwnAddress ? [] : `  ${key} = ${value}`
+  })
 }

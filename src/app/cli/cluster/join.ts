@@ -1,5 +1,6 @@
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { rmSync } from '../../../adapters/files/owner-fs.ts'
 import { assert } from '../../../kernel/assert.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { planSettingEdits, type SettingEdits } from '../../settings/edit.ts'

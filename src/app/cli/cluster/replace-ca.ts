@@ -2,7 +2,8 @@
 // the old one. The servers then switch to their new certificates. In the second, each stops
 // trusting the old CA. The state is in each host's files, so any step can be repeated.
 import { X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
+import { readFileSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import {
   createAuthority,
   createKey,
@@ -36,6 +37,7 @@ import {
   type ClusterConnection,
   type ClusterHost,
 } from './cluster-host.ts'
+import { remainingSecretSteps } from './exposed-secrets.ts'
 import { hasUnits, systemctl } from './units.ts'
 
 const NEW_CA_FILE = 'new-ca.pem'
@@ -102,7 +104,10 @@ export async function dropOldCa(host: ClusterHost): Promise<void> {
   setTrustedCas(ca, host)
   deleteAuthority(host)
   await restartEtcd(host)
-  print('This member trusts only the new CA.')
+  print(
+    `This member trusts only the new CA${hasUnits(host) ? '' : ' once its etcd has restarted'}.`,
+  )
+  for (const line of remainingSecretSteps(host.local.rows)) print(line)
 }
 
 async function readVoters(

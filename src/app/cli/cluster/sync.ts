@@ -3,8 +3,9 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asString } from '../../../kernel/json.ts'
 import { getCairnApi, withFailover } from '../../remote/api-client.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
+import { unpackBundle } from '../../settings/shared-bundle.ts'
 import type { CommandContext } from '../command-types.ts'
-import { installSharedSettings } from './install-shared-settings.ts'
+import { installBundle } from './install-shared-settings.ts'
 
 /** Runs `cairn cluster sync`, which fetches a member's shared settings through the local server. */
 export async function syncSharedSettings(member: string, context: CommandContext): Promise<number> {
@@ -18,7 +19,8 @@ export async function syncSharedSettings(member: string, context: CommandContext
     return getCairnApi(url, 'cluster/shared-settings', { name: member })
   })
   const { packed } = asObject<SharedSettingsResponse>(response)
-  const changes = installSharedSettings(asString(packed), local)
+  // A member that makes no backups may have no space for them.
+  const changes = installBundle({ ...unpackBundle(asString(packed)), schedule: undefined }, local)
   const heading =
     changes.length === 0 ? `The files already match ${member}.` : `Copied from ${member}:`
   const lines = [heading, ...changes.map((change) => `  ${change}`)]

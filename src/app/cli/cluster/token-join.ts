@@ -1,4 +1,5 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
+import { readFileSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { createAuthority, createKey } from '../../../adapters/certificates/authority.ts'
 import { sendRequest } from '../../../adapters/peers/requests.ts'
 import { formatAddress } from '../../../kernel/address.ts'

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { remainingSecretSteps } from '../cluster/exposed-secrets.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { DeployJob, DeployLog } from './rollout.ts'
 import type { RemoteHostInfo } from './host-facts.ts'
@@ -92,6 +93,7 @@ export async function replaceCa(jobs: readonly DeployJob[], log: DeployLog): Pro
     await machine.dropOldCa()
     log(`${host}: trusts only the new CA\n`)
   }
+  log(`${remainingSecretSteps().join('\n')}\n`)
 }
 
 function findMember(

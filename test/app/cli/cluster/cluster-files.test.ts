@@ -1,36 +1,19 @@
 import {
   chmodSync,
   chownSync,
-  mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
-import { chownTreeToOwner, writeOwnedFile } from '../../../../src/app/owned-files.ts'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { actAsOwnerOf } from '../../../../src/adapters/files/server-user.ts'
+import { writeOwnedFile } from '../../../../src/app/owned-files.ts'
 import { newTempDir } from '../../../contracts/temp-dir.ts'
 
 const OWNER = 12_345
-
-test.skipIf(process.getuid?.() !== 0)('changing the owner does not follow symlinks', () => {
-  const root = mkdtempSync(join(tmpdir(), 'cairn-'))
-  const [own, other] = [join(root, 'own'), join(root, 'other')]
-  for (const dir of [own, other, join(own, 'member')]) mkdirSync(dir)
-  for (const file of [join(own, 'member/db'), join(other, 'secret')]) writeFileSync(file, '')
-  symlinkSync(other, join(own, 'folder'))
-  symlinkSync(join(other, 'secret'), join(own, 'file'))
-  chownSync(own, OWNER, OWNER)
-  chownTreeToOwner(own)
-  expect(statSync(join(own, 'member/db')).uid).toBe(OWNER)
-  expect([other, join(other, 'secret')].map((path) => statSync(path).uid)).toEqual([0, 0])
-  rmSync(root, { recursive: true })
-})
 
 describe.skipIf(process.getuid?.() !== 0)('root', () => {
   /** Returns a data directory of the server's user, with a link to a directory of `owner`. */
@@ -39,12 +22,15 @@ describe.skipIf(process.getuid?.() !== 0)('root', () => {
     chownSync(data, OWNER, OWNER)
     chownSync(target, owner, owner)
     symlinkSync(target, join(data, 'link'))
+    onTestFinished(actAsOwnerOf(data)[Symbol.dispose])
     return { data, target }
   }
 
   test("does not follow a link from the server's directory into its own", () => {
     const { data, target } = linkTo(0)
-    expect(() => writeOwnedFile(join(data, 'link/x'), 'text', 0o600)).toThrow(`leads to ${target}`)
+    expect(() => writeOwnedFile(join(data, 'link/x'), 'text', 0o600)).toThrow(
+      "root acts as the server's user",
+    )
     expect(readdirSync(target)).toEqual([])
   })
 

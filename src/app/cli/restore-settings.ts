@@ -1,0 +1,189 @@
+// A restore takes from a backup what a join takes from a member. The other settings describe a host
+// that may no longer exist: its addresses, its certificates and its place in a cluster.
+import { existsSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { readBackupFiles } from '../../adapters/backup/read-backup.ts'
+import { zoneNameOf } from '../../adapters/dns/zone-files.ts'
+import { isZoneFile } from '../../adapters/dns/zone-watcher.ts'
+import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
+import { asString, parseJson } from '../../kernel/json.ts'
+import { readHostFacts } from '../host-facts.ts'
+import { scheduleOf } from '../server/backup-schedule.ts'
+import { DEFAULT_FILE, listDirectory, readSettingsFiles } from '../settings/files.ts'
+import { resolveSettings, type SettingsResult } from '../settings/read.ts'
+import { FILES_DIRECTORY } from '../settings/secret-files.ts'
+import { unpackBundle, type BundledZone, type SharedBundle } from '../settings/shared-bundle.ts'
+import { restoreBackup } from './backup.ts'
+import { findZonesDir, installBundle } from './cluster/install-shared-settings.ts'
+import { listUncopied } from './cluster/join-advice.ts'
+import type { LocalSettings } from './command-types.ts'
+import { sanitizeForTerminal } from './format-output.ts'
+
+interface SavedSettings {
+  readonly bundle: SharedBundle
+  readonly warnings: readonly string[]
+}
+
+/** The contents of a backup's files in Base64, by their path within the settings directory. */
+type SavedFiles = ReadonlyMap<string, string>
+
+/** Implements `cairn restore FILE --with-settings`. */
+export async function restoreWithSettings(
+  args: LocalSettings & { readonly target: string },
+  print: (line: string) => void,
+): Promise<void> {
+  const { settings, file, target } = args
+  if (file === undefined) {
+    throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
+  }
+  if (!existsSync(target))
+    throw new CairnError('not_found', `${target} does not exist; nothing was restored`)
+  const saved = readSavedSettings(await readBackupFiles(target), file)
+  // The data comes first, because that step refuses to work beside a running standalone server.
+  await restoreBackup({ settings, target, withSettings: true }, print)
+  const server = { ...settings.server, dataDir: resolve(settings.server.dataDir) }
+  for (const line of restoreSettings(saved, { ...args, settings: { ...settings, server } }))
+    print(line)
+}
+
+/** Returns the shared settings and zones in a backup's files. Throws if there are none. */
+function readSavedSettings(files: readonly BackupFile[], settingsFile: string): SavedSettings {
+  const saved: SavedFiles = new Map(
+    files.flatMap(({ path, base64 }) => (base64 === undefined ? [] : [[path, base64] as const])),
+  )
+  const packed = saved.get(BUNDLE_PATH)
+  if (packed !== undefined) return { bundle: unpackBundle(packed), warnings: [] }
+  // A backup does not record the directory that it was made of.
+  const locate = (path: string): string | undefined =>
+    [dirname(settingsFile), dirname(DEFAULT_FILE)]
+      .map((directory) => relative(directory, resolve(directory, path)))
+      .find((name) => files.some((file) => file.path === name))
+  const read = (path: string): string | undefined => {
+    const copy = join(FILES_DIRECTORY, basename(path))
+    return saved.get(path.endsWith(copy) ? copy : (locate(path) ?? ''))
+  }
+  const { settings, rows } = resolveSaved(saved, basename(settingsFile), read)
+  const values: Record<string, string> = {}
+  const contents: Record<string, string> = {}
+  const unshared: Record<string, string> = {}
+  const [omitted, warnings]: [string[], string[]] = [[], []]
+  for (const { key, formatted, shared, isSecret, origin } of rows) {
+    if (shared === undefined && !isSecret && origin !== 'default') unshared[key] = formatted
+    if (shared?.isDefault !== false) continue
+    if (shared.rule === 'value') {
+      values[key] = formatted
+      continue
+    }
+    const path = asString(parseJson(formatted))
+    const base64 = read(path)
+    if (base64 === undefined) {
+      omitted.push(...dependentsOf(key))
+      warnings.push(`the backup lacks ${path}; not restored: ${dependentsOf(key).join(', ')}`)
+    } else contents[key] = base64
+  }
+  const zonesDir = locate(settings.dns.zonesDir)
+  if (zonesDir === undefined)
+    warnings.push(`the backup lacks ${settings.dns.zonesDir}; no zone files were restored`)
+  const zones = zonesDir === undefined ? [] : readZones(saved, zonesDir)
+  const schedule = scheduleOf(settings)
+  return { bundle: { values, contents, zones, omitted, unshared, schedule }, warnings }
+}
+
+/** Returns the settings that must not take effect without the file that `key` names. */
+function dependentsOf(key: string): readonly string[] {
+  // Without keys, transfers would need no signature.
+  if (key === 'dns.tsig_keys_file') return [key, 'dns.transfer_allow', 'dns.secondaries']
+  return [key.slice(0, key.lastIndexOf('.'))]
+}
+
+function resolveSaved(
+  saved: SavedFiles,
+  ownName: string,
+  read: (path: string) => string | undefined,
+): SettingsResult {
+  const main = [ownName, basename(DEFAULT_FILE)].find((name) => saved.has(name))
+  if (main === undefined) {
+    const missing = saved.size === 0 ? 'settings' : ownName
+    const message = `the backup has no ${missing}; restore its data without --with-settings`
+    throw new CairnError('not_found', message)
+  }
+  const { errors, ...files } = readSettingsFiles(
+    {
+      readFile: (path) => decode(saved.get(path)),
+      listDirectory: (path) =>
+        [...saved.keys()].filter((name) => dirname(name) === path).map((name) => basename(name)),
+    },
+    main,
+  )
+  const result = resolveSettings(
+    { ...files, env: {}, flags: [], readFile: (path) => decode(read(path)) },
+    readHostFacts(),
+  )
+  // An invalid setting would silently get its default. Those of the former host do not matter.
+  const isShared = (what: string): boolean =>
+    result.rows.some(({ key, shared }) => shared !== undefined && what.startsWith(`${key}:`))
+  const [error] = [...errors, ...result.mistakes.filter(({ what }) => isShared(what))]
+  if (error === undefined) return result
+  const advice = 'extract the settings with --settings-to DIR, and restore the data alone'
+  throw invalid(`in the backup, ${error.where} ${error.what}; ${advice}`)
+}
+
+function decode(base64: string | undefined): string | undefined {
+  return base64 === undefined ? undefined : Buffer.from(base64, 'base64').toString()
+}
+
+/** Returns the zone files, preceded by the other files, which any zone may include. */
+function readZones(saved: SavedFiles, directory: string): readonly BundledZone[] {
+  const files = [...saved]
+    .filter(([path]) => path.startsWith(`${directory}/`) && !path.endsWith('.replaced'))
+    .map(([path, base64]) => [relative(directory, path), base64] as const)
+  const groups = Map.groupBy(files, ([name]) => (isZoneFile(name) ? zoneNameOf(name) : ''))
+  return [...groups]
+    .toSorted(([a], [b]) => a.localeCompare(b))
+    .map(([zone, group]) => ({ zone, files: Object.fromEntries(group) }))
+}
+
+/** Installs the settings, and returns the lines that say what was done and what remains. */
+function restoreSettings(
+  { bundle, warnings }: SavedSettings,
+  local: LocalSettings,
+): readonly string[] {
+  // The operator may already have copied the zones that the backup lacks.
+  const ownZones = listDirectory(findZonesDir(local))
+    .filter(isZoneFile)
+    .map((name) => zoneNameOf(name))
+    .filter((own) => !bundle.zones.some(({ zone }) => zone === own))
+  const changes = installBundle({ ...bundle, omitted: [...bundle.omitted, ...ownZones] }, local)
+  const uncopied = listUncopied(bundle, local.rows)
+  return [
+    changes.length === 0 ? 'The shared settings and zones already match.' : 'Restored:',
+    ...changes.map((change) => `  ${change}`),
+    ...warnings.map((warning) => `warning: ${warning}`),
+    ...(uncopied.length > 0 ? ['Not restored. Set those that this host needs:', ...uncopied] : []),
+    ...nextSteps(bundle, local),
+  ].map((line) => sanitizeForTerminal(line))
+}
+
+function nextSteps(
+  { values, unshared = {} }: SharedBundle,
+  { settings }: LocalSettings,
+): readonly string[] {
+  if (settings.cluster.etcd.length > 0) {
+    return [
+      `Restart this member. Then run on each other: cairn cluster sync ${settings.server.name}`,
+    ]
+  }
+  const start = 'To start the server: systemctl start cairn'
+  if ((unshared['cluster.etcd'] ?? '[]') === '[]') return [start]
+  const floating = asString(parseJson(values['cluster.floating_address'] ?? ''))
+  return [
+    start,
+    'The backup is from a cluster, and this server is standalone. To form the cluster again:',
+    '  cairn cluster init',
+    '  cairn cluster token NAME NAME',
+    ...(floating === ''
+      ? []
+      : [`Install keepalived on each host first, and the members take ${floating} again.`]),
+  ]
+}

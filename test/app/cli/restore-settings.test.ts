@@ -1,0 +1,138 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { expect, test } from 'vitest'
+import { openBackup } from '../../../src/adapters/backup/backup-directory.ts'
+import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
+import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
+import { makeBackup } from '../../../src/app/cli/backup.ts'
+import { restoreWithSettings } from '../../../src/app/cli/restore-settings.ts'
+import { readIfPresent as readFile } from '../../../src/app/cluster/member-certificates.ts'
+import { listDirectory, readSettingsFiles } from '../../../src/app/settings/files.ts'
+import { resolveSettings } from '../../../src/app/settings/read.ts'
+import { packBundle } from '../../../src/app/settings/shared-bundle.ts'
+import { BUNDLE_PATH } from '../../../src/core/store/backup-files.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
+import { freePort } from '../../support/free-port.ts'
+
+const NAME = 'cairn-2026-12-01T03-17-00Z.backup'
+const MEMBER = {
+  'cairn.toml': '[dns]\nzones_dir = "/etc/cairn/zones"\nttl = "7s"\n[backup]\ntime = "03:17"\n',
+  'conf.d/cluster.toml': `[server]\nname = "b"\nlisten = ["10.0.0.2"]\n[log]\nlevel = "warn"
+[cluster]\nmembers = ["b=10.0.0.2"]\netcd = ["https://10.0.0.2:2379"]\nfloating_address = "10.0.0.53"`,
+  'conf.d/hook.toml':
+    '[notify.team]\nurl = "https://hooks.example/"\nsecret_file = "/etc/cairn/key"',
+  'etcd.yaml': 'name: b',
+  key: 'hunter2',
+  zones: undefined,
+  'zones/a.test.zone': '$INCLUDE hosts',
+  'zones/hosts': 'www A 192.0.2.1',
+}
+
+async function backupOf(texts: Record<string, string | Buffer | undefined>): Promise<string> {
+  const files = Object.entries(texts).map(([path, content]) => {
+    return {
+      path,
+      mode: 0o700,
+      base64: content === undefined ? content : Buffer.from(content).toString('base64'),
+    }
+  })
+  const path = join(newTempDir(), NAME)
+  await writeBackup(frameBackup(['["a",1,"v"]\n'], files), path)
+  return path
+}
+
+function bareHost(extra = '') {
+  const dir = newTempDir()
+  const file = join(dir, 'cairn.toml')
+  mkdirSync(join(dir, 'zones'))
+  writeFileSync(
+    file,
+    `[server]\ndata_dir = "${dir}/data"\n[dns]\nzones_dir = "${dir}/zones"\n${extra}`,
+  )
+  const load = () => {
+    const sources = {
+      ...readSettingsFiles({ readFile, listDirectory }, file),
+      env: {},
+      flags: [],
+      readFile,
+    }
+    const { mistakes, ...loaded } = resolveSettings(sources, { name: 'new', cores: 2 })
+    expect(mistakes).toEqual([])
+    return { ...loaded, file }
+  }
+  const restore = async (target: string): Promise<string> => {
+    const lines: string[] = []
+    await restoreWithSettings({ ...load(), target }, (line) => lines.push(line))
+    return lines.join('\n')
+  }
+  return { dir, load, restore }
+}
+
+test("a member's backup gives a standalone server with its zones, shared settings and schedule", async () => {
+  const { dir, load, restore } = bareHost()
+  writeFileSync(join(dir, 'zones/own.test.zone'), '')
+  const backup = await backupOf(MEMBER)
+  expect(await restore(backup)).toMatch(
+    /needs:\n {2}log.level = "warn"\n[^]*cluster init[^]*10\.0\.0\.53/,
+  )
+  expect(load().settings).toMatchObject({
+    server: { name: 'new', listen: ['127.0.0.1', '::1'] },
+    cluster: { etcd: [], floatingAddress: '10.0.0.53' },
+    backup: { time: { hour: 3, minute: 17 } },
+  })
+  expect(readdirSync(join(dir, 'zones'))).toEqual(['a.test.zone', 'hosts', 'own.test.zone'])
+  expect(existsSync(join(dir, 'etcd.yaml'))).toBe(false)
+  expect(await restore(backup)).toContain('already match')
+})
+
+test('secrets that were copied into the data directory survive the next backup and restore', async () => {
+  const [first, second] = [bareHost(`[http]\nport = ${await freePort()}\n`), bareHost()]
+  await first.restore(await backupOf(MEMBER))
+  const target = join(newTempDir(), NAME)
+  await makeBackup({ ...first.load(), target, urls: [], settingsDir: first.dir }, () => undefined)
+  await second.restore(target)
+  const [webhook] = second.load().settings.notify
+  expect(webhook).toMatchObject({
+    url: 'https://hooks.example/',
+    secretFile: expect.stringContaining(second.dir),
+  })
+  expect(readFileSync(webhook?.secretFile ?? '', 'utf8')).toBe('hunter2')
+})
+
+test('what depends on a missing secret is left out with a warning', async () => {
+  const { load, restore } = bareHost()
+  const transfers = '[dns]\ntsig_keys_file = "/srv/keys"\ntransfer_allow = ["10.0.0.0/8"]'
+  const printed = await restore(
+    await backupOf({ ...MEMBER, key: undefined, 'conf.d/x.toml': transfers }),
+  )
+  expect(printed).toContain('lacks /etc/cairn/key; not restored: notify.team')
+  expect(load().settings).toMatchObject({ notify: [], dns: { transferAllow: [] } })
+})
+
+test.each([
+  [{}, 'has no settings'],
+  [{ 'cairn.toml': '[dns]\nttl = "soon"' }, 'dns.ttl'],
+])('nothing is restored from a backup without usable settings: %j', async (files, message) => {
+  const { dir, restore } = bareHost()
+  await expect(restore(await backupOf(files))).rejects.toThrow(message)
+  expect(existsSync(join(dir, 'data'))).toBe(false)
+})
+
+test("a scheduled backup keeps a host's own schedule, and its download lacks the settings", async () => {
+  const schedule = { time: '03:17', keep: 3 }
+  const packed = await packBundle({
+    values: { 'dns.fail_open': 'false' },
+    contents: {},
+    zones: [],
+    omitted: [],
+    schedule,
+  })
+  const backup = await backupOf({ [BUNDLE_PATH]: Buffer.from(packed, 'base64') })
+  const { load, restore } = bareHost('[backup]\ntime = "off"\n')
+  await restore(backup)
+  expect(load().settings).toMatchObject({ dns: { failOpen: false }, backup: { time: 'off' } })
+  expect(await text(await openBackup(join(backup, '..'), NAME))).toBe(
+    readFileSync(await backupOf({}), 'utf8'),
+  )
+})

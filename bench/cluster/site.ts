@@ -94,8 +94,8 @@ export class Site {
 
   /** Kills the client that no deployment restarts. Returns the seconds until it has left DNS. */
   killClient(): Promise<number> {
-    const isGone = (addresses: readonly string[]): boolean =>
-      !addresses.includes(instanceAddress(0))
+    const address = instanceAddress(0)
+    const isGone = (addresses: readonly string[]): boolean => !addresses.includes(address)
     return this.#timeChange(serviceName(0), isGone, async () => {
       void this.#clients[0]?.restart(60_000)
     })

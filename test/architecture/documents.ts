@@ -109,7 +109,9 @@ export function checkCommands(root: string): readonly string[] {
 /** Returns a page's code blocks, each with its marker comment. Diagrams lose their labels. */
 export function codeBlocksOf(root: string, path: string): readonly string[] {
   const blocks = read(root, path).match(/^(?:<!--.*-->\n)*```.*\n[\s\S]*?^```$/gm) ?? []
-  return blocks.map((block) => block.startsWith('```mermaid') ? block.replaceAll(/".*?"/g, '') : block)
+  return blocks.map((block) =>
+    block.startsWith('```mermaid') ? block.replaceAll(/".*?"/g, '') : block,
+  )
 }
 
 /** The codes that the table in `docs/reference/errors.md` documents, in its order. */

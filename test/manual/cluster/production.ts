@@ -25,9 +25,9 @@ function on(name: string, script: string): string {
   return machines.do(name, `set -e; exec 2>&1; unset NODE_EXTRA_CA_CERTS; cd /root\n${script}`)
 }
 
-/** Removes what differs between runs: numbers, passwords, Raft roles and the widths of columns. */
+/** Removes what differs between runs: numbers, passwords and the widths of columns. */
 function normalize(output: string): string {
-  return output.replaceAll(/password of .*|leader|follower|\d+|\s+/g, '')
+  return output.replaceAll(/password of .*|\d+|\s+/g, '')
 }
 
 function follow(script: string, shown: string): void {
@@ -61,5 +61,5 @@ for (const [, script = '', shown = ''] of readFileSync(PAGE, 'utf8').matchAll(BL
 assert.match(on('app', 'getent hosts example.org'), /^192\.0\.2\.1 /)
 const anonymous = "curl -s --noproxy '*' -o /dev/null -w %{http_code} 10.0.0.2:8848/cairn/v1/users"
 assert.equal(on('app', anonymous), '403')
-retry(() => on('b', 'cairn status'), WAIT_MS)
+assert.match(on('b', 'cairn cluster status'), /^Healthy/)
 logStep('all: nothing wrong')

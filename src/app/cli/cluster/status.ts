@@ -64,7 +64,7 @@ async function readWhenSettled(
     let obstacle: string | undefined
     try {
       const response = await read()
-      obstacle = findUnsettled(asObjects<MemberJson>(response.members))
+      obstacle = findUnsettled(asObjects<MemberJson>(response.members)) ?? findUnstable(response)
       if (obstacle === undefined) return response
     } catch (error) {
       if (!(error instanceof CairnError && ['unavailable', 'timeout'].includes(error.code)))
@@ -90,6 +90,14 @@ function findUnsettled(members: readonly Unvalidated<MemberJson>[]): string | un
   return unsettled.length === 0
     ? undefined
     : `clients are still moving, as seen by ${names(unsettled)}`
+}
+
+/** Names the members that the others may still take for dead. */
+function findUnstable({ states }: Unvalidated<ClusterResponse>): string | undefined {
+  const names = asObjects<ClusterResponse['states'][number]>(states)
+    .filter(({ state }) => state === 'minority' || state === 'regaining')
+    .map(({ member }) => sanitizeForTerminal(asString(member)))
+  return names.length === 0 ? undefined : `no stable majority yet on ${names.sort().join(', ')}`
 }
 
 function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): string {

@@ -48,7 +48,11 @@ test('the status names the state of a member unless it is the usual one', async 
 
 test('--wait returns when every member is up and has settled, and says what it waits for', async () => {
   const waits: string[] = []
-  const list = async () => [stats('m1', true), stats('m2', waits.length > 1), stats('m3', true)]
+  const list = async () => [
+    stats('m1', true),
+    stats('m2', waits.length > 1),
+    { ...stats('m3', true), states: waits.length > 2 ? [] : ['regaining'] },
+  ]
   await using fixture = new HttpFixture({ hostStats: { list } })
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const writeStderr = (text: string): void => {
@@ -60,6 +64,7 @@ test('--wait returns when every member is up and has settled, and says what it w
   expect(waits).toEqual([
     'Waiting: not up: 10.0.0.2, 10.0.0.3\n',
     'Waiting: clients are still moving, as seen by 10.0.0.2\n',
+    'Waiting: no stable majority yet on m3\n',
   ])
 })
 

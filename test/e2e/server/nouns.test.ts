@@ -289,6 +289,16 @@ test.each([
   expect(await json(`role ${line}`)).toMatchObject([{ changed: false }])
 })
 
+test.each(['key add NAME', 'user set NAME --generate'])(
+  '%s warns only for anonymous',
+  async (line) => {
+    expect(await cairn(line.replace('NAME', 'anonymous'))).toContain(
+      'warning: anonymous represents',
+    )
+    expect(await cairn(line.replace('NAME', 'viewer'))).not.toContain('warning')
+  },
+)
+
 test('completion offers names, except those that a shell would interpret', async () => {
   await cairn(
     'namespace add n1 --name First',

@@ -1,4 +1,5 @@
 import type { Me, User, AuditResponse, AuditRecordJson } from '../../../api/administration.ts'
+import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { getCairnApi, callCairnApi } from '../../remote/api-client.ts'
@@ -8,7 +9,7 @@ import { randomPassword, readOldPassword, readPassword } from './password.ts'
 import { closeAccess, openAccess, showAccess, type AccessCommandContext } from './auth-mode.ts'
 import { warnIfNotReplicated } from './replication.ts'
 import type { AccessArgs } from './usage.ts'
-import { ChangeReport, confirm, countOf } from '../changes.ts'
+import { ChangeReport, confirm, countOf, warn } from '../changes.ts'
 import { addKey, deleteKey, listKeys } from './keys.ts'
 import {
   allow,
@@ -99,10 +100,8 @@ async function addUser(
   return `added user ${username}`
 }
 
-async function setPassword(
-  args: AccessArgs,
-  { url, write }: ClientCommandContext,
-): Promise<string> {
+async function setPassword(args: AccessArgs, context: ClientCommandContext): Promise<string> {
+  const { url, write } = context
   const [username = ''] = args.positionals
   const { name, isAdmin } = asObject<Me>(await getCairnApi(url, 'me'))
   // Users may change their own password but must supply the old one, because an API key may have
@@ -112,6 +111,8 @@ async function setPassword(
   const { password, isMade } = await passwordFor(args)
   await callCairnApi(url, 'PUT', 'users/password', { username, newPassword: password, oldPassword })
   printCredentials({ username, password: isMade ? password : '' }, write, args.output)
+  if (username === ANONYMOUS)
+    warn(context, 'anonymous represents unauthenticated clients, so it cannot log in')
   return `changed the password of ${username}`
 }
 
@@ -151,7 +152,7 @@ async function deleteUser(args: AccessArgs, context: ClientCommandContext): Prom
   const [username = ''] = args.positionals
   // The server explains why the built-in user cannot be deleted.
   const [user] =
-    username === 'anonymous'
+    username === ANONYMOUS
       ? []
       : asObjects<User>(await getCairnApi(context.url, 'users', { username }))
   const { length } = asObjects(user?.keys)

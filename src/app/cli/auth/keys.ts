@@ -1,7 +1,8 @@
 import type { NewKeyResponse, User } from '../../../api/administration.ts'
+import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { asObject, asObjects, asString } from '../../../kernel/json.ts'
 import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
-import { ChangeReport, confirm, notFoundError } from '../changes.ts'
+import { ChangeReport, confirm, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows } from '../format-output.ts'
 import type { AccessArgs } from './usage.ts'
@@ -19,13 +20,16 @@ export async function listKeys(
 
 export async function addKey(
   { positionals: [username = ''], flags, output }: AccessArgs,
-  { url, write }: ClientCommandContext,
+  context: ClientCommandContext,
 ): Promise<string> {
+  const { url, write } = context
   const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
   const created = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
   const row = { key: asString(created.key), ends: asString(created.ends) }
   // Print the key on a line of its own so that scripts can capture it.
   write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
+  if (username === ANONYMOUS)
+    warn(context, 'anonymous represents unauthenticated clients, so its key grants nothing')
   return `created an API key for ${username}`
 }
 

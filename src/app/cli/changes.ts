@@ -3,7 +3,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import type { Format } from './flags.ts'
 import { formatRows, sanitizeForTerminal, type OutputRow } from './format-output.ts'
-import { humanize } from './terminal.ts'
+import { omitDefaultGroup } from './terminal.ts'
 
 type Output = Pick<ClientCommandContext, 'write' | 'writeStderr' | 'ask'>
 
@@ -38,7 +38,8 @@ export class ChangeReport {
     for (const change of changes) {
       if (change === undefined) continue
       this.#changes.push(change)
-      if (this.#output === 'table') this.#write(`${humanize(sanitizeForTerminal(change))}\n`)
+      if (this.#output === 'table')
+        this.#write(`${omitDefaultGroup(sanitizeForTerminal(change))}\n`)
     }
     return this
   }

@@ -4,7 +4,8 @@ import { PortError } from '../../kernel/port-error.ts'
 import { findPortOwner } from './port-owner.ts'
 import type { Settings } from '../settings/settings.ts'
 import { formatAddress } from '../../kernel/address.ts'
-import { humanize } from './terminal.ts'
+import { sanitizeForTerminal } from './format-output.ts'
+import { omitDefaultGroup } from './terminal.ts'
 
 /**
  * Process exit codes. Those from 70 up come from sysexits.h: EX_SOFTWARE, EX_TEMPFAIL, EX_NOPERM
@@ -65,7 +66,10 @@ export function describeCommandFailure(error: unknown): Failure {
   if (error instanceof InvalidSettingsError)
     return { text: error.message, exitCode: EXIT.BAD_SETTINGS }
   const advice = needsRoot(error) ? '; run the command as root' : ''
-  const message = `${humanize(errorMessage(error))}${advice}`
+  const printable = errorMessage(error)
+    .replaceAll('\r\n', '\n')
+    .replaceAll(/[^\n\t]+/g, sanitizeForTerminal)
+  const message = `${omitDefaultGroup(printable)}${advice}`
   const exitCode =
     error instanceof CairnError
       ? { ...EXIT_BY_ERROR_CODE, invalid_argument: EXIT.FAILED, not_found: EXIT.NOT_FOUND }[

@@ -35,13 +35,21 @@ export function formatAge(ms: number): string {
   return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} d`
 }
 
-const TIMESTAMP = /(?:\b(?:at|by) )?(\d{4}-\d\d-\d\dT[\d:.]+Z)/g
+/** A timestamp that is a word of its own: no part of a name or `KEY=VALUE`, and no flag's value. */
+const TIMESTAMP = /(?<![^\s(]|--\w+ )(?:(?:at|by) )?(\d{4}-\d\d-\d\dT[\d:.]+Z)(?=[.,:;)]*(?:\s|$))/g
+
+/** Omits the default group from service names. Changes nothing in a pipe. */
+export function omitDefaultGroup(
+  text: string,
+  screen: Screen | undefined = findTerminal(),
+): string {
+  return screen === undefined ? text : text.replaceAll('DEFAULT_GROUP@@', '')
+}
 
 /** Replaces timestamps with ages and omits the default group. Changes nothing in a pipe. */
 export function humanize(text: string, screen: Screen | undefined = findTerminal()): string {
   if (screen === undefined) return text
-  return text
-    .replaceAll('DEFAULT_GROUP@@', '')
+  return omitDefaultGroup(text, screen)
     .replaceAll(TIMESTAMP, (_, time: string) => {
       const ms = screen.now - Date.parse(time)
       return ms < 0 ? `in ${formatAge(999 - ms)}` : `${formatAge(ms)} ago`

@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { ChangeReport } from '../../../src/app/cli/changes.ts'
+import { describeCommandFailure } from '../../../src/app/cli/exit-codes.ts'
 import { formatTerminalTable } from '../../../src/app/cli/terminal-table.ts'
 import { humanize } from '../../../src/app/cli/terminal.ts'
 
@@ -46,6 +48,27 @@ test.each([
   ['overridden until 2026-01-01T20:00:00Z', 'overridden for 8 h'],
 ])('a terminal shows "%s" as "%s"', (text, shown) => {
   expect(humanize(text, SCREEN)).toBe(shown)
+})
+
+test.each(['built=TIME', 'app-TIME', 'TIME.json', 'cairn history --at TIME'])(
+  'a terminal keeps the timestamp in %s',
+  (pattern) => {
+    const text = pattern.replace('TIME', '2026-01-01T11:00:00Z')
+    expect(humanize(text, SCREEN)).toBe(text)
+  },
+)
+
+test('changes and errors keep their values on a terminal, except for control characters', () => {
+  const { isTTY } = process.stdout
+  Object.assign(process.stdout, { isTTY: true, hasColors: () => false })
+  onTestFinished(() => void Object.assign(process.stdout, { isTTY }))
+  const text = 'DEFAULT_GROUP@@web \u001B[2J 2026-01-01T11:00:00Z'
+  const shown = 'web ?[2J 2026-01-01T11:00:00Z\n'
+  let printed = ''
+  const write = (line: string): void => void (printed += line)
+  new ChangeReport({ output: 'table' }, { write, writeStderr: write }).add(text)
+  expect(printed).toBe(shown)
+  expect(describeCommandFailure(new Error(`${text}\nadvice`)).text).toBe(`cairn: ${shown}advice\n`)
 })
 
 test('a namespace that all rows share moves above a table that is too wide', () => {

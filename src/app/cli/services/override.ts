@@ -52,7 +52,12 @@ export async function setInstance(
   const changes = before && after ? describeChanges(valuesOf(before), valuesOf(after)) : []
   const report = new ChangeReport(args, context).add(...changes)
   if (response.changed !== false && (changes.length === 0 || after?.isEphemeral === true)) {
-    report.add(describeResult({ ...response, service: args.name }, response.override, args.flags))
+    const result = describeResult(
+      { ...response, service: args.name },
+      response.override,
+      args.flags,
+    )
+    report.add(args.output === 'table' ? humanize(result) : result)
   }
   return report.finish()
 }

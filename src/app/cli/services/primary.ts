@@ -8,6 +8,7 @@ import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../.
 import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
+import { humanize } from '../terminal.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
 
@@ -188,5 +189,5 @@ function serverRow(server: Unvalidated<PrimaryServerJson>): OutputRow {
 }
 
 function formatLines(lines: readonly string[]): string {
-  return lines.map((line) => `${sanitizeForTerminal(line)}\n`).join('')
+  return lines.map((line) => `${humanize(sanitizeForTerminal(line))}\n`).join('')
 }

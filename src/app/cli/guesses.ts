@@ -45,6 +45,20 @@ export function suggestForGuess(words: string): string {
   return command === undefined ? '' : `, did you mean cairn ${command}?`
 }
 
+/** Cairn's nouns, each with its names in other tools. */
+const NOUN_GUESSES: Readonly<Record<string, RegExp>> = {
+  service: /^(?:svc|services)$/,
+  host: /^nodes?$/,
+  config: /^kv$/,
+  namespace: /^ns$/,
+  key: /^(?:tokens?|api-?keys?)$/,
+}
+
+/** Returns Cairn's noun for another tool's noun, and any other word unchanged. */
+export function guessNoun(word: string): string {
+  return Object.entries(NOUN_GUESSES).find(([, pattern]) => pattern.test(word))?.[0] ?? word
+}
+
 const NEGATION = /^(?:un|de|dis|ex)(?=.{3})/
 
 /** Like `didYouMean`, but never suggests the opposite, such as `drain` for `undrain`. */

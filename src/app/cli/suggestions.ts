@@ -1,14 +1,14 @@
 import { FORMER_SPELLINGS, resolveCommand, resolveSubcommand } from './aliases.ts'
 import { COMMAND_NAMES, COMMAND_SPECS } from './command-table.ts'
-import { suggestForGuess, suggestSpelling } from './guesses.ts'
+import { guessNoun, suggestForGuess, suggestSpelling } from './guesses.ts'
 
 /** Returns the end of the message about an unknown command, given the words after that command. */
 export function suggestCommand(word: string, [next = '', ...rest]: readonly string[]): string {
-  const noun = next === 'services' || next === 'svc' ? 'service' : resolveCommand(next)
+  const noun = resolveCommand(guessNoun(next))
   const isList = ['get', 'show'].includes(word) && rest.length === 0
   const verb = findVerb(noun, isList ? 'list' : word)
   if (verb !== undefined) return `, did you mean cairn ${[noun, verb, ...rest].join(' ')}?`
-  const guess = suggestForGuess(word)
+  const guess = suggestSubcommand(guessNoun(word), next) || suggestForGuess(word)
   if (guess !== '') return guess
   const commands = COMMAND_NAMES.flatMap((name) => {
     const found = findVerb(name, word)
@@ -20,6 +20,13 @@ export function suggestCommand(word: string, [next = '', ...rest]: readonly stri
       return suggestSpelling(word, former.split(' ', 1)) !== ''
     }) ?? []
   return suggestSpelling(word, COMMAND_NAMES) || (current ? `, did you mean ${current}?` : '')
+}
+
+function suggestSubcommand(noun: string, word: string): string {
+  const verb = findVerb(noun, word)
+  if (verb === undefined) return suggestForGuess(`${noun} ${word}`)
+  const synopsis = COMMAND_SPECS.get(noun)?.subcommands?.[verb]?.synopsis
+  return `, did you mean cairn ${noun} ${verb}${synopsis ? ` ${synopsis}` : ''}?`
 }
 
 function findVerb(noun: string, word: string): string | undefined {
@@ -35,6 +42,14 @@ export function suggestCommandFlag(command: string, verb: string, flag: string):
   if (flag === 'json' && 'output' in spec.flags) return ', did you mean -o json?'
   const subcommand = spec.subcommands?.[verb]
   const own = subcommand ? { ...subcommand.flags, ...spec.commonFlags } : spec.flags
+  if ('status' in own && ['unhealthy', 'failing', 'broken'].includes(flag)) {
+    return ', did you mean --status down,degraded?'
+  }
+  // The parser has already expanded `-f` to `--follow`.
+  const argument = ['follow', 'from-file'].includes(flag) ? 'FILE' : flag.toUpperCase()
+  if (subcommand?.synopsis?.split(/[ [\]]/).includes(argument)) {
+    return `; ${argument} is an argument: cairn ${command} ${verb} ${subcommand.synopsis}`
+  }
   const names = [...Object.keys(own), 'server']
   const close = suggestSpelling(flag, [...names, 'config', 'help'])
   if (close !== '') return close.replace('mean ', 'mean --')

@@ -31,7 +31,10 @@ const USER = defineNoun({
       summary: 'create a user for a person or an application',
       flags: {
         admin: switchFlag('grant all permissions'),
-        role: valueFlag('ROLE', 'grant a role, such as client@prod'),
+        role: valueFlag(
+          'ROLE',
+          'grant a role, such as client@prod, or reader@prod for read-only access to prod',
+        ),
         ...GENERATE,
         'without-password': switchFlag('the user can use only API keys'),
       },

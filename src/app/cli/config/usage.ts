@@ -136,6 +136,9 @@ export function parseConfigCommand(
   // Ignoring such a flag would publish to all clients what was meant for a few.
   const grayFlag = GRAY_FLAGS.find((flag) => gray === undefined && flags.has(flag))
   if (grayFlag !== undefined) return `--${grayFlag} applies only to config gray`
+  if (name === 'rollback' && positionals.length === 1) {
+    return 'usage: cairn config rollback DATAID VERSION; see cairn config history DATAID'
+  }
   const args = parseNoun(CONFIG_USAGE, [name, ...positionals], flags)
   if (typeof args === 'string') return args
   const attributes = [...flags].filter(([flag]) => flag in ATTRIBUTES)

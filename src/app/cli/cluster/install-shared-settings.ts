@@ -3,7 +3,7 @@
  * unprivileged server sent, so only shared settings and paths within `dns.zones_dir` are accepted.
  */
 import { existsSync, statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import { linkSync, readFileSync, renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
@@ -18,7 +18,7 @@ import {
   writeOwnedFile,
 } from '../../owned-files.ts'
 import { readNamedFile } from '../../server/shared-settings.ts'
-import { planSettingEdits, type SettingChanges } from '../../settings/edit.ts'
+import { editSettings, planSettingEdits, type SettingChanges } from '../../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, listDropIns } from '../../settings/files.ts'
 import { resolveSettings, type EffectiveSetting, type SettingsResult } from '../../settings/read.ts'
 import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-files.ts'
@@ -30,6 +30,8 @@ import type { LocalSettings } from '../command-types.ts'
 const DROP_IN = 'shared.toml'
 /** The suffix of the previous version of a zone file, with which the server ignores the file. */
 const REPLACED = '.replaced'
+/** Matches the files of the settings directory, including those that root's units read. */
+const SETTINGS_FILE = /\.(?:toml|yaml|env|pem|crt|key)$/
 /** The working directory of cairn.service, which is also its data directory. */
 const SERVICE_DIRECTORY = '/var/lib/cairn'
 
@@ -54,6 +56,7 @@ export function installBundle(bundle: SharedBundle, local: LocalSettings): reado
   if (file === undefined) {
     throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
   }
+  rejectSettingsFiles(bundle, findZonesDir(local), file)
   const omitted = [...bundle.omitted, ...settings.cluster.mayDiffer]
   const isKept: IsKept = (subject) => isExempt(subject, omitted)
   const pathOf = (key: string): string => join(settings.server.dataDir, FILES_DIRECTORY, key)
@@ -84,7 +87,6 @@ function storeSecrets(
   const references = rows
     .filter(({ key, isSecret }) => isSecret && edits[key] !== undefined)
     .map(({ key }) => {
-      // The sender's own text: if that is a reference, root must not copy the file that it names.
       writeOwnedFile(pathOf(key), `${edits[key]}\n`, PRIVATE_FILE_MODE)
       return [key, formatSecretReference(pathOf(key))] as const
     })
@@ -161,6 +163,7 @@ function validate(
   edits: SettingChanges,
   { values, contents }: SharedBundle,
 ): readonly EffectiveSetting[] {
+  rejectReferences(edits)
   // The command's flags are unknown here, so the files alone may be invalid even before the edits.
   const known = new Set(resolveFiles(file, new Map()).mistakes.map(({ what }) => what))
   const { rows, mistakes } = resolveFiles(file, texts)
@@ -175,6 +178,26 @@ function validate(
   }
   if (problems.length === 0) return rows
   throw invalid(`the copied settings are invalid on this host: ${problems.join('; ')}`)
+}
+
+/** Throws if a copied secret names a file, which root would read at the sender's choice. */
+function rejectReferences(edits: SettingChanges): void {
+  const file = parseToml(DROP_IN, editSettings(DROP_IN, '', edits))
+  if ('what' in file) throw invalid(`${file.where} ${file.what}`)
+  const { mistakes } = resolveSettings({ file, env: {}, flags: [] }, readHostFacts())
+  if (mistakes.some(({ isInSecretFile }) => isInSecretFile === true))
+    throw invalid('a copied secret names a file in place of its value')
+}
+
+/** Throws if a zone's file could become a settings file or key, because they share a directory. */
+function rejectSettingsFiles({ zones }: SharedBundle, zonesDir: string, file: string): void {
+  if (relative(zonesDir, file).startsWith('../')) return
+  const name = zones
+    .flatMap(({ files }) => Object.keys(files))
+    .find((path) => SETTINGS_FILE.test(path))
+  if (name === undefined) return
+  const advice = 'give dns.zones_dir a directory of its own'
+  throw invalid(`the copied file ${JSON.stringify(name)} could replace settings: ${advice}`)
 }
 
 function resolveFiles(file: string, texts: ReadonlyMap<string, string>): SettingsResult {

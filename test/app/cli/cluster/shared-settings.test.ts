@@ -209,6 +209,26 @@ test('a broken zone and whatever either member lists in cluster.may_differ are n
 
 const zone = (path: string) => ({ zones: [{ zone: 'a.test.', files: { [path]: '' } }] })
 
+test('a copied secret may not name a file of the receiver', async () => {
+  const b = new Host({ private: '"https://hooks.example/s"' })
+  const packed = await packBundle({
+    ...EMPTY,
+    values: { 'notify.team.url': `"file:${b.dir}/private"` },
+  })
+  expect(() => installSharedSettings(packed, b.local)).toThrow('names a file')
+  expect(b.local.settings.notify).toEqual([])
+})
+
+test.each(['cairn.toml', 'conf.d/x.toml', 'register.env'])(
+  'zones in the settings directory cannot bring %s',
+  async (name) => {
+    const b = new Host({ 'conf.d/zones.toml': 'dns.zones_dir = "DIR"' })
+    const packed = await packBundle({ ...EMPTY, ...zone(name) })
+    expect(() => installSharedSettings(packed, b.local)).toThrow('could replace settings')
+    expect(await b.copyFrom(new Host({ 'zones/a.test.zone': ZONE }))).toContain('written')
+  },
+)
+
 describe('nothing is written if the copy has', () => {
   test.each<[string, Partial<SharedBundle>, string]>([
     ['a setting that is not shared', { values: { 'backup.keep': '1' } }, 'not a shared setting'],

@@ -159,7 +159,8 @@ test.each(NOUNS)('a $noun is added, listed, changed, shown and deleted', async (
   expect(await run(remove)).toEqual(MISSING)
 })
 
-test.each([
+// The server delays each denial by up to a second.
+test.concurrent.each([
   'service show none',
   'service set none ttl=1s',
   'service add web -n none',
@@ -189,7 +190,7 @@ test.each([
   expect(await run(line, { url: stranger })).toMatchObject({ code: 77, stdout: '' })
 })
 
-test.each(['service', 'host', 'config', 'namespace', 'user', 'role', 'key', 'webhook'])(
+test.concurrent.each(['service', 'host', 'config', 'namespace', 'user', 'role', 'key', 'webhook'])(
   '%s list needs credentials',
   async (noun) => {
     expect(await json(`${noun} list`)).toBeInstanceOf(Array)
@@ -256,6 +257,15 @@ test('a change that empties a name asks first, unless its spelling is a released
     code: 0,
     stderr: warning.replace('-v2', ''),
   })
+})
+
+test('ending the drain of one instance on a drained host says what else is needed', async () => {
+  const undrain = 'instance undrain mail 127.0.3.1:25'
+  await cairn('instance add mail 127.0.3.1:25', 'host drain 127.0.3.1')
+  expect(await cairn(undrain)).toContain('--enabled true')
+  expect(await cairn('instance set mail 127.0.3.1:25 --enabled true', undrain)).not.toContain(
+    'disabled',
+  )
 })
 
 test('a host drain outlasts a restart, and its end leaves other drains', async () => {

@@ -12,6 +12,7 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { rejectOldServer } from './lookups.ts'
 import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
+import { warn } from '../changes.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -43,6 +44,7 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
     const note = `the drain in cluster ${cluster} stays; to end it, add --cluster ${cluster}`
     context.writeStderr(`${sanitizeForTerminal(note)}\n`)
   }
+  if (args.verb === 'undrain') await warnIfDisabled(args, context, response)
   if (flags.get('wait') !== 'true') return 0
   if (await waitForCaches(args, context, response)) {
     writeText(`${instance} has expired from DNS caches\n`)
@@ -50,6 +52,21 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   }
   context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
   return 1
+}
+
+/** A host's drain also disables its instances, so ending one instance's drain is not enough. */
+async function warnIfDisabled(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  { ip, port }: RawDrain,
+): Promise<void> {
+  const service = await findService(context.url, serviceParams(args))
+  const isDisabled = asObjects<InstanceJson>(service?.instances).some(
+    (other) => other.ip === ip && other.port === port && other.reason === 'switched_off',
+  )
+  if (!isDisabled) return
+  const advice = 'to enable it, use cairn instance set with --enabled true'
+  warn(context, `the instance is disabled, so it gets no traffic; ${advice}`)
 }
 
 function describeDrain({ drain, changed, clearOfCachesAt, keptClusters }: RawDrain): string {

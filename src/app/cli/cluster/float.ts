@@ -26,7 +26,7 @@ export async function setFloatingAddress(address: string, host: ClusterHost): Pr
   const isChanged = settings.cluster.floatingAddress !== address
   if (isChanged) saveSettings(address, address === '' ? 0 : await findRouterId(address, host), host)
   if (!hasUnits(host)) {
-    print('To apply it, restart the server.')
+    print(isChanged ? 'To apply it, restart the server.' : 'The settings already match.')
     if (address === '') return
     return print(`Then run as root: cairn cluster keepalived /run/${UNIT} --config ${home.file}`)
   }

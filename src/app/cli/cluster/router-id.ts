@@ -6,7 +6,7 @@ import { readIdentity } from '../../cluster/member-certificates.ts'
 import { currentCluster } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
 import { askMember } from '../../cluster/member-requests.ts'
-import type { ClusterHost } from './cluster-host.ts'
+import { retry, type ClusterHost } from './cluster-host.ts'
 
 /** Returns `cluster.floating_router_id` for an address that is new to this member. */
 export async function findRouterId(address: string, host: ClusterHost): Promise<number> {
@@ -20,23 +20,29 @@ export async function findRouterId(address: string, host: ClusterHost): Promise<
   // Servers with an etcd of the user's own answer no requests.
   if (others.length > 0 && managedMember(settings) === undefined) return floatingRouterId
   const statuses = others.map((member) => {
-    return askMember(readIdentity(paths), member, { kind: 'status' }).catch(() => {
+    const ask = (): Promise<JsonObject> =>
+      askMember(readIdentity(paths), member, { kind: 'status' })
+    // The member may be restarting because it has just got the address.
+    return retry(host, ask).catch(() => {
       print(`Warning: ${member.name} does not respond. When it runs, check: cairn cluster status`)
       return undefined
     })
   })
-  return chooseRouterId(
-    address,
-    (await Promise.all(statuses)).filter((each) => each !== undefined),
-  )
+  return chooseRouterId(address, await Promise.all(statuses))
 }
 
-/** Returns the ID that agrees with the other members' replies to the request `status`. */
-export function chooseRouterId(address: string, statuses: readonly JsonObject[]): number {
-  const inUse = statuses.find(({ floating }) => floating === address)?.['routerId']
+/**
+ * Returns the ID that agrees with the other members' replies to the request `status`. The reply of
+ * a silent member is undefined.
+ */
+export function chooseRouterId(
+  address: string,
+  statuses: readonly (JsonObject | undefined)[],
+): number {
+  const inUse = statuses.find((status) => status?.['floating'] === address)?.['routerId']
   if (typeof inUse === 'number') return inUse
-  // A member of 0.4.0 knows only the last byte.
-  if (statuses.some(({ routerId }) => routerId === undefined)) return 0
+  // A member of 0.4.0 knows only the last byte, and a silent member may be one.
+  if (statuses.some((status) => status?.['routerId'] === undefined)) return 0
   // Members that choose at once get the same ID. 37 is coprime to 255, so every byte counts.
   return 1 + [...(parseIpBytes(address) ?? [])].reduce((id, byte) => (37 * id + byte) % 255, 0)
 }

@@ -19,6 +19,10 @@ export async function shareCaKey(host: ClusterHost): Promise<void> {
       throw new CairnError('unavailable', `${member.name} has not fetched the CA key yet`)
     }
   })
-  const names = servers.map(({ name }) => name).join(', ')
-  host.print(`${names} hold the CA key. Each renews its own certificate and can admit members.`)
+  host.print(describeKeyHolders(servers.map(({ name }) => name)))
+}
+
+export function describeKeyHolders(names: readonly string[]): string {
+  const holds = names.length === 1 ? 'holds the CA key. It' : 'hold the CA key. Each'
+  return `${names.join(', ')} ${holds} renews its own certificate and can admit members.`
 }

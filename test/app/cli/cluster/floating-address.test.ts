@@ -9,6 +9,8 @@ import {
   formatKeepalivedConfig,
 } from '../../../../src/app/cli/cluster/keepalived-config.ts'
 import { StoredSockets } from '../../../../src/adapters/dns/stored-sockets.ts'
+import { describeHost } from '../../../../src/app/cli/cluster/cluster-host.ts'
+import { setFloatingAddress } from '../../../../src/app/cli/cluster/float.ts'
 import { chooseRouterId } from '../../../../src/app/cli/cluster/router-id.ts'
 import { canResolversSwitch } from '../../../../src/app/server/systemd.ts'
 import { ServerPriority } from '../../../../src/app/cli/cluster/server-priority.ts'
@@ -134,6 +136,7 @@ test('addresses that differ in one byte get different router IDs', () => {
 test.each([
   ['has a stored ID', { floating: ADDRESS, routerId: 7 }, 7],
   ['has had the address since 0.4.0', { floating: ADDRESS, routerId: 0 }, 53],
+  ['is silent', undefined, 53],
   ['runs 0.4.0', { isReady: true }, 53],
   ['has another address', { floating: '192.0.2.54', routerId: 7 }, chooseRouterId(ADDRESS, [])],
 ])('the router ID suits a member that %s', (_, status, expected) => {
@@ -157,3 +160,13 @@ test.each([
     expect(canResolversSwitch(settings, sockets)).toBe(expected)
   },
 )
+
+test('removing an address that is not set asks for no restart', async () => {
+  const lines: string[] = []
+  const local = { ...settingsOf(''), file: '/nonexistent/cairn.toml' }
+  await setFloatingAddress(
+    '',
+    describeHost(local, (line) => lines.push(line)),
+  )
+  expect(lines).toEqual(['The settings already match.'])
+})

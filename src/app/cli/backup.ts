@@ -201,12 +201,12 @@ export async function countEntries(target: string): Promise<number> {
 
 /**
  * Implements `cairn restore FILE`. The replaced data is first saved as a backup in the data
- * directory.
+ * directory. Returns the path of that backup, or undefined if there was no data.
  */
 export async function restoreBackup(
-  args: BackupArgs & { readonly withSettings?: boolean },
+  args: BackupArgs & { readonly withSettings?: boolean; readonly lostFiles?: readonly string[] },
   print: PrintLine,
-): Promise<void> {
+): Promise<string | undefined> {
   const { dataDir } = args.settings.server
   checkDirAccess(dataDir, constants.R_OK | constants.W_OK | constants.X_OK)
   if (isMissing(args.target)) {
@@ -220,6 +220,9 @@ export async function restoreBackup(
   if (args.withSettings !== true && (await readBackupFiles(args.target)).length > 0) {
     print(`the settings in ${args.target} are not restored; see --with-settings`)
   }
+  for (const path of args.lostFiles ?? []) {
+    print(`warning: the server needs ${path}; use --with-settings, or remove that setting`)
+  }
   const access = readEtcdAccess(currentCluster(args.settings))
   if (access !== undefined) return restoreCluster(args, access, print)
   const savedPath = await saveReplacedData(dataDir, print)
@@ -229,6 +232,12 @@ export async function restoreBackup(
     })
     print(`restored ${entries} entries from ${args.target} to ${dataDir}`)
   })
+  return savedPath
+}
+
+/** Returns a path for the backup of the data or settings that a restore replaces now. */
+export function replacedBackupPath(dataDir: string): string {
+  return join(dataDir, `replaced-${formatFileTimestamp(new Date())}.backup`)
 }
 
 /** Throws if the settings are those of a member whose data directory this host lacks. */
@@ -253,7 +262,7 @@ async function saveReplacedData(dataDir: string, print: PrintLine): Promise<stri
   const stamp = formatFileTimestamp(new Date())
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0) {
     try {
-      const savedPath = join(dataDir, `replaced-${stamp}.backup`)
+      const savedPath = replacedBackupPath(dataDir)
       const { lines } = await backUpStoppedStore(dataDir, savedPath)
       print(`replacing ${lines} entries in ${dataDir}; they are backed up in ${savedPath}`)
       return savedPath
@@ -314,21 +323,19 @@ async function restoreCluster(
   { settings, target }: BackupArgs,
   access: EtcdClientOptions,
   print: PrintLine,
-): Promise<void> {
+): Promise<string> {
   using client = new EtcdClient(access)
   // An etcd that has just been started, as in a rescue, may be slow to answer. Wait before the
   // backup, so that it includes the writes made meanwhile.
   await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
-  const savedPath = join(
-    settings.server.dataDir,
-    `replaced-${formatFileTimestamp(new Date())}.backup`,
-  )
+  const savedPath = replacedBackupPath(settings.server.dataDir)
   const { lines } = await makeBackup({ settings, target: savedPath, urls: [] }, () => undefined)
   print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
   await restoreKeepingAuth({ settings, target }, savedPath, print, async (backup) => {
     const entries = await restoreEtcd(client, backup)
     print(`restored ${entries} entries from ${target} to the cluster`)
   })
+  return savedPath
 }
 
 /** Returns the URL of the server on this host, derived from its settings. */

@@ -1,4 +1,4 @@
-import { dirname, isAbsolute, join } from 'node:path'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { EXIT } from './exit-codes.ts'
 import { checkTopics, helpText } from './help.ts'
 import type { CommandJob } from './command-types.ts'
@@ -11,6 +11,7 @@ import {
   type SettingFlag,
   type SettingsWarning,
 } from '../settings/read.ts'
+import { FILES_DIRECTORY } from '../settings/secret-files.ts'
 import { addKeyFile } from '../settings/tsig-keys.ts'
 import {
   formatEffectiveSettings,
@@ -55,7 +56,11 @@ export type Command =
       readonly urls: readonly string[]
       readonly settingsDir: string | undefined
     })
-  | (Runnable<'restore'> & { readonly target: string; readonly withSettings: boolean })
+  | (Runnable<'restore'> & {
+      readonly target: string
+      readonly withSettings: boolean
+      readonly lostFiles: readonly string[]
+    })
   /** `cairn restore --settings-to`, which must work while the current settings are invalid. */
   | (Runnable<'extract'> & { readonly target: string; readonly directory: string })
   | (Runnable<'job'> & {
@@ -86,10 +91,12 @@ export function readCommand(context: CliContext): Command {
   const target = resolvePath(context, parsed.file) ?? ''
   const directory = resolvePath(context, parsed.settingsTo)
   const path = resolvePath(context, parsed.config ?? (context.env['CAIRN_CONFIG'] || undefined))
-  const { mistakes: errors, ...loaded } = loadSettings(context, path, parsed.flags)
+  const { mistakes, ...loaded } = loadSettings(context, path, parsed.flags)
   const { settings, rows, warnings, file } = loaded
   if (directory !== undefined) return { kind: 'extract', ...loaded, target, directory }
   const { command } = parsed
+  const lostFiles = isRecovery(parsed) ? findLostCopies(mistakes, settings) : []
+  const errors = mistakes.filter(({ missingFile = '' }) => !lostFiles.includes(missingFile))
   const spec = COMMAND_SPECS.get(command)
   // Most commands need only the server's address from the settings, so they can run despite errors
   // in other settings.
@@ -104,6 +111,7 @@ export function readCommand(context: CliContext): Command {
       kind: command,
       ...runnable,
       target,
+      lostFiles,
       withSettings: parsed.switches.has('with-settings'),
     }
   }
@@ -125,6 +133,21 @@ export function readCommand(context: CliContext): Command {
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
   const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
   return { kind: 'check', ...runnable, text: `settings ok (${files.join(', ') || 'no file'})\n` }
+}
+
+/** Returns true for the commands that bring back the contents of a lost data directory. */
+function isRecovery({ command, args: [verb] }: ReturnType<typeof parseCommandLine>): boolean {
+  return command === 'restore' || (command === 'cluster' && (verb === 'join' || verb === 'sync'))
+}
+
+/** Returns the paths of the copied secrets that the settings name and the data directory lacks. */
+function findLostCopies(
+  mistakes: readonly SettingsError[],
+  { server }: Settings,
+): readonly string[] {
+  return mistakes
+    .flatMap(({ missingFile }) => missingFile ?? [])
+    .filter((path) => dirname(path) === resolve(server.dataDir, FILES_DIRECTORY))
 }
 
 function printSettings(

@@ -3,6 +3,9 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { readBackupFiles } from '../../adapters/backup/read-backup.ts'
+import { withFiles } from '../../adapters/backup/settings-files.ts'
+import { frameBackup } from '../../adapters/backup/stream-backup.ts'
+import { writeBackup } from '../../adapters/backup/write-backup.ts'
 import { zoneNameOf } from '../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../adapters/dns/zone-watcher.ts'
 import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
@@ -10,12 +13,14 @@ import { CairnError, invalid } from '../../kernel/errors.ts'
 import { asString, parseJson } from '../../kernel/json.ts'
 import { readHostFacts } from '../host-facts.ts'
 import { scheduleOf } from '../server/backup-schedule.ts'
+import { readNamedFile } from '../server/shared-settings.ts'
+import { editSettings } from '../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, readSettingsFiles } from '../settings/files.ts'
 import { resolveSettings, type SettingsResult } from '../settings/read.ts'
-import { FILES_DIRECTORY } from '../settings/secret-files.ts'
+import { FILES_DIRECTORY, formatSecretReference } from '../settings/secret-files.ts'
 import { unpackBundle, type BundledZone, type SharedBundle } from '../settings/shared-bundle.ts'
-import { restoreBackup } from './backup.ts'
-import { findZonesDir, installBundle } from './cluster/install-shared-settings.ts'
+import { replacedBackupPath, restoreBackup } from './backup.ts'
+import { findZonesDir, prepareInstall } from './cluster/install-shared-settings.ts'
 import { listUncopied } from './cluster/join-advice.ts'
 import type { LocalSettings } from './command-types.ts'
 import { sanitizeForTerminal } from './format-output.ts'
@@ -40,11 +45,54 @@ export async function restoreWithSettings(
   if (!existsSync(target))
     throw new CairnError('not_found', `${target} does not exist; nothing was restored`)
   const saved = readSavedSettings(await readBackupFiles(target), file)
-  // The data comes first, because that step refuses to work beside a running standalone server.
-  await restoreBackup({ settings, target, withSettings: true }, print)
   const server = { ...settings.server, dataDir: resolve(settings.server.dataDir) }
-  for (const line of restoreSettings(saved, { ...args, settings: { ...settings, server } }))
-    print(line)
+  const local = { ...args, settings: { ...settings, server } }
+  const install = prepareInstall(keepOwnZones(saved.bundle, local), local)
+  const replaced = exportSharedSettings(local)
+  // The data comes first, because that step refuses to work beside a running standalone server.
+  const dataPath = await restoreBackup({ settings, target, withSettings: true }, print)
+  if (dataPath !== undefined || args.rows.some(({ shared }) => shared?.isDefault === false)) {
+    const path = dataPath ?? replacedBackupPath(server.dataDir)
+    const text = dataPath === undefined ? frameBackup([], replaced) : withFiles(dataPath, replaced)
+    await writeBackup(text, path)
+    print(`the previous shared settings are backed up in ${path}`)
+  }
+  for (const line of describeRestore(install(), saved, local)) print(line)
+}
+
+/**
+ * Returns a settings directory with only this host's shared settings. The real directory may hold
+ * root's secrets, which must not get into a backup that the server's user owns.
+ */
+function exportSharedSettings({ settings, rows }: LocalSettings): readonly BackupFile[] {
+  const values: Record<string, string> = {}
+  const files: BackupFile[] = [{ path: FILES_DIRECTORY, mode: 0o700, base64: undefined }]
+  for (const { key, formatted, shared, origin } of rows) {
+    if (shared?.isDefault !== false) continue
+    const path = join(FILES_DIRECTORY, key)
+    const copy = join(settings.server.dataDir, path)
+    if (shared.rule === 'value') {
+      // A secret whose file is lost must not pass for an empty one.
+      values[key] = origin === 'default' ? formatSecretReference(copy) : formatted
+      continue
+    }
+    values[key] = JSON.stringify(copy)
+    const base64 = readNamedFile(formatted)
+    if (base64 !== undefined) files.push({ path, mode: 0o600, base64 })
+  }
+  const path = basename(DEFAULT_FILE)
+  const text = editSettings(path, '# The shared settings before a restore.\n', values)
+  return [...files, { path, mode: 0o600, base64: Buffer.from(text).toString('base64') }]
+}
+
+function readScheduledSettings(packed: string): SavedSettings {
+  const bundle = unpackBundle(packed)
+  const broken = bundle.zones.filter(({ isBroken }) => isBroken === true)
+  const warnings = [
+    ...bundle.omitted.map((subject) => `the backup lacks ${subject}`),
+    ...broken.map(({ zone }) => `the zone ${zone} had errors; see cairn server --check-config`),
+  ]
+  return { bundle, warnings }
 }
 
 /** Returns the shared settings and zones in a backup's files. Throws if there are none. */
@@ -53,7 +101,7 @@ function readSavedSettings(files: readonly BackupFile[], settingsFile: string): 
     files.flatMap(({ path, base64 }) => (base64 === undefined ? [] : [[path, base64] as const])),
   )
   const packed = saved.get(BUNDLE_PATH)
-  if (packed !== undefined) return { bundle: unpackBundle(packed), warnings: [] }
+  if (packed !== undefined) return readScheduledSettings(packed)
   // A backup does not record the directory that it was made of.
   const locate = (path: string): string | undefined =>
     [dirname(settingsFile), dirname(DEFAULT_FILE)]
@@ -144,22 +192,31 @@ function readZones(saved: SavedFiles, directory: string): readonly BundledZone[]
     .map(([zone, group]) => ({ zone, files: Object.fromEntries(group) }))
 }
 
-/** Installs the settings, and returns the lines that say what was done and what remains. */
-function restoreSettings(
-  { bundle, warnings }: SavedSettings,
-  local: LocalSettings,
-): readonly string[] {
-  // The operator may already have copied the zones that the backup lacks.
+/** Exempts the zones that the backup lacks, because the operator may already have copied them. */
+function keepOwnZones(bundle: SharedBundle, local: LocalSettings): SharedBundle {
   const ownZones = listDirectory(findZonesDir(local))
     .filter(isZoneFile)
     .map((name) => zoneNameOf(name))
     .filter((own) => !bundle.zones.some(({ zone }) => zone === own))
-  const changes = installBundle({ ...bundle, omitted: [...bundle.omitted, ...ownZones] }, local)
+  return { ...bundle, omitted: [...bundle.omitted, ...ownZones] }
+}
+
+/** Returns the lines that say what was done and what remains. */
+function describeRestore(
+  changes: readonly string[],
+  { bundle, warnings }: SavedSettings,
+  local: LocalSettings,
+): readonly string[] {
+  const hasOwnTime = local.rows.some((row) => row.key === 'backup.time' && row.origin !== 'default')
+  const schedule = hasOwnTime ? scheduleOf(local.settings) : bundle.schedule
   const uncopied = listUncopied(bundle, local.rows)
   return [
     changes.length === 0 ? 'The shared settings and zones already match.' : 'Restored:',
     ...changes.map((change) => `  ${change}`),
     ...warnings.map((warning) => `warning: ${warning}`),
+    ...(schedule === undefined
+      ? ['warning: this host has no backup schedule; set backup.time']
+      : []),
     ...(uncopied.length > 0 ? ['Not restored. Set those that this host needs:', ...uncopied] : []),
     ...nextSteps(bundle, local),
   ].map((line) => sanitizeForTerminal(line))

@@ -1,13 +1,18 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { EtcdClient } from '../../adapters/etcd/client.ts'
 import { BACKUP_SCHEDULE_KEY as KEY } from '../../adapters/etcd/keys.ts'
 import { RANGE, TXN } from '../../adapters/etcd/proto/kv.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import { asObject, parseJson } from '../../kernel/json.ts'
+import { PRIVATE_FILE_MODE, writeOwnedFile } from '../owned-files.ts'
 import { formatTimeOfDay } from '../settings/sections/backup.ts'
 import type { Settings } from '../settings/settings.ts'
 import { parseSchedule, type BackupSchedule } from '../settings/shared-bundle.ts'
 
+/** Tells the member that published a schedule from a replacement with the same name. */
+const MARKER_FILE = 'backup-schedule-published'
 const RETRY_MS = millis(2_000)
 /** How soon a member replaces a schedule that another has withdrawn. */
 const REFRESH_MS = millis(60_000)
@@ -25,6 +30,7 @@ export function scheduleOf({
  */
 export class ClusterBackupSchedule implements Disposable {
   readonly #member: string
+  readonly #marker: string
   readonly #own: BackupSchedule | undefined
   readonly #client: Pick<EtcdClient, 'call'> | undefined
   #timer: Disposable | undefined
@@ -37,6 +43,7 @@ export class ClusterBackupSchedule implements Disposable {
     client: Pick<EtcdClient, 'call'> | undefined,
   ) {
     this.#member = settings.server.name
+    this.#marker = join(settings.server.dataDir, MARKER_FILE)
     this.#own = scheduleOf(settings)
     this.#client = client
   }
@@ -69,8 +76,10 @@ export class ClusterBackupSchedule implements Disposable {
     const request = { compare: [{ key: KEY, revision: stored?.revision ?? 0 }], failure: [] }
     if (this.#own === undefined) {
       const isOwn = asObject(parseJson(stored?.value ?? ''))['member'] === this.#member
-      if (isOwn) await client.call(TXN, { ...request, success: [{ delete: KEY }] })
+      if (isOwn && existsSync(this.#marker))
+        await client.call(TXN, { ...request, success: [{ delete: KEY }] })
     } else if (stored === undefined || !this.#hasPublished) {
+      if (!existsSync(this.#marker)) writeOwnedFile(this.#marker, '', PRIVATE_FILE_MODE)
       const value = JSON.stringify({ member: this.#member, ...this.#own })
       await client.call(TXN, { ...request, success: [{ put: KEY, value }] })
     }

@@ -37,7 +37,7 @@ const GRACE_MS = 3_600_000
 /** Creates the running server's daily backups and streams backups to clients on request. */
 export class BackupManager {
   readonly schedule: ClusterBackupSchedule
-  #sharedSettings: Pick<SharedSettingsSource, 'pack'> | undefined
+  #sharedSettings: Pick<SharedSettingsSource, 'packForBackup'> | undefined
   readonly #settings: Pick<Settings, 'backup' | 'server'>
   readonly #store: DurableStore
   readonly #log: Pick<Log, 'event'>
@@ -65,7 +65,7 @@ export class BackupManager {
     this.#log = log
   }
 
-  async start(sharedSettings?: Pick<SharedSettingsSource, 'pack'>): Promise<void> {
+  async start(sharedSettings?: Pick<SharedSettingsSource, 'packForBackup'>): Promise<void> {
     this.#sharedSettings = sharedSettings
     void this.schedule.start(this.#clock)
     const { time } = this.#settings.backup
@@ -155,7 +155,7 @@ export class BackupManager {
   /** Returns no file if the settings cannot be packed, because the data still needs its backup. */
   async #packSettings(): Promise<readonly BackupFile[]> {
     try {
-      const base64 = await this.#sharedSettings?.pack()
+      const base64 = await this.#sharedSettings?.packForBackup()
       return base64 === undefined ? [] : [{ path: BUNDLE_PATH, mode: 0o600, base64 }]
     } catch (error) {
       this.#log.event('warn', 'backup_lacks_settings', { message: errorMessage(error) })

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { readFile, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { access, constants, readFile, realpath, stat } from 'node:fs/promises'
+import { join, relative } from 'node:path'
 import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import type { ZoneSource } from '../../adapters/dns/zone-files.ts'
 import { OPERATOR_ACCOUNT } from '../../core/auth/ids.ts'
@@ -80,8 +80,25 @@ export class SharedSettingsSource {
    * secrets. Concurrent calls share one result. Throws `too_large` or `unavailable`.
    */
   pack(): Promise<string> {
-    this.#packing ??= this.#pack().finally(() => (this.#packing = undefined))
+    this.#packing ??= this.#packForMember().finally(() => (this.#packing = undefined))
     return this.#packing
+  }
+
+  /**
+   * Like `pack`, but includes zones with errors and the subjects of `cluster.may_differ`, because a
+   * backup may be their only copy. Omits such zones only if the bundle would be too large.
+   */
+  async packForBackup(): Promise<string> {
+    const { zonesDir } = this.#deps.settings.dns
+    const sources = await Promise.all(this.#sources.map((each) => keepReadable(each, zonesDir)))
+    const unreadable = sources.filter(({ files }) => files.length === 0)
+    try {
+      return await this.#pack(sources, zonesOf(unreadable))
+    } catch (error) {
+      if (!(error instanceof CairnError) || error.code !== 'too_large') throw error
+      const exempt = sources.filter((each) => each.isBroken || isExempt(each.zone, this.#mayDiffer))
+      return this.#pack(sources, zonesOf(exempt))
+    }
   }
 
   /** Returns the result of `pack` on another member. */
@@ -107,15 +124,23 @@ export class SharedSettingsSource {
     throw new CairnError('unavailable', `cannot copy from ${member}: ${reason}`)
   }
 
-  async #pack(): Promise<string> {
-    const { settings, dns } = this.#deps
-    const format = await import('../settings/shared-bundle.ts')
-    const sources = dns.zoneSources
+  get #sources(): readonly ZoneSource[] {
+    const sources = this.#deps.dns.zoneSources
     // The receiver removes the zones that a bundle lacks.
     if (sources === undefined) throw new CairnError('unavailable', 'the server is still starting')
+    return sources
+  }
+
+  async #packForMember(): Promise<string> {
+    const sources = this.#sources
     // A file with errors must not replace a working file on the receiver.
-    const broken = sources.filter(({ isBroken }) => isBroken).map(({ zone }) => zone)
-    const omitted = [...this.#mayDiffer, ...broken]
+    const broken = sources.filter(({ isBroken }) => isBroken)
+    return this.#pack(sources, [...this.#mayDiffer, ...zonesOf(broken)])
+  }
+
+  async #pack(sources: readonly ZoneSource[], omitted: readonly string[]): Promise<string> {
+    const { settings } = this.#deps
+    const format = await import('../settings/shared-bundle.ts')
     const zones: BundledZone[] = []
     let bytes = 0
     for (const source of sources.filter(({ zone }) => !isExempt(zone, omitted))) {
@@ -126,7 +151,7 @@ export class SharedSettingsSource {
         if (bytes > format.BUNDLE_FILES_BYTES_MAX) throw format.bundleTooLarge()
         files.set(file, await readFile(path, 'base64'))
       }
-      zones.push({ zone: source.zone, files: Object.fromEntries(files) })
+      zones.push({ zone: source.zone, files: Object.fromEntries(files), isBroken: source.isBroken })
     }
     const shared = (texts: Digests): Digests =>
       Object.fromEntries(Object.entries(texts).filter(([key]) => !isExempt(key, omitted)))
@@ -141,6 +166,24 @@ export class SharedSettingsSource {
       schedule: await this.#deps.backups?.schedule.read().catch(() => undefined),
     })
   }
+}
+
+function zonesOf(sources: readonly ZoneSource[]): readonly string[] {
+  return sources.map(({ zone }) => zone)
+}
+
+/** Drops a broken zone's unreadable files, and those that it includes from outside `directory`. */
+async function keepReadable(source: ZoneSource, directory: string): Promise<ZoneSource> {
+  if (!source.isBroken) return source
+  const isReadable = async (file: string): Promise<boolean> => {
+    const path = await realpath(join(directory, file))
+    await access(path, constants.R_OK)
+    const names = [file, relative(await realpath(directory), path)]
+    const isAllowed = file === source.files[0] || !names.some((name) => name.startsWith('../'))
+    return isAllowed && (await stat(path)).isFile()
+  }
+  const results = await Promise.all(source.files.map((file) => isReadable(file).catch(() => false)))
+  return { ...source, files: source.files.filter((_, index) => results[index] === true) }
 }
 
 /**

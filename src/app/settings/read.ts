@@ -130,16 +130,19 @@ class SettingsResolver {
   resolve<T>(key: string, kind: SettingType<T>, defaultValue: T, options: SettingOptions): T {
     let value = defaultValue
     let origin = 'default'
+    let isUnreadable = false
     const { formerKey } = options
     for (const { key: written, where, raw } of this.#candidates(key, formerKey, kind)) {
       if (hasInvalidUtf8(raw.form === 'text' ? raw.text : raw.value)) {
         this.errors.push({ where, what: `${written}: not valid UTF-8${adviceOn(raw)}` })
         continue
       }
-      const read =
+      const read: ReturnType<typeof readSecretReference> =
         options.secret === true ? readSecretReference(raw, this.#sources.readFile) : ok(raw)
       if (!read.ok) {
-        this.errors.push({ where, what: `${written}: ${read.problem}`, isInSecretFile: true })
+        const what = `${written}: ${read.problem}`
+        this.errors.push({ where, what, isInSecretFile: true, missingFile: read.missingFile })
+        isUnreadable = true
         continue
       }
       const parsed = kind.parse(read.value)
@@ -152,7 +155,9 @@ class SettingsResolver {
     const isSecret = options.secret ?? false
     const formatted = kind.format(value)
     const { mustMatch: rule } = options
-    const shared = rule && { shared: { rule, isDefault: formatted === kind.format(defaultValue) } }
+    const shared = rule && {
+      shared: { rule, isDefault: !isUnreadable && formatted === kind.format(defaultValue) },
+    }
     const row = { key, formatted, isSecret, origin, ...shared }
     this.rows.push(formerKey === undefined ? row : { ...row, formerKey })
     return value

@@ -27,7 +27,7 @@ export function formatSecretReference(path: string): string {
 export function readSecretReference(
   raw: RawSetting,
   readFile: ((path: string) => string | undefined) | undefined,
-): ParseResult<RawSetting> {
+): ParseResult<RawSetting> & { readonly missingFile?: string } {
   const reference = unwrapRaw(raw)
   if (typeof reference !== 'string' || !reference.startsWith(`${PREFIX}/`)) return ok(raw)
   const path = reference.slice(PREFIX.length)
@@ -37,7 +37,10 @@ export function readSecretReference(
   } catch (error) {
     return problem(`${path} cannot be read: ${errorMessage(error)}`)
   }
-  if (text === undefined) return problem(`${path} does not exist; restore it or remove the setting`)
+  if (text === undefined) {
+    const message = `${path} does not exist; restore it or remove the setting`
+    return { ...problem(message), missingFile: path }
+  }
   const parsed = parseToml(path, `value = ${text.trim()}`)
   if ('what' in parsed) return problem(`${path} must hold a TOML value, such as a quoted string`)
   return ok({ form: 'toml', value: parsed.tables['value'] })

@@ -37,6 +37,8 @@ export function parseSchedule(value: unknown): BackupSchedule | undefined {
 
 export interface BundledZone {
   readonly zone: string
+  /** True if the files have errors. Only a backup includes such a zone. */
+  readonly isBroken?: boolean
   /** The contents of the zone's files in base64, by path within `dns.zones_dir`. */
   readonly files: Readonly<Record<string, string>>
 }
@@ -63,8 +65,8 @@ export function unpackBundle(packed: string): SharedBundle {
   if (json.version !== VERSION) {
     throw invalid('the copied settings have an unknown format: upgrade this host first')
   }
-  const zones = asObjects<BundledZone>(json.zones).map(({ zone, files }) => {
-    return { zone: asString(zone), files: asTexts(files) }
+  const zones = asObjects<BundledZone>(json.zones).map(({ zone, files, isBroken }) => {
+    return { zone: asString(zone), files: asTexts(files), isBroken: isBroken === true }
   })
   const outside = zones.flatMap(({ files }) => Object.keys(files)).find((path) => !isInside(path))
   if (outside !== undefined) {

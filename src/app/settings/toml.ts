@@ -20,6 +20,8 @@ export interface SettingsError {
   readonly what: string
   /** True for a secret's own file, which ordinary users are not meant to read. */
   readonly isInSecretFile?: boolean
+  /** The path of a secret's file, if the error is that the file does not exist. */
+  readonly missingFile?: string | undefined
 }
 
 /**

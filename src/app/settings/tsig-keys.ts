@@ -22,6 +22,7 @@ export function addKeyFile(
   const errors: SettingsError[] = []
   for (const [name, secret] of tsigKeys) keys.set(readKeyName(name) ?? name, secret)
   if (path !== '') readKeys(path, readFile, keys, errors)
+  if (errors.some(({ missingFile }) => missingFile === path)) return { settings, mistakes: errors }
   for (const { key, text } of secondaries) {
     if (key === undefined || keys.has(key)) continue
     errors.push({ where: 'dns.secondaries', what: `"${text}": the key "${key}" does not exist` })
@@ -63,7 +64,7 @@ function readKeyFile(
   try {
     const text = readFile(path)
     if (text !== undefined) return text
-    errors.push({ where: path, what: 'no such file (dns.tsig_keys_file)' })
+    errors.push({ where: path, what: 'no such file (dns.tsig_keys_file)', missingFile: path })
   } catch (error) {
     const reason = errorMessage(error)
     errors.push({ where: path, what: `cannot be read: ${reason} (dns.tsig_keys_file)` })

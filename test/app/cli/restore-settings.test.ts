@@ -1,16 +1,25 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { openBackup } from '../../../src/adapters/backup/backup-directory.ts'
 import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
-import { makeBackup } from '../../../src/app/cli/backup.ts'
+import { extractSettings, makeBackup } from '../../../src/app/cli/backup.ts'
+import { readCommand } from '../../../src/app/cli/parse-command.ts'
 import { restoreWithSettings } from '../../../src/app/cli/restore-settings.ts'
 import { readIfPresent as readFile } from '../../../src/app/cluster/member-certificates.ts'
 import { listDirectory, readSettingsFiles } from '../../../src/app/settings/files.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
-import { packBundle } from '../../../src/app/settings/shared-bundle.ts'
+import { packBundle, type SharedBundle } from '../../../src/app/settings/shared-bundle.ts'
 import { BUNDLE_PATH } from '../../../src/core/store/backup-files.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { freePort } from '../../support/free-port.ts'
@@ -61,12 +70,24 @@ function bareHost(extra = '') {
     expect(mistakes).toEqual([])
     return { ...loaded, file }
   }
+  const parse = (...argv: string[]) =>
+    readCommand({
+      argv: [...argv, '--config', file],
+      env: {},
+      host: { name: 'new', cores: 2 },
+      baseDir: '',
+      build: { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' },
+      readFile,
+      listDirectory,
+    })
   const restore = async (target: string): Promise<string> => {
     const lines: string[] = []
-    await restoreWithSettings({ ...load(), target }, (line) => lines.push(line))
+    const command = parse('restore', target, '--with-settings')
+    if (command.kind !== 'restore') throw new Error(JSON.stringify(command))
+    await restoreWithSettings(command, (line) => lines.push(line))
     return lines.join('\n')
   }
-  return { dir, load, restore }
+  return { dir, parse, load, restore }
 }
 
 test("a member's backup gives a standalone server with its zones, shared settings and schedule", async () => {
@@ -135,4 +156,65 @@ test("a scheduled backup keeps a host's own schedule, and its download lacks the
   expect(await text(await openBackup(join(backup, '..'), NAME))).toBe(
     readFileSync(await backupOf({}), 'utf8'),
   )
+})
+
+async function scheduledBackupOf(bundle: Partial<SharedBundle>): Promise<string> {
+  const packed = await packBundle({ values: {}, contents: {}, zones: [], omitted: [], ...bundle })
+  return backupOf({ [BUNDLE_PATH]: Buffer.from(packed, 'base64') })
+}
+
+test.each([
+  { values: { 'notify.team.url': '"https://hooks.example/"' } },
+  { values: { 'dns.cookie_secret': `["${'ab'.repeat(16)}"]` } },
+  { contents: { 'dns.tsig_keys_file': btoa(`transfer ${'ab'.repeat(16)}`) } },
+])('a secret that is lost with the data directory is rewritten or unset: %j', async (bundle) => {
+  const { dir, parse, restore } = bareHost()
+  const backup = await scheduledBackupOf(bundle)
+  await restore(backup)
+  for (const next of [backup, await scheduledBackupOf({})]) {
+    rmSync(join(dir, 'data'), { recursive: true })
+    expect(parse('server').kind).toBe('fail')
+    expect(parse('restore', next)).toMatchObject({ lostFiles: [expect.any(String)] })
+    for (const verb of ['join', 'sync'])
+      expect(parse('cluster', verb, 'a')).toMatchObject({ mistakes: [] })
+    await restore(next)
+    expect(parse('server').kind).toBe('serve')
+  }
+})
+
+test('a missing secret outside the data directory stops a restore', () => {
+  expect(bareHost('cookie_secret = "file:/nonexistent"').parse('restore', NAME).kind).toBe('fail')
+})
+
+test('settings that would be invalid stop a restore before it replaces data', async () => {
+  const { dir, restore } = bareHost()
+  const backup = await scheduledBackupOf({ contents: { 'notify.team.secret_file': btoa('x') } })
+  await expect(restore(backup)).rejects.toThrow('url: is missing')
+  expect(existsSync(join(dir, 'data'))).toBe(false)
+})
+
+test('a restore warns of omitted and broken zones, and of a missing schedule', async () => {
+  const { restore } = bareHost()
+  const zones = [{ zone: 'b.test.', files: { 'b.test.zone': '' }, isBroken: true }]
+  const backup = await scheduledBackupOf({ omitted: ['a.test.'], zones })
+  expect(await restore(backup)).toMatch(
+    /lacks a.test.\n.*b.test. had errors.*\n.*no backup schedule/,
+  )
+  expect(await restore(await backupOf(MEMBER))).not.toContain('no backup schedule')
+  expect(await restore(backup)).not.toContain('no backup schedule')
+})
+
+test('the replaced settings can be extracted or restored', async () => {
+  const { dir, load, restore } = bareHost('ttl = "9s"\n')
+  const [target, directory] = [join(dir, NAME), join(dir, 'saved')]
+  const replaceWith = async (backup: string): Promise<void> =>
+    renameSync(/settings are backed up in (.*)/.exec(await restore(backup))?.[1] ?? '', target)
+  await replaceWith(await backupOf(MEMBER))
+  await extractSettings({ target, directory }, () => undefined)
+  expect(readFile(join(directory, 'cairn.toml'))).toContain('ttl = "9s"')
+  const { settings } = load()
+  await replaceWith(await backupOf({ ...MEMBER, 'cairn.toml': '#', key: 'other' }))
+  await restore(target)
+  expect(load().settings).toEqual(settings)
+  expect(readFile(settings.notify[0]?.secretFile ?? '')).toBe('hunter2')
 })

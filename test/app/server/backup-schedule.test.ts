@@ -3,6 +3,7 @@ import type { EtcdClient } from '../../../src/adapters/etcd/client.ts'
 import type { TxnRequest } from '../../../src/adapters/etcd/proto/kv.ts'
 import { ClusterBackupSchedule } from '../../../src/app/server/backup-schedule.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 
 test('a schedule outlives its member, until that member starts without it', async () => {
   let value: string | undefined
@@ -11,19 +12,30 @@ test('a schedule outlives its member, until that member starts without it', asyn
     return { entries: value === undefined ? [] : [{ value, revision: 1 }] }
   }
   const clock = { after: () => new DisposableStack() }
-  const start = async (name: string, time: string): Promise<ClusterBackupSchedule> => {
-    const sources = { file: undefined, env: { CAIRN_BACKUP_TIME: time }, flags: [] }
+  const start = async (
+    name: string,
+    time: string,
+    dir = newTempDir(),
+  ): Promise<ClusterBackupSchedule> => {
+    const sources = {
+      file: undefined,
+      env: { CAIRN_BACKUP_TIME: time, CAIRN_SERVER_DATA_DIR: dir },
+      flags: [],
+    }
     const { settings } = resolveSettings(sources, { name, cores: 2 })
     const schedule = new ClusterBackupSchedule(settings, { call } as Pick<EtcdClient, 'call'>)
     await schedule.start(clock)
     return schedule
   }
   const c = await start('c', '04:00')
-  await start('a', '03:17')
+  const original = newTempDir()
+  await start('a', '03:17', original)
+  // A replacement has the same name, but another data directory.
+  await start('a', 'off')
   const b = await start('b', 'off')
   await c.start(clock)
   expect(await b.read()).toEqual({ time: '03:17', keep: 7 })
-  await start('a', 'off')
+  await start('a', 'off', original)
   expect(await b.read()).toBeUndefined()
   await c.start(clock)
   expect(await b.read()).toEqual({ time: '04:00', keep: 7 })

@@ -52,6 +52,14 @@ export function installSharedSettings(packed: string, local: LocalSettings): rea
 }
 
 export function installBundle(bundle: SharedBundle, local: LocalSettings): readonly string[] {
+  return prepareInstall(bundle, local)()
+}
+
+/** Validates a bundle without writing anything, and returns the function that installs it. */
+export function prepareInstall(
+  bundle: SharedBundle,
+  local: LocalSettings,
+): () => readonly string[] {
   const { settings, rows, file } = local
   if (file === undefined) {
     throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
@@ -62,20 +70,22 @@ export function installBundle(bundle: SharedBundle, local: LocalSettings): reado
   const pathOf = (key: string): string => join(settings.server.dataDir, FILES_DIRECTORY, key)
   const edits = planEdits(bundle, rows, isKept, pathOf)
   const after = validate(file, planSettingEdits(file, DROP_IN, edits), edits, bundle)
-  const texts = planSettingEdits(file, DROP_IN, storeSecrets(edits, after, pathOf))
-  const lines: string[] = []
-  for (const [key, base64] of Object.entries(bundle.contents)) {
-    if (edits[key] === undefined) continue
-    writeOwnedFile(pathOf(key), Buffer.from(base64, 'base64'), PRIVATE_FILE_MODE)
+  return () => {
+    const texts = planSettingEdits(file, DROP_IN, storeSecrets(edits, after, pathOf))
+    const lines: string[] = []
+    for (const [key, base64] of Object.entries(bundle.contents)) {
+      if (edits[key] === undefined) continue
+      writeOwnedFile(pathOf(key), Buffer.from(base64, 'base64'), PRIVATE_FILE_MODE)
+    }
+    for (const [path, text] of texts) {
+      if (existsSync(path)) replaceFile(path, text)
+      else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
+    }
+    for (const key of Object.keys(edits)) {
+      lines.push(...describeChange(key, rows, after), ...warnOfLoopbackUpstreams(key, after))
+    }
+    return [...lines, ...installZones(bundle, findZonesDir(local), isKept)]
   }
-  for (const [path, text] of texts) {
-    if (existsSync(path)) replaceFile(path, text)
-    else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
-  }
-  for (const key of Object.keys(edits)) {
-    lines.push(...describeChange(key, rows, after), ...warnOfLoopbackUpstreams(key, after))
-  }
-  return [...lines, ...installZones(bundle, findZonesDir(local), isKept)]
 }
 
 /** Writes each secret value to a private file, and returns edits that refer to those files. */

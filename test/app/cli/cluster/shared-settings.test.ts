@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { chmodSync, lstatSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, lstatSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -15,7 +15,11 @@ import { zoneTableSettings } from '../../../../src/app/server/dns/settings.ts'
 import { SharedSettingsSource } from '../../../../src/app/server/shared-settings.ts'
 import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
 import { resolveSettings } from '../../../../src/app/settings/read.ts'
-import { packBundle, type SharedBundle } from '../../../../src/app/settings/shared-bundle.ts'
+import {
+  packBundle,
+  unpackBundle,
+  type SharedBundle,
+} from '../../../../src/app/settings/shared-bundle.ts'
 import { ZoneTable } from '../../../../src/core/dns/compile/zone-table.ts'
 import { createTable } from '../../../../src/core/dns/table/memory.ts'
 
@@ -277,4 +281,25 @@ test('a joining host learns which settings it lacks, and that it needs keepalive
   ])
   expect(adviseOnSettings(packed, rows, false).at(-1)).toContain('cairn cluster float 192.0.2.53')
   expect(adviseOnSettings(await packBundle(EMPTY), rows, false)).toEqual([])
+})
+
+test('a backup includes what may differ, and the files of a broken zone within the directory', async () => {
+  const a = new Host({
+    'cairn.toml': 'ttl = "1s"\n[cluster]\nmay_differ = ["dns.ttl", "b.test"]\n',
+    'zones/a.test.zone': `${ZONE}$INCLUDE x\n$INCLUDE typo\n$INCLUDE ../cairn.toml\n`,
+    'zones/x': 'nonsense',
+    'zones/b.test.zone': ZONE,
+  })
+  const source = await a.start()
+  const { values, zones, omitted } = unpackBundle(await source.packForBackup())
+  expect([values, omitted]).toEqual([{ 'dns.ttl': '"1s"' }, []])
+  expect(zones.map(({ files, isBroken }) => [Object.keys(files), isBroken])).toEqual([
+    [['a.test.zone', 'x'], true],
+    [['b.test.zone'], false],
+  ])
+  truncateSync(join(a.dir, 'zones/b.test.zone'), 65 * 2 ** 20)
+  expect(unpackBundle(await source.packForBackup())).toMatchObject({
+    values,
+    omitted: ['a.test.', 'b.test.'],
+  })
 })

@@ -122,8 +122,8 @@ const SHORT_PROJECTS = [
 const config: ViteUserConfig = defineConfig({
   test: {
     globalSetup: [new URL('test/support/own-run.ts', import.meta.url).pathname],
-    // Unit tests keep a core busy, and each further worker loads and compiles the program again.
-    maxWorkers: CORES,
+    // One extra worker fills the waits of the others. Each loads and compiles the program again.
+    maxWorkers: CORES + 1,
     sequence: { sequencer: FileOrder },
     projects: [
       ...(process.env['TESTS'] === 'long' ? [] : SHORT_PROJECTS),

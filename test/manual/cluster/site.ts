@@ -87,7 +87,9 @@ export class Site implements AsyncDisposable {
     this.do('a', `echo 'nameserver ${OPERATOR}' >/etc/resolv.conf`)
     this.do('a', readRecipe('docs/install/systemd.md', 'serve-network'))
     const keyFrom = (script: string): string => /cairn_\S+/.exec(this.do('a', script))?.[0] ?? ''
-    this.#keys.apps = keyFrom(readRecipe(PROGRAMS, 'account'))
+    // The members may run 0.4.0, which knows only the older spelling.
+    const account = readRecipe(PROGRAMS, 'account').replace('cairn key add', 'cairn user key')
+    this.#keys.apps = keyFrom(account)
     this.#keys.ops = keyFrom('cairn user key ops')
     for (const name of NAMES) this.do(name, 'cairn health --wait 120')
   }

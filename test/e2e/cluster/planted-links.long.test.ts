@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
+import { once } from 'node:events'
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { expect, test } from 'vitest'
 import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
@@ -8,7 +10,7 @@ import { packBundle } from '../../../src/app/settings/shared-bundle.ts'
 import { BUNDLE_PATH } from '../../../src/core/store/backup-files.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
-import { Host } from './loopback-host.ts'
+import { Host, PORTS } from './loopback-host.ts'
 
 const OWNER = 61_234
 const ZONE = '$TTL 60\n@ SOA ns admin 1 60 60 60 60\n@ NS ns\nns A 192.0.2.1\n'
@@ -18,9 +20,13 @@ const MOVE_OUT = 'while read -r p; do n=$((n + 1)); mv "$p" "$OUT/$n"; ln -s "$O
 /** Scripts that run in the data directory. */
 const PLANTINGS = {
   'temporary names': `for p in $(find . -type f ! -path '*/shared-files/*' | sed 's/$/.part/') new.backup.part zones/a.test.zone.replaced \
-      cluster/ca.key.part cluster/member.key.part access-mode.part $(find . -name wal | sed 's|$|/0.tmp|'); do
+      cluster/ca.key.part cluster/member.key.part cluster/next-ca.key.part cluster/next-member.key.part \
+      cluster/next-member.crt.part cluster/restart-etcd.part access-mode.part $(find . -name wal | sed 's|$|/0.tmp|'); do
     n=$((n + 1)); echo secret >"$OUT/$n"; ln -sf "$OUT/$n" "$p"; done`,
   files: `find . -type f | ${MOVE_OUT}`,
+  // A command that cannot read its credentials ends before its work.
+  'files except credentials': `find . -type f ! -name operator-key ! -name 'member.*' \
+    ! -name ca.crt | ${MOVE_OUT}`,
   directories: `find . -mindepth 1 -maxdepth 1 -type d | ${MOVE_OUT}`,
 }
 
@@ -29,13 +35,17 @@ function shell(host: Host, script: string, outside = ''): string {
   return execFileSync('sh', ['-ec', script], { cwd: host.pathOf(''), env, encoding: 'utf8' })
 }
 
-async function writeScheduledBackup(path: string): Promise<void> {
-  const base64 = await packBundle({
+function packSharedSettings(): Promise<string> {
+  return packBundle({
     values: { 'dns.cookie_secret': `["${'ab'.repeat(16)}"]` },
     contents: {},
     zones: [{ zone: 'a.test.', files: { 'a.test.zone': btoa(ZONE) } }],
     omitted: [],
   })
+}
+
+async function writeScheduledBackup(path: string): Promise<void> {
+  const base64 = await packSharedSettings()
   await writeBackup(
     frameBackup(['["a",1,"v"]\n'], [{ path: BUNDLE_PATH, mode: 0o600, base64 }]),
     path,
@@ -66,6 +76,23 @@ async function expectNoEscape(
   }
 }
 
+/** Stands in for a local server that has fetched another member's shared settings. */
+async function serveSharedSettings(address: string): Promise<AsyncDisposable> {
+  const body = JSON.stringify({ packed: await packSharedSettings() })
+  const server = createServer((_, response) => void response.end(body))
+  await once(server.listen(PORTS.http, address), 'listening')
+  return server
+}
+
+/** Copies a running member's settings and certificates, so that links do not disturb its server. */
+function copyMember(member: Host, address: string): Host {
+  const copy = new Host(address)
+  const script = `mkdir -p data/zones; cp -a "$OUT/data/cluster" data; cp -a "$OUT/conf.d" "$OUT/cairn.toml" .
+    sed -i "s|$OUT|$PWD|g" cairn.toml conf.d/*`
+  shell(copy, script, member.pathOf(''))
+  return copy
+}
+
 // As with systemd's DynamicUser=, the owner cannot pass the parent of the data directory.
 test.skipIf(!hasEtcd || process.getuid?.() !== 0)(
   `root's commands work as the owner of the data directory, whose links reach nothing else ${NO_ETCD}`,
@@ -75,6 +102,7 @@ test.skipIf(!hasEtcd || process.getuid?.() !== 0)(
     await using b = new Host(`${network}.2`)
     for (const host of [a, b]) {
       const zones = host.pathOf(host === a ? 'zones' : 'data/zones')
+      writeFileSync(host.pathOf('conf.d/own.toml'), '[cluster]\ncert_lifetime = "1h"\n')
       mkdirSync(zones, { recursive: true })
       writeFileSync(`${zones}/a.test.zone`, `${ZONE}; ${zones}\n`)
       appendFileSync(host.pathOf('cairn.toml'), `[dns]\nzones_dir = "${zones}"\n`)
@@ -100,6 +128,20 @@ test.skipIf(!hasEtcd || process.getuid?.() !== 0)(
       await expectNoEscape(b, `${line} --with-settings`, 'temporary names', 'files', 'directories')
     }
     await expectNoEscape(b, 'auth enable --yes', 'files')
+    const plantings = ['temporary names', 'files except credentials', 'directories'] as const
+    {
+      await using _ = await serveSharedSettings(`${network}.2`)
+      shell(b, 'echo key >data/operator-key; chmod 600 data/operator-key')
+      await expectNoEscape(b, 'cluster sync a', ...plantings)
+    }
+    await using settled = copyMember(a, `${network}.1`)
+    await expectNoEscape(settled, 'cluster token c', ...plantings)
+    await expectNoEscape(settled, 'cluster replace-ca', ...plantings)
+    await a.do('cluster replace-ca')
+    await using replacing = copyMember(a, `${network}.1`)
+    await a.restartEtcd()
+    await a.do('cluster replace-ca --finish')
+    await expectNoEscape(replacing, 'cluster replace-ca --finish', ...plantings)
     await expectNoEscape(
       b,
       `${await a.invite('b')} --discard`,
@@ -109,7 +151,6 @@ test.skipIf(!hasEtcd || process.getuid?.() !== 0)(
     )
     const init = `cluster init b=${network}.2`
     await expectNoEscape(b, init, 'directories')
-    writeFileSync(b.pathOf('conf.d/own.toml'), '[cluster]\ncert_lifetime = "1h"\n')
     await b.do(init)
     await expectNoEscape(b, 'cluster rescue --discard', 'temporary names', 'directories')
     expect(shell(b, `find data ! -user ${OWNER}`)).toBe('')

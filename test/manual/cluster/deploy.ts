@@ -27,7 +27,7 @@ const cairn = versions.first
 /** Files that the machine writes on its own, namely logs and the sudo marker. */
 const others = '-path "/var/l*/systemd/*" -o -path "/var/log/*" -o -name ".sudo_as*"'
 machines.do('a', 'touch /tmp/mark')
-assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.3\.0/)
+assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.5\.0/)
 assert.equal(machines.do('a', `find / -xdev -newer /tmp/mark -type f -not '(' ${others} ')'`), '')
 logStep('the dry run changed no file')
 
@@ -35,16 +35,24 @@ machines.operate(`${cairn} deploy admin@10.0.0.1 --yes`)
 machines.do('a', 'cairn register db 10.0.0.7:80 --persistent')
 logStep('Cairn is installed')
 
+const BACKUP = '/var/lib/cairn/before-update.backup'
+machines.do(
+  'a',
+  `mkdir /root/outside; echo secret >/root/outside/file
+  ln -s /root/outside ${BACKUP}; ln -s /root/outside/file ${BACKUP}.part`,
+)
 machines.operate(`${versions.add('good')} deploy admin@10.0.0.1 --yes`)
 assert.match(machines.do('a', 'cairn services'), /^db /m)
-logStep('Cairn is updated')
+assert.equal(machines.do('a', 'cat /root/outside/*'), 'secret\n')
+assert.equal(machines.do('a', `stat -c '%F %a' ${BACKUP}`), 'regular file 600\n')
+logStep('Cairn is updated, and its backup has followed no link in the data directory')
 
 for (const [name, fault] of Object.entries(FAULTS)) {
   const { status, stdout, stderr } = machines.attempt(
     `${versions.add(name, fault)} deploy admin@10.0.0.1 --yes`,
   )
   assert.equal(status, 1)
-  assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +failed, rolled back/)
+  assert.match(stdout, /0\.5\.0 good +0\.5\.0 good +failed, rolled back/)
   if (name === 'broken') assert.match(stderr, /this version is broken/)
   assert.match(machines.do('a', 'cairn services'), /^db /m)
   logStep(`the ${name} version was rolled back`)

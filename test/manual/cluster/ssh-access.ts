@@ -25,7 +25,7 @@ const setKnownHosts = (...lines: readonly string[]): void =>
 
 const { first } = new Versions(machines.directory)
 const dryRun = (hosts: string): string => `${first} deploy ${hosts} --dry-run`
-const isFound = /install: 0\.3\.0/
+const isFound = /install: 0\.5\.0/
 /** Asserts that a dry run without a terminal succeeds. */
 function expectAccess(hosts: string): void {
   assert.match(machines.operate(`${dryRun(hosts)} </dev/null`), isFound)

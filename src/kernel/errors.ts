@@ -77,3 +77,9 @@ export function invalid(message: string): CairnError {
 
 /** A handler for errors that are reported elsewhere, or do not matter. */
 export function ignore(): void {}
+
+/**
+ * The end of the message of a `late` error. Commands and the console retry on these exact words,
+ * because the Nacos error formats have no code for `late`.
+ */
+export const LATE_ADVICE = 'nothing was changed, send it again'

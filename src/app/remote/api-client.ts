@@ -4,7 +4,7 @@ import type { Me, VisibleNamespace } from '../../api/administration.ts'
 import type { Unvalidated } from '../../kernel/json.ts'
 import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
-import { CairnError, errorMessage, type ErrorCode } from '../../kernel/errors.ts'
+import { CairnError, errorMessage, LATE_ADVICE, type ErrorCode } from '../../kernel/errors.ts'
 import { didYouMean } from '../settings/suggest.ts'
 import { foreignResponseError, rejectForeignResponse } from './foreign-response.ts'
 import type { ServerList } from './server-list.ts'
@@ -184,6 +184,8 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'DELETE /cairn/v1/service/definition',
 ])
 
+const LATE_TRIES_MAX = 3
+
 const activeList = new AsyncLocalStorage<ServerList | undefined>()
 
 /** Runs a command, during which a request for any member of `list` goes to the best member. */
@@ -193,21 +195,38 @@ export function withFailover<T>(list: ServerList | undefined, command: () => T):
 
 /**
  * Sends a request and throws unless the status is successful. `explain` builds the error from the
- * response. A request with its own `explain` is for another registry, and never fails over.
+ * response. A request with its own `explain` is for another registry, and is sent only once.
+ * Any other is repeated if the server refuses it as `late`, because the command still waits.
  */
-export function requestOrThrow(
+export async function requestOrThrow(
   url: string | URL,
   init: RequestInit,
   explain: ResponseErrorMapper = errorWithAdvice,
 ): Promise<Response> {
-  const list = explain === errorWithAdvice ? activeList.getStore() : undefined
+  if (explain !== errorWithAdvice) return requestOnce(url, init, explain)
+  for (let tries = 1; ; tries++) {
+    try {
+      return await requestBestMember(url, init)
+    } catch (error) {
+      if (tries === LATE_TRIES_MAX || !isLate(error)) throw error
+    }
+  }
+}
+
+function isLate(error: unknown): boolean {
+  if (!(error instanceof CairnError)) return false
+  return error.code === 'unavailable' && error.message.includes(LATE_ADVICE)
+}
+
+function requestBestMember(url: string | URL, init: RequestInit): Promise<Response> {
+  const list = activeList.getStore()
   const route = list && routeOn(list.servers, new URL(url))
-  if (list === undefined || route === undefined) return requestOnce(url, init, explain)
+  if (list === undefined || route === undefined) return requestOnce(url, init, errorWithAdvice)
   const { method = 'GET' } = init
   const isIdempotent = method === 'GET' || IDEMPOTENT_WRITES.has(`${method} ${route}`)
   const attempt = async (server: string, signal: AbortSignal): Promise<Response> => {
     const target = routeUrl(server, route + new URL(url).search)
-    const response = await requestOnce(target, { ...init, signal }, explain)
+    const response = await requestOnce(target, { ...init, signal }, errorWithAdvice)
     // A member can also fail in the middle of the body. The clone leaves the body buffered.
     await response
       .clone()

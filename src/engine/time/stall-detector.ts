@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, LATE_ADVICE } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../ports.ts'
 import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
@@ -116,13 +116,12 @@ export class StallDetector {
   }
 }
 
-/** The console retries on the exact words after the colon, here and in `expiredRequestError`. */
 export function stalledRequestError(): CairnError {
   const cause = 'this server was paused, so the request may be outdated'
-  return new CairnError('late', `${cause}: nothing was changed, send it again`)
+  return new CairnError('late', `${cause}: ${LATE_ADVICE}`)
 }
 
 export function expiredRequestError(): CairnError {
   const cause = 'the request was queued for too long and could overwrite newer changes'
-  return new CairnError('late', `${cause}: nothing was changed, send it again`)
+  return new CairnError('late', `${cause}: ${LATE_ADVICE}`)
 }

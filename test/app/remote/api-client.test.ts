@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   ConfigApi,
@@ -8,6 +9,7 @@ import {
   fetchVisibleNamespaces,
   callCairnApi,
 } from '../../../src/app/remote/api-client.ts'
+import { stalledRequestError } from '../../../src/engine/time/stall-detector.ts'
 
 /** Starts an HTTP server that is not Cairn and returns its URL. */
 async function serve(handler: RequestListener): Promise<string> {
@@ -48,6 +50,21 @@ test.each([
 ])('status 504 with the body %s is reported as "%s"', async (body, message) => {
   const url = await serve((_, response) => void response.writeHead(504).end(body))
   await expect(callCairnApi(url, 'POST', 'instance/drain')).rejects.toThrow(message)
+})
+
+test.each([
+  ['as late is sent again', stalledRequestError().message, 1, 2, 'fulfilled'],
+  ['as late is sent at most three times', stalledRequestError().message, 9, 3, 'rejected'],
+  ['for another reason is sent once', 'the store is closed', 1, 1, 'rejected'],
+])('a write that is refused %s', async (_, message, refusals, sent, status) => {
+  const bodies: Promise<string>[] = []
+  const url = await serve((request, response) => {
+    if (bodies.push(text(request)) > refusals) response.end('{}')
+    else response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
+  })
+  const writing = callCairnApi(url, 'PUT', 'service/definition', { serviceName: 'db' })
+  expect(await Promise.allSettled([writing])).toMatchObject([{ status }])
+  expect(await Promise.all(bodies)).toEqual(Array(sent).fill('serviceName=db'))
 })
 
 test('an https URL for a plain HTTP port suggests http', async () => {

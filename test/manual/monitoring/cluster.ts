@@ -24,8 +24,6 @@ export class AuthenticatedCluster {
   /** Runs a `cairn` command and returns its output. Throws if the command fails. */
   async run(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.tryRun(...args)
-    // A server that a busy host has stalled asks for a retry.
-    if (stderr.includes('send it again')) return await this.run(...args)
     if (code !== 0) throw new Error(`cairn ${args.join(' ')}: ${stdout}${stderr}`)
     return stdout
   }
@@ -41,6 +39,7 @@ export class AuthenticatedCluster {
     const headers = this.#key === '' ? {} : { authorization: `Bearer ${this.#key}` }
     const response = await fetch(url, { method, headers })
     const text = await response.text()
+    // A server that a busy host has stalled asks for a retry.
     if (text.includes('send it again')) return await this.call(method, path, params)
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`)
     return text

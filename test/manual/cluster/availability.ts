@@ -152,26 +152,35 @@ function checkMembers(samples: readonly Sample[], start: number, faulty?: Name):
   })
 }
 
-/** Restarts nginx and changes a config, while a member is down. */
-async function operateApplications(witness: Name): Promise<void> {
+/**
+ * Restarts nginx and changes a config, while a member is down. A partitioned member still answers
+ * the hosts and cannot learn of a drain, so nginx is then only drained.
+ */
+async function operateApplications(witness: Name, isPartitioned: boolean): Promise<void> {
   const [host, other] = (restarts++ % 2 === 0 ? ['web1', 'web2'] : ['web2', 'web1']) as [
     WebHost,
     WebHost,
   ]
   // The pause makes the restart long enough to fail requests that still reach the host.
   const restart = "sh -c 'systemctl stop nginx; sleep 0.5; systemctl start nginx'"
-  site.do(host, `systemd-run -q --unit=restart ${restart}`)
+  const drain = 'systemctl stop cairn-register@nginx'
+  site.do(host, `systemd-run -q --unit=restart ${isPartitioned ? drain : restart}`)
   const start = performance.now()
   const outcome = await site.changeConfig(other).catch(errorMessage)
   const seconds = (): string => ((performance.now() - start) / 1_000).toFixed(1)
   expect(outcome === undefined, outcome ?? `all clients had the config after ${seconds()} s`)
   await site.waitFor(host, '! systemctl is-active restart')
-  const query = `dig +short @${HOSTS[witness]} _all.web.nacos | grep -qx ${WEB_HOSTS[host]}`
-  while (site.machines.attempt(query).status !== 0) {
+  const query = `dig +short @${HOSTS[witness]} _all.web.nacos`
+  if (isPartitioned) {
+    const answer = site.machines.operate(query).trim()
+    expect(answer === WEB_HOSTS[other], `${witness} returns ${answer} while ${host} is drained`)
+    site.do(host, 'systemctl start cairn-register@nginx')
+  }
+  while (site.machines.attempt(`${query} | grep -qx ${WEB_HOSTS[host]}`).status !== 0) {
     assert.ok(performance.now() - start < 120_000, `${host} has not returned to DNS`)
     await sleep(200)
   }
-  expect(true, `${host} was restarted and back in DNS after ${seconds()} s`)
+  expect(true, `${host} was back in DNS after ${seconds()} s`)
 }
 
 /** Injects a fault into `count` members in turn, preferring the one with the floating address. */
@@ -187,7 +196,7 @@ async function injectFault(kind: keyof typeof FAULTS, count: number): Promise<vo
     const end = await FAULTS[kind](member)
     let endedAt: number
     try {
-      await operateApplications(member === 'a' ? 'b' : 'a')
+      await operateApplications(member === 'a' ? 'b' : 'a', kind === 'partition')
       await sleep(Math.max(0, start + FAULT_MS - Date.now()))
     } finally {
       endedAt = Date.now()

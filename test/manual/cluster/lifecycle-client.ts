@@ -13,7 +13,7 @@ export interface WriteReport {
   readonly failed: number
   /** The longest time without an acknowledged write since the previous report. */
   readonly pauseMaxMs: number
-  /** The acknowledged configs that a member does not return. */
+  /** The acknowledged configs that a member does not return, each with the reply or error. */
   readonly lost: readonly string[]
 }
 
@@ -58,20 +58,22 @@ async function write(): Promise<void> {
 async function findLost(member: string): Promise<readonly string[]> {
   let missing = acknowledged.slice(verified.get(member))
   verified.set(member, acknowledged.length)
+  const replies = new Map<string, string>()
   // A replica may be slightly behind.
   await eventually(async () => {
     const still: string[] = []
     const queue = missing.values()
     const read = async (): Promise<void> => {
       for (const dataId of queue) {
-        if ((await request(member, dataId, 'GET').catch(String)) !== dataId) still.push(dataId)
+        replies.set(dataId, await request(member, dataId, 'GET').catch(String))
+        if (replies.get(dataId) !== dataId) still.push(dataId)
       }
     }
     await Promise.all(Array.from({ length: READERS }, read))
     missing = still
     if (missing.length > 0) throw new Error('not yet')
   }, TIMEOUT_MS).catch(() => undefined)
-  return missing.map((dataId) => `${dataId} on ${member}`)
+  return missing.map((dataId) => `${dataId} on ${member}: ${replies.get(dataId)}`)
 }
 
 setInterval(() => void write(), WRITE_INTERVAL_MS)

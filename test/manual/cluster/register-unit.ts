@@ -190,11 +190,12 @@ async function files(): Promise<void> {
   machines.do('a', `printf '[service.slow]\\ninstances = [":80"]\\nttl = "60s"\\n' >>${FILE}`)
   machines.do('a', `systemctl reload ${UNIT}`)
   await eventually(() => assert.deepEqual(resolve('slow'), [ADDRESSES.a]))
+  await addReplacement('slow')
   const seconds = secondsOf('a', 'systemctl stop nginx')
   await expectLog(/DNS clients may use nginx for \d+ s after it stops/)
   machines.do('a', `! systemctl is-failed ${UNIT} && cp /saved ${FILE} && systemctl start nginx`)
   await expectInDns('a', 'b')
-  assert.deepEqual(resolve('slow'), [])
+  assert.deepEqual(resolve('slow'), [ADDRESSES.b])
   logStep(`with a TTL of 60 s, stopping took ${seconds} s and logged a warning`)
 }
 
@@ -209,6 +210,7 @@ async function names(): Promise<void> {
     systemctl enable --now 'cairn-register@${name}'`,
   )
   await eventually(() => assert.deepEqual(resolve('app'), [ADDRESSES.a]))
+  await addReplacement('app')
   machines.do('a', `systemctl stop '${name}'`)
   assert.match(machines.do('cairn', 'cairn why app'), /drained/)
   machines.do('a', `systemctl start '${name}'`)
@@ -260,6 +262,12 @@ async function shutdown(): Promise<void> {
   logStep(
     `a host that shuts down leaves DNS while nginx still runs; off after ${secondsSince(start)} s`,
   )
+}
+
+/** Adds `b` to a service of `a`, because the unit does not drain a service's last instance. */
+async function addReplacement(service: string): Promise<void> {
+  machines.do('cairn', `cairn register ${service} ${ADDRESSES.b}:80 --persistent`)
+  await eventually(() => assert.deepEqual(resolve(service), [ADDRESSES.a, ADDRESSES.b]))
 }
 
 function recipe(name: string, document: string = GUIDE): string {

@@ -372,13 +372,16 @@ export class Resolver {
     return ((until - (this.#monotonicNow() | 0)) | 0) <= 0
   }
 
+  /** Sets a SERVFAIL that UDP delays, so that another member's answer arrives first. */
+  #failRolesUnknown(): number {
+    this.#failNotReady()
+    this.ede = EDE.ROLES_UNKNOWN
+    return 0
+  }
+
   #resolveService(block: number, type: number, owner: number, length: number): number {
     const isByRole = this.#lookup.hasFlag(block, BLOCK_FLAG.BY_ROLE)
-    if (isByRole && this.#lacksRoles(block)) {
-      this.#failNotReady()
-      this.ede = EDE.ROLES_UNKNOWN
-      return 0
-    }
+    if (isByRole && this.#lacksRoles(block)) return this.#failRolesUnknown()
     const hasToken = this.#lookup.selectors.tokenLength > 0
     if (type === TYPE.ANY && !hasToken) return this.#writeHinfo(owner)
     // `_http._tcp.service` has at most one RRset, which is the answer to ANY (RFC 8482 §4.1).
@@ -386,7 +389,7 @@ export class Resolver {
     if (!this.#services.write(block, effectiveType, owner)) {
       // Matching instances may not have re-registered yet.
       if (this.#lookup.isIncomplete && this.#services.mayLackInstances(effectiveType))
-        return this.#failNotReady()
+        return isByRole ? this.#failRolesUnknown() : this.#failNotReady()
       const start = this.#message.at
       this.#nodes.writeNegative(this.#lookup.apex, owner, length)
       if (isByRole) this.#clearNegativeTtl(start)

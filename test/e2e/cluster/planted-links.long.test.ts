@@ -20,8 +20,9 @@ const MOVE_OUT = 'while read -r p; do n=$((n + 1)); mv "$p" "$OUT/$n"; ln -s "$O
 /** Scripts that run in the data directory. */
 const PLANTINGS = {
   'temporary names': `for p in $(find . -type f ! -path '*/shared-files/*' | sed 's/$/.part/') new.backup.part zones/a.test.zone.replaced \
-      cluster/ca.key.part cluster/member.key.part cluster/next-ca.key.part cluster/next-member.key.part \
-      cluster/next-member.crt.part cluster/restart-etcd.part access-mode.part $(find . -name wal | sed 's|$|/0.tmp|'); do
+      cluster/ca.key.part cluster/member.key.part cluster/next-ca.key.part \
+      cluster/next-member.key.part cluster/next-member.crt.part cluster/restart-etcd.part \
+      access-mode.part $(find . -name wal | sed 's|$|/0.tmp|'); do
     n=$((n + 1)); echo secret >"$OUT/$n"; ln -sf "$OUT/$n" "$p"; done`,
   files: `find . -type f | ${MOVE_OUT}`,
   // A command that cannot read its credentials ends before its work.

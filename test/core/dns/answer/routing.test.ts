@@ -3,6 +3,7 @@ import { FastPath } from '../../../../src/core/dns/answer/fast-path.ts'
 import { responseMaxAge } from '../../../../src/core/dns/answer/max-age.ts'
 import { computeTrafficShares } from '../../../../src/core/dns/compile/traffic-shares.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
+import { EDE } from '../../../../src/core/dns/protocol.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import type { InstanceRole } from '../../../../src/core/registry/roles.ts'
 import { findService, type ServiceRef } from '../../../../src/core/registry/state.ts'
@@ -273,6 +274,13 @@ describe('role routes', () => {
     setRoles(dns, DB, [])
     expect(all(dns, 'db')).toBe('-')
     expect(why(dns, 'db')).toContain('why=no_role')
+  })
+
+  test('a missing primary counts as unknown roles while the registry is incomplete', () => {
+    const dns = database([])
+    dns.table.setComplete('no')
+    expect(dns.lookup('db.nacos')).toBe('SERVFAIL')
+    expect(dns.responder.ede).toBe(EDE.ROLES_UNKNOWN)
   })
 
   test.each([1_000, 2 ** 31 - 500, 2 ** 32 - 500])(

@@ -38,7 +38,10 @@ export async function findReplacement(
   })
   const others = listed.filter((other) => !siblings.some((one) => isSameAddress(other, one)))
   if (others.some(({ state }) => state === 'well')) return 'available'
-  return own.state === 'well' && others.some(mayBeRestarting) ? 'expected' : 'none'
+  // A member that has just returned from a partition still has its own failed checks of all
+  // instances, while the other members return them.
+  const mayHaveClients = own.state === 'well' || own.state === 'unhealthy'
+  return mayHaveClients && others.some(mayBeRestarting) ? 'expected' : 'none'
 }
 
 /** A unit's drain has an owner. After the drain, an instance is unhealthy until its next check. */

@@ -22,7 +22,7 @@ afterEach(() => {
  * Runs `cairn unit stop` and returns its output. The server lists the next of `peers` in each
  * response and repeats the last. Each such response takes 4 s on the command's clock.
  */
-async function stop(peers: readonly object[], activeState = 'active'): Promise<string> {
+async function stop(peers: readonly object[], activeState = 'active', own = OWN): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'cairn-unit-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'nginx.toml')
@@ -34,7 +34,7 @@ async function stop(peers: readonly object[], activeState = 'active'): Promise<s
   await using server = createServer(({ url = '' }, response) => {
     const isListing = url.startsWith('/cairn/v1/service?')
     const peer = isListing ? peers[Math.min(listings++, peers.length - 1)] : undefined
-    const instances = peer === undefined ? [OWN] : [OWN, peer]
+    const instances = peer === undefined ? [own] : [own, peer]
     response.setHeader('connection', 'close')
     response.end(JSON.stringify({ instances, checker: 'TCP', clearInMs: 0 }))
   })
@@ -63,4 +63,13 @@ test.each([
   ['the application has crashed', [RESTARTING], 'failed'],
 ])('a unit does not wait if %s', async (_, peers, activeState) => {
   expect(await stop(peers, activeState)).toBe(NOT_DRAINED)
+})
+
+test('a unit waits for a member that still takes all instances for unhealthy', async () => {
+  const peers = [
+    { ...PEER, state: 'unhealthy' },
+    { ...PEER, state: 'well' },
+  ]
+  const output = await stop(peers, 'active', { ...OWN, state: 'unhealthy' })
+  expect(output).toContain(`${WAITING}web 127.0.0.1:80 is drained\n`)
 })

@@ -131,6 +131,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     for (const timer of this.#timers) timer[Symbol.dispose]()
     this.#loader.stop()
     this.#throttle[Symbol.dispose]()
+    // Clients have been told that these changes succeeded.
+    if (this.isReady) this.#flush()
     this.#batcher[Symbol.dispose]()
   }
 

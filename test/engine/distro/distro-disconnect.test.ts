@@ -154,3 +154,12 @@ test("a peer's connection ends although its HTTP successor is about to expire", 
   expect(member.registry.find(ORDERS, one.key)?.healthy).toBe(false)
   member[Symbol.dispose]()
 })
+
+test('a stopping member sends the changes that wait for their batch', async () => {
+  const id = connectionId('c1')
+  const { member, sent, one } = await startWith(id)
+  for (const name of ['a', 'b']) void member.connections.register(toWrite(ref(name)), id, [one])
+  sent.length = 0
+  member[Symbol.dispose]()
+  expect(ofKind(sent, 'records').flatMap(({ records }) => records)).toHaveLength(1)
+})

@@ -298,7 +298,7 @@ export class SimHost {
       get members() {
         return peers.members
       },
-      send: (to, message) => peers.send(to, message),
+      send: (to, message) => boot === this.boot && peers.send(to, message),
       listen: (take) => {
         return peers.listen((from, message) => this.whenAwake(boot, () => take(from, message)))
       },

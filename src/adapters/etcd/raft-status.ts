@@ -1,10 +1,40 @@
 import type { EtcdMemberStatus } from '../../core/cluster/raft-status.ts'
-import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
+import { CairnError, ignore, systemErrorCode } from '../../kernel/errors.ts'
 import { EtcdChannel } from './channel.ts'
 import { ETCD_DEADLINE_MS, logInToEtcd, type EtcdClientOptions } from './client.ts'
 import { MEMBER_LIST, MEMBER_STATUS, type EtcdMember } from './proto/cluster.ts'
 import type { EtcdMethod } from './proto/wire.ts'
 import type { QuotaCache } from './quota.ts'
+
+/** One connection per etcd member, because a TLS handshake costs far more than the calls. */
+class MemberConnections implements Disposable {
+  readonly config: EtcdClientOptions
+  readonly #channels = new Map<string, Promise<EtcdChannel>>()
+
+  constructor(config: EtcdClientOptions) {
+    this.config = config
+  }
+
+  open(url: string): Promise<EtcdChannel> {
+    const open = (): Promise<EtcdChannel> =>
+      EtcdChannel.open(url, this.config.tls, ETCD_DEADLINE_MS)
+    return this.#channels.getOrInsertComputed(url, open)
+  }
+
+  /** Calls a method that the member answers from its own state, even without a leader. */
+  async call<Response>(url: string, method: EtcdMethod<void, Response>): Promise<Response> {
+    const channel = await this.open(url)
+    const token = await logInToEtcd(channel, this.config)
+    const options = { token, deadlineMs: ETCD_DEADLINE_MS, isLocal: true }
+    return method.decode(await channel.call(method.path, method.encode(), options))
+  }
+
+  [Symbol.dispose](): void {
+    for (const opening of this.#channels.values()) {
+      void opening.then((channel) => channel[Symbol.dispose](), ignore)
+    }
+  }
+}
 
 /**
  * Queries the status of every etcd member, even if the member currently has no leader. Rejects with
@@ -14,19 +44,23 @@ export async function readRaftStatus(
   config: EtcdClientOptions,
   quotas?: QuotaCache,
 ): Promise<readonly EtcdMemberStatus[]> {
-  const members = await listMembers(config)
-  return Promise.all(members.map((member) => fetchMemberStatus(member, config, quotas)))
+  using connections = new MemberConnections(config)
+  const members = await listMembers(connections)
+  return await Promise.all(members.map((member) => fetchMemberStatus(member, connections, quotas)))
 }
 
 /** Returns true if a reachable etcd lists the member `name` as one that has started before. */
 export async function hasMemberStarted(config: EtcdClientOptions, name: string): Promise<boolean> {
-  const members = await listMembers(config).catch(() => [])
+  using connections = new MemberConnections(config)
+  const members = await listMembers(connections).catch(() => [])
   return members.some((member) => member.name === name && member.clientUrls.length > 0)
 }
 
-async function listMembers(config: EtcdClientOptions): Promise<readonly EtcdMember[]> {
+async function listMembers(connections: MemberConnections): Promise<readonly EtcdMember[]> {
   try {
-    return await Promise.any(config.urls.map((url) => listMembersAt(url, config)))
+    return await Promise.any(
+      connections.config.urls.map((url) => connections.call(url, MEMBER_LIST)),
+    )
   } catch (error) {
     const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : []
     throw errors[0] ?? new CairnError('unavailable', 'cluster.etcd is empty')
@@ -35,17 +69,17 @@ async function listMembers(config: EtcdClientOptions): Promise<readonly EtcdMemb
 
 async function fetchMemberStatus(
   member: EtcdMember,
-  config: EtcdClientOptions,
+  connections: MemberConnections,
   quotas: QuotaCache | undefined,
 ): Promise<EtcdMemberStatus> {
   const { id, name, isLearner, clientUrls, peerUrls } = member
   const host = hostOf(clientUrls[0] ?? peerUrls[0])
   const listed = { id, name, host, isLearner }
   const ask = async (url: string): Promise<EtcdMemberStatus> => {
-    using channel = await EtcdChannel.open(url, config.tls, ETCD_DEADLINE_MS)
-    const status = await callLocally(channel, config, MEMBER_STATUS)
-    const quotaBytes = status.quotaBytes ?? (await quotas?.read(url, config.tls))
-    return { ...listed, status: { ...status, quotaBytes }, certificate: channel.certificate }
+    const { certificate } = await connections.open(url)
+    const status = await connections.call(url, MEMBER_STATUS)
+    const quotaBytes = status.quotaBytes ?? (await quotas?.read(url, connections.config.tls))
+    return { ...listed, status: { ...status, quotaBytes }, certificate }
   }
   try {
     return await Promise.any(clientUrls.map(ask))
@@ -57,24 +91,6 @@ async function fetchMemberStatus(
 
 function isExpiryError(error: unknown): boolean {
   return error instanceof CairnError && systemErrorCode(error.cause) === 'CERT_HAS_EXPIRED'
-}
-
-async function listMembersAt(
-  url: string,
-  config: EtcdClientOptions,
-): Promise<readonly EtcdMember[]> {
-  using channel = await EtcdChannel.open(url, config.tls, ETCD_DEADLINE_MS)
-  return await callLocally(channel, config, MEMBER_LIST)
-}
-
-async function callLocally<Response>(
-  channel: EtcdChannel,
-  config: EtcdClientOptions,
-  method: EtcdMethod<void, Response>,
-): Promise<Response> {
-  const token = await logInToEtcd(channel, config)
-  const options = { token, deadlineMs: ETCD_DEADLINE_MS, isLocal: true }
-  return method.decode(await channel.call(method.path, method.encode(), options))
 }
 
 /** Returns a URL's host, without the brackets of an IPv6 literal. */

@@ -53,6 +53,8 @@ export class ClusterFollower implements Disposable {
   /** The digests of the tokens at the last poll. */
   #tokens: ReadonlySet<string> | undefined
   #identity = ''
+  /** The position in etcd's log at the last poll that left nothing to do. */
+  #settledAt = ''
 
   constructor(deps: ClusterFollowerDeps) {
     const { settings, shared, peers, telemetry } = deps
@@ -108,6 +110,9 @@ export class ClusterFollower implements Disposable {
     if (!store.stats().isReachable && client.status?.isFull !== true) return
     // Without either, the user runs an etcd with the certificates from `cairn cluster init`.
     if (this.#members === undefined && !existsSync(this.#paths.etcd)) return
+    // Every change of the list or of etcd's membership is an entry in that log.
+    const position = `${client.status?.term} ${client.status?.applied}`
+    if (client.status !== undefined && position === this.#settledAt) return
     try {
       const snapshot = await this.#store.read()
       if (this.#timers.disposed) return
@@ -115,6 +120,8 @@ export class ClusterFollower implements Disposable {
       this.#setMembers(snapshot.members)
       await this.#promote(snapshot)
       await this.#store.save(snapshot)
+      const hasLearner = snapshot.etcdMembers.some(({ isLearner }) => isLearner)
+      if (!hasLearner && this.#savedMembers !== '') this.#settledAt = position
     } catch (error) {
       // The replicator logs the loss of etcd, and the next poll tries again.
       if (!(error instanceof CairnError)) throw error

@@ -82,6 +82,9 @@ initial-cluster-token: ${JSON.stringify(file.token)}
 
 # A member that returns after a partition does not force an election.
 pre-vote: true
+# Heartbeats are most of an idle etcd's work. The election timeout, 1000 ms by default, must be
+# at least five times this interval.
+heartbeat-interval: 200
 
 # Revisions are compacted after ten minutes. A member that was down longer reloads all data.
 auto-compaction-mode: periodic

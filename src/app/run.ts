@@ -164,6 +164,7 @@ function openLog({ settings, warnings }: Extract<Command, { kind: 'serve' }>): L
 async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build): Promise<void> {
   restoreThreadHeapLimits()
   const { settings, rows } = command
+  if (settings.cluster.etcd.length > 0) limitHeapGrowth()
   const log = openLog(command)
   process.on('uncaughtException', (error) => exitWithError(log, error))
   process.on('unhandledRejection', (error) => exitWithError(log, error))
@@ -255,6 +256,14 @@ function restoreThreadHeapLimits(): void {
   if (process.execArgv.some((flag) => flag.startsWith('--max-old-space-size-percentage'))) {
     setFlagsFromString('--max-old-space-size=0')
   }
+}
+
+/**
+ * Collects garbage once the heap has grown by half. V8 would wait for up to four times the live
+ * data, and a member replaces all its instances when its peers restart.
+ */
+function limitHeapGrowth(): void {
+  setFlagsFromString('--heap-growing-percent=50')
 }
 
 /**

@@ -21,6 +21,7 @@ export function remainingSecretSteps(rows?: readonly EffectiveSetting[]): readon
     '  3. Run again: cairn auth revoke-tokens',
     '  4. Change the secrets in configs, health checks and webhooks.',
     `  5. Change the secrets and TLS keys in that member's settings${named}.`,
+    '  6. Make a new backup, because an earlier one restores the old secrets.',
     'See docs/operations/cluster-certificates.md.',
   ]
 }

@@ -7,6 +7,7 @@ import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { asObject, asString } from '../../kernel/json.ts'
 import type { Settings } from '../settings/settings.ts'
+import { startMinorityExit } from '../../adapters/grpc/minority-exit.ts'
 
 /** A member is busy if its event loop was active for this share of the last few seconds. */
 const BUSY_UTILIZATION = 0.8
@@ -23,8 +24,8 @@ interface ClientBalanceDeps {
 }
 
 /**
- * Reports this member's gRPC clients to the other members, and rebalances them if that is enabled.
- * Members before 0.4.0 do not report, so no client moves until all live members are upgraded.
+ * Reports this member's gRPC clients to the other members, and moves them if that is enabled: to
+ * members that have too few, or to a majority that this member has lost.
  */
 export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefined {
   const { settings, clients, clock, view } = deps
@@ -40,7 +41,7 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
   })
   const aggregator = new ClusterAggregator('clients', { queries, clock }, ownLoad, parseLoad)
   if (!hasGrpc || !settings.cluster.rebalance) return undefined
-  return startRebalancer({
+  const rebalancer = startRebalancer({
     ...deps,
     self: queries.self,
     loads: async () => {
@@ -49,6 +50,18 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
     },
     addressOf: (member) => view.members().find(({ name }) => name === member)?.address ?? '',
   })
+  const tasks = new DisposableStack()
+  tasks.use(rebalancer)
+  tasks.use(startMinorityExit({ ...deps, lostMajority: () => findLostMajority(deps) }))
+  return tasks
+}
+
+function findLostMajority({ cluster, view }: ClientBalanceDeps): readonly string[] {
+  // A member that has stalled has not heard its peers either, and is loading.
+  if (!cluster.state.may('serve')) return []
+  const members = view.members()
+  const lost = members.filter(({ state }) => state === 'DOWN')
+  return 2 * lost.length > members.length ? lost.map(({ address }) => address) : []
 }
 
 function createBusyTest(): () => boolean {

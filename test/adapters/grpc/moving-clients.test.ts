@@ -3,6 +3,7 @@ import { drainGradually, DRAIN_MAX_MS } from '../../../src/adapters/grpc/gradual
 import { startRebalancer } from '../../../src/adapters/grpc/rebalancer.ts'
 import { GrpcFixture } from './fixture.ts'
 import { register } from './requests.ts'
+import { startMinorityExit } from '../../../src/adapters/grpc/minority-exit.ts'
 
 function redirected({ server }: GrpcFixture): number {
   return [...server.clients].filter(({ redirectedAt }) => redirectedAt !== undefined).length
@@ -85,4 +86,34 @@ test('the rebalancer recommends the emptiest member, and asks each connection on
   }
   expect(events).toEqual(['clients_rebalanced', 'clients_rebalanced'])
   expect((await first.next()).json).toMatchObject({ serverIp: 'c.test', serverPort: '8848' })
+})
+
+test('a member that loses the majority asks each client once, and disconnects none', async () => {
+  await using fixture = await GrpcFixture.start()
+  const { clock } = fixture.built
+  const clients = [await fixture.connect(), await fixture.connect()]
+  let lost: string[] = []
+  using _exit = startMinorityExit({
+    clients: fixture.server.clients,
+    clock,
+    telemetry: { event: () => undefined },
+    lostMajority: () => lost,
+  })
+  clock.pass(1_000)
+  expect(redirected(fixture)).toBe(0)
+
+  lost = ['b.test:8848', 'c.test:8848']
+  clock.pass(2_000)
+  const pushes = await Promise.all(clients.map((client) => client.next()))
+  expect(new Set(pushes.map(({ json }) => json['serverIp']))).toEqual(new Set(['b.test', 'c.test']))
+  await fixture.connect()
+  clock.pass(2_000)
+  expect(redirected(fixture)).toBe(2)
+  expect([...fixture.server.clients].filter(({ isOpen }) => isOpen)).toHaveLength(3)
+
+  lost = []
+  clock.pass(1_000)
+  lost = ['b.test:8848', 'c.test:8848']
+  clock.pass(3_000)
+  expect(redirected(fixture)).toBe(3)
 })

@@ -127,7 +127,7 @@ export function describeCluster(define: DefineSetting): ClusterSection {
       doc: 'File that contains the password of cluster.etcd_user.',
     }),
     rebalance: define('cluster.rebalance', BOOLEAN, true, {
-      doc: 'Slowly send gRPC clients beyond an equal share to the other members.',
+      doc: 'Send gRPC clients to other members: those beyond an equal share, or all if cut off.',
     }),
     mayDiffer: define('cluster.may_differ', listType(textType('a setting or zone', 255), 0), [], {
       doc: 'Settings and zones that this member neither compares nor copies: "dns.forward".',

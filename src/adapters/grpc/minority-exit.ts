@@ -6,6 +6,11 @@ import type { GrpcConnection } from './connection.ts'
 const ROUND_MS = millis(1_000)
 /** The rounds over which the clients move. The majority keeps their instances for a minute. */
 const ROUNDS = 10
+/**
+ * The client that is known to give up a recommended server. The Go client retries it forever, so
+ * all others are left to take the next server in their own list.
+ */
+const JAVA_AGENT = 'Nacos-Java-Client'
 
 export interface MinorityExitDeps {
   readonly clients: GrpcClients
@@ -38,7 +43,8 @@ export function startMinorityExit(deps: MinorityExitDeps): Disposable {
     }
     for (const [index, connection] of remaining.splice(0, perRound).entries()) {
       const target = targets[(remaining.length + index) % targets.length] ?? ''
-      if (connection.isOpen) clients.redirect([connection], target)
+      const isJava = connection.setup?.version.startsWith(JAVA_AGENT) === true
+      if (connection.isOpen) clients.redirect([connection], isJava ? target : '')
     }
   })
 }

@@ -91,7 +91,10 @@ test('the rebalancer recommends the emptiest member, and asks each connection on
 test('a member that loses the majority asks each client once, and disconnects none', async () => {
   await using fixture = await GrpcFixture.start()
   const { clock } = fixture.built
-  const clients = [await fixture.connect(), await fixture.connect()]
+  const clients = [
+    await fixture.connect({ clientVersion: 'Nacos-Java-Client:v2.5.1' }),
+    await fixture.connect({ clientVersion: 'Nacos-Go-Client:v2.3.5' }),
+  ]
   let lost: string[] = []
   using _exit = startMinorityExit({
     clients: fixture.server.clients,
@@ -105,7 +108,7 @@ test('a member that loses the majority asks each client once, and disconnects no
   lost = ['b.test:8848', 'c.test:8848']
   clock.pass(2_000)
   const pushes = await Promise.all(clients.map((client) => client.next()))
-  expect(new Set(pushes.map(({ json }) => json['serverIp']))).toEqual(new Set(['b.test', 'c.test']))
+  expect(pushes.map(({ json }) => json['serverIp'])).toEqual(['c.test', undefined])
   await fixture.connect()
   clock.pass(2_000)
   expect(redirected(fixture)).toBe(2)

@@ -8,7 +8,7 @@ const ROUND_MS = millis(1_000)
 const ROUNDS = 10
 /**
  * The client that is known to give up a recommended server. The Go client retries it forever, so
- * all others are left to take the next server in their own list.
+ * all others are left to take the next server in their own list. The Go client then stays.
  */
 const JAVA_AGENT = 'Nacos-Java-Client'
 

@@ -6,7 +6,7 @@ const BATCH_MS = 10
 /**
  * The window under sustained load. A batch wakes every peer for a commit and a DNS compilation,
  * which costs more than the few changes of a short window. A change and a peer's correction of it
- * still take less than 100 ms together.
+ * can each wait this long.
  */
 const SUSTAINED_BATCH_MS = 40
 /** The period over which the sustained rate is averaged, so that a short burst is not delayed. */

@@ -12,7 +12,6 @@ const TENTH = { clients: 100, checkedServices: 100, queriesPerMember: 100 }
 const INSTANCES_PER_CLIENT = 20
 const DNS_PORT = 5300
 const CLIENT_DOWN_MS = 5_000
-const CLIENT_GAP_MS = 30
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index)
 const checkedAddress = (index: number): string => `127.50.${index >> 8}.${index & 255}`
@@ -62,11 +61,7 @@ export class Site {
     }
     await Promise.all(this.#members.flatMap((member) => range(8).map(() => declareChecked(member))))
     for (const pair of range(this.#tenths)) await this.#startDatabase(pair, stack)
-    // For two minutes after a member has delayed a client, it takes a disconnection for a move.
-    for (const client of this.#clients) {
-      void client.run()
-      await sleep(CLIENT_GAP_MS)
-    }
+    for (const client of this.#clients) void client.run()
 
     const registered = this.#clients.length * INSTANCES_PER_CLIENT
     const total = registered + checked.length * INSTANCES_PER_SERVICE + 2 * this.#tenths

@@ -83,7 +83,7 @@ export class GrpcSession {
     if (connection === undefined) return { member, status: 'unsent', text: '' }
     const sentAt = this.#run.now()
     const json = await requestInTime(connection, type, body)
-    if (this.#run.now() - sentAt >= DELAY_MS) this.#delayedAt = this.#run.now()
+    this.#delayedAt = this.#run.now() - sentAt >= DELAY_MS ? this.#run.now() : -Infinity
     if (json?.['resultCode'] === 200) return { member, status: 200, text: '' }
     this.close()
     const status = json === undefined ? 'unanswered' : Number(json['errorCode'])

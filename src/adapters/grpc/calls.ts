@@ -13,9 +13,6 @@ import { GrpcDispatcher, type UnaryRequest, type Response } from './dispatcher.t
 const INVALID_ARGUMENT = 3
 const RESOURCE_EXHAUSTED = 8
 
-/** A request that is queued for this long may miss the 3 s after which clients change servers. */
-const DELAYED_MS = 1_000
-
 const LEASE_REQUESTS = new Set([
   'HealthCheckRequest',
   'InstanceRequest',
@@ -133,7 +130,7 @@ export class UnaryCallHandler {
       hasRun = true
       const now = this.#deps.clock.now()
       if (isCounted) this.#addQueuedSize(client, -length)
-      if (now - queuedAt >= DELAYED_MS) connection.delayedAt = now
+      connection.recordQueueWait(queuedAt, now)
       this.#clients.arriving.reserve(-bytes)
       // Skip a cancelled call, which could undo changes that the client has made since.
       if (!stream.isClosed) this.#handle(connection, stream, message, now)

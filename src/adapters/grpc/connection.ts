@@ -14,6 +14,8 @@ import type { UnsentBytes } from '../http2/unsent-bytes.ts'
 import { PushStream, type Push } from './push.ts'
 
 const GRANTS_MAX = 10
+/** A request that is queued for this long may miss the 3 s after which clients change servers. */
+const DELAYED_MS = 1_000
 
 /** Usage counters shared by all gRPC connections. */
 export interface GrpcUsage {
@@ -44,7 +46,10 @@ export class GrpcConnection {
   closedAt = 0
   /** Time at which the client was last asked to connect to another server. */
   redirectedAt: number | undefined
-  /** Time at which a request last left the queue so late that the client may have given up. */
+  /**
+   * Time at which a request last left the queue so late that the client may have given up.
+   * Undefined once the client has shown that it stays.
+   */
   delayedAt: number | undefined
   /**
    * True once the closed connection has been cleaned up. Its remaining requests are then ignored,
@@ -121,6 +126,15 @@ export class GrpcConnection {
   recordActivity(now: number): void {
     this.lastSeenAt = now
     this.isProbed = false
+  }
+
+  /**
+   * Records that a request leaves the queue. A client that has given up sends only a health check,
+   * and stays if that check passes. A later request that is served in time thus ends the doubt.
+   */
+  recordQueueWait(queuedAt: number, now: number): void {
+    if (now - queuedAt >= DELAYED_MS) this.delayedAt = now
+    else if (queuedAt > (this.delayedAt ?? Infinity)) this.delayedAt = undefined
   }
 
   /**

@@ -48,6 +48,32 @@ test.each(['redirected', 'delayed', 'served'])('a client that was %s disconnects
 })
 
 test.each([
+  ['after', 'disconnected'],
+  ['before', 'moved'],
+])('a request that arrived %s a delayed one ran makes a close "%s"', async (when, reason) => {
+  await using fixture = await GrpcFixture.start()
+  const { member, clock } = fixture.built
+  const closeAll = vi.spyOn(member.connections, 'closeAll')
+  const client = await fixture.connect()
+  const queue: (() => void)[] = []
+  vi.spyOn(fixture.turns, 'run').mockImplementation((_client, task) => void queue.push(task))
+  const requests = [client.request('InstanceRequest', register('orders', 1))]
+  await fixture.until(() => queue.length === 1)
+  clock.pass(1_000)
+  if (when === 'after') queue.shift()?.()
+  clock.pass(10)
+  requests.push(client.request('HealthCheckRequest'))
+  await fixture.until(() => queue.length === (when === 'after' ? 1 : 2))
+  clock.pass(10)
+  for (const task of queue) task()
+  await Promise.all(requests)
+
+  client[Symbol.dispose]()
+  await fixture.until(() => fixture.server.clients.size === 0)
+  expect(closeAll).toHaveBeenCalledWith([[expect.any(String), reason]])
+})
+
+test.each([
   [2_490, 2_000, 3],
   [1_000_000, 7_600, 3],
 ])('clients with %i requests each are redirected gradually', async (requests, ms, count) => {

@@ -8,7 +8,7 @@ import { MEMBERS, type MemberName } from './site.ts'
 
 const TIMEOUT_MS = 3_000
 /** From "How long instances stay" in docs/reference/cluster.md. */
-const [DELAY_MS, MOVE_MS] = [1_000, 120_000]
+const DELAY_MS = 1_000
 
 export interface Reply {
   readonly member: MemberName
@@ -56,7 +56,7 @@ export class GrpcSession {
   #member: MemberName = 'a'
   #recommended: MemberName | undefined
   #connection: GrpcClient | undefined
-  #delayedAt = -Infinity
+  #wasDelayed = false
 
   constructor(run: Run, random: SimRandom) {
     this.#run = run
@@ -65,7 +65,7 @@ export class GrpcSession {
 
   /** True if a member has redirected or delayed this client, and so expects it to reconnect. */
   get isExpectedToMove(): boolean {
-    return this.#findRedirect() !== undefined || this.#run.now() - this.#delayedAt < MOVE_MS
+    return this.#findRedirect() !== undefined || this.#wasDelayed
   }
 
   /** Closes the connection and returns true if its member has redirected this client. */
@@ -83,7 +83,7 @@ export class GrpcSession {
     if (connection === undefined) return { member, status: 'unsent', text: '' }
     const sentAt = this.#run.now()
     const json = await requestInTime(connection, type, body)
-    this.#delayedAt = this.#run.now() - sentAt >= DELAY_MS ? this.#run.now() : -Infinity
+    this.#wasDelayed = this.#run.now() - sentAt >= DELAY_MS
     if (json?.['resultCode'] === 200) return { member, status: 200, text: '' }
     this.close()
     const status = json === undefined ? 'unanswered' : Number(json['errorCode'])

@@ -126,11 +126,12 @@ export class UnaryCallHandler {
     /** Stays false if the scheduler runs the request at once, as it usually does. */
     let isCounted = false
     const queuedAt = this.#deps.clock.now()
+    connection.enterQueue(queuedAt)
     this.#deps.scheduler.run(queueKey, () => {
       hasRun = true
       const now = this.#deps.clock.now()
       if (isCounted) this.#addQueuedSize(client, -length)
-      connection.recordQueueWait(queuedAt, now)
+      connection.leaveQueue(queuedAt, now, stream.isClosed)
       this.#clients.arriving.reserve(-bytes)
       // Skip a cancelled call, which could undo changes that the client has made since.
       if (!stream.isClosed) this.#handle(connection, stream, message, now)

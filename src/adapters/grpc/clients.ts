@@ -52,8 +52,8 @@ const DENIED_TIMEOUT_MS = 60_000
 const DENIED_CLOSES_MAX = 50
 
 /**
- * A client that disconnects this soon after a redirection or a delay is changing servers. It keeps
- * the old connection until another member accepts it, which takes long if all are overloaded.
+ * A client that disconnects this soon after a redirection is changing servers. It keeps the old
+ * connection until another member accepts it, which takes long if all are overloaded.
  */
 const MOVE_MS = 120_000
 
@@ -358,9 +358,9 @@ export class GrpcClients {
   }
 
   #lossOf(connection: GrpcConnection): readonly [ConnectionId, DisconnectReason] {
-    const { id, closedAt, lastSeenAt, redirectedAt = -Infinity, delayedAt = -Infinity } = connection
+    const { id, closedAt, lastSeenAt, redirectedAt = -Infinity } = connection
     if (closedAt - lastSeenAt > this.#deps.limits.silentMs) return [id, 'unheard']
-    const hasMoved = closedAt - Math.max(redirectedAt, delayedAt) < MOVE_MS
+    const hasMoved = connection.wasDelayed || closedAt - redirectedAt < MOVE_MS
     return [id, hasMoved ? 'moved' : 'disconnected']
   }
 }

@@ -50,7 +50,10 @@ export class GrpcConnection {
    * Time at which a request last left the queue so late that the client may have given up.
    * Undefined once the client has shown that it stays.
    */
-  delayedAt: number | undefined
+  #delayedAt: number | undefined
+  #queuedRequests = 0
+  /** Time since which the queue has always held a request of this connection. */
+  #queuedSince = 0
   /**
    * True once the closed connection has been cleaned up. Its remaining requests are then ignored,
    * so that they cannot register anything.
@@ -128,13 +131,25 @@ export class GrpcConnection {
     this.isProbed = false
   }
 
+  /** True if the client of this closed connection may have left because it waited too long. */
+  get wasDelayed(): boolean {
+    const isWaiting = this.#queuedRequests > 0 && this.closedAt - this.#queuedSince >= DELAYED_MS
+    return isWaiting || this.#delayedAt !== undefined
+  }
+
+  enterQueue(now: number): void {
+    if (this.#queuedRequests++ === 0) this.#queuedSince = now
+  }
+
   /**
    * Records that a request leaves the queue. A client that has given up sends only a health check,
    * and stays if that check passes. A later request that is served in time thus ends the doubt.
    */
-  recordQueueWait(queuedAt: number, now: number): void {
-    if (now - queuedAt >= DELAYED_MS) this.delayedAt = now
-    else if (queuedAt > (this.delayedAt ?? Infinity)) this.delayedAt = undefined
+  leaveQueue(queuedAt: number, now: number, isCancelled: boolean): void {
+    this.#queuedRequests--
+    const isLater = queuedAt > (this.#delayedAt ?? Infinity)
+    if (now - queuedAt >= DELAYED_MS) this.#delayedAt = now
+    else if (isLater && !isCancelled) this.#delayedAt = undefined
   }
 
   /**

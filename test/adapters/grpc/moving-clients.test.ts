@@ -74,6 +74,23 @@ test.each([
 })
 
 test.each([
+  [1_000, 'moved'],
+  [100, 'disconnected'],
+])('a close while a request has been queued for %i ms is "%s"', async (ms, reason) => {
+  await using fixture = await GrpcFixture.start()
+  const { member, clock } = fixture.built
+  const closeAll = vi.spyOn(member.connections, 'closeAll')
+  const client = await fixture.connect()
+  const run = vi.spyOn(fixture.turns, 'run').mockImplementationOnce(() => undefined)
+  void client.request('HealthCheckRequest').catch(() => undefined)
+  await fixture.until(() => run.mock.calls.length > 0)
+  clock.pass(ms)
+  client[Symbol.dispose]()
+  await fixture.until(() => fixture.server.clients.size === 0)
+  expect(closeAll).toHaveBeenCalledWith([[expect.any(String), reason]])
+})
+
+test.each([
   [2_490, 2_000, 3],
   [1_000_000, 7_600, 3],
 ])('clients with %i requests each are redirected gradually', async (requests, ms, count) => {

@@ -1,3 +1,4 @@
+import type { ListedMember } from '../../core/nacos/encode-members.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { GrpcClients } from './clients.ts'
@@ -6,18 +7,20 @@ import type { GrpcConnection } from './connection.ts'
 const ROUND_MS = millis(1_000)
 /** The rounds over which the clients move. The majority keeps their instances for a minute. */
 const ROUNDS = 10
+/** These clients give up a recommended server. Others take the next one in their own list. */
+const TRIES_TARGET_ONCE = /^Nacos-(Java|Node)-Client/
 /**
- * The client that is known to give up a recommended server. The Go client retries it forever, so
- * all others are left to take the next server in their own list. The Go client then stays.
+ * The Python client ignores the request. The Go client ignores one without a server, and retries a
+ * recommended server forever.
  */
-const JAVA_AGENT = 'Nacos-Java-Client'
+const CANNOT_MOVE = /^Nacos-(Go|Python)-Client/
 
 export interface MinorityExitDeps {
   readonly clients: GrpcClients
   readonly clock: Pick<EngineClock, 'every'>
   readonly telemetry: Pick<Telemetry, 'event'>
-  /** Returns the addresses of the unreachable members if they are a majority, or else none. */
-  readonly lostMajority: () => readonly string[]
+  /** Returns all servers of the cluster, or none while this member cannot judge them. */
+  readonly members: () => readonly Pick<ListedMember, 'address' | 'state'>[]
 }
 
 /**
@@ -30,21 +33,22 @@ export function startMinorityExit(deps: MinorityExitDeps): Disposable {
   let remaining: GrpcConnection[] | undefined
   let perRound = 0
   return clock.every(ROUND_MS, () => {
-    const targets = deps.lostMajority()
-    if (targets.length === 0) {
+    const members = deps.members()
+    const lost = members.filter(({ state }) => state === 'DOWN')
+    if (2 * lost.length <= members.length) {
       remaining = undefined
       return
     }
     if (remaining === undefined) {
-      remaining = [...clients]
+      remaining = [...clients].filter(({ setup }) => !CANNOT_MOVE.test(setup?.version ?? ''))
       const count = remaining.length
       perRound = Math.ceil(count / ROUNDS)
       if (count > 0) telemetry.event('warn', 'clients_sent_to_majority', { count })
     }
     for (const [index, connection] of remaining.splice(0, perRound).entries()) {
-      const target = targets[(remaining.length + index) % targets.length] ?? ''
-      const isJava = connection.setup?.version.startsWith(JAVA_AGENT) === true
-      if (connection.isOpen) clients.redirect([connection], isJava ? target : '')
+      const target = lost[(remaining.length + index) % lost.length]?.address ?? ''
+      const takesTarget = TRIES_TARGET_ONCE.test(connection.setup?.version ?? '')
+      if (connection.isOpen) clients.redirect([connection], takesTarget ? target : '')
     }
   })
 }

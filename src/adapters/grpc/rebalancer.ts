@@ -30,8 +30,9 @@ export function startRebalancer(deps: RebalancerDeps): Disposable {
     asked = []
     const round = planner.plan(loads, clock.now())
     if (round === undefined || round.targets.length === 0) return
-    const movable = [...clients].filter(({ setup, since, redirectedAt }) => {
-      return setup !== undefined && since <= round.connectedBy && redirectedAt === undefined
+    const movable = [...clients].filter(({ setup, since, redirectedAt = -Infinity }) => {
+      // A client that stayed after an earlier request, when no other member was up, can move now.
+      return setup !== undefined && since <= round.connectedBy && redirectedAt < round.connectedBy
     })
     // Clients of one kind tend to connect together, so take them from the whole list.
     const step = Math.max(1, Math.floor(movable.length / round.targets.length))

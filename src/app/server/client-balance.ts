@@ -29,7 +29,7 @@ interface ClientBalanceDeps {
  */
 export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefined {
   const { settings, clients, clock, view } = deps
-  const { queries, membership } = deps.cluster
+  const { queries, membership, state } = deps.cluster
   const hasGrpc = settings.grpc.port !== 'off'
   const isBusy = createBusyTest()
   const ownLoad = (): ClientLoad => ({
@@ -52,16 +52,11 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
   })
   const tasks = new DisposableStack()
   tasks.use(rebalancer)
-  tasks.use(startMinorityExit({ ...deps, lostMajority: () => findLostMajority(deps) }))
-  return tasks
-}
-
-function findLostMajority({ cluster, view }: ClientBalanceDeps): readonly string[] {
   // A member that has stalled has not heard its peers either, and is loading.
-  if (!cluster.state.may('serve')) return []
-  const members = view.members()
-  const lost = members.filter(({ state }) => state === 'DOWN')
-  return 2 * lost.length > members.length ? lost.map(({ address }) => address) : []
+  tasks.use(
+    startMinorityExit({ ...deps, members: () => (state.may('serve') ? view.members() : []) }),
+  )
+  return tasks
 }
 
 function createBusyTest(): () => boolean {

@@ -111,6 +111,8 @@ test('the rebalancer recommends the emptiest member, and asks each connection on
   await using fixture = await GrpcFixture.start()
   const { clock } = fixture.built
   const [first, second] = [await fixture.connect(), await fixture.connect()]
+  // This request predates the imbalance.
+  fixture.server.clients.redirect([...fixture.server.clients].slice(1), '')
   const loads = Object.entries({ a: 2, b: 1, c: 0 }).map(([name, clients]) => {
     return { name, clients, start: 0, isSettled: true, isBusy: false }
   })
@@ -131,35 +133,57 @@ test('the rebalancer recommends the emptiest member, and asks each connection on
   expect((await first.next()).json).toMatchObject({ serverIp: 'c.test', serverPort: '8848' })
 })
 
-test('a member that loses the majority asks each client once, and disconnects none', async () => {
+/** Starts the minority exit for the members a, b and so on, where `-` is one that is down. */
+function watchMembers({ server, built }: GrpcFixture, states: () => string): Disposable {
+  return startMinorityExit({
+    clients: server.clients,
+    clock: built.clock,
+    telemetry: { event: () => undefined },
+    members: () =>
+      Array.from(states(), (state, i) => ({
+        address: `${'abcde'[i]}.test:8848`,
+        state: state === '-' ? 'DOWN' : 'UP',
+      })),
+  })
+}
+
+test.each([
+  ['', 0],
+  ['+-', 0],
+  ['++-', 0],
+  ['+--', 1],
+  ['++--', 0],
+  ['+---', 1],
+  ['+++--', 0],
+  ['++---', 1],
+])('among the members "%s", %i client is sent to the majority', async (states, count) => {
+  await using fixture = await GrpcFixture.start()
+  await fixture.connect()
+  using _exit = watchMembers(fixture, () => states)
+  fixture.built.clock.pass(2_000)
+  expect(redirected(fixture)).toBe(count)
+})
+
+test('a minority asks once each client that can move, and disconnects none', async () => {
   await using fixture = await GrpcFixture.start()
   const { clock } = fixture.built
-  const clients = [
-    await fixture.connect({ clientVersion: 'Nacos-Java-Client:v2.5.1' }),
-    await fixture.connect({ clientVersion: 'Nacos-Go-Client:v2.3.5' }),
-  ]
-  let lost: string[] = []
-  using _exit = startMinorityExit({
-    clients: fixture.server.clients,
-    clock,
-    telemetry: { event: () => undefined },
-    lostMajority: () => lost,
-  })
-  clock.pass(1_000)
-  expect(redirected(fixture)).toBe(0)
-
-  lost = ['b.test:8848', 'c.test:8848']
-  clock.pass(2_000)
-  const pushes = await Promise.all(clients.map((client) => client.next()))
-  expect(pushes.map(({ json }) => json['serverIp'])).toEqual(['c.test', undefined])
+  const clients = []
+  for (const language of ['Java', 'Node', 'Rust', 'Go', 'Python']) {
+    clients.push(await fixture.connect({ clientVersion: `Nacos-${language}-Client:v2.0.0` }))
+  }
+  let states = '+--'
+  using _exit = watchMembers(fixture, () => states)
+  clock.pass(3_000)
+  const pushes = await Promise.all(clients.slice(0, 3).map((client) => client.next()))
+  expect(pushes.map(({ json }) => json['serverIp'])).toEqual(['b.test', 'c.test', undefined])
   await fixture.connect()
-  clock.pass(2_000)
-  expect(redirected(fixture)).toBe(2)
-  expect([...fixture.server.clients].filter(({ isOpen }) => isOpen)).toHaveLength(3)
-
-  lost = []
-  clock.pass(1_000)
-  lost = ['b.test:8848', 'c.test:8848']
   clock.pass(3_000)
   expect(redirected(fixture)).toBe(3)
+  expect([...fixture.server.clients].filter(({ isOpen }) => isOpen)).toHaveLength(6)
+
+  states = '+++'
+  clock.pass(1_000)
+  states = '+--'
+  clock.pass(4_000)
+  expect(redirected(fixture)).toBe(4)
 })

@@ -13,7 +13,7 @@ const CLUSTER_EFFECTS = {
   member_down: 'Clients that ask this member first must wait for another.',
   peer_lost: 'Users notice nothing while another member reaches both.',
   two_members: 'If either member stops, writes and database names fail.',
-  etcd_down: 'Users notice nothing yet, but the cluster tolerates fewer failures.',
+  etcd_down: 'The cluster tolerates fewer failures. Users notice nothing while etcd has a leader.',
   etcd_learner: 'The member does not help the cluster to tolerate a failure.',
   etcd_nearly_full: 'Writes will fail when etcd is full.',
   compaction_refused: 'Writes will fail when etcd is full.',

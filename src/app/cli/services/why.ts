@@ -236,10 +236,10 @@ function headline(explanation: RawExplanation): string {
     service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
     cnameText(explanation),
     by === undefined ? upstreams && `, forwarded to ${upstreams}` : `, from ${asString(by)}`,
+    asString(hint) === '' ? '' : `: ${asString(hint)}`,
     isEmpty
       ? `: the service has no instances. See cairn history ${asString(name).replace(/\.$/, '')}`
       : '',
-    asString(hint) === '' ? '' : `: ${asString(hint)}`,
   ].join('')
 }
 

@@ -47,7 +47,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   etcd_down: [
     '{members} 的 etcd 失联。',
-    '用户暂不受影响，但集群可承受的故障数减少。',
+    '集群可承受的故障数减少。只要 etcd 仍有 leader，用户就不受影响。',
     '请确认各节点能连接其端口（通常为 2379 和 2380）。如数据已丢失，请移除后重新加入；否则在该节点上运行：',
   ],
   etcd_learner: [

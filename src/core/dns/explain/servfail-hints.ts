@@ -2,7 +2,11 @@ import { EDE } from '../protocol.ts'
 
 /** The explanation of a SERVFAIL that `cairn why` and the console show, by `EDE` code. */
 export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
-  [EDE.NOT_READY, 'the server has just started; instances may still register (dns.warm_up)'],
+  [
+    EDE.NOT_READY,
+    'this server may not know all instances: it has just started (dns.warm_up), or has not ' +
+      'been in contact with a majority of the members (see cairn cluster status)',
+  ],
   [EDE.INVALID_DATA, 'the zone file has errors; see the zone_refused log event'],
   [
     EDE.NOT_AUTHORITATIVE,

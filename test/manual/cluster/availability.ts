@@ -135,7 +135,9 @@ function checkHosts(samples: readonly Sample[], start: number, end = Infinity): 
   expectNone('failed requests', requests, start)
   expectNone('failed lookups', [...floating, ...dnsmasq], start)
   const slow = floating.filter(({ ms }) => ms > NORMAL_MS).map(({ at }) => at)
-  const afterStart = Math.max(0, ...slow.filter((at) => at < end).map((at) => at - start))
+  // A lookup that was not yet slow when the fault ended may have been caught by the second move.
+  const slowDuringFault = slow.filter((at) => at + NORMAL_MS < end)
+  const afterStart = Math.max(0, ...slowDuringFault.map((at) => at - start))
   const afterEnd = Math.max(0, ...slow.map((at) => at - end))
   const moved = `normal ${afterStart} ms after the start and ${afterEnd} ms after the end`
   const isInTime = Math.max(afterStart, afterEnd) < MOVE_MS

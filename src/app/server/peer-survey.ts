@@ -2,13 +2,13 @@ import { dialMember, exchangeInfo } from '../../adapters/peers/dial.ts'
 import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import { findUpgradeObstacle, type RunningMember } from '../../core/cluster/upgrade-path.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { currentCluster } from '../cluster/member-list.ts'
+import { currentCluster, readLocalMembers } from '../cluster/member-list.ts'
 import type { Settings } from '../settings/settings.ts'
 import { readClusterTls } from './cluster-credentials.ts'
 
 /**
  * Asks the other members for their versions, before this member opens its data. `isAlone` means
- * that there are others, and that none has responded. Throws if one is too old.
+ * that there are others, and that all seem to be down. Throws if one is too old.
  */
 export async function surveyPeers(settings: Settings): Promise<{ readonly isAlone: boolean }> {
   const others = currentCluster(settings).members.filter(
@@ -22,7 +22,9 @@ export async function surveyPeers(settings: Settings): Promise<{ readonly isAlon
   })
   const running = (await Promise.all(replies)).flat()
   requireUpgradePath(running)
-  return { isAlone: running.length === 0 }
+  // The others refuse a member until it votes. They are up, because they have just admitted it.
+  const self = readLocalMembers(settings)?.find(({ name }) => name === settings.server.name)
+  return { isAlone: running.length === 0 && self?.joiningSince === undefined }
 }
 
 /** Throws `unavailable` if a member is too old. systemd then retries until that member is gone. */

@@ -54,7 +54,7 @@ export interface ServerOptions {
   /** The opened data files, which the server closes when it stops. */
   readonly storage: Storage
   readonly systemd: Systemd | undefined
-  /** True if this is a cluster member, and none of the others has responded. */
+  /** True if this is a cluster member, and all the others seem to be down. */
   readonly isAlone: boolean
   /** Called when an invariant is violated. The process must then exit. */
   readonly onFatalError: (error: unknown) => void

@@ -27,17 +27,25 @@ interface DownInstance extends InstanceRef {
    * messages, the instance goes into message `name % n`.
    */
   readonly name: RecordId
+  /** When a check or a peer last reported the failure. Undefined if it is only known from disk. */
+  reportedAt: number | undefined
 }
 
 /** Time allowed for a registration to reach the member that checks the instance. */
 const REPLICATION_LAG_MS = 3_000
+
+/** Messages of this length are small, so the page that is sent after them cannot overtake them. */
+const LOAD_MESSAGE_LENGTH = 12_000
+/** Leaves room in the send queue. Further failures arrive with their owners' reports. */
+const LOAD_MESSAGES_MAX = 100
 
 type CheckResultMessage = Extract<DistroMessage, { readonly kind: 'found' }>
 
 /**
  * Replicates health check results between cluster members. The member that owns a service checks
  * its instances and sends each change immediately. It also periodically sends the full list of
- * unhealthy instances, which makes up for lost messages.
+ * unhealthy instances, which makes up for lost messages. A starting member gets the known failures
+ * from its peers, because its own copy of the results is missing or outdated.
  */
 export class CheckResultSync {
   readonly #deps: DistroDeps
@@ -47,6 +55,8 @@ export class CheckResultSync {
    */
   readonly #down = new Map<string, DownInstance>()
   readonly #changed = new Map<string, InstanceRef>()
+  /** The latest result of each instance that peers have sent during this member's load. */
+  readonly #deferred = new Map<string, ReportedCheck>()
   /**
    * For each peer, the timestamp of its latest check report and the indexes of that report's
    * messages received so far.
@@ -74,7 +84,8 @@ export class CheckResultSync {
     if (!isCheckResult && !isDown && this.#down.size === 0) return false
     const path = instanceRecordKey(ref, after.key)
     const target = { ref, key: after.key }
-    if (isDown) this.#down.set(path, { ...target, name: recordIdOf(ref, after.key) })
+    const reportedAt = isCheckResult ? this.#deps.clock.now() : this.#down.get(path)?.reportedAt
+    if (isDown) this.#down.set(path, { ...target, name: recordIdOf(ref, after.key), reportedAt })
     else this.#down.delete(path)
     if (!isCheckResult || origin === 'member') return false
     this.#changed.set(path, target)
@@ -118,6 +129,64 @@ export class CheckResultSync {
     }
   }
 
+  /**
+   * Returns the failed checks of all services, for a peer that begins to load. Returns nothing
+   * without a stable majority, because the failures may then be this member's own.
+   */
+  knownFailures(): readonly CheckResultMessage[] {
+    if (!this.#deps.state.may('speak_for_cluster')) return []
+    const batches: ReportedCheck[][] = []
+    let length = Infinity
+    for (const [path, target] of this.#down) {
+      const [result] = this.#resultsFor(path, target)
+      if (result?.state !== DOWN || !this.#isCurrent(target)) continue
+      const resultLength = path.length + (result.failure?.length ?? 0) + RESULT_OVERHEAD
+      if (length + resultLength > LOAD_MESSAGE_LENGTH) {
+        if (batches.length === LOAD_MESSAGES_MAX) break
+        batches.push([])
+        length = 0
+      }
+      batches.at(-1)?.push(result)
+      length += resultLength
+    }
+    if (batches.length === 0) return []
+    const stamp = this.#stamp()
+    return batches.map((found, part) => ({ kind: 'found', ...stamp, part, parts: 0, found }))
+  }
+
+  /** Returns false if the instance may have recovered while this member was down or cut off. */
+  #isCurrent({ ref, reportedAt = -Infinity }: DownInstance): boolean {
+    const { state, membership } = this.#deps
+    if (reportedAt >= state.current.undisturbedSince) return true
+    return membership.isOwner(ref) && state.may('list_check_results')
+  }
+
+  /**
+   * Keeps the results that arrive during the first load, because their instances may follow in a
+   * later page. After a stall, results are dropped, because they may have been queued for long.
+   */
+  defer({ found }: CheckResultMessage): void {
+    if (this.#deps.state.current.loadCause !== 'start') return
+    for (const result of found)
+      if (result.state !== UNKNOWN) this.#deferred.set(result.path, result)
+  }
+
+  /**
+   * Applies the results that arrived during the load, whichever peer sent them, because the owners
+   * have changed since. This member's own unsent results take precedence.
+   */
+  applyDeferred(): void {
+    const changes: RegistryChange[] = []
+    for (const { path, stamp, state, failure } of this.#deferred.values()) {
+      const target = readInstanceKey(path)
+      const isOutdated = this.#changed.has(path) || this.#versionOf(target) > stamp
+      if (isOutdated || this.#deps.isCheckedByAll(target.ref)) continue
+      changes.push(...this.#changeTo(state, target, failure))
+    }
+    this.#deferred.clear()
+    this.#deps.registry.commit(changes)
+  }
+
   #stamp(): Pick<CheckResultMessage, 'origin' | 'at'> {
     return { origin: this.#deps.self.member, at: this.#records.makeVersion() }
   }
@@ -135,6 +204,8 @@ export class CheckResultSync {
       const { ref, key } = readInstanceKey(path)
       reported.add(path)
       if (!this.#isDecidedBy(origin, ref) || this.#versionOf({ ref, key }) > stamp) continue
+      const known = state === DOWN ? this.#down.get(path) : undefined
+      if (known !== undefined) known.reportedAt = this.#deps.clock.now()
       if (state !== UNKNOWN) changes.push(...this.#changeTo(state, { ref, key }, failure))
     }
     for (const [path, target] of parts > 0 ? this.#down : []) {

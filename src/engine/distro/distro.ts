@@ -243,6 +243,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     // The only member of a cluster has no peer that could confirm its old records.
     const isPeerComplete = result.isComplete && this.#deps.peers.others.length > 0
     this.records.stale.removeUnconfirmed(isPeerComplete, this.#deps.state.may('vouch_for_records'))
+    this.#checkResults.applyDeferred()
     this.#deps.state.apply({ kind: 'loaded', ...result, leaseNow: this.#deps.health.now })
     this.#deps.membership.refresh()
     const records = this.records.replicas.size
@@ -385,9 +386,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     else if (message.kind === 'records') {
       // Other updates received while loading are covered by the load or repaired afterwards.
       if (this.isReady || this.#loader.takesUpdatesFrom(from)) this.#accept(message.records)
-    } else if (this.isReady && this.#checkResults.apply(message)) {
-      this.#relay(from, message.origin, bytes)
-    }
+    } else if (!this.isReady) this.#checkResults.defer(message)
+    else if (this.#checkResults.apply(message)) this.#relay(from, message.origin, bytes)
   }
 
   #handleRequest(from: MemberName, message: SyncRequest): void {
@@ -396,6 +396,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
       const hasHeartbeats =
         knowsLiveness(state.current, health.now) && state.may('speak_for_cluster')
       const sender = { start: self.start, isSynced: state.may('vouch_for_records'), hasHeartbeats }
+      const failures = message.from === 0 ? this.#checkResults.knownFailures() : []
+      for (const batch of failures) this.#send(from, batch)
       this.#send(from, SnapshotLoader.buildPage(this.records, message, sender))
     } else if (this.isReady) this.antiEntropy.onMessage(from, message)
   }

@@ -1,0 +1,127 @@
+import { expect, test } from 'vitest'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import {
+  DOWN,
+  encodeDistroMessage,
+  UP,
+  type DistroMessage,
+  type ReportedCheck,
+} from '../../../src/core/distro/messages.ts'
+import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
+import type { PutReason } from '../../../src/core/registry/changes.ts'
+import type { Instance } from '../../../src/core/registry/instance.ts'
+import { instanceRecordKey } from '../../../src/core/registry/records.ts'
+import type { Engine } from '../../../src/engine/engine.ts'
+import type { Peers } from '../../../src/engine/ports.ts'
+import { instance, ref } from '../../core/registry/build.ts'
+import { SimClock } from '../../sim/clock.ts'
+import { eventually } from '../../support/eventually.ts'
+import { memberAmong, ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
+
+const SERVICES = Array.from({ length: 20 }, (_, i) => ref(`web${i}`))
+const HOST = instance(1, { kind: 'persistent' })
+const DEAD = { healthy: false, down: 'checks', failure: 'timeout' } as const
+
+/** Adds the instances to services of both members. */
+function put(member: Engine, instances: readonly Instance[], reason: PutReason): void {
+  const change = { kind: 'instance_put', reason, origin: 'member' } as const
+  member.registry.commit(
+    SERVICES.flatMap((service) => instances.map((after) => ({ ...change, ref: service, after }))),
+  )
+}
+
+function resultsOf(state: ReportedCheck['state'], at: number): DistroMessage {
+  const found = SERVICES.map((service) => {
+    return { path: instanceRecordKey(service, HOST.key), stamp: 0, state, failure: undefined }
+  })
+  return { kind: 'found', origin: OTHER, at, part: 0, parts: 0, found }
+}
+
+function becomeStable({ member, clock, deliver }: ClusteredFixture): void {
+  const lists = { members: [], heartbeats: [], decisions: [] }
+  for (let sequence = 1; member.cluster?.state.may('speak_for_cluster') !== true; sequence++) {
+    deliver({ kind: 'report', origin: OTHER, start: 1, sequence, latest: 0, ...lists })
+    clock.pass(2_000)
+  }
+}
+
+function requestFirstPage({ clock, deliver, sent }: ClusteredFixture): void {
+  sent.length = 0
+  deliver({ kind: 'load', id: 1, from: 0 })
+  clock.pass(0)
+}
+
+test('a loading peer gets all failed checks in small messages, before the first page', async () => {
+  const hosts = Array.from({ length: 100 }, (_, i) => instance(i, { kind: 'persistent', ...DEAD }))
+  const fixture = await startClustered()
+  using _member = fixture.member
+  becomeStable(fixture)
+  put(fixture.member, hosts, 'checks_failed')
+  put(fixture.member, [instance(100, { kind: 'persistent' })], 'checks_passed')
+  requestFirstPage(fixture)
+  const { sent } = fixture
+  expect(ofKind(sent.slice(-1), 'page')).toHaveLength(1)
+  expect(ofKind(sent, 'found').flatMap(({ found }) => found)).toHaveLength(2_000)
+  expect(Math.max(...sent.map(({ length }) => length))).toBeLessThan(16_384)
+})
+
+test('a member without a majority keeps its failed checks to itself', async () => {
+  const fixture = await startClustered()
+  using _member = fixture.member
+  fixture.clock.pass(15_000)
+  put(fixture.member, [{ ...HOST, ...DEAD }], 'checks_failed')
+  requestFirstPage(fixture)
+  expect(ofKind(fixture.sent, 'page')).toHaveLength(1)
+  expect(ofKind(fixture.sent, 'found')).toEqual([])
+})
+
+test("a peer's failure from disk is passed on only after its owner has repeated it", async () => {
+  const fixture = await startClustered()
+  using member = fixture.member
+  becomeStable(fixture)
+  put(member, [{ ...HOST, ...DEAD }], 'restored')
+  const theirs = SERVICES.filter((service) => member.cluster?.membership.isOwner(service) === false)
+  const paths = new Set(theirs.map((service) => instanceRecordKey(service, HOST.key)))
+  const countSent = () => {
+    requestFirstPage(fixture)
+    const results = ofKind(fixture.sent, 'found').flatMap(({ found }) => found)
+    return results.filter(({ path }) => paths.has(path)).length
+  }
+  expect(countSent()).toBe(0)
+  fixture.deliver(resultsOf(DOWN, 1))
+  expect(countSent()).toBe(paths.size)
+  expect(paths.size).toBeGreaterThan(0)
+})
+
+test.each<[string, ReportedCheck['state'][], boolean]>([
+  ['a failure', [DOWN], false],
+  ['a failure and a recovery', [DOWN, UP], true],
+])('a starting member that hears of %s applies it to any service', async (_, states, isHealthy) => {
+  const sent: Uint8Array[] = []
+  let listener: Parameters<Peers['listen']>[0] | undefined
+  const peers: Peers = {
+    self: parseMemberName('a'),
+    others: [OTHER],
+    members: [],
+    send: (_to, message) => sent.push(message) > 0,
+    listen: (take) => {
+      listener = take
+      return new DisposableStack()
+    },
+  }
+  const deliver = (message: DistroMessage) => listener?.(OTHER, encodeDistroMessage(message))
+  using member = memberAmong(peers, new SimClock()).member
+  const started = member.start()
+  await eventually(() => expect(ofKind(sent, 'load')).toHaveLength(1))
+  put(member, [HOST], 'restored')
+  for (const [at, state] of states.entries()) deliver(resultsOf(state, at))
+  const id = ofKind(sent, 'load')[0]?.id ?? NaN
+  const sender = { start: 1, isSynced: true, hasHeartbeats: true }
+  deliver({ kind: 'page', id, from: 0, next: RECORD_POSITIONS, ...sender, records: [] })
+  await started
+
+  const owners = SERVICES.map((service) => member.cluster?.membership.ownerOf(service))
+  expect(new Set(owners).size).toBe(2)
+  const health = SERVICES.map((service) => member.registry.find(service, HOST.key)?.healthy)
+  expect(health).toEqual(SERVICES.map(() => isHealthy))
+})

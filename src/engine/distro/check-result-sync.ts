@@ -41,6 +41,8 @@ const LOAD_MESSAGES_MAX = 100
 
 type CheckResultMessage = Extract<DistroMessage, { readonly kind: 'found' }>
 
+type DeferredResult = ReportedCheck & Pick<CheckResultMessage, 'origin' | 'at'>
+
 /**
  * Replicates health check results between cluster members. The member that owns a service checks
  * its instances and sends each change immediately. It also periodically sends the full list of
@@ -56,7 +58,9 @@ export class CheckResultSync {
   readonly #down = new Map<string, DownInstance>()
   readonly #changed = new Map<string, InstanceRef>()
   /** The latest result of each instance that peers have sent during this member's load. */
-  readonly #deferred = new Map<string, ReportedCheck>()
+  readonly #deferred = new Map<string, DeferredResult>()
+  /** The peers that have been sent the known failures over their current connection. */
+  readonly #informed = new Set<MemberName>()
   /**
    * For each peer, the timestamp of its latest check report and the indexes of that report's
    * messages received so far.
@@ -133,8 +137,8 @@ export class CheckResultSync {
    * Returns the failed checks of all services, for a peer that begins to load. Returns nothing
    * without a stable majority, because the failures may then be this member's own.
    */
-  knownFailures(): readonly CheckResultMessage[] {
-    if (!this.#deps.state.may('speak_for_cluster')) return []
+  failuresFor(peer: MemberName): readonly CheckResultMessage[] {
+    if (this.#informed.has(peer) || !this.#deps.state.may('speak_for_cluster')) return []
     const batches: ReportedCheck[][] = []
     let length = Infinity
     for (const [path, target] of this.#down) {
@@ -150,8 +154,14 @@ export class CheckResultSync {
       length += resultLength
     }
     if (batches.length === 0) return []
-    const stamp = this.#stamp()
-    return batches.map((found, part) => ({ kind: 'found', ...stamp, part, parts: 0, found }))
+    this.#informed.add(peer)
+    const { origin, at } = this.#stamp()
+    return batches.map((found, part) => ({ kind: 'found', origin, at, part, parts: 0, found }))
+  }
+
+  /** Records a new connection, whose peer may have restarted or lost messages. */
+  onConnect(peer: MemberName): void {
+    this.#informed.delete(peer)
   }
 
   /** Returns false if the instance may have recovered while this member was down or cut off. */
@@ -165,10 +175,18 @@ export class CheckResultSync {
    * Keeps the results that arrive during the first load, because their instances may follow in a
    * later page. After a stall, results are dropped, because they may have been queued for long.
    */
-  defer({ found }: CheckResultMessage): void {
-    if (this.#deps.state.current.loadCause !== 'start') return
-    for (const result of found)
-      if (result.state !== UNKNOWN) this.#deferred.set(result.path, result)
+  defer({ origin, at, found }: CheckResultMessage): void {
+    if (!this.#isStarting) return
+    for (const result of found) {
+      const last = this.#deferred.get(result.path)
+      // A small message can overtake a large one.
+      if (result.state === UNKNOWN || (last?.origin === origin && last.at > at)) continue
+      this.#deferred.set(result.path, { ...result, origin, at })
+    }
+  }
+
+  get #isStarting(): boolean {
+    return this.#deps.state.current.loadCause === 'start'
   }
 
   /**
@@ -176,6 +194,7 @@ export class CheckResultSync {
    * have changed since. This member's own unsent results take precedence.
    */
   applyDeferred(): void {
+    if (!this.#isStarting) this.#deferred.clear()
     const changes: RegistryChange[] = []
     for (const { path, stamp, state, failure } of this.#deferred.values()) {
       const target = readInstanceKey(path)

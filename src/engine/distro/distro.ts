@@ -115,7 +115,10 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
       }
       this.#timers.push(clock.every(millis(ms), onTimer))
     }
-    const onConnect = (name: MemberName): void => this.#loader.onConnect(name)
+    const onConnect = (name: MemberName): void => {
+      this.#checkResults.onConnect(name)
+      this.#loader.onConnect(name)
+    }
     this.#timers.push(peers.listen((from, bytes) => this.#onMessage(from, bytes), onConnect))
     every(REPORT_INTERVAL_MS, () => this.#report())
     every(ANTI_ENTROPY_MS, () => this.#sendDigest())
@@ -396,7 +399,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
       const hasHeartbeats =
         knowsLiveness(state.current, health.now) && state.may('speak_for_cluster')
       const sender = { start: self.start, isSynced: state.may('vouch_for_records'), hasHeartbeats }
-      const failures = message.from === 0 ? this.#checkResults.knownFailures() : []
+      const failures = message.from === 0 ? this.#checkResults.failuresFor(from) : []
       for (const batch of failures) this.#send(from, batch)
       this.#send(from, SnapshotLoader.buildPage(this.records, message, sender))
     } else if (this.isReady) this.antiEntropy.onMessage(from, message)

@@ -63,6 +63,11 @@ test('a loading peer gets all failed checks in small messages, before the first 
   expect(ofKind(sent.slice(-1), 'page')).toHaveLength(1)
   expect(ofKind(sent, 'found').flatMap(({ found }) => found)).toHaveLength(2_000)
   expect(Math.max(...sent.map(({ length }) => length))).toBeLessThan(16_384)
+
+  fixture.clock.pass(1_000)
+  requestFirstPage(fixture)
+  expect(ofKind(sent, 'page')).toHaveLength(1)
+  expect(ofKind(sent, 'found')).toEqual([])
 })
 
 test('a member without a majority keeps its failed checks to itself', async () => {
@@ -93,35 +98,39 @@ test("a peer's failure from disk is passed on only after its owner has repeated 
   expect(paths.size).toBeGreaterThan(0)
 })
 
-test.each<[string, ReportedCheck['state'][], boolean]>([
-  ['a failure', [DOWN], false],
-  ['a failure and a recovery', [DOWN, UP], true],
-])('a starting member that hears of %s applies it to any service', async (_, states, isHealthy) => {
-  const sent: Uint8Array[] = []
-  let listener: Parameters<Peers['listen']>[0] | undefined
-  const peers: Peers = {
-    self: parseMemberName('a'),
-    others: [OTHER],
-    members: [],
-    send: (_to, message) => sent.push(message) > 0,
-    listen: (take) => {
-      listener = take
-      return new DisposableStack()
-    },
-  }
-  const deliver = (message: DistroMessage) => listener?.(OTHER, encodeDistroMessage(message))
-  using member = memberAmong(peers, new SimClock()).member
-  const started = member.start()
-  await eventually(() => expect(ofKind(sent, 'load')).toHaveLength(1))
-  put(member, [HOST], 'restored')
-  for (const [at, state] of states.entries()) deliver(resultsOf(state, at))
-  const id = ofKind(sent, 'load')[0]?.id ?? NaN
-  const sender = { start: 1, isSynced: true, hasHeartbeats: true }
-  deliver({ kind: 'page', id, from: 0, next: RECORD_POSITIONS, ...sender, records: [] })
-  await started
+test.each([
+  ['a failure', [resultsOf(DOWN, 1)], false],
+  ['a failure and a recovery', [resultsOf(DOWN, 1), resultsOf(UP, 2)], true],
+  ['a recovery that overtook a failure', [resultsOf(UP, 2), resultsOf(DOWN, 1)], true],
+])(
+  'a starting member that hears of %s applies it to any service',
+  async (_, messages, isHealthy) => {
+    const sent: Uint8Array[] = []
+    let listener: Parameters<Peers['listen']>[0] | undefined
+    const peers: Peers = {
+      self: parseMemberName('a'),
+      others: [OTHER],
+      members: [],
+      send: (_to, message) => sent.push(message) > 0,
+      listen: (take) => {
+        listener = take
+        return new DisposableStack()
+      },
+    }
+    const deliver = (message: DistroMessage) => listener?.(OTHER, encodeDistroMessage(message))
+    using member = memberAmong(peers, new SimClock()).member
+    const started = member.start()
+    await eventually(() => expect(ofKind(sent, 'load')).toHaveLength(1))
+    put(member, [HOST], 'restored')
+    for (const message of messages) deliver(message)
+    const id = ofKind(sent, 'load')[0]?.id ?? NaN
+    const sender = { start: 1, isSynced: true, hasHeartbeats: true }
+    deliver({ kind: 'page', id, from: 0, next: RECORD_POSITIONS, ...sender, records: [] })
+    await started
 
-  const owners = SERVICES.map((service) => member.cluster?.membership.ownerOf(service))
-  expect(new Set(owners).size).toBe(2)
-  const health = SERVICES.map((service) => member.registry.find(service, HOST.key)?.healthy)
-  expect(health).toEqual(SERVICES.map(() => isHealthy))
-})
+    const owners = SERVICES.map((service) => member.cluster?.membership.ownerOf(service))
+    expect(new Set(owners).size).toBe(2)
+    const health = SERVICES.map((service) => member.registry.find(service, HOST.key)?.healthy)
+    expect(health).toEqual(SERVICES.map(() => isHealthy))
+  },
+)

@@ -368,7 +368,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a late disconnect removes instances that the client has re-registered',
-    seed: 2,
+    seed: 133,
     file: CONNECTIONS,
     find: 'if (before?.connection !== connection) return undefined',
     put: 'if (before === undefined) return undefined',

@@ -32,6 +32,7 @@ import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
 import { memberPaths } from '../../../../src/app/cluster/member-paths.ts'
 import { readPlan, withSources } from '../../../../src/app/cli/cluster/member-files/saved-plan.ts'
 import { requireAuthority } from '../../../../src/app/cli/cluster/ca-files.ts'
+import { surveyPeers } from '../../../../src/app/server/peer-survey.ts'
 
 const NOW = new Date()
 const THREE = ['a=10.0.0.1', 'b=10.0.0.2', 'c=10.0.0.3']
@@ -162,6 +163,24 @@ describe('a host', () => {
     if (file === undefined) throw new Error('no b')
     // 127.0.0.1 belongs to another member.
     expect(becomeMember(file, home).changes).toContain('server.listen = ["127.0.0.2"]')
+  })
+
+  test.each([
+    ['a voter', undefined, true],
+    ['still joining', 1, false],
+  ])('takes silent peers for dead only if it votes: %s', async (_, joiningSince, isAlone) => {
+    const members = membersOf(['a=127.0.77.1', 'b=127.0.77.2', 'c=127.0.77.3'])
+    const file = (await createFiles(members)).get('b')
+    if (file === undefined) throw new Error('no b')
+    Object.assign(file.voters[1] ?? {}, { joiningSince })
+    becomeMember(file, home)
+    const context = { env: {}, host: { name: 'vm1', cores: 4 }, baseDir: dir, listDirectory }
+    const build = { version: '0', node: '26', platform: 'x' }
+    const argv = ['--config', home.file, `--server.data-dir=${home.dataDir}`]
+    const readFile = () => readFileSync(home.file, 'utf8')
+    const command = readCommand({ argv, build, ...context, readFile })
+    if (command.kind !== 'serve') throw new Error(JSON.stringify(command))
+    expect(await surveyPeers(command.settings)).toEqual({ isAlone })
   })
 
   test('stores private keys readable only by their owner', async () => {

@@ -92,7 +92,8 @@ test.skipIf(!hasEtcd)(
     const isFull = async () => buildRaftView(await readRaftStatus(access)).isFull
     expect(await isFull()).toBe(false)
     const fill = async () => {
-      for (let i = 0; i < 20; i++) await client.call(TXN, put(`${i}`, 'x'.repeat(200_000)))
+      // etcd measures its size only every 100 ms, and accepts any number of writes meanwhile.
+      for (let i = 0; i < 1_000; i++) await client.call(TXN, put(`${i}`, 'x'.repeat(200_000)))
     }
     await expect(fill()).rejects.toThrow('space exceeded')
     expect(await isFull()).toBe(true)

@@ -29,21 +29,27 @@ test('bytes for a slow client never overtake those that the socket has queued', 
     return length
   }
   const unsent = { hold: () => undefined, release: () => undefined } as unknown as UnsentBytes
-  let isLastSent = false
+  let written = 0
+  let markAt: number | undefined
   const writer = new SocketWriter(socket, false, unsent, () => {
-    if (isLastSent) return
-    isLastSent = true
-    // The kernel gains space while the stream still holds the third write.
+    if (markAt !== undefined) return
+    markAt = written
+    // The kernel gains space while the stream still holds the third write, unless the kernel's
+    // buffers have grown enough to take the second one early.
     read()
     writer.write(Buffer.from('!'))
   })
   const readBeyond = async (position: number): Promise<void> => {
     while (read() <= position) await new Promise((resolve) => setImmediate(resolve))
   }
-  writer.write(Buffer.alloc(LARGE))
-  writer.write(Buffer.alloc(LARGE))
+  const writeLarge = (): void => {
+    written += LARGE
+    writer.write(Buffer.alloc(LARGE))
+  }
+  writeLarge()
+  writeLarge()
   await readBeyond(LARGE)
-  writer.write(Buffer.alloc(LARGE))
+  writeLarge()
   await readBeyond(3 * LARGE)
-  expect(received.indexOf('!')).toBe(3 * LARGE)
+  expect(received.indexOf('!')).toBe(markAt)
 })

@@ -99,9 +99,12 @@ export class ConnectedClients {
     member.connections.close(connection, reason)
     const changed = this.#sim.moment()
     const waitMs = reason === 'disconnected' ? CLOSED_MS : LOST_MS
-    for (const entry of this.#instances.values()) {
+    for (const [key, entry] of this.#instances) {
       if (entry.connection !== connection) continue
-      Object.assign(entry, { connection: undefined, changed, isDown: true, waitMs })
+      // Another open connection may hold the address. `cluster/shared.ts` judges which one must.
+      const listed = serviceOf(member)?.instances.get(key)?.connection
+      if (listed !== undefined && this.#open.has(listed)) entry.connection = listed
+      else Object.assign(entry, { connection: undefined, changed, isDown: true, waitMs })
     }
   }
 

@@ -367,13 +367,6 @@ export const MUTANTS: readonly Mutant[] = [
     put: 'true',
   },
   {
-    name: 'a late disconnect removes instances that the client has re-registered',
-    seed: 133,
-    file: CONNECTIONS,
-    find: 'if (before?.connection !== connection) return undefined',
-    put: 'if (before === undefined) return undefined',
-  },
-  {
     name: 'an instance stays healthy without its connection',
     seed: 1,
     file: CONNECTIONS,

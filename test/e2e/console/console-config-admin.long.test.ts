@@ -259,6 +259,7 @@ describe.skipIf(!HAS_CHROMIUM)('config administration (skipped without Chromium)
       await dialog.getByLabel('Type production to confirm').fill('production')
       await submit(page, 'Delete')
       await page.getByText(`It stays listed as ${PRODUCTION.id}`).waitFor()
+      await dialog.waitFor({ state: 'hidden' })
 
       await page.goto(`${server.url}/#/people`)
       await click(page, 'Enable authentication…')

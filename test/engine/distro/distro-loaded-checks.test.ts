@@ -3,10 +3,12 @@ import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import {
   DOWN,
   encodeDistroMessage,
+  UNKNOWN,
   UP,
   type DistroMessage,
   type ReportedCheck,
 } from '../../../src/core/distro/messages.ts'
+import type { MemberAction } from '../../../src/core/cluster/member-state.ts'
 import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import type { PutReason } from '../../../src/core/registry/changes.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
@@ -37,9 +39,12 @@ function resultsOf(state: ReportedCheck['state'], at: number): DistroMessage {
   return { kind: 'found', origin: OTHER, at, part: 0, parts: 0, found }
 }
 
-function becomeStable({ member, clock, deliver }: ClusteredFixture): void {
+function becomeStable(
+  { member, clock, deliver }: ClusteredFixture,
+  until: MemberAction = 'speak_for_cluster',
+): void {
   const lists = { members: [], heartbeats: [], decisions: [] }
-  for (let sequence = 1; member.cluster?.state.may('speak_for_cluster') !== true; sequence++) {
+  for (let sequence = 1; member.cluster?.state.may(until) !== true; sequence++) {
     deliver({ kind: 'report', origin: OTHER, start: 1, sequence, latest: 0, ...lists })
     clock.pass(2_000)
   }
@@ -96,6 +101,22 @@ test("a peer's failure from disk is passed on only after its owner has repeated 
   fixture.deliver(resultsOf(DOWN, 1))
   expect(countSent()).toBe(paths.size)
   expect(paths.size).toBeGreaterThan(0)
+})
+
+test("after a change of owners, a peer's failure from disk is listed as unknown", async () => {
+  const fixture = await startClustered()
+  const { clock, sent } = fixture
+  using member = fixture.member
+  becomeStable(fixture, 'list_check_results')
+  put(member, [{ ...HOST, ...DEAD }], 'restored')
+  member.cluster?.state.apply({ kind: 'owners_changed', leftAt: -Infinity })
+  sent.length = 0
+  clock.pass(1_000)
+  const listed = ofKind(sent, 'found').findLast(({ parts }) => parts > 0)?.found ?? []
+  const states = new Map(listed.map(({ path, state }) => [path, state]))
+  const theirs = SERVICES.filter((service) => member.cluster?.membership.isOwner(service) === false)
+  const reported = theirs.map((service) => states.get(instanceRecordKey(service, HOST.key)))
+  expect(new Set(reported)).toEqual(new Set([UNKNOWN]))
 })
 
 test.each([

@@ -70,6 +70,11 @@ export function systemErrorCode(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : String(error)
 }
 
+/** Returns true if a system call has failed for lack of descriptors or kernel memory. */
+export function isResourceShortage(error: unknown): boolean {
+  return ['EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS'].includes(systemErrorCode(error))
+}
+
 /** Creates an `invalid_argument` error. */
 export function invalid(message: string): CairnError {
   return new CairnError('invalid_argument', message)

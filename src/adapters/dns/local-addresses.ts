@@ -1,10 +1,25 @@
-import { networkInterfaces } from 'node:os'
+import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os'
 
 /**
  * Addresses on which systemd-resolved's stub resolver already occupies port 53. They are left out
  * when a wildcard listen address is expanded.
  */
 export const RESOLVED_STUBS: ReadonlySet<string> = new Set(['127.0.0.53', '127.0.0.54'])
+
+let lastAddresses: readonly NetworkInterfaceInfo[] | undefined
+
+/**
+ * Returns the addresses of the host's interfaces. Reading them takes a socket, so the previous
+ * result stands in while the process has no free descriptor. Throws if there is no previous result.
+ */
+export function readInterfaceAddresses(): readonly NetworkInterfaceInfo[] {
+  try {
+    lastAddresses = Object.values(networkInterfaces()).flatMap((infos) => infos ?? [])
+  } catch (error) {
+    if (lastAddresses === undefined) throw error
+  }
+  return lastAddresses
+}
 
 /**
  * Expands wildcards to all local addresses of their family, because a response must come from the
@@ -25,8 +40,7 @@ export function hasWildcard(listen: readonly string[]): boolean {
 }
 
 function listLocalAddresses(): readonly string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((infos) => infos ?? [])
+  return readInterfaceAddresses()
     .map((info) => info.address)
     .filter((address) => !address.startsWith('fe80:') && !RESOLVED_STUBS.has(address))
 }
@@ -44,7 +58,7 @@ export function localNets(): readonly number[] {
 
 /** Returns the networks in which the host has an address, except loopback, in CIDR notation. */
 export function attachedNets(): readonly string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((infos) => infos ?? [])
-    .flatMap(({ internal, cidr }) => (internal || cidr === null ? [] : [cidr]))
+  return readInterfaceAddresses().flatMap(({ internal, cidr }) =>
+    internal || cidr === null ? [] : [cidr],
+  )
 }

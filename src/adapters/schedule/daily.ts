@@ -13,13 +13,13 @@ const CHECK_INTERVAL_MS = 5 * 60_000
 /**
  * Calls `run` every day at `time`, passing the scheduled time. A backup timer covers the runs that
  * node-cron skips: runs more than a second late, and runs at a time that daylight saving omits.
- * node-cron is loaded lazily, after startup.
+ * node-cron is loaded lazily, after startup. If that fails, the backup timer starts every run.
  */
 export async function scheduleDaily(
   time: TimeOfDay,
   run: (due: Date) => void,
 ): Promise<Disposable> {
-  const { schedule } = await import('node-cron')
+  const cron = await import('node-cron').catch(() => undefined)
   let last = lastDue(time, new Date())
   const check = (): void => {
     const due = lastDue(time, new Date())
@@ -29,12 +29,12 @@ export async function scheduleDaily(
     if (isNew) run(due)
   }
   const options = { suppressMissedWarning: true }
-  const task = schedule(`${time.minute} ${time.hour} * * *`, check, options)
+  const task = cron?.schedule(`${time.minute} ${time.hour} * * *`, check, options)
   const timer = setInterval(check, CHECK_INTERVAL_MS)
   return {
     [Symbol.dispose]: () => {
       clearInterval(timer)
-      void task.destroy()
+      void task?.destroy()
     },
   }
 }

@@ -1,5 +1,6 @@
-import { statfsSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { readDiskSpace } from '../files/disk-space.ts'
 import type { MessagePort } from 'node:worker_threads'
 import { unreachable } from '../../kernel/assert.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -147,8 +148,7 @@ export class StorageThread {
     this.counts.isFull = true
     this.#onFull(true)
     this.#spaceTimer = setInterval(() => {
-      const { bavail, bsize } = statfsSync(dirname(this.#path))
-      if (bavail * bsize < FREE_BYTES_MIN) return
+      if ((readDiskSpace(dirname(this.#path))?.freeBytes ?? 0) < FREE_BYTES_MIN) return
       clearInterval(this.#spaceTimer)
       this.counts.isFull = false
       this.#onFull(false)

@@ -1,7 +1,7 @@
 /** What the server and the supervisor of keepalived share. */
-import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { readInterfaceAddresses } from '../../adapters/dns/local-addresses.ts'
 import type { MemberSettings } from './member-paths.ts'
 
 /** Twice the time that VRRP needs to replace a holder that has lowered its priority. */
@@ -31,9 +31,7 @@ export function floatingSocketPath({ server }: MemberSettings): string {
 }
 
 export function holdsAddress(address: string): boolean {
-  return Object.values(networkInterfaces()).some((infos = []) => {
-    return infos.some((info) => info.address === address)
-  })
+  return readInterfaceAddresses().some((info) => info.address === address)
 }
 
 /** Waits until another member has taken the address. Gives up if none does. */

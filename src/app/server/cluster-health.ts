@@ -11,7 +11,7 @@ import { findUpstreamFaults, type ServerFault } from '../../core/cluster/server-
 import { listPeersLastSeen } from '../../engine/views/peer-last-seen.ts'
 import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { millis } from '../../kernel/brand.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, isResourceShortage } from '../../kernel/errors.ts'
 import { isReplacingCa, readMemberAuthority } from '../cluster/member-certificates.ts'
 import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -41,6 +41,7 @@ export class ClusterHealthMonitor {
   readonly #reports: ClusterAggregator<MemberReport>
   #latest: ClusterAssessment | undefined
   #refreshing: Promise<unknown> | undefined
+  #caState: MemberReport['ca'] = 'ready'
   #upstreamFaults: readonly ServerFault[] = []
 
   constructor(deps: ClusterHealthDeps, view: Pick<ClusterView, 'members'>) {
@@ -76,7 +77,7 @@ export class ClusterHealthMonitor {
     const { raft: reader, clock, settings, engine, storage } = this.#deps
     const [raft, { said }, services] = await Promise.all([
       reader.read(),
-      this.#waitBriefly(this.#readUpstreams().catch(ignoreCoded)).then(() =>
+      this.#waitBriefly(this.#readUpstreams().catch(ignoreExpected)).then(() =>
         this.#reports.collect(),
       ),
       engine.serviceFacts.read(),
@@ -95,7 +96,7 @@ export class ClusterHealthMonitor {
 
   #refresh(): Promise<unknown> {
     this.#refreshing ??= this.read()
-      .catch(ignoreCoded)
+      .catch(ignoreExpected)
       .finally(() => (this.#refreshing = undefined))
     return this.#refreshing
   }
@@ -123,13 +124,14 @@ export class ClusterHealthMonitor {
   #report(): MemberReport {
     const { settings, storage, sharedSettings } = this.#deps
     const store = storage.shared?.store.stats()
+    this.#caState = readCaState(settings) ?? this.#caState
     return {
       name: settings.server.name,
       canWrite: store?.isReachable ?? true,
       isDataLost: store?.isDataLost ?? false,
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: this.#certificates(),
-      ca: readCaState(settings),
+      ca: this.#caState,
       floating: this.#deps.floating?.report(),
       faults: [...readLocalFaults(this.#deps), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),
@@ -157,19 +159,22 @@ function startOf(pem: string | undefined, endsAt: number, settings: Settings): n
   return new X509Certificate(pem).validFromDate.getTime()
 }
 
-function readCaState(settings: Settings): MemberReport['ca'] {
+/** Returns undefined if the process cannot open any file now. */
+function readCaState(settings: Settings): MemberReport['ca'] | undefined {
   if (managedMember(settings) === undefined) return 'external'
   const paths = memberPaths(settings.server.dataDir)
   try {
     if (isReplacingCa(paths)) return 'replacing'
     return readMemberAuthority(paths) === undefined ? 'missing_key' : 'ready'
-  } catch {
+  } catch (error) {
+    if (isResourceShortage(error)) return undefined
     // A member with unreadable or damaged files cannot issue certificates either.
     return 'missing_key'
   }
 }
 
-/** Ignores an expected failure, such as too many queries in progress. */
-function ignoreCoded(error: unknown): void {
-  if (!(error instanceof CairnError)) throw error
+/** Ignores an expected failure, such as too many queries in progress or a failed system call. */
+function ignoreExpected(error: unknown): void {
+  const isSystemError = error instanceof Error && 'syscall' in error
+  if (!(error instanceof CairnError) && !isSystemError) throw error
 }

@@ -1,4 +1,4 @@
-import { statfsSync } from 'node:fs'
+import { readDiskSpace } from '../../adapters/files/disk-space.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock } from '../../engine/ports.ts'
@@ -51,11 +51,10 @@ function readLocalStats(
   { server }: Settings,
   expiries: CertificateExpiries,
 ): Pick<HostSample, 'startedAt' | 'freeBytes' | 'certificateEndsAt'> {
-  const { bavail, bsize } = statfsSync(server.dataDir)
   const ends = Object.values(expiries).map((seconds) => seconds * 1_000)
   return {
     startedAt: Math.round(Date.now() - performance.now()),
-    freeBytes: bavail * bsize,
+    freeBytes: readDiskSpace(server.dataDir)?.freeBytes ?? null,
     certificateEndsAt: ends.length === 0 ? null : Math.min(...ends),
   }
 }

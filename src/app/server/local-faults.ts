@@ -1,5 +1,6 @@
-import { existsSync, statfsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { readDiskSpace } from '../../adapters/files/disk-space.ts'
 import {
   findCrashFaults,
   findDiskFaults,
@@ -31,7 +32,8 @@ export function* readLocalFaults(sources: FaultSources): Iterable<ServerFault> {
   const { settings, engine, clock, storage, backups, zones } = sources
   const path = resolve(settings.server.dataDir)
   const hasFailedWrite = storage.read().some(([, { counts }]) => counts.isFull)
-  yield* findDiskFaults({ path, hasFailedWrite, ...readDiskSpace(path) })
+  const space = readDiskSpace(path) ?? { freeBytes: 0, totalBytes: 0 }
+  yield* findDiskFaults({ path, hasFailedWrite, ...space })
   if (storage.shared?.replica.isBlocked === true) yield serverFault('member_outdated', path)
   for (const { member, addresses } of sources.peers?.duplicates.list() ?? [])
     yield serverFault('member_duplicated', member, addresses)
@@ -48,16 +50,6 @@ export function* readLocalFaults(sources: FaultSources): Iterable<ServerFault> {
   for (const { name, fault, waiting } of engine.notifier?.stats ?? []) {
     // An empty queue means that another member has delivered the notifications.
     if (fault !== undefined && waiting > 0) yield serverFault('webhook_failing', name, fault.text)
-  }
-}
-
-/** Returns zeros if the file system does not tell. */
-function readDiskSpace(path: string): { freeBytes: number; totalBytes: number } {
-  try {
-    const { bavail, blocks, bsize } = statfsSync(path)
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
-  } catch {
-    return { freeBytes: 0, totalBytes: 0 }
   }
 }
 

@@ -24,8 +24,8 @@ export interface HostStats {
   /** The member name, or '' in standalone mode. */
   readonly name: string
   readonly startedAt: number
-  /** Free bytes on the disk that holds the member's data. */
-  readonly freeBytes: number
+  /** Free bytes on the disk that holds the member's data. Null if they are unknown. */
+  readonly freeBytes: number | null
   /** Earliest expiry of the member's certificates. Null if it has none. */
   readonly certificateEndsAt: number | null
   /** Recent DNS response rate. Null if the member has just started or does not report it. */
@@ -130,7 +130,7 @@ export class HostStatsView {
 
 function parseHostStats(text: string): HostStats {
   const json = asObject(JSON.parse(text))
-  const { name, startedAt, freeBytes, owned, hears } = json
+  const { name, startedAt, owned, hears } = json
   const numberOf = (field: keyof HostSample): number | null => {
     const value = json[field]
     return typeof value === 'number' ? value : null
@@ -138,7 +138,7 @@ function parseHostStats(text: string): HostStats {
   return {
     name: String(name),
     startedAt: Number(startedAt),
-    freeBytes: Number(freeBytes),
+    freeBytes: numberOf('freeBytes'),
     certificateEndsAt: numberOf('certificateEndsAt'),
     answersPerSecond: numberOf('answersPerSecond'),
     clients: numberOf('clients'),

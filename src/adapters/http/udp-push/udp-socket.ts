@@ -83,8 +83,12 @@ export class UdpPushSocket implements Disposable {
     const [address = ''] = own.length === 1 ? own : [family === 'udp4' ? '0.0.0.0' : '::']
     const socket = createSocket({ type: family, ipv6Only: family === 'udp6' })
     this.#sockets.set(family, socket)
-    // If binding fails, no acknowledgements arrive and clients fall back to polling.
-    socket.on('error', ignore)
+    // After a failed bind, Node would bind the next push to all addresses. So start again.
+    socket.on('error', () => {
+      if (this.#sockets.get(family) !== socket) return
+      this.#sockets.delete(family)
+      socket.close()
+    })
     socket.on('message', (bytes, { address: from, port }) => {
       const id = bytes.length > ACK_BYTES_MAX ? undefined : parseAck(bytes.toString('latin1'))
       if (id !== undefined) this.#settle(keyOf(id, { ip: from, port }), true)

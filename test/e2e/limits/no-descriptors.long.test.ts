@@ -1,0 +1,32 @@
+import { execFileSync } from 'node:child_process'
+import { expect, test } from 'vitest'
+import { DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
+import { eventually, TestServer } from '../../support/server.ts'
+
+test.runIf(process.platform === 'linux')(
+  'a server without a free descriptor keeps answering and expiring, and recovers',
+  async () => {
+    await using server = await TestServer.start({ flags: ['--dns.fail-open=false'] })
+    using dns = new DnsClient(server.dns)
+    const register = async (query: string): Promise<void> => {
+      const url = `${server.url}/nacos/v1/ns/instance?serviceName=shop&port=80&${query}`
+      expect((await sendRequest(url, { method: 'POST' })).status).toBe(200)
+    }
+    const limitDescriptors = (count: number): void => {
+      execFileSync('prlimit', [`--pid=${server.pid}`, `--nofile=${count}:`])
+    }
+    await register('ip=127.0.0.3')
+    expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
+    limitDescriptors(3)
+    // The lease outlasts the periods of the background jobs, and the delayed start of daily ones.
+    await eventually(async () => {
+      if (server.log.some(({ event }) => event === 'process_failed')) return
+      expect((await dns.query('_all.shop.nacos', 'A', 1_000)).answers).toEqual([])
+    })
+    expect(server.log.filter(({ event }) => /^process_failed$|_died$/.test(event))).toEqual([])
+    limitDescriptors(1_024)
+    await register('ip=127.0.0.4')
+    expect(await dns.addresses('_all.shop.nacos')).toContain('127.0.0.4')
+  },
+)

@@ -28,7 +28,8 @@ export class SimRandom {
     return min + Math.floor(this.#rng.f64() * (max - min + 1))
   }
 
-  pick<T>(choices: readonly [T, ...T[]]): T {
-    return choices[this.between(0, choices.length - 1)] ?? choices[0]
+  pick<T>(choices: readonly T[]): T {
+    if (choices.length === 0) throw new Error('nothing to pick')
+    return (choices[this.between(0, choices.length - 1)] ?? choices[0]) as T
   }
 }

@@ -1,19 +1,23 @@
 import { findService } from '../../../src/core/registry/state.ts'
-import type { CheckedInstance } from './checked-instance.ts'
+import { decisionMs, type CheckedInstance } from './checked-instance.ts'
 import type { SimHost } from './host.ts'
 import { NOT_CHECKED, type InvariantResult } from './view.ts'
 
 /** Seconds for an ownership handover, three checks and propagation. */
 const SETTLED = 60
+/** Seconds for which the result of an earlier check may still be on its way. */
+const IN_FLIGHT = 15
 
 interface Seen {
   readonly boot: number
   readonly isHealthy: boolean | undefined
+  /** When the member last turned the instance unhealthy. */
+  readonly fellAt: number | undefined
 }
 
 /**
  * Checks that health results reach all members, and that a member's death marks no healthy instance
- * down.
+ * down. With a drawn check, no member may revive an instance that is still down.
  */
 export class CheckedHealth {
   readonly #seen = new Map<string, Seen>()
@@ -28,15 +32,22 @@ export class CheckedHealth {
     now: number,
     calm: number,
   ): InvariantResult {
-    const { ref, instance, isWell, since } = target
+    const { ref, instance, isWell, since, check } = target
     const service = member && findService(member.registry.snapshot, ref)
     const isHealthy = service?.instances.get(instance.key)?.healthy
     const id = `${name} ${instance.ip}`
     const before = this.#seen.get(id)
-    this.#seen.set(id, { boot, isHealthy })
-    const isKnown = Math.min(now - since, calm) > SETTLED
-    const wasHealthy = before?.boot === boot && before.isHealthy === true
-    const isKept = wasHealthy && isWell && now - since > SETTLED
+    const last = before?.boot === boot ? before : undefined
+    const fellAt = last?.isHealthy === true && isHealthy === false ? now : last?.fellAt
+    this.#seen.set(id, { boot, isHealthy, fellAt })
+    const hasNoticed = !isWell && fellAt !== undefined && fellAt > since && now - since > IN_FLIGHT
+    if (check !== undefined && hasNoticed && last?.isHealthy === false && isHealthy === true) {
+      const wrong = `${instance.ip} has been down since ${since.toFixed(1)} s, but ${name} revived it`
+      return { isReal: true, wrong }
+    }
+    const settled = SETTLED + decisionMs(check) / 1_000
+    const isKnown = Math.min(now - since, calm) > settled
+    const isKept = last?.isHealthy === true && isWell && now - since > settled
     if (!isKnown && !isKept) return NOT_CHECKED
     const isWrong = isKnown && isHealthy !== isWell
     if (!isWrong && (!isKept || isHealthy === true)) return { isReal: true }

@@ -3,7 +3,7 @@ import { SimRandom } from '../random.ts'
 import type { ClusterClient } from './client.ts'
 import type { SimHost } from './host.ts'
 import type { ClusterInvariants } from './invariants.ts'
-import { toggleHealth } from './checked-instance.ts'
+import { decisionMs, drawCheck, toggleHealth } from './checked-instance.ts'
 import { ClusterSimulation } from './simulation.ts'
 
 /** The fault types of a cluster run. Each seed enables a random subset. */
@@ -33,6 +33,9 @@ export type Fault = (typeof FAULTS)[number]
 /** The original fault types. Older regression seeds are replayed with only these. */
 export const FIRST_FAULTS: readonly Fault[] = FAULTS.slice(0, FAULTS.indexOf('late-beats'))
 
+/** Lower seeds are recorded in tests and mutants, so they keep their size and default checks. */
+const FIRST_SITE_SEED = 10_001
+
 export interface ClusterScenario {
   readonly sim: ClusterSimulation
   /** When faults end, and when the run ends. */
@@ -49,10 +52,13 @@ export function createClusterScenario(
   const random = new SimRandom(seed)
   const isWallWrong = random.fork('wall').coin(0.1) && only.includes('wall')
   const wallErrorMs = isWallWrong ? 3_600_000 : 50
-  const size = random.fork('size').pick([3, 3, 3, 4, 5])
-  const sim = new ClusterSimulation({ size, wallErrorMs }, random.fork('world'))
+  const hasSite = seed >= FIRST_SITE_SEED
+  // The store never loses its quorum, so two members are two servers with a witness.
+  const size = random.fork('size').pick(hasSite ? [2, 2, 3, 3, 3, 4, 5] : [3, 3, 3, 4, 5])
+  const check = hasSite ? drawCheck(random.fork('check')) : undefined
+  const sim = new ClusterSimulation({ size, wallErrorMs, check }, random.fork('world'))
   const quietAt = random.fork('length').between(150_000, 400_000)
-  return { sim, quietAt, endsAt: quietAt + 150_000, wallErrorMs }
+  return { sim, quietAt, endsAt: quietAt + 150_000 + decisionMs(check), wallErrorMs }
 }
 
 /** Draws and injects the faults of a scenario. */

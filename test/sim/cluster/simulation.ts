@@ -22,7 +22,12 @@ import { SimClock } from '../clock.ts'
 import { Digest } from '../digest.ts'
 import { SimTargets } from '../prober.ts'
 import { SimStore } from '../store.ts'
-import { createChecked, entriesOf, type CheckedInstance } from './checked-instance.ts'
+import {
+  createChecked,
+  entriesOf,
+  type CheckedInstance,
+  type CheckOptions,
+} from './checked-instance.ts'
 import { ClusterClient, type ClientKind } from './client.ts'
 import { SimHost } from './host.ts'
 import { SimNetwork } from './network.ts'
@@ -41,6 +46,8 @@ const CLIENTS = 8
 export interface ClusterSettings {
   readonly size: number
   readonly wallErrorMs: number
+  /** By default, the checked instances have the default check. */
+  readonly check?: CheckOptions | undefined
   readonly keepsHistory?: boolean
   /** The number of addresses that the clients share. By default, each has its own. */
   readonly addresses?: number
@@ -57,7 +64,7 @@ export class ClusterSimulation {
   readonly #random: SimRandom
   readonly store: SimStore
   readonly targets: SimTargets = new SimTargets()
-  readonly checked: readonly [CheckedInstance, ...CheckedInstance[]] = createChecked()
+  readonly checked: readonly [CheckedInstance, ...CheckedInstance[]]
   /** The member list configured on each member. */
   readonly #named = new Map<MemberName, readonly MemberName[]>()
   /** The members known to clients. */
@@ -72,6 +79,7 @@ export class ClusterSimulation {
   constructor(settings: ClusterSettings, random: SimRandom) {
     this.#settings = settings
     this.#random = random
+    this.checked = createChecked(settings.check)
     this.network = new SimNetwork(this.clock, random.fork('network'))
     this.store = new SimStore(this.clock, random.fork('store'))
     const revision = nextRevision(ABSENT)

@@ -17,7 +17,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        options: [--minutes 30, --minutes 15 --standalone]
+        options:
+          - --runs 6 --minutes 5
+          - --minutes 30 --faults all --site writers,applications
+          - --calls all --site forwarding,names,applications
     container:
       image: debian:12
       # The members run in network and mount namespaces.
@@ -27,9 +30,11 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # Some sites have a member of the previous release.
+          fetch-depth: 0
       - run: git config --system --add safe.directory '*'
       - run: .ci/run install
-      - run: npm run chaos -- --seed "$((100000 + GITHUB_RUN_NUMBER))" ${{ matrix.options }} --out /tmp/chaos
+      - run: npm run chaos -- --seed "$((100000 + GITHUB_RUN_NUMBER * 6))" ${{ matrix.options }} --out /tmp/chaos
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

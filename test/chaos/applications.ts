@@ -89,7 +89,7 @@ async function live(run: Run, random: SimRandom, place: Place, lifeMs: number): 
 
 /** A Nacos 1.x client, or an operator. Each request goes to a random member. */
 function overHttp(run: Run, random: SimRandom, { service, address, client }: Place): Application {
-  const http = new HttpClient()
+  const http = new HttpClient(run)
   const query = `serviceName=${service}&ip=${address}&port=80&ephemeral=${client === 'http'}`
   const send = (method: string, path = ''): Promise<Reply> =>
     http.send(random.pick(run.members), `${method} /nacos/v1/ns/instance${path}?${query}`)

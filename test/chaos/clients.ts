@@ -3,10 +3,11 @@ import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { GrpcClient } from '../adapters/grpc/client.ts'
 import type { SimRandom } from '../sim/random.ts'
-import type { Run } from './history.ts'
-import { MEMBERS, type MemberName } from './site.ts'
+import type { Member } from '../support/members.ts'
+import { withBrackets } from '../support/network.ts'
+import { TIMEOUT_MS, type Run } from './history.ts'
+import { addressOf, identifyHost, MEMBERS, type MemberName } from './site.ts'
 
-const TIMEOUT_MS = 3_000
 /** From "How long instances stay" in docs/reference/cluster.md. */
 const DELAY_MS = 1_000
 
@@ -17,14 +18,36 @@ export interface Reply {
   readonly text: string
 }
 
+/** Follows docs/operations/authentication.md, and gives the run's clients their credentials. */
+export async function enableAuthentication(run: Run, member: Member): Promise<void> {
+  await member.run('user', 'add', 'ops', '--admin', '--generate')
+  await member.run('auth', 'enable')
+  const key = (await member.run('key', 'add', 'ops')).trim()
+  const body = new URLSearchParams({ username: 'ops', password: key })
+  const login = await fetch(`${member.url}/nacos/v1/auth/login`, { method: 'POST', body })
+  if (!login.ok) throw new Error(`cannot log in: ${await login.text()}`)
+  const { accessToken } = (await login.json()) as { readonly accessToken: string }
+  run.credentials = { key, accessToken }
+}
+
 /** Keeps its connections open between requests, and closes one on which a request times out. */
 export class HttpClient {
   readonly #agent = new Agent({ keepAlive: true })
+  readonly #run: Run
+
+  constructor(run: Run) {
+    this.#run = run
+  }
 
   /** `line` is the method and the path. */
-  send(member: MemberName, line: string, headers = {}, body = ''): Promise<Reply> {
+  send(member: MemberName, line: string, ownHeaders = {}, body = ''): Promise<Reply> {
     const [method, path] = line.split(' ')
-    const target = { host: MEMBERS[member], port: 8_848, agent: this.#agent }
+    const { site, credentials } = this.#run
+    const headers = {
+      ...ownHeaders,
+      ...(credentials && { authorization: `Bearer ${credentials.key}` }),
+    }
+    const target = { host: addressOf(site, MEMBERS[member]), port: 8_848, agent: this.#agent }
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     return new Promise((resolve) => {
       let isConnected = false
@@ -72,7 +95,8 @@ export class GrpcSession {
   followRedirect(): boolean {
     const redirect = this.#findRedirect()
     if (redirect === undefined) return false
-    this.#recommended = this.#run.members.find((name) => MEMBERS[name] === redirect['serverIp'])
+    const host = identifyHost(String(redirect['serverIp']).replace('[', ''))
+    this.#recommended = this.#run.members.find((name) => MEMBERS[name] === host)
     this.close()
     return true
   }
@@ -107,7 +131,10 @@ export class GrpcSession {
   async #connect(): Promise<GrpcClient | undefined> {
     this.#member = this.#recommended ?? this.#random.pick(this.#run.members)
     this.#recommended = undefined
-    const connection = new GrpcClient(9_848, 'http', MEMBERS[this.#member])
+    const { site, credentials } = this.#run
+    const host = withBrackets(addressOf(site, MEMBERS[this.#member]))
+    const connection = new GrpcClient(9_848, 'http', host)
+    if (credentials !== undefined) connection.headers = { accessToken: credentials.accessToken }
     this.#connection = connection
     const json = await requestInTime(connection, 'ServerCheckRequest', {})
     if (json?.['resultCode'] !== 200 || connection.session.closed || connection.session.destroyed) {

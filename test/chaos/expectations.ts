@@ -1,14 +1,9 @@
 // Derives what the members must answer from what the clients and the checked hosts did.
-import type { History, Registration } from './history.ts'
-import type { Fault, Period } from './schedule.ts'
+import { PROPAGATION_MS, type Disturbances } from './disturbances.ts'
+import type { Drain, History, Registration } from './history.ts'
+import type { Period } from './schedule.ts'
 import * as site from './site.ts'
 
-/** A change normally reaches every member within 100 ms. The rest is for a busy test host. */
-export const PROPAGATION_MS = 3_000
-/** A failed member is noticed after 10 s, and a started one warms up for 15 s. */
-const RECOVERY_MS = 20_000
-/** Three checks, one second apart, that may each time out. */
-const CHECK_MS = 3 * 2_000 + PROPAGATION_MS
 /** An instance is certainly live this long after a heartbeat, and unhealthy after 15 s. */
 const LEASE_MS = 11_000
 /** From "Heartbeats" in docs/services/health-checks.md. */
@@ -28,89 +23,9 @@ export interface Expectation extends Period {
   readonly graceMs: number
   /** Whether the manual lets the grace period wait for the members to recover. */
   readonly isTimeout: boolean
+  /** Whether only a check can tell the members about the state. */
+  readonly needsCheck?: boolean
   readonly reason: string
-}
-
-/** The periods in which the manual promises less, each with its time for recovery. */
-export class Disturbances {
-  readonly #history: History
-  /** When the cluster as a whole may be late: checks move, clients reconnect, leases wait. */
-  readonly #general: readonly Period[]
-  /** When several members have faults, so that there may be no majority. */
-  readonly #multiple: readonly Period[]
-  readonly #isolations = new Map<site.MemberName, readonly Period[]>()
-
-  constructor(history: History) {
-    this.#history = history
-    const faults = history.faults.filter(
-      ({ kind, members }) => members.length > 0 && kind !== 'clock',
-    )
-    const overlaps = faults.flatMap((first) =>
-      faults
-        .filter((second) => new Set([...first.members, ...second.members]).size > 1)
-        .map((second) => overlapOf(withRecovery(first), withRecovery(second))),
-    )
-    this.#multiple = [...overlaps, ...history.stalls.map(withRecovery)].filter(isNotEmpty)
-    const general = history.faults.flatMap((fault): readonly Period[] => {
-      if (fault.members.length === 0 || ['hosts-cut', 'full-disk'].includes(fault.kind)) return []
-      // The others carry on while a member is plainly gone.
-      const isSteady = ['kill', 'pause', 'freeze', 'clock'].includes(fault.kind)
-      return isSteady ? [momentOf(fault.start), momentOf(fault.end)] : [fault]
-    })
-    const crashes = history.crashes.map(({ time }) => momentOf(time))
-    this.#general = [...[...general, ...crashes].map(withRecovery), ...this.#multiple]
-    for (const member of site.memberNames(history.schedule.isStandalone)) {
-      const own = history.faults.filter((fault) => isolates(fault, member))
-      this.#isolations.set(member, [...own.map(withRecovery), ...this.#multiple])
-    }
-  }
-
-  /** Returns whether the member's copy may be outdated, or its news may not reach the others. */
-  isIsolated(member: site.MemberName, time: number): boolean {
-    return this.#isolations.get(member)?.some((period) => contains(period, time)) ?? false
-  }
-
-  /** Returns whether any member had a fault between the two times, or was recovering from one. */
-  isAnyAffected(start: number, end: number): boolean {
-    const faults = this.#history.faults.filter(({ members }) => members.length > 0)
-    const periods = [...faults.map(withRecovery), ...this.#general]
-    return periods.some((period) => isNotEmpty(overlapOf(period, { start, end })))
-  }
-
-  /** Returns the end of the first undisturbed period of `ms` from `start` on. */
-  deadline(member: site.MemberName, start: number, ms: number): number {
-    const absences = this.#history.faults.filter((fault) => stopsServer(fault, member))
-    return endOfCalm([...this.#general, ...absences], start, ms)
-  }
-
-  /** Returns the end of the first period of `ms` from `start` on in which writes must work. */
-  writeDeadline(start: number, ms: number): number {
-    const { faults, schedule } = this.#history
-    // The slow member may be etcd's leader.
-    const fatal = faults.filter(({ kind, members }) =>
-      schedule.isStandalone ? members.length > 0 : kind === 'starve' || kind === 'slow-disk',
-    )
-    return endOfCalm([...this.#multiple, ...fatal], start, ms)
-  }
-}
-
-function endOfCalm(disturbed: readonly Period[], start: number, ms: number): number {
-  let from = start
-  for (const period of disturbed.toSorted((a, b) => a.start - b.start)) {
-    if (period.start < from + ms) from = Math.max(from, period.end)
-  }
-  return from + ms
-}
-
-function isolates(fault: Fault, member: site.MemberName): boolean {
-  // A cut between two members affects both.
-  if (fault.kind === 'cut' && fault.peers.length === 1 && fault.peers[0] === member) return true
-  return ['cut', 'starve', 'slow-disk'].includes(fault.kind) && fault.members.includes(member)
-}
-
-/** A paused etcd counts, because a member may be connected to it. */
-function stopsServer({ kind, members }: Fault, member: site.MemberName): boolean {
-  return ['kill', 'pause', 'freeze'].includes(kind) && members.includes(member)
 }
 
 export function expectationsOf(
@@ -119,20 +34,33 @@ export function expectationsOf(
 ): readonly Expectation[] {
   const byAddress = Map.groupBy(history.registrations, (each) => `${each.service} ${each.address}`)
   return [
-    ...history.registrations.flatMap((each) => whileLive(each, disturbances)),
+    ...[...byAddress.values()].flatMap((all) =>
+      all.flatMap((each) => whileLive(each, all, disturbances)),
+    ),
     ...[...byAddress.values()].flatMap((all) => whileDead(all, disturbances)),
-    ...webExpectations(history.faults),
+    ...site.WEB_SERVICES.flatMap((service) => webExpectations(history, service)),
+    ...history.drains.map(whileDrained),
     ...databaseExpectations(history),
   ]
 }
 
 /** An instance is live during each unbroken series of confirmations that all members can know. */
-function whileLive(registration: Registration, disturbances: Disturbances): readonly Expectation[] {
+function whileLive(
+  registration: Registration,
+  holders: readonly Registration[],
+  disturbances: Disturbances,
+): readonly Expectation[] {
   const { service, address, client, confirmations, stop = Infinity } = registration
   const leases: { start: number; end: number }[] = []
   for (const { member, time } of confirmations) {
     if (client !== 'persistent' && disturbances.isIsolated(member, time)) continue
-    const [last, end] = [leases.at(-1), Math.min(time + LEASE_MS, stop)]
+    // Only its own member knows a waiting registration over gRPC ("Shared addresses" in the manual).
+    const departures = (client === 'grpc' ? holders : []).flatMap(({ stop: start, end }) => {
+      const leftAt = (end?.time ?? Infinity) + PROPAGATION_MS
+      if (start === undefined || leftAt < time) return []
+      return disturbances.isUnreachable(member, { start, end: leftAt }) ? start : []
+    })
+    const [last, end] = [leases.at(-1), Math.min(time + LEASE_MS, stop, ...departures)]
     if (last !== undefined && time <= last.end) last.end = end
     else leases.push({ start: time, end })
   }
@@ -184,56 +112,76 @@ function afterEnd(
 }
 
 /** The regular hosts are returned while they work, and the standby while none of them does. */
-function webExpectations(faults: readonly Fault[]): readonly Expectation[] {
-  const outages = faults.filter((fault) => 'hosts' in fault)
-  const times = [0, ...outages.flatMap(({ start, end }) => [start, end])].sort((a, b) => a - b)
+function webExpectations(history: History, service: string): readonly Expectation[] {
+  const graceMs = site.threeChecksMs(history.schedule.site, 'web') + PROPAGATION_MS
+  const outages = history.faults.filter((fault) => 'hosts' in fault)
+  const drains = history.drains.filter((drain) => drain.service === service)
+  const times = [0, ...[...outages, ...drains].flatMap(({ start, end }) => [start, end])]
+  times.sort((a, b) => a - b)
   const downAt = (time: number): readonly string[] =>
-    outages.flatMap((fault) => (fault.start <= time && time < fault.end ? fault.hosts : []))
+    activeAt(outages, time).flatMap(({ hosts }) => hosts)
+  /** Returns undefined while a drain decides. */
+  const stateAt = (address: string, time: number): Expectation['state'] | undefined => {
+    if (address === site.STANDBY) {
+      const states = new Set(site.WEB_HOSTS.map((host) => stateAt(host, time)))
+      if (states.has('present')) return 'absent'
+      return states.has(undefined) ? undefined : 'present'
+    }
+    if (activeAt(drains, time).some((drain) => drain.address === address)) return undefined
+    return downAt(time).includes(address) ? 'absent' : 'present'
+  }
   return [...site.WEB_HOSTS, site.STANDBY].flatMap((address) => {
-    const isWanted = (time: number): boolean =>
-      address === site.STANDBY
-        ? site.WEB_HOSTS.every((host) => downAt(time).includes(host))
-        : !downAt(time).includes(address)
-    const changes = times.filter(
-      (time, i) => i === 0 || isWanted(time) !== isWanted(times[i - 1] ?? 0),
-    )
+    // One host may fall before another rises, so every change restarts the standby's grace period.
+    const changes = times.filter((time, i) => {
+      if (i === 0 || address === site.STANDBY) return true
+      return stateAt(address, time) !== stateAt(address, times[i - 1] ?? 0)
+    })
     return changes.flatMap((start, i) => {
-      const state = isWanted(start) ? 'present' : 'absent'
+      const [state, end] = [stateAt(address, start), changes[i + 1] ?? Infinity]
       const reason = `the web hosts that were down: ${downAt(start).join(', ') || 'none'}`
-      const period = { start, end: changes[i + 1] ?? Infinity }
-      const expected = { ...period, address, graceMs: CHECK_MS, isTimeout: false, reason }
-      return site.WEB_SERVICES.map((service): Expectation => ({ ...expected, service, state }))
+      if (state === undefined) return []
+      return {
+        service,
+        address,
+        state,
+        start,
+        end,
+        graceMs,
+        isTimeout: false,
+        needsCheck: true,
+        reason,
+      }
     })
   })
 }
 
-function databaseExpectations({ primaries }: History): readonly Expectation[] {
+function activeAt<T extends Period>(periods: readonly T[], time: number): readonly T[] {
+  return periods.filter(({ start, end }) => start <= time && time < end)
+}
+
+function whileDrained({ service, address, certain }: Drain): Expectation {
+  const rule = { graceMs: PROPAGATION_MS, isTimeout: false, reason: 'it was drained' }
+  return { service, address, state: 'absent', ...certain, ...rule }
+}
+
+function databaseExpectations({ primaries, schedule }: History): readonly Expectation[] {
+  const graceMs = site.threeChecksMs(schedule.site, 'database') + PROPAGATION_MS
   return primaries.flatMap(({ address: primary, start, end = Infinity }) =>
     site.DATABASE_HOSTS.map((address): Expectation => {
       const state = address === primary ? 'present' : 'absent'
       const reason = `${primary} was the primary`
       const service = site.DATABASE_SERVICE
-      return { service, address, state, start, end, graceMs: CHECK_MS, isTimeout: false, reason }
+      return {
+        service,
+        address,
+        state,
+        start,
+        end,
+        graceMs,
+        isTimeout: false,
+        needsCheck: true,
+        reason,
+      }
     }),
   )
-}
-
-function withRecovery({ start, end }: Period): Period {
-  return { start, end: end + RECOVERY_MS }
-}
-
-function momentOf(time: number): Period {
-  return { start: time, end: time }
-}
-
-function overlapOf(a: Period, b: Period): Period {
-  return { start: Math.max(a.start, b.start), end: Math.min(a.end, b.end) }
-}
-
-function isNotEmpty({ start, end }: Period): boolean {
-  return start < end
-}
-
-function contains({ start, end }: Period, time: number): boolean {
-  return start <= time && time <= end
 }

@@ -1,7 +1,10 @@
 // What the clients of a run did and saw. The judges read nothing else.
 import type { Operation } from '../support/linearizability.ts'
 import type { Fault, Period, Schedule } from './schedule.ts'
-import type { MemberName } from './site.ts'
+import type { MemberName, Site } from './site.ts'
+
+/** When a client gives a request up. */
+export const TIMEOUT_MS = 3_000
 
 interface MemberEvent {
   readonly member: MemberName
@@ -31,6 +34,7 @@ export interface Registration {
 
 export interface Answer extends Period {
   readonly member: MemberName
+  /** A service, a forwarded domain, or the floating address. */
   readonly service: string
   readonly via: 'A' | 'SRV' | 'list'
   /** The healthy addresses. Undefined after a timeout, SERVFAIL or an HTTP error. */
@@ -39,17 +43,34 @@ export interface Answer extends Period {
   readonly unhealthy?: readonly string[]
 }
 
+/** A drain, from its first request until its end was acknowledged. */
+export interface Drain extends Period {
+  readonly service: string
+  readonly address: string
+  /** When the drain was certainly in effect. */
+  readonly certain: Period
+}
+
 /** An acknowledged write, or a member's local read, of a config that only counts upwards. */
 interface CounterEvent extends MemberEvent {
   readonly value: number
+}
+
+interface Problem {
+  readonly code: string
+  /** The services and members whose answers may be wrong because of the problem. */
+  readonly subjects: readonly string[]
+  /** Absent for the status of a name. */
+  readonly message?: string
 }
 
 /** What an operator learns by asking one member. */
 export interface Status extends MemberEvent {
   /** False also if the member did not respond. */
   readonly isReady: boolean
-  /** `subjects` are the services and members that a problem names. */
-  readonly problems: readonly { readonly code: string; readonly subjects: readonly string[] }[]
+  /** Whether the request for the overview failed. */
+  readonly hasFailed?: boolean
+  readonly problems: readonly Problem[]
 }
 
 export interface History {
@@ -62,7 +83,12 @@ export interface History {
   readonly primaries: { readonly address: string; readonly start: number; end?: number }[]
   /** The servers that ended by themselves. */
   readonly crashes: MemberEvent[]
-  /** What did not work again after its fault had ended. */
+  /** The pairs `CALL:ERROR` that a server really met. */
+  readonly failedCalls: string[]
+  /** The highest load average per core of the machine. */
+  load: number
+  readonly drains: Drain[]
+  /** Threads that died, and what did not work again after its fault had ended. */
   readonly failures: { readonly time: number; readonly message: string }[]
   readonly operations: RecordedOperation[]
   readonly counterWrites: CounterEvent[]
@@ -79,6 +105,9 @@ export function emptyHistory(schedule: Schedule): History {
     stalls: [],
     primaries: [],
     crashes: [],
+    failedCalls: [],
+    load: 0,
+    drains: [],
     failures: [],
     operations: [],
     counterWrites: [],
@@ -92,7 +121,12 @@ export function emptyHistory(schedule: Schedule): History {
 /** What the faults and the workloads of a run share. */
 export interface Run {
   readonly history: History
+  readonly site: Site
+  /** The members that run a server. */
   readonly members: readonly [MemberName, ...MemberName[]]
+  readonly activeFaults: Set<Fault>
+  /** Set once a site with authentication has its user. */
+  credentials?: { readonly key: string; readonly accessToken: string }
   /** Returns the ms since the start of the workloads. */
   now(): number
   /** True once the clients are to stop. */

@@ -2,14 +2,24 @@ import { expect, test } from 'vitest'
 import { readOperation } from '../support/linearizability.ts'
 import { emptyHistory, type History, type RecordedOperation, type Registration } from './history.ts'
 import { judge } from './judges.ts'
-import { formatReport } from './report.ts'
-import { drawSchedule, faultKinds, type Fault } from './schedule.ts'
-import { STANDBY, WEB_HOSTS } from './site.ts'
+import { coverageOf, formatCoverage, formatReport } from './report.ts'
+import { drawKinds, drawSchedule, FAULT_KINDS, faultKinds, type Fault } from './schedule.ts'
+import {
+  drawSite,
+  OUTSIDE_DOMAIN,
+  SITE_WORDS,
+  UPSTREAMS,
+  wordsOf,
+  STANDBY,
+  WEB_HOSTS,
+  type Site,
+} from './site.ts'
 
 // All times in this file are seconds.
 type Span = readonly [start: number, end: number]
 
-const OPTIONS = { seed: 7, minutes: 20, clients: 8, isStandalone: false, isStarved: false }
+const SITE: Site = { layout: 'three', timing: 'short', features: ['names', 'forwarding'] }
+const OPTIONS = { seed: 7, minutes: 40, clients: 8, site: SITE, isStarved: false }
 const ADDRESS = '10.100.0.1'
 
 const period = ([start, end]: Span) => ({ start: start * 1_000, end: end * 1_000 })
@@ -59,6 +69,34 @@ const statuses = (subject: string) =>
     const problems = [{ code: 'any', subjects: [subject] }]
     return { member: 'a', time, isReady: true, problems } as const
   })
+const withSite = (site: Partial<Site>) =>
+  drawSchedule({ ...OPTIONS, site: { ...SITE, ...site } }, [])
+const LONG = withSite({ timing: 'long' })
+const ON_A = { members: ['a'], ...period([90, 200]) } as const
+const HOST_OFF: Fault = { ...HOSTS_OFF, hosts: WEB_HOSTS.slice(0, 1) }
+const problemAt = (time: number, code: string): History['statuses'] => [
+  {
+    member: 'a',
+    time: time * 1_000,
+    isReady: true,
+    problems: [{ code, subjects: [], message: '' }],
+  },
+]
+const upstreamsDown = (count: number): Fault[] => {
+  const servers = UPSTREAMS[OUTSIDE_DOMAIN]?.slice(0, count) ?? []
+  return [{ ...ON_A, kind: 'upstream-down', members: [], servers, manner: 'silent' }]
+}
+const failing = (call: string): Fault[] => [{ ...ON_A, kind: 'call', call, error: 'EIO' }]
+const CRASH: History['crashes'] = [{ member: 'a', time: 100_000 }]
+/** The second client leaves while the first, on member b, has not been confirmed for 2 s. */
+const handoverDuringPause = (member: 'b' | 'c'): Partial<History> => ({
+  registrations: [
+    { ...client('grpc', [0, 90], 'crash'), stop: 300_000, end: { time: 300_000 } },
+    client('grpc', [9, 92], 'leave'),
+  ],
+  faults: [{ ...KILL, kind: 'pause', members: [member] }],
+  answers: answers([93, 99], []),
+})
 
 test.each<[string, readonly string[], Partial<History>]>([
   [
@@ -175,12 +213,98 @@ test.each<[string, readonly string[], Partial<History>]>([
       answers: answers([20, 21], ['10.0.0.42'], 'db'),
     },
   ],
-  ['a member does not answer', ['available'], { answers: answers([10, 20], undefined) }],
+  ['a member does not answer', ['available'], { answers: answers([30, 40], undefined) }],
   ['a server crashes', ['available'], { crashes: [{ member: 'a', time: 1_000 }] }],
   [
     'two of three members accept no write',
     ['available'],
     { faults: [KILL], counterWrites: [], answers: answers([200, 200], []) },
+  ],
+  ['a shared address goes with the paused member of its holder', [], handoverDuringPause('b')],
+  ['a shared address goes while another member is paused', ['missing'], handoverDuringPause('c')],
+  [
+    'a dead host stays for three long intervals',
+    [],
+    { schedule: LONG, faults: [HOST_OFF], answers: answers([60, 140], WEB_HOSTS, 'shop') },
+  ],
+  [
+    'a dead host leaves and returns within three long intervals',
+    ['dead'],
+    {
+      schedule: LONG,
+      faults: [HOST_OFF],
+      answers: [
+        ...answers([60, 70], WEB_HOSTS, 'shop'),
+        ...answers([71, 99], WEB_HOSTS.slice(1), 'shop'),
+        ...answers([100, 105], WEB_HOSTS, 'shop'),
+      ],
+    },
+  ],
+  [
+    'hosts leave because they reject one member',
+    ['dead', 'missing'],
+    {
+      faults: [{ ...ON_A, kind: 'hosts-reject', manner: 'reset' }],
+      answers: answers([100, 105], [STANDBY], 'shop'),
+    },
+  ],
+  [
+    'a lone server without ports keeps a dead host',
+    ['silent'],
+    {
+      schedule: withSite({ layout: 'one' }),
+      faults: [HOST_OFF, { ...ON_A, kind: 'no-ports', start: 0 }],
+      answers: answers([60, 90], WEB_HOSTS, 'shop'),
+    },
+  ],
+  [
+    'a drained host stays',
+    ['dead'],
+    {
+      drains: [
+        { service: 'shop', address: '10.0.0.21', ...period([49, 91]), certain: period([50, 90]) },
+      ],
+      answers: answers([55, 56], WEB_HOSTS, 'shop'),
+    },
+  ],
+  [
+    'the survivor beside a witness gives no answer',
+    ['available'],
+    {
+      schedule: withSite({ layout: 'witness' }),
+      faults: [{ ...KILL, members: ['b'] }],
+      answers: answers([120, 130], undefined, 'unknown'),
+    },
+  ],
+  [
+    'outside names fail with one of two upstream servers',
+    ['available'],
+    { faults: upstreamsDown(1), answers: answers([95, 105], undefined, OUTSIDE_DOMAIN) },
+  ],
+  [
+    'outside names fail with both upstream servers',
+    [],
+    { faults: upstreamsDown(2), answers: answers([95, 105], undefined, OUTSIDE_DOMAIN) },
+  ],
+  [
+    'DNS fails with a call that it needs',
+    [],
+    { faults: failing('sendmmsg'), answers: answers([95, 105], undefined, 'shop') },
+  ],
+  [
+    'DNS fails with another call',
+    ['available'],
+    { faults: failing('connect'), answers: answers([95, 105], undefined, 'shop') },
+  ],
+  ['a failed sync ends the server', [], { faults: failing('fsync'), crashes: CRASH }],
+  ['another call ends it', ['available'], { faults: failing('statfs'), crashes: CRASH }],
+  ['a problem follows a fault', [], { faults: [CUT], statuses: problemAt(220, 'peer_lost') }],
+  ['that problem stays', ['alarm'], { faults: [CUT], statuses: problemAt(260, 'peer_lost') }],
+  ['equal versions are said to differ', ['alarm'], { statuses: problemAt(99, 'versions_differ') }],
+  [
+    'the site implies a problem',
+    [],
+    { schedule: withSite({ features: ['previous'] }), statuses: problemAt(99, 'versions_differ') },
   ],
 ])('if %s, the judges %j object', (_title, judges, parts) => {
   const found = new Set(judge(historyOf(parts)).map((finding) => finding.judge))
@@ -191,14 +315,36 @@ test('a report has the seed, the preceding faults and the offending history', ()
   const operations = [put([95, 98], '1', 'unknown'), put([99, 99], '2', 'applied'), read(110, '1')]
   const history = historyOf({ operations, faults: [CUT] })
   expect(formatReport(history, judge(history))).toMatch(
-    /UNDONE.*fault at 90.00 s: cut a for 110 s.*put 1: unknown.*read 1.*Seed 7: 1 finding/s,
+    /UNDONE.*at 90.00 s: cut a for 110 s.*put 1: unknown.*read 1.*Seed 7 .*: 1 finding/s,
   )
 })
 
 test('a seed always gives the same schedule, in which faults of every kind overlap', () => {
-  const kinds = faultKinds(false)
+  const kinds = faultKinds(SITE)
   const { faults } = drawSchedule(OPTIONS, kinds)
   expect(drawSchedule(OPTIONS, kinds).faults).toEqual(faults)
   expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(kinds))
   expect(faults.some(({ start }, i) => start < (faults[i - 1]?.end ?? 0))).toBe(true)
+})
+
+test('a hundred seeds draw every feature and every kind of fault', () => {
+  const words = Array.from({ length: 100 }, (_, seed) => {
+    const site = drawSite(seed)
+    return [...wordsOf(site), ...drawKinds(seed, site)]
+  })
+  expect(new Set(words.flat())).toEqual(new Set([...SITE_WORDS, ...FAULT_KINDS]))
+})
+
+test('a site has what was asked for, unless that is impossible', () => {
+  const words = wordsOf(drawSite(1, ['five', 'long', 'ipv6', 'no-auth']))
+  expect(words).toEqual(expect.arrayContaining(['five', 'long', 'ipv6']))
+  expect(words).not.toContain('auth')
+  expect(() => drawSite(1, ['one', 'floating'])).toThrow('cannot have')
+})
+
+test('a summary counts the runs with each feature, fault and call, and names the rest', () => {
+  const runs = [{ faults: [CUT, CUT] }, { schedule: LONG, failedCalls: ['statfs:EIO'] }]
+  expect(formatCoverage(runs.map((parts) => coverageOf(historyOf(parts), [])))).toMatch(
+    /three 2, short 1, long 1.*covered: one,.*Faults: cut 1\n.*kill.*Calls: statfs:EIO 1\n/s,
+  )
 })

@@ -1,9 +1,10 @@
 // Pure functions from a history to findings. They know the manual's promises, and no rule of Cairn.
 import { checkLinearizability, isRead, type Violation } from '../support/linearizability.ts'
-import { Disturbances, expectationsOf, PROPAGATION_MS, type Expectation } from './expectations.ts'
-import type { Answer, History, RecordedOperation } from './history.ts'
+import { Disturbances, PROPAGATION_MS } from './disturbances.ts'
+import { expectationsOf, type Expectation } from './expectations.ts'
+import { TIMEOUT_MS, type Answer, type History, type RecordedOperation } from './history.ts'
 import type { Period } from './schedule.ts'
-import { memberNames, type MemberName } from './site.ts'
+import { CHECKED_SERVICES, serversOf, uses, WEB_HOSTS, type MemberName } from './site.ts'
 
 /** How long an answer may be wrong while nothing says so. Members notice a failure within 10 s. */
 const SILENCE_MS = 15_000
@@ -24,6 +25,7 @@ export interface Finding extends Period {
     | 'dead'
     | 'silent'
     | 'available'
+    | 'alarm'
   /** A service, a register or `counter`. */
   readonly subject: string
   readonly member?: MemberName
@@ -53,6 +55,7 @@ export function judge(history: History): readonly Finding[] {
     ...series.flatMap((each) => wrongPeriods(each, ({ isExcused }) => !isExcused)),
     ...series.flatMap((each) => wrongPeriods(each)).flatMap((each) => judgeSilence(history, each)),
     ...judgeAvailability(history, disturbances),
+    ...judgeAlarms(history, disturbances),
   ].sort((a, b) => a.start - b.start)
 }
 
@@ -167,7 +170,7 @@ function judgeCounter(history: History, disturbances: Disturbances): readonly Se
 }
 
 function judgeAnswers(history: History, disturbances: Disturbances): readonly Series[] {
-  const { isStandalone } = history.schedule
+  const { site } = history.schedule
   const answers = Map.groupBy(
     history.answers.toSorted((a, b) => a.start - b.start),
     ({ member, service }) => `${member} ${service}`,
@@ -178,12 +181,18 @@ function judgeAnswers(history: History, disturbances: Disturbances): readonly Se
       (each) => each.service === service && each.address === address && each.start < end,
     )
     const isShared = holders.some(({ stop = Infinity }) => start < stop && stop < end)
-    return memberNames(isStandalone).flatMap((member) => {
+    return serversOf(site).flatMap((member) => {
       const deadline = disturbances.deadline(member, start, graceMs)
-      const from = isTimeout ? deadline : start + graceMs
-      const due = (answers.get(`${member} ${service}`) ?? []).filter(
-        (answer) => answer.start > from && answer.end < end && answer.addresses !== undefined,
+      const all = (answers.get(`${member} ${service}`) ?? []).filter(
+        (answer) => answer.start > start && answer.end < end && answer.addresses !== undefined,
       )
+      const noticedAt = findNotice(all, expectation, disturbances)
+      const from = Math.min(noticedAt, isTimeout ? deadline : start + graceMs)
+      const due = all.filter((answer) => answer.start > from)
+      const isExcused = (time: number): boolean =>
+        (time < deadline && (time < noticedAt || disturbances.isAway(member, time))) ||
+        disturbances.isIsolated(member, time) ||
+        (expectation.needsCheck === true && disturbances.wasBlind(time, graceMs))
       const since = `since ${formatTime(start)}, ${reason}`
       const isPresent = state === 'present'
       const message = `${isPresent ? 'omitted' : 'returned'} ${address}; ${since}`
@@ -193,20 +202,41 @@ function judgeAnswers(history: History, disturbances: Disturbances): readonly Se
         member,
         message,
       } as const
-      const toleranceMs = isPresent && isShared && !isStandalone ? HANDOVER_MS : 0
+      const toleranceMs = isPresent && isShared && site.layout !== 'one' ? HANDOVER_MS : 0
       // DNS and the lists are separate series, because either may be wrong alone.
       return [...Map.groupBy(due, ({ via }) => via === 'list').values()].map((series): Series => {
         const verdicts = series.map((answer) => ({
           start: answer.start,
           end: answer.end,
           isWrong: contradicts(answer, expectation),
-          isExcused: answer.start < deadline || disturbances.isIsolated(member, answer.start),
+          isExcused: isExcused(answer.start),
           text: formatAnswer(answer),
         }))
         return { finding, verdicts, toleranceMs }
       })
     })
   })
+}
+
+/**
+ * Returns when a member first showed a change of a web host. The grace period ends then, because
+ * no later check can have another result. Returns Infinity if the member showed no change.
+ */
+function findNotice(
+  answers: readonly Answer[],
+  expectation: Expectation,
+  disturbances: Disturbances,
+): number {
+  const { address, needsCheck, start } = expectation
+  if (needsCheck !== true || !WEB_HOSTS.includes(address)) return Infinity
+  const reliable = answers.filter(({ member, start: time }) => {
+    return !disturbances.isIsolated(member, time) && !disturbances.isAway(member, time)
+  })
+  // Before the run, no host has passed a check.
+  const wrongAt =
+    start === 0 ? 0 : (reliable.find((each) => contradicts(each, expectation))?.end ?? Infinity)
+  const right = reliable.find((each) => each.start > wrongAt && !contradicts(each, expectation))
+  return (right?.end ?? Infinity) + PROPAGATION_MS
 }
 
 function formatAnswer({ via, addresses = [], unhealthy = [] }: Answer): string {
@@ -258,32 +288,64 @@ function judgeSilence({ statuses }: History, wrong: WrongPeriod): readonly Findi
   })
 }
 
-/** Without faults every member answers, a majority accepts writes, and no server crashes. */
+/** Once all is settled, every member is ready, and lists only problems that the site implies. */
+function judgeAlarms(history: History, disturbances: Disturbances): readonly Finding[] {
+  const { statuses, schedule, faults, crashes } = history
+  const kills = faults.filter(({ kind }) => kind === 'kill' || kind === 'restart-all')
+  const isImplied: Readonly<Record<string, boolean>> = {
+    versions_differ: uses(schedule.site, 'previous'),
+    crash_loop: kills.length + crashes.length >= 3,
+  }
+  return [...Map.groupBy(statuses, ({ member }) => member)].flatMap(([member, own]) => {
+    const verdicts = own.map(({ time, isReady, hasFailed, problems }): Verdict => {
+      const alarms = problems.flatMap(({ code, message, subjects: [name = ''] }) => {
+        if (message !== undefined) return isImplied[code] ? [] : `${code}: ${message}`
+        // The clients of the other services keep crashing.
+        return CHECKED_SERVICES.includes(name) ? `${code}: ${name}` : []
+      })
+      if (!isReady && !hasFailed) alarms.push('not ready')
+      const isWrong = alarms.length > 0 && disturbances.isSettled(time)
+      return { start: time, end: time, isWrong, isExcused: false, text: alarms.join('; ') }
+    })
+    const message = 'reported a problem without a fault'
+    const finding = { judge: 'alarm', subject: 'status', member, message } as const
+    return wrongPeriods({ finding, verdicts, toleranceMs: 0 })
+  })
+}
+
+/** A fault fails only the answers that it must, a majority accepts writes, and nothing crashes. */
 function judgeAvailability(history: History, disturbances: Disturbances): readonly Finding[] {
   const series = Map.groupBy(history.answers, ({ member, service }) => `${member} ${service}`)
   const refusals = [...series.values()].flatMap((answers) => {
     const { member = 'a', service: subject = '' } = answers[0] ?? {}
     const verdicts = answers.map(({ start, end, via, addresses }) => {
-      const isWrong = addresses === undefined && !disturbances.isAnyAffected(start, end + 1)
+      const isWrong =
+        addresses === undefined && !disturbances.mayFail(member, subject, { start, end })
       return { start, end, isWrong, isExcused: false, text: `${via}: no answer` }
     })
     const finding = { judge: 'available', subject, member, message: 'did not answer' } as const
     return wrongPeriods({ finding, verdicts, toleranceMs: PROPAGATION_MS })
   })
+  const overviews = [...Map.groupBy(history.statuses, ({ member }) => member)].flatMap(
+    ([member, own]) => {
+      const verdicts = own.map(({ time, hasFailed = false }) => {
+        const asked = { start: time - TIMEOUT_MS, end: time }
+        const isWrong = hasFailed && !disturbances.mayFail(member, 'http', asked)
+        return { ...asked, isWrong, isExcused: false, text: 'no overview' }
+      })
+      const finding = { judge: 'available', subject: 'status', member, message: 'failed' } as const
+      return wrongPeriods({ finding, verdicts, toleranceMs: PROPAGATION_MS })
+    },
+  )
   const end = history.answers.at(-1)?.start ?? 0
   const writeTimes = [0, ...history.counterWrites.map(({ time }) => time), end]
   const outages = gapsIn(writeTimes, WRITE_OUTAGE_MS).filter(
     (gap) => disturbances.writeDeadline(gap.start, WRITE_OUTAGE_MS) < gap.end,
   )
-  // A server may refuse to start on a full disk.
-  const crashes = history.crashes.filter(({ member, time }) =>
-    history.faults.every(({ kind, members, start, end }) => {
-      const isCause = kind === 'full-disk' && members.includes(member)
-      return !isCause || time < start || time > end + PROPAGATION_MS
-    }),
-  )
+  const crashes = history.crashes.filter(({ member, time }) => !disturbances.mayCrash(member, time))
   return [
     ...refusals,
+    ...overviews,
     ...outages.map((gap) => unavailable('counter', 'no write succeeded', gap.start, gap.end)),
     ...crashes.map(({ member, time }) => unavailable(member, 'the server crashed', time)),
     ...history.failures.map(({ time, message }) => unavailable('recovery', message, time)),

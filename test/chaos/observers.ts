@@ -1,4 +1,5 @@
 // Asks every member for names, lists, the counter and its status, as consumers and operators do.
+import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { OverviewResponse } from '../../src/api/overview.ts'
 import type { ProblemCode } from '../../src/core/cluster/problem-codes.ts'
@@ -14,6 +15,9 @@ const STATUS_MS = 2_000
 const DNS_TIMEOUT_MS = 1_000
 /** With many clients, each round asks for the next few of their services. */
 const APPLICATIONS_PER_ROUND = 6
+/** Long enough for Cairn to try a second upstream server. */
+const FORWARD_TIMEOUT_MS = 2_500
+const DEAD_NAMES_PER_ROUND = 10
 const STALL_MS = 1_000
 const OUTAGES: ReadonlySet<string> = new Set<ProblemCode>(['no_quorum', 'data_lost', 'etcd_full'])
 /** Lasting problems that name a member without admitting that its answers may be wrong. */
@@ -22,17 +26,22 @@ const HARMLESS: ReadonlySet<string> = new Set<ProblemCode>([
   'disk_low',
   'forwarding_down',
   'upstream_down',
+  'versions_differ',
 ])
 
 export async function observe(run: Run): Promise<void> {
   const observers = run.members.map((member) => new Observer(run, member))
-  await Promise.all([recordStalls(run), ...observers.map((observer) => observer.work())])
+  const tasks = [recordStalls(run), ...observers.map((observer) => observer.work())]
+  if (site.uses(run.site, 'floating'))
+    tasks.push(new Observer(run, 'a', site.FLOATING_ADDRESS).watchFloatingAddress())
+  await Promise.all(tasks)
 }
 
 async function recordStalls(run: Run): Promise<void> {
   while (!run.isOver) {
     const start = run.now()
     await sleep(100)
+    run.history.load = Math.max(run.history.load, (loadavg()[0] ?? 0) / availableParallelism())
     if (run.now() - start > STALL_MS) run.history.stalls.push({ start, end: run.now() })
   }
 }
@@ -41,22 +50,32 @@ class Observer {
   readonly #run: Run
   readonly #member: site.MemberName
   readonly #dns: DnsClient
-  readonly #http = new HttpClient()
+  readonly #http: HttpClient
 
-  constructor(run: Run, member: site.MemberName) {
+  constructor(run: Run, member: site.MemberName, host: string = site.MEMBERS[member]) {
     this.#run = run
     this.#member = member
-    this.#dns = new DnsClient(53, site.MEMBERS[member])
+    this.#dns = new DnsClient(53, site.addressOf(run.site, host))
+    this.#http = new HttpClient(run)
+  }
+
+  async watchFloatingAddress(): Promise<void> {
+    const resolve = (): Promise<Partial<Answer>> => this.#resolve(site.WEB_SERVICES[0] ?? '', 'SRV')
+    await this.#repeat(ROUND_MS, () => this.#record(site.FLOATING_ADDRESS, 'SRV', resolve))
   }
 
   async work(): Promise<void> {
-    const applications = applicationServices(this.#run.history.schedule.clients)
+    const { clients } = this.#run.history.schedule
+    const applications = site.uses(this.#run.site, 'applications')
+      ? applicationServices(clients)
+      : []
+    const domains = site.uses(this.#run.site, 'forwarding') ? Object.keys(site.UPSTREAMS) : []
     const count = Math.min(APPLICATIONS_PER_ROUND, applications.length)
     const nextApplications = (round: number): readonly string[] =>
       Array.from({ length: count }, (_, i) => {
         return applications[(round * count + i) % applications.length] ?? ''
       })
-    const fixed = [...site.WEB_SERVICES, site.DATABASE_SERVICE, site.STATIC_SERVICE]
+    const fixed = [...site.CHECKED_SERVICES, site.STATIC_SERVICE, site.UNKNOWN_SERVICE]
     await Promise.all([
       this.#repeat(ROUND_MS, async (round) => {
         const services = [...fixed, ...nextApplications(round)]
@@ -65,35 +84,69 @@ class Observer {
       this.#repeat(2 * ROUND_MS, async (round) => {
         for (const name of nextApplications(round)) await this.#ask(name, 'list')
       }),
+      ...domains.map((domain) =>
+        this.#repeat(ROUND_MS, (round) =>
+          this.#record(domain, 'A', () => this.#forward(`n${round}.${domain}`)),
+        ),
+      ),
+      this.#repeat(ROUND_MS, (round) => this.#askDeadDomain(round)),
       this.#repeat(ROUND_MS, () => this.#readCounter()),
       this.#repeat(STATUS_MS, () => this.#readStatus()),
     ])
   }
 
-  async #repeat(intervalMs: number, action: (round: number) => Promise<void>): Promise<void> {
+  async #repeat(intervalMs: number, action: (round: number) => unknown): Promise<void> {
     for (let round = 0; !this.#run.isOver; round++) {
       await Promise.all([action(round), sleep(intervalMs)])
     }
   }
 
-  async #ask(service: string, via: Answer['via']): Promise<void> {
+  #ask(service: string, wanted: Answer['via']): Promise<void> {
+    // An address query returns only one of several host names.
+    const hasNames = site.uses(this.#run.site, 'names') && site.WEB_SERVICES.includes(service)
+    const via = hasNames ? 'SRV' : wanted
+    return this.#record(service, via, () =>
+      via === 'list' ? this.#list(service) : this.#resolve(service, via),
+    )
+  }
+
+  async #record(
+    service: string,
+    via: Answer['via'],
+    ask: () => Promise<Partial<Answer>>,
+  ): Promise<void> {
     const start = this.#run.now()
-    const found = await (via === 'list' ? this.#list(service) : this.#resolve(service, via))
+    const found = await ask()
     const question = { member: this.#member, service, via, start, end: this.#run.now() }
     this.#run.history.answers.push({ ...question, addresses: undefined, ...found })
   }
 
-  async #resolve(service: string, type: 'A' | 'SRV'): Promise<Partial<Answer>> {
+  async #resolve(service: string, via: 'A' | 'SRV'): Promise<Partial<Answer>> {
+    const isIpv6 = site.uses(this.#run.site, 'ipv6') && site.CHECKED_SERVICES.includes(service)
+    const type = via === 'A' && isIpv6 ? 'AAAA' : via
     const response = await this.#dns
-      .query(`${type === 'A' ? '_all.' : ''}${service}.nacos`, type, DNS_TIMEOUT_MS, 1_232)
+      .query(`${via === 'A' ? '_all.' : ''}${service}.nacos`, type, DNS_TIMEOUT_MS, 1_232)
       .catch(() => undefined)
     if (response === undefined || rcodeOf(response) === 'SERVFAIL') return {}
-    const addresses = (response.answers ?? []).flatMap((record) => {
-      if (record.type === 'A') return record.data
-      // An SRV target looks like `10-1-0-7.nacos`.
-      return record.type === 'SRV' ? record.data.target.split(/[-.]/, 4).join('.') : []
+    const hosts = (response.answers ?? []).flatMap((record) => {
+      if (record.type === 'A' || record.type === 'AAAA') return record.data
+      return record.type === 'SRV' ? record.data.target : []
     })
-    return { addresses }
+    return { addresses: hosts.map(site.identifyHost) }
+  }
+
+  /** Asks for an outside name. A wrong answer counts as none. */
+  async #forward(name: string): Promise<Partial<Answer>> {
+    const response = await this.#dns.query(name, 'A', FORWARD_TIMEOUT_MS).catch(() => undefined)
+    const [record] = response?.answers ?? []
+    const isRight = record?.type === 'A' && record.data === site.OUTSIDE_ADDRESS
+    return isRight ? { addresses: [site.OUTSIDE_ADDRESS] } : {}
+  }
+
+  #askDeadDomain(round: number): void {
+    if (![...this.#run.activeFaults].some(({ kind }) => kind === 'dead-domain')) return
+    for (let i = 0; i < DEAD_NAMES_PER_ROUND; i++)
+      void this.#forward(`n${round}-${i}.${site.DEAD_DOMAIN}`)
   }
 
   async #list(service: string): Promise<Partial<Answer>> {
@@ -124,18 +177,15 @@ class Observer {
       ...(overview?.needs ?? [])
         .filter(({ namespace }) => namespace !== null)
         .map(({ code, name }) => ({ code, subjects: [name ?? ''] })),
-      ...(overview?.problems ?? [])
-        .filter(({ code }) => !HARMLESS.has(code))
-        .map(({ code, members, services = [] }) => ({
-          code,
-          subjects: OUTAGES.has(code)
-            ? this.#run.members
-            : [...members, ...services.map(({ name }) => name)],
-        })),
+      ...(overview?.problems ?? []).map(({ code, message, members, services = [] }) => {
+        const named = HARMLESS.has(code) ? [] : [...members, ...services.map(({ name }) => name)]
+        return { code, message, subjects: OUTAGES.has(code) ? this.#run.members : named }
+      }),
     ]
-    const isReady = ready.status === 200 && overview !== undefined
+    const hasFailed = overview === undefined
+    const isReady = ready.status === 200 && !hasFailed
     const time = this.#run.now()
-    this.#run.history.statuses.push({ member: this.#member, time, isReady, problems })
+    this.#run.history.statuses.push({ member: this.#member, time, isReady, hasFailed, problems })
   }
 
   async #get<T>(path: string): Promise<T | undefined> {

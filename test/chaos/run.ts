@@ -1,49 +1,80 @@
-import { execFile } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
-import { parseArgs, promisify } from 'node:util'
+import { parseArgs } from 'node:util'
 import { SimRandom } from '../sim/random.ts'
 import { hasProgram } from '../support/databases/process.ts'
 import { formCluster } from '../support/members.ts'
 import { enterNamespaces, Network } from '../support/network.ts'
-import { MAIN } from '../support/server.ts'
 import { runApplications } from './applications.ts'
-import { CheckedHosts } from './checked-hosts.ts'
-import { FaultInjector, Host, LIBFAKETIME } from './faults.ts'
+import { CheckedHosts, runDrains } from './checked-hosts.ts'
+import { enableAuthentication } from './clients.ts'
+import { settlingMs } from './disturbances.ts'
+import { FaultInjector } from './faults.ts'
 import { emptyHistory, type History, type Run } from './history.ts'
+import { Host, LIBFAKETIME } from './host.ts'
 import { judge } from './judges.ts'
+import { startNameServers } from './name-servers.ts'
 import { observe } from './observers.ts'
-import { formatReport } from './report.ts'
-import { drawSchedule, faultKinds, type FaultKind, type Schedule } from './schedule.ts'
-import { memberNames } from './site.ts'
+import { buildCheckout, buildPreviousRelease } from './programs.ts'
+import { coverageOf, describeRun, formatCoverage, formatReport } from './report.ts'
+import { drawKinds, drawSchedule, faultKinds, scheduleCalls } from './schedule.ts'
+import type { FaultKind, Schedule } from './schedule.ts'
+import {
+  addressOf,
+  CLIENT_ADDRESS,
+  drawSite,
+  membersOf,
+  OLD_MEMBER,
+  serversOf,
+  uses,
+} from './site.ts'
+import { CALL_FAILURES, formatCall } from './system-calls.ts'
 import { Writers } from './writers.ts'
 
 const USAGE = `Usage: npm run chaos -- [OPTIONS]     (as root; see test/chaos/README.md)
 
   --seed N        default: random
   --minutes N     default 10
-  --standalone    one server instead of three members
-  --faults LIST   none, or some of ${faultKinds(false).join()}
+  --runs N        run N seeds in turn, from --seed on, and summarize them
+  --site LIST     what the site must have, such as three,long,names,no-auth; the rest is drawn
+  --faults LIST   none, all, or some kinds; default: drawn
+  --calls LIST    only fail system calls, in turn: all, or pairs such as socket:EMFILE
   --starved       keep all members short of CPU time during the whole run
   --clients N     the number of addresses that clients register; default 40
   --replay FILE   run the schedule.json of an earlier run
   --judge FILE    only judge the history.json of an earlier run
+  --summary DIR   only judge the runs below DIR, and show what they have covered
   --out DIR       a new directory for the logs, which is kept also without a finding
 
 Exits with 1 after a finding, and with 2 if it could not run.`
-const BUILD = fileURLToPath(new URL('../../src/packaging/build.ts', import.meta.url))
-/** The time without faults at the end, in which late writes arrive and the members recover. */
-const FINAL_CALM_MS = 45_000
+/** How long a run continues once its members must have recovered from the last fault. */
+const SETTLED_MS = 12_000
 
 function readOptions() {
   const text = { type: 'string' } as const
   const flag = { type: 'boolean', default: false } as const
-  const texts = { seed: text, minutes: text, faults: text, clients: text }
-  const paths = { replay: text, judge: text, out: text }
-  const options = { ...texts, ...paths, standalone: flag, starved: flag, help: flag }
+  const texts = {
+    seed: text,
+    minutes: text,
+    runs: text,
+    site: text,
+    faults: text,
+    calls: text,
+    clients: text,
+  }
+  const paths = { replay: text, judge: text, summary: text, out: text }
+  const options = { ...texts, ...paths, starved: flag, help: flag }
   return parseArgs({ options }).values
 }
 
@@ -53,13 +84,22 @@ function readSchedule(options: ReturnType<typeof readOptions>): Schedule {
   const [minutes, clients] = [Number(options.minutes ?? 10), Number(options.clients ?? 40)]
   if (!Number.isInteger(seed)) throw new Error('--seed needs an integer')
   if (!(minutes > 0 && clients > 0)) throw new Error('--minutes and --clients must be positive')
-  const all = faultKinds(options.standalone)
+  const site = drawSite(seed, options.site?.split(','))
+  const common = { seed, minutes, clients, site, isStarved: options.starved }
+  const { calls, faults } = options
+  if (calls !== undefined) return scheduleCalls(common, select(calls, CALL_FAILURES, formatCall))
   const kinds =
-    options.faults === 'none' ? [] : ((options.faults?.split(',') ?? all) as FaultKind[])
-  const unknown = kinds.find((kind) => !all.includes(kind))
-  if (unknown !== undefined) throw new Error(`no fault "${unknown}"; choose from ${all.join()}`)
-  const layout = { isStandalone: options.standalone, isStarved: options.starved }
-  return drawSchedule({ seed, minutes, clients, ...layout }, [...new Set(kinds)])
+    faults === undefined ? drawKinds(seed, site) : select(faults, faultKinds(site), String)
+  return drawSchedule(common, kinds)
+}
+
+/** Returns the items that a comma-separated list names. The list may also be `all` or `none`. */
+function select<T>(list: string, items: readonly T[], nameOf: (item: T) => string): readonly T[] {
+  if (list === 'all') return items
+  const [wanted, known] = [list === 'none' ? [] : list.split(','), items.map(nameOf)]
+  const unknown = wanted.find((name) => !known.includes(name))
+  if (unknown === undefined) return items.filter((item) => wanted.includes(nameOf(item)))
+  throw new Error(`the site has no "${unknown}"; use --site, or choose from ${known.join()}`)
 }
 
 function checkRequirements(schedule: Schedule): void {
@@ -68,8 +108,9 @@ function checkRequirements(schedule: Schedule): void {
     iproute2: !hasProgram('ip'),
     nftables: !hasProgram('nft'),
     'redis-server': !hasProgram('redis-server'),
-    'etcd-server': !schedule.isStandalone && !hasProgram('etcd'),
-    strace: has(schedule, 'slow-disk') && !hasProgram('strace'),
+    'etcd-server': schedule.site.layout !== 'one' && !hasProgram('etcd'),
+    keepalived: uses(schedule.site, 'floating') && !hasProgram('keepalived'),
+    strace: (has(schedule, 'slow-disk') || has(schedule, 'call')) && !hasProgram('strace'),
     libfaketime: has(schedule, 'clock') && LIBFAKETIME === undefined,
   }
   const missing = Object.entries(isMissing).flatMap(([name, is]) => (is ? [name] : []))
@@ -78,19 +119,17 @@ function checkRequirements(schedule: Schedule): void {
 
 /** Creates the run's directory, and returns the environment that refers to it. */
 function prepare(out: string | undefined): NodeJS.ProcessEnv {
-  const directory = out === undefined ? mkdtempSync(join(tmpdir(), 'cairn-chaos-')) : pathOf(out)
-  if (out !== undefined) mkdirSync(directory)
-  const temporary = join(directory, 'tmp')
+  const temporary = join(createDirectory(out), 'tmp')
   mkdirSync(temporary)
   const main = process.env['CAIRN_MAIN']
   const program = main === undefined ? join(temporary, 'program/main.js') : pathOf(main)
   return { TMPDIR: temporary, CAIRN_MAIN: program }
 }
 
-/** Builds Cairn, unless CAIRN_MAIN names a program. Later edits then do not affect the run. */
-async function build(): Promise<void> {
-  const program = join(tmpdir(), 'program')
-  if (dirname(MAIN) === program) await promisify(execFile)(process.execPath, [BUILD, program])
+function createDirectory(out: string | undefined): string {
+  if (out === undefined) return mkdtempSync(join(tmpdir(), 'cairn-chaos-'))
+  mkdirSync(pathOf(out))
+  return pathOf(out)
 }
 
 /** Deletes the temporary files. The logs stay after a finding or an error, and with `--out`. */
@@ -100,37 +139,59 @@ function cleanUp(directory: string, code: number, isKept: boolean): void {
 }
 
 async function play(schedule: Schedule, directory: string): Promise<History> {
+  const { site } = schedule
+  const previous = uses(site, 'previous') ? await buildPreviousRelease() : undefined
   let origin = performance.now()
   const run: Run = {
     history: emptyHistory(schedule),
-    members: memberNames(schedule.isStandalone),
+    site,
+    members: serversOf(site),
+    activeFaults: new Set(),
     now: () => Math.round(performance.now() - origin),
     isOver: false,
   }
-  const network = new Network()
-  const hosts = run.members.map(
-    (name) => new Host(name, network, join(directory, name), has(schedule, 'clock')),
+  const network = new Network(addressOf(site, CLIENT_ADDRESS))
+  await startNameServers(run, network)
+  const hosts = membersOf(site).map(
+    (name) =>
+      new Host(
+        name,
+        run,
+        network,
+        join(directory, name),
+        name === OLD_MEMBER ? previous : undefined,
+      ),
   )
   // A directory cannot be deleted while a disk is mounted in it.
   for (const host of hosts) process.prependOnceListener('exit', () => host.destroy())
   await formCluster(hosts.map(({ member }) => member))
+  if (uses(site, 'auth') && hosts[0] !== undefined) await enableAuthentication(run, hosts[0].member)
   const checked = await CheckedHosts.start(run, network)
   origin = performance.now()
-  console.log(`Time 0 is ${new Date().toISOString()} in the members' logs.`)
+  const startedAt = new Date()
+  console.log(`Time 0 is ${startedAt.toISOString()} in the members' logs.`)
   const random = new SimRandom(schedule.seed)
   const injector = new FaultInjector(run, hosts, checked)
   const injectFaults = async (): Promise<void> => {
     await Promise.all([injector.injectAll(), sleep(schedule.minutes * 60_000)])
-    if (schedule.faults.length > 0) await sleep(FINAL_CALM_MS)
+    const calmSince = Math.max(0, ...run.history.faults.map(({ end }) => end))
+    await sleep(Math.max(0, calmSince + settlingMs(site) + SETTLED_MS - run.now()))
     run.isOver = true
   }
   await Promise.all([
     injectFaults(),
     new Writers(run, random.fork('writers')).work(),
-    runApplications(run, random.fork('applications')),
+    uses(site, 'applications') && runApplications(run, random.fork('applications')),
+    uses(site, 'drains') && runDrains(run, random.fork('drains')),
     observe(run),
   ])
-  for (const host of hosts) host.destroy()
+  for (const host of hosts) {
+    host.destroy()
+    for (const death of host.readThreadDeaths()) {
+      const message = `a thread of ${host.name} died: ${death.message.split('\n')[0]}`
+      run.history.failures.push({ time: Date.parse(death.time) - startedAt.getTime(), message })
+    }
+  }
   return run.history
 }
 
@@ -143,6 +204,34 @@ function report(history: History, directory?: string): number {
   return findings.length > 0 ? 1 : 0
 }
 
+/** Prints the verdicts and coverage of the runs below a directory, and returns the exit code. */
+function summarize(directory: string): number {
+  const files = globSync('**/history.json', { cwd: directory }).toSorted()
+  if (files.length === 0) throw new Error(`${directory} has no history.json`)
+  let code = 0
+  const runs = files.map((file) => {
+    const history = readRecord(join(directory, file), 'history') as History
+    const findings = judge(history)
+    if (findings.length > 0) code = 1
+    return coverageOf(history, findings)
+  })
+  console.log(formatCoverage(runs))
+  return code
+}
+
+/** Runs this program once for each seed, and returns the highest exit code. */
+function runSeeds(first: number, count: number, out: string | undefined): number {
+  const directory = createDirectory(out)
+  let code = 0
+  for (let seed = first; seed < first + count; seed++) {
+    const own = ['--runs=1', `--seed=${seed}`, `--out=${join(directory, `${seed}`)}`]
+    const args = [...process.execArgv, ...process.argv.slice(1), ...own]
+    code = Math.max(code, spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 2)
+  }
+  console.log(`\nThe runs are in ${directory}`)
+  return Math.max(code, summarize(directory))
+}
+
 async function main(): Promise<number> {
   const options = readOptions()
   if (options.help) {
@@ -150,15 +239,21 @@ async function main(): Promise<number> {
     return 0
   }
   if (options.judge !== undefined) return report(readRecord(options.judge, 'history') as History)
+  if (options.summary !== undefined) return summarize(pathOf(options.summary))
   const schedule = readSchedule(options)
+  const runs = Number(options.runs ?? 1)
+  if (!Number.isInteger(runs) || runs < 1) throw new Error('--runs needs a positive integer')
+  if (runs > 1) return runSeeds(schedule.seed, runs, options.out)
+  // The program restarts in the namespaces, and must draw the same site again.
+  process.argv.push(`--seed=${schedule.seed}`)
   checkRequirements(schedule)
   enterNamespaces(() => prepare(options.out))
   const directory = resolve(tmpdir(), '..')
   process.once('exit', (code) => cleanUp(directory, code, options.out !== undefined))
   const scheduleFile = join(directory, 'schedule.json')
   writeFileSync(scheduleFile, JSON.stringify(schedule, undefined, 2))
-  console.log(`Seed ${schedule.seed}, ${schedule.faults.length} faults, logs in ${directory}`)
-  await build()
+  console.log(`${describeRun(schedule)}, ${schedule.faults.length} faults, logs in ${directory}`)
+  await buildCheckout()
   const history = await play(schedule, directory)
   writeFileSync(join(directory, 'history.json'), JSON.stringify(history))
   const code = report(history, directory)

@@ -6,7 +6,7 @@ import type { SimRandom } from '../sim/random.ts'
 import { readOperation, type Condition } from '../support/linearizability.ts'
 import { GrpcSession, HttpClient, type Reply } from './clients.ts'
 import type { Run } from './history.ts'
-import { REGISTER_SERVICE, type MemberName } from './site.ts'
+import { REGISTER_SERVICE, uses, type MemberName } from './site.ts'
 
 /** Writers that are alone on a key and often idle, so that a late write stays visible. */
 const LONE_WRITERS = 30
@@ -111,18 +111,27 @@ export class Writers {
   readonly #random: SimRandom
   readonly #registers: Register[] = []
   readonly #slots: Slot[] = []
-  readonly #auditor = new HttpClient()
+  readonly #auditor: HttpClient
   #counter = 0
   #writers = 0
 
   constructor(run: Run, random: SimRandom) {
     this.#run = run
     this.#random = random
+    this.#auditor = new HttpClient(run)
   }
 
   /** Writes until the run is over, and then reads every register from every member. */
   async work(): Promise<void> {
-    const tasks = [this.#audit()]
+    await Promise.all([
+      this.#audit(),
+      ...(uses(this.#run.site, 'writers') ? this.#startWriters() : []),
+    ])
+    for (const member of this.#run.members) await this.#readFinally(member)
+  }
+
+  #startWriters(): readonly Promise<void>[] {
+    const tasks = []
     const lone = [CONFIG, INSTANCE, CONFIG, INSTANCE, NAMESPACE]
     for (let i = 0; i < LONE_WRITERS; i++) {
       const slot = this.#addSlot(lone[i % lone.length] ?? CONFIG)
@@ -132,8 +141,7 @@ export class Writers {
       // Rivals use HTTP, because a library's registration keeps the weight that a PATCH has set.
       for (let i = 0; i < RIVAL_WRITERS; i++) tasks.push(this.#write(slot, false, 2_000))
     }
-    await Promise.all(tasks)
-    for (const member of this.#run.members) await this.#readFinally(member)
+    return tasks
   }
 
   #addSlot(resource: Resource): Slot {
@@ -153,7 +161,7 @@ export class Writers {
   async #write(slot: Slot, prefersGrpc: boolean, idleMsMax: number): Promise<void> {
     const run = this.#run
     const random = this.#random.fork(String(this.#writers++))
-    const [http, grpc] = [new HttpClient(), new GrpcSession(run, random)]
+    const [http, grpc] = [new HttpClient(run), new GrpcSession(run, random)]
     while (!run.isOver) {
       const { register } = slot
       const { resource, id } = register

@@ -1,9 +1,18 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterResponse } from '../../src/api/cluster.ts'
+import { withBrackets } from './network.ts'
 import { eventually, makeDirectory, runCairn, spawnCairn } from './server.ts'
 
 export type Program = 'server' | 'etcd'
@@ -19,6 +28,14 @@ export interface MemberOptions {
   readonly flags?: readonly string[]
   /** The server's additional environment. */
   readonly env?: Readonly<Record<string, string>>
+  /** Further lines for the section `[dns]` of the settings. */
+  readonly dnsSettings?: string
+  /** The entry point of another release. */
+  readonly main?: string | undefined
+  readonly isWitness?: boolean
+  readonly needsCredentials?: boolean
+  /** With this address, keepalived runs from the server's first start until this process ends. */
+  readonly floatingAddress?: string | undefined
 }
 
 /**
@@ -37,12 +54,14 @@ export class Member {
   readonly #options: MemberOptions
   readonly #settingsFile: string
   readonly #running = new Map<Program, ChildProcess>()
+  #needsKeepalived: boolean
 
   constructor(options: MemberOptions) {
     this.#options = options
+    this.#needsKeepalived = options.floatingAddress !== undefined
     this.name = options.name
     this.address = options.address
-    this.url = `http://${options.address}:8848`
+    this.url = `http://${withBrackets(options.address)}:8848`
     this.dataDirectory = join(options.directory, 'data')
     this.#settingsFile = join(options.directory, 'cairn.toml')
     mkdirSync(this.dataDirectory, { recursive: true })
@@ -56,7 +75,8 @@ export class Member {
     }
     rmSync(this.#etcdFile, { force: true })
     const server = `data_dir = "${this.dataDirectory}"\nlisten = "${this.address}"`
-    writeFileSync(this.#settingsFile, `[server]\n${server}\n[dns]\nport = 53\n`)
+    const dns = `port = 53\n${this.#options.dnsSettings ?? ''}`
+    writeFileSync(this.#settingsFile, `[server]\n${server}\n[dns]\n${dns}`)
     this.programs = ['server']
   }
 
@@ -65,6 +85,10 @@ export class Member {
     for (const program of programs.filter((each) => !this.#running.has(each))) {
       const child = this.#spawn(program)
       this.#running.set(program, child)
+      if (program === 'server' && this.#needsKeepalived) {
+        this.#needsKeepalived = false
+        this.#spawn('keepalived')
+      }
       child.once('exit', () => {
         if (this.#running.get(program) !== child) return
         this.#running.delete(program)
@@ -94,24 +118,37 @@ export class Member {
 
   /** Runs a `cairn` command on the member's host and returns its output. Throws if it fails. */
   async run(...args: readonly string[]): Promise<string> {
-    const { wrapper = [], directory: folder } = this.#options
-    const result = await runCairn([...args, '-c', this.#settingsFile], { wrapper, folder })
+    const { wrapper = [], directory: folder, main } = this.#options
+    const result = await runCairn([...args, '-c', this.#settingsFile], { wrapper, folder, main })
     if (result.code === 0) return result.stdout
     throw new Error(`${this.name}: cairn ${args.join(' ')}: ${result.stdout}${result.stderr}`)
   }
 
-  /** Makes this host a member through `sponsor`. The member votes once it has been started. */
-  async join(sponsor: Member): Promise<void> {
-    const printed = await sponsor.run('cluster', 'token', this.name)
-    const [, token = ''] = /--token (\S+)/.exec(printed) ?? []
-    await this.run('cluster', 'join', sponsor.address, '--token', token)
+  /** Makes this host the first member of a cluster. */
+  async init(): Promise<void> {
+    const { floatingAddress } = this.#options
+    await this.run('cluster', 'init', `${this.name}=${withBrackets(this.address)}`)
+    if (floatingAddress !== undefined) await this.run('cluster', 'float', floatingAddress)
     this.programs = ['server', 'etcd']
   }
 
-  /** Waits until the server is ready, and the cluster has no problem that names it. */
-  async waitUntilReady(): Promise<void> {
+  /** Makes this host a member through `sponsor`. The member votes once it has been started. */
+  async join(sponsor: Member): Promise<void> {
+    const { isWitness = false } = this.#options
+    const flags = isWitness ? ['--witness'] : []
+    const printed = await sponsor.run('cluster', 'token', ...flags, this.name)
+    const [, token = ''] = /--token (\S+)/.exec(printed) ?? []
+    await this.run('cluster', 'join', withBrackets(sponsor.address), '--token', token)
+    this.programs = isWitness ? ['etcd'] : ['server', 'etcd']
+  }
+
+  /** Waits until the server is ready, and the cluster has no problem that names `member`. */
+  async waitUntilReady(member: string = this.name): Promise<void> {
     const get = async (path: string): Promise<string> => {
-      const response = await fetch(this.url + path, { signal: AbortSignal.timeout(5_000) })
+      const headers = this.#options.needsCredentials
+        ? { authorization: `Bearer ${this.#readOperatorKey()}` }
+        : {}
+      const response = await fetch(this.url + path, { headers, signal: AbortSignal.timeout(5_000) })
       if (!response.ok) throw new Error(`${this.name}: ${path}: ${await response.text()}`)
       return await response.text()
     }
@@ -121,25 +158,33 @@ export class Member {
       const text = await get('/cairn/v1/cluster')
       const { health } = JSON.parse(text) as ClusterResponse
       const problem = health.problems.find(
-        ({ area, members }) => area !== 'server' && members.includes(this.name),
+        ({ area, code, members }) =>
+          area !== 'server' && code !== 'versions_differ' && members.includes(member),
       )
       if (problem !== undefined) throw new Error(problem.message)
     })
+  }
+
+  #readOperatorKey(): string {
+    return readFileSync(join(this.dataDirectory, 'operator-key'), 'utf8').trim()
   }
 
   get #etcdFile(): string {
     return join(this.#options.directory, 'etcd.yaml')
   }
 
-  #spawn(program: Program): ChildProcess {
-    const { wrapper = [], flags = [], env = {}, directory: folder } = this.#options
+  #spawn(program: Program | 'keepalived'): ChildProcess {
+    const { wrapper = [], flags = [], env = {}, directory: folder, main } = this.#options
     const log = openSync(join(folder, `${program}.log`), 'a')
     const [file, ...args] = [...wrapper, 'etcd', '--config-file', this.#etcdFile]
-    const settings = ['-c', this.#settingsFile, '--access.open', ...flags]
+    const access = this.#options.needsCredentials ? [] : ['--access.open']
+    const command =
+      program === 'server' ? [...access, ...flags] : ['cluster', program, join(folder, program)]
+    const options = { wrapper, env: program === 'server' ? env : {}, folder, log, main }
     const child =
       program === 'etcd'
         ? spawn(file, args, { stdio: ['ignore', log, log] })
-        : spawnCairn(settings, { wrapper, env, folder, log })
+        : spawnCairn([...command, '-c', this.#settingsFile], options)
     closeSync(log)
     return child
   }
@@ -160,15 +205,12 @@ export function loopbackMembers(
 /** Forms a cluster with the commands of the manual, and starts it. One member stays standalone. */
 export async function formCluster([first, ...others]: readonly Member[]): Promise<void> {
   if (first === undefined) return
-  if (others.length > 0) {
-    await first.run('cluster', 'init', `${first.name}=${first.address}`)
-    first.programs = ['server', 'etcd']
-  }
+  if (others.length > 0) await first.init()
   first.start()
   await first.waitUntilReady()
   for (const member of others) {
     await member.join(first)
     member.start()
-    await member.waitUntilReady()
+    await (member.programs.includes('server') ? member : first).waitUntilReady(member.name)
   }
 }

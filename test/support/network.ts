@@ -1,7 +1,5 @@
 import { execFileSync } from 'node:child_process'
-
-/** The address of this process on a `Network`. */
-const OWN_ADDRESS = '10.0.0.100'
+import { isIPv6 } from 'node:net'
 
 /** Runs a command in namespaces of its own. Its processes, mounts and links end with it. */
 export const UNSHARE: readonly string[] = 'unshare -n -m -p -f --kill-child --mount-proc'.split(' ')
@@ -21,20 +19,32 @@ export function enterNamespaces(env: () => NodeJS.ProcessEnv = () => ({})): void
   sh('ip link set lo up')
 }
 
+/** The addresses whose packets a host drops or rejects. `all` includes ARP. */
+export interface Firewall {
+  readonly dropFrom: readonly string[]
+  readonly dropTo: readonly string[]
+  /** Packets to these addresses get the ICMP error "port unreachable". */
+  readonly reject: readonly string[]
+  /** TCP segments to these addresses get a reset. */
+  readonly reset: readonly string[]
+}
+
 /** Hosts in network namespaces, connected by a bridge. Call `enterNamespaces` first. */
 export class Network {
-  constructor() {
+  /** This process connects from `ownAddress`. */
+  constructor(ownAddress: string = '10.0.0.100') {
     if (process.pid !== 1) throw new Error('a network needs namespaces of its own')
     // `ip netns` keeps its names in /run.
     sh('mount -t tmpfs tmpfs /run')
     // By default a bridge takes its lowest port's address, and each change loses packets in flight.
-    sh('ip link add br0 address 02:00:00:00:01:00 type bridge; ip link set br0 up')
-    this.addOwnAddress(OWN_ADDRESS)
+    sh('ip link add br0 address 02:00:00:00:01:00 type bridge mcast_snooping 0; ip link set br0 up')
+    sh(`ip addr add ${withPrefix(ownAddress)} dev br0`)
   }
 
   /** Lets this process and its children listen on `address`. */
   addOwnAddress(address: string): void {
-    sh(`ip addr add ${address}/24 dev br0`)
+    // A deprecated IPv6 address is not chosen as a source.
+    sh(`ip addr add ${withPrefix(address)} dev br0 preferred_lft 0`)
   }
 
   /** Adds a host, and returns the command that runs its arguments on that host. */
@@ -42,26 +52,62 @@ export class Network {
     sh(`ip netns add ${name}
       ip link add to-${name} type veth peer name eth0 netns ${name}
       ip link set to-${name} master br0 up
-      ip -n ${name} addr add ${address}/24 dev eth0
+      ip -n ${name} addr add ${withPrefix(address)} dev eth0
       ip -n ${name} link set eth0 up
       ip -n ${name} link set lo up`)
     return ['nsenter', `--net=/run/netns/${name}`]
   }
 
-  /** Replaces a host's firewall by one that drops the packets from and to the given networks. */
-  drop(name: string, from: readonly string[], to: readonly string[]): void {
+  setFirewall(name: string, { dropFrom, dropTo, reject, reset }: Firewall): void {
     // Dropping at egress is silent. In the output chain, the sender would get an error.
     const rules = `flush ruleset
       table netdev cuts {
-        chain in { type filter hook ingress device eth0 priority 0; ${dropRules('saddr', from)} }
-        chain out { type filter hook egress device eth0 priority 0; ${dropRules('daddr', to)} }
+        chain in {
+          type filter hook ingress device eth0 priority 0; ${formatRules('saddr', dropFrom, 'drop')}
+        }
+        chain out {
+          type filter hook egress device eth0 priority 0; ${formatRules('daddr', dropTo, 'drop')}
+        }
+      }
+      table inet rejections {
+        chain out {
+          type filter hook output priority 0
+          ${formatRules('daddr', reject, 'meta l4proto { tcp, udp } reject')}
+          ${formatRules('daddr', reset, 'reject with tcp reset')}
+        }
       }`
     execFileSync('nsenter', [`--net=/run/netns/${name}`, 'nft', rules])
   }
+
+  /** Replaces the routes that an earlier call has given a host, such as `blackhole 10.0.0.7`. */
+  setRoutes(name: string, routes: readonly string[]): void {
+    const flushes = ['-4', '-6'].map((family) => `ip ${family} -n ${name} route flush proto static`)
+    const additions = routes.map((route) => `ip -n ${name} route replace ${route} proto static`)
+    sh([...flushes, ...additions].join('\n'))
+  }
+
+  /** Reserves or frees all local ports that a host can choose for a socket. */
+  reservePorts(name: string, isReserved: boolean): void {
+    const file = '/proc/sys/net/ipv4/ip_local_reserved_ports'
+    sh(`echo ${isReserved ? '1024-65535' : ''} | nsenter --net=/run/netns/${name} tee ${file}`)
+  }
 }
 
-function dropRules(field: string, networks: readonly string[]): string {
-  return networks.map((network) => `ip ${field} ${network} drop;`).join(' ')
+function formatRules(field: string, addresses: readonly string[], action: string): string {
+  if (addresses.includes('all')) return `${action};`
+  const rules = addresses.map(
+    (each) => `${isIPv6(each) ? 'ip6' : 'ip'} ${field} ${each} ${action};`,
+  )
+  return rules.join(' ')
+}
+
+function withPrefix(address: string): string {
+  return isIPv6(address) ? `${address}/64 nodad` : `${address}/24`
+}
+
+/** Returns a host as it stands before a port. */
+export function withBrackets(host: string): string {
+  return isIPv6(host) ? `[${host}]` : host
 }
 
 export function sh(script: string): void {

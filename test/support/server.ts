@@ -26,6 +26,8 @@ export interface StartOptions {
   readonly wrapper?: readonly string[]
   /** The `cairn` command of a build, to run instead of `node` with the entry point. */
   readonly command?: string
+  /** The entry point, if it is not `MAIN`. */
+  readonly main?: string | undefined
   /** Descriptors that the server inherits, from number 3 on. */
   readonly descriptors?: readonly number[]
 }
@@ -186,8 +188,8 @@ export function spawnCairn(
   flags: readonly string[],
   options: StartOptions & { readonly folder: string; readonly log?: number },
 ): ChildProcess {
-  const { wrapper = [], env = {}, descriptors = [], folder, command: built } = options
-  const command = built === undefined ? [process.execPath, ...NODE_FLAGS, MAIN] : [built]
+  const { wrapper = [], env = {}, descriptors = [], folder, command: built, main = MAIN } = options
+  const command = built === undefined ? [process.execPath, ...NODE_FLAGS, main] : [built]
   const [file = '', ...args] = [...wrapper, ...command, ...flags]
   const child = spawn(file, args, {
     cwd: folder,

@@ -23,6 +23,7 @@ export class GrpcClient implements Disposable {
   stream: ClientHttp2Stream | undefined
   /** The address that the client reports as its own. */
   clientIp = ''
+  headers: Readonly<Record<string, string>> = {}
   readonly closed: Promise<void>
   #wake: () => void = () => undefined
 
@@ -93,7 +94,10 @@ export class GrpcClient implements Disposable {
   }
 
   #encode(type: string, body: string): Buffer {
-    return encodePayloadFrame(Buffer, type, body, { clientIp: this.clientIp })
+    return encodePayloadFrame(Buffer, type, body, {
+      clientIp: this.clientIp,
+      headers: this.headers,
+    })
   }
 
   #open(): ClientHttp2Stream {

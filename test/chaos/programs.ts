@@ -1,0 +1,34 @@
+// Builds the programs of a run. Later edits of the checkout then do not affect the run.
+import { execFile } from 'node:child_process'
+import { mkdirSync, readdirSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { MAIN } from '../support/server.ts'
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const BUILD = 'src/packaging/build.ts'
+const execute = promisify(execFile)
+
+/** Builds the checkout, unless CAIRN_MAIN names a program. */
+export async function buildCheckout(): Promise<void> {
+  const program = join(tmpdir(), 'program')
+  if (dirname(MAIN) === program) await execute(process.execPath, [join(ROOT, BUILD), program])
+}
+
+/**
+ * Builds the newest release in test/released from the Git history, with the checkout's
+ * dependencies, and returns its entry point.
+ */
+export async function buildPreviousRelease(): Promise<string> {
+  const commits = readdirSync(join(ROOT, 'test/released')).filter((name) => /^[\da-f]+$/.test(name))
+  const { stdout } = await execute('git', ['rev-list', '-1', ...commits, '--'], { cwd: ROOT })
+  const [source, program] = [join(tmpdir(), 'previous-source'), join(tmpdir(), 'previous')]
+  mkdirSync(source)
+  await execute('git', ['archive', '-o', `${source}.tar`, stdout.trim()], { cwd: ROOT })
+  await execute('tar', ['-xf', `${source}.tar`, '-C', source])
+  symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'))
+  await execute(process.execPath, [join(source, BUILD), program])
+  return join(program, 'main.js')
+}

@@ -93,6 +93,19 @@ export class Disturbances {
     return absences.some((absence) => isNotEmpty(overlapOf(absence, period)))
   }
 
+  /**
+   * Returns when a standalone server next stands still, or Infinity. Its gRPC clients then close
+   * their connections, and only a cluster keeps the instances of such clients healthy.
+   */
+  nextLonePause(time: number): number {
+    const { faults, schedule } = this.#history
+    if (schedule.site.layout !== 'one') return Infinity
+    const pauses = faults.filter(
+      ({ kind, end }) => (kind === 'pause' || kind === 'freeze') && end > time,
+    )
+    return Math.min(...pauses.map(({ start }) => start))
+  }
+
   /** Returns whether every fault and stall is so long ago that no problem may remain. */
   isSettled(time: number): boolean {
     const { faults, stalls, crashes, schedule } = this.#history

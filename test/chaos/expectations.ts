@@ -54,12 +54,13 @@ function whileLive(
   const leases: { start: number; end: number }[] = []
   for (const { member, time } of confirmations) {
     if (client !== 'persistent' && disturbances.isIsolated(member, time)) continue
-    // Only its own member knows a waiting registration over gRPC ("Shared addresses" in the manual).
+    // Only its own member knows a waiting registration over gRPC (docs/reference/cluster.md).
     const departures = (client === 'grpc' ? holders : []).flatMap(({ stop: start, end }) => {
       const leftAt = (end?.time ?? Infinity) + PROPAGATION_MS
       if (start === undefined || leftAt < time) return []
       return disturbances.isUnreachable(member, { start, end: leftAt }) ? start : []
     })
+    if (client === 'grpc') departures.push(disturbances.nextLonePause(time))
     const [last, end] = [leases.at(-1), Math.min(time + LEASE_MS, stop, ...departures)]
     if (last !== undefined && time <= last.end) last.end = end
     else leases.push({ start: time, end })

@@ -44,6 +44,7 @@ export class StorageThread {
   readonly #writeCallbacks: Callback<readonly SqliteWriteResult[]>[] = []
   readonly #pageCallbacks: Callback<SqlitePage>[] = []
   #isClosed = false
+  #bytes = 0
   #spaceTimer: NodeJS.Timeout | undefined
   readonly #readCallbacks: Callback<SqliteReadResult>[] = []
 
@@ -68,12 +69,17 @@ export class StorageThread {
     return this.#opened.promise
   }
 
-  /** Size of the database file and its WAL, in bytes. */
+  /** Size of the database file and its WAL in bytes, as the file system last reported it. */
   get bytes(): number {
-    const sizes = ['', '-wal'].map((suffix) =>
-      statSync(this.#path + suffix, { throwIfNoEntry: false }),
-    )
-    return sizes.reduce((sum, stats) => sum + (stats?.size ?? 0), 0)
+    try {
+      const sizes = ['', '-wal'].map((suffix) =>
+        statSync(this.#path + suffix, { throwIfNoEntry: false }),
+      )
+      this.#bytes = sizes.reduce((sum, stats) => sum + (stats?.size ?? 0), 0)
+    } catch {
+      // The status and the readiness read the size too, and must not fail with it.
+    }
+    return this.#bytes
   }
 
   write(writes: readonly SqliteWrite[], callback: Callback<readonly SqliteWriteResult[]>): void {

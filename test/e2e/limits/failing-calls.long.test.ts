@@ -1,5 +1,7 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { expect, test } from 'vitest'
+import { hasProgram } from '../../support/databases/process.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
@@ -28,5 +30,27 @@ test.runIf(process.platform === 'linux')(
     limitDescriptors(1_024)
     await register('ip=127.0.0.4')
     expect(await dns.addresses('_all.shop.nacos')).toContain('127.0.0.4')
+  },
+)
+
+test.runIf(process.getuid?.() === 0 && hasProgram('strace'))(
+  'the status works while the file system reports no sizes',
+  async () => {
+    await using server = await TestServer.start()
+    const rules = ['--trace=statfs,statx', '--inject=statfs,statx:error=EIO']
+    const tracer = spawn('strace', [`--attach=${server.pid}`, ...rules])
+    const exit = once(tracer, 'exit')
+    let trace = ''
+    tracer.stderr.on('data', (chunk: Buffer) => (trace += chunk.toString()))
+    try {
+      await eventually(() => expect(trace).toContain('attached'))
+      for (const path of ['/readyz', '/cairn/v1/overview', '/cairn/v1/cluster']) {
+        expect([path, (await sendRequest(server.url + path)).status]).toEqual([path, 200])
+      }
+      await eventually(() => expect(trace).toMatch(/^statfs.*INJECTED/m))
+    } finally {
+      tracer.kill()
+      await exit
+    }
   },
 )

@@ -85,8 +85,8 @@ export interface History {
   readonly crashes: MemberEvent[]
   /** The pairs `CALL:ERROR` that a server really met. */
   readonly failedCalls: string[]
-  /** The highest load average per core of the machine. */
-  load: number
+  /** The periods in which a server mostly waited for a core of the overloaded machine. */
+  readonly overloads: Period[]
   readonly drains: Drain[]
   /** Threads that died, and what did not work again after its fault had ended. */
   readonly failures: { readonly time: number; readonly message: string }[]
@@ -106,7 +106,7 @@ export function emptyHistory(schedule: Schedule): History {
     primaries: [],
     crashes: [],
     failedCalls: [],
-    load: 0,
+    overloads: [],
     drains: [],
     failures: [],
     operations: [],

@@ -2,6 +2,7 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Member, type Program } from '../support/members.ts'
 import { sh, type Firewall, type Network } from '../support/network.ts'
 import type { Run } from './history.ts'
@@ -54,7 +55,8 @@ export class Host {
       address,
       directory,
       main,
-      wrapper: network.addHost(name, address),
+      // Linux shares the cores by session, so a busy program then does not starve the other hosts.
+      wrapper: ['setsid', ...network.addHost(name, address)],
       flags: ['--dns.rrl-exempt=10.0.0.0/24,fd00::/64'],
       env: run.history.schedule.faults.some(({ kind }) => kind === 'clock') ? fakeClock : {},
       dnsSettings: site.uses(run.site, 'forwarding') ? formatForwarding(run.site) : '',
@@ -103,6 +105,12 @@ export class Host {
     this.member.programs = []
     void this.member.stop(programs)
     sh(`umount --lazy '${dataDirectory}'`)
+  }
+
+  /** Returns how long the server's main thread has waited for a core, or 0 if that is unknown. */
+  readCpuWaitMs(): number {
+    const file = `/proc/${this.member.pidOf('server')}/schedstat`
+    return existsSync(file) ? Number(readFileSync(file, 'utf8').split(' ')[1]) / 1e6 : 0
   }
 
   /** Returns the log entries about threads that have died. */
@@ -197,6 +205,17 @@ export class Host {
       if (failure !== undefined && summary.includes(` ${failure.call}\n`))
         this.#run.history.failedCalls.push(formatCall(failure))
     })
+  }
+}
+
+/** Records each second in which a server waited for a core for more than half of the time. */
+export async function recordOverloads(run: Run, hosts: readonly Host[]): Promise<void> {
+  while (!run.isOver) {
+    const [start, before] = [run.now(), hosts.map((host) => host.readCpuWaitMs())]
+    await sleep(1_000)
+    const waits = hosts.map((host, i) => host.readCpuWaitMs() - (before[i] ?? 0))
+    const end = run.now()
+    if (Math.max(...waits) > (end - start) / 2) run.history.overloads.push({ start, end })
   }
 }
 

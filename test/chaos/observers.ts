@@ -1,5 +1,4 @@
 // Asks every member for names, lists, the counter and its status, as consumers and operators do.
-import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { OverviewResponse } from '../../src/api/overview.ts'
 import type { ProblemCode } from '../../src/core/cluster/problem-codes.ts'
@@ -41,7 +40,6 @@ async function recordStalls(run: Run): Promise<void> {
   while (!run.isOver) {
     const start = run.now()
     await sleep(100)
-    run.history.load = Math.max(run.history.load, (loadavg()[0] ?? 0) / availableParallelism())
     if (run.now() - start > STALL_MS) run.history.stalls.push({ start, end: run.now() })
   }
 }

@@ -1,5 +1,5 @@
 import { isRead } from '../support/linearizability.ts'
-import { Disturbances } from './disturbances.ts'
+import { Disturbances, PROPAGATION_MS } from './disturbances.ts'
 import type { History } from './history.ts'
 import { formatPeriod, formatTime, type Finding } from './judges.ts'
 import { FAULT_KINDS, type Fault, type Schedule } from './schedule.ts'
@@ -69,7 +69,11 @@ export function formatReport(history: History, findings: readonly Finding[]): st
     const before = faults.filter(({ start, end }) => {
       return start <= Math.max(finding.start, finding.end) && end > finding.start - AFTERMATH_MS
     })
-    return { ...finding, before }
+    const isOverloaded = history.overloads.some(({ start, end }) => {
+      return start <= finding.start && finding.start <= end + PROPAGATION_MS
+    })
+    const message = finding.message + (isOverloaded ? ' (the machine was overloaded)' : '')
+    return { ...finding, message, before }
   })
   const groups = Map.groupBy(explained, ({ judge, start }) => {
     return `${judge} ${faults.findLastIndex((fault) => fault.start <= start)}`
@@ -115,9 +119,11 @@ function summarize(history: History): string {
 
 /** Shows whether the machine was fit to judge the run, because every stall excuses the members. */
 function describeLoad(history: History): string {
-  const { stalls, statuses, load } = history
+  const { stalls, statuses, overloads } = history
   const disturbances = new Disturbances(history)
   const settled = statuses.filter(({ time }) => disturbances.isSettled(time)).length
-  const stalled = formatTime(stalls.reduce((sum, { start, end }) => sum + end - start, 0))
-  return `${settled} settled statuses, clients stalled for ${stalled}, load ${load.toFixed(1)}`
+  const [stalled, starved] = [stalls, overloads].map((periods) =>
+    formatTime(periods.reduce((sum, { start, end }) => sum + end - start, 0)),
+  )
+  return `${settled} settled statuses, clients stalled for ${stalled}, overloaded for ${starved}`
 }

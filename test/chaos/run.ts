@@ -22,7 +22,7 @@ import { enableAuthentication } from './clients.ts'
 import { settlingMs } from './disturbances.ts'
 import { FaultInjector } from './faults.ts'
 import { emptyHistory, type History, type Run } from './history.ts'
-import { Host, LIBFAKETIME } from './host.ts'
+import { Host, LIBFAKETIME, recordOverloads } from './host.ts'
 import { judge } from './judges.ts'
 import { startNameServers } from './name-servers.ts'
 import { observe } from './observers.ts'
@@ -184,6 +184,7 @@ async function play(schedule: Schedule, directory: string): Promise<History> {
     uses(site, 'applications') && runApplications(run, random.fork('applications')),
     uses(site, 'drains') && runDrains(run, random.fork('drains')),
     observe(run),
+    recordOverloads(run, hosts),
   ])
   for (const host of hosts) {
     host.destroy()

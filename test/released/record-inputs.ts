@@ -1,5 +1,5 @@
-// record-inputs.ts COMMIT: runs the examples of that commit's manual and random service files with
-// its own command line and server, and writes those that it accepts to COMMIT/inputs.jsonl.
+// record-inputs.ts VERSION: runs the examples of that release's manual and random service files with
+// its own command line and server, and writes those that it accepts to VERSION/inputs.jsonl.
 
 import { execSync } from 'node:child_process'
 import { globSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { array, constantFrom, dictionary, record, sample, uniqueArray } from 'fast-check'
 import { stringify } from 'smol-toml'
 import { play, type Outcome, type Scenario, type Step, type Version } from './play-inputs.ts'
+import { RELEASES } from './releases.ts'
 
 const RANDOM_SCENARIOS = 120
 const BLOCK = /(?:<!-- test:file name="([^"]+)" -->\s*)?^```(toml|sh)\n([\s\S]*?)^```$/gm
@@ -87,11 +88,11 @@ function randomScenarios(): readonly Scenario[] {
   })
 }
 
-const [commit = ''] = process.argv.slice(2)
-if (!/^[\da-f]+$/.test(commit)) throw new Error('usage: record-inputs.ts COMMIT')
+const recorded = RELEASES.find((each) => each.version === process.argv[2])
+if (recorded === undefined) throw new Error('usage: record-inputs.ts VERSION, one of commits.txt')
 const root = join(import.meta.dirname, '../..')
 using release = mkdtempDisposableSync(join(tmpdir(), 'cairn-release-'))
-execSync(`git archive ${commit} | tar x -C '${release.path}'`, { cwd: root })
+execSync(`git archive ${recorded.commit} | tar x -C '${release.path}'`, { cwd: root })
 symlinkSync(join(root, 'node_modules'), join(release.path, 'node_modules'))
 const version = {
   ...(await import(join(release.path, 'src/app/cli/parse-command.ts'))),
@@ -114,4 +115,4 @@ for (const scenario of [...pages, ...randomScenarios()]) {
   }
   if (steps.length > 0) lines += `${JSON.stringify({ ...scenario, steps })}\n`
 }
-writeFileSync(join(import.meta.dirname, commit, 'inputs.jsonl'), lines)
+writeFileSync(join(import.meta.dirname, recorded.version, 'inputs.jsonl'), lines)

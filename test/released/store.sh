@@ -1,9 +1,11 @@
 #!/bin/sh
-# store.sh COMMIT: starts that commit on an empty directory, sends the requests in COMMIT/store.txt, and
-# packs the directory and a backup into COMMIT/stored.tar.gz. PORT: the first of three free ports.
+# store.sh VERSION: starts that release on an empty directory, sends the requests in VERSION/store.txt, and
+# packs the directory and a backup into VERSION/stored.tar.gz. PORT: the first of three free ports.
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-commit=${1:?usage: store.sh COMMIT}
+version=${1:?usage: store.sh VERSION}
+commit=$(sed -n "s/^$version //p" "$here/commits.txt")
+: "${commit:?commits.txt does not list $version}"
 port=${PORT:-28848}
 work=$(mktemp -d)
 server=
@@ -25,14 +27,14 @@ start() {
   server=$!
   until curl -sf "$url/readyz" >/dev/null; do sleep 0.2; done
 }
-[ ! -e "$here/$commit/failover.sh" ] || . "$here/$commit/failover.sh"
+[ ! -e "$here/$version/failover.sh" ] || . "$here/$version/failover.sh"
 start --health.checks=false
 while read -r method path form header; do
   answer=$(curl -sS -X "$method" "$url$path" ${form:+--data "$form"} \
     ${header:+--header "$header"} -w ' %{http_code}')
   echo "$method $path: $answer"
   [ "${answer##* }" = 200 ] || exit 1
-done <"$here/$commit/store.txt"
+done <"$here/$version/store.txt"
 $run backup "$work/stored/cairn.backup" --server="$url"
 end
-tar czf "$here/$commit/stored.tar.gz" -C "$work/stored" .
+tar czf "$here/$version/stored.tar.gz" -C "$work/stored" .

@@ -54,7 +54,7 @@ const SKIP_RULES: readonly SkipRule[] = [
   },
   {
     reason: 'the first two releases recorded no such interface',
-    covers: named(/\/released\.test\.ts > compatibility with release (23a0515|3a6bdac):/),
+    covers: named(/\/released\.test\.ts > compatibility with release 0\.1\.0(-early)?:/),
     holds: always,
   },
   {

@@ -9,7 +9,7 @@ import { eventually, makeDirectory, runCairn, TestServer } from '../../support/s
 
 /** Flags with which an operator would start a server for a network. */
 const NETWORK_FLAGS = ['--listen=0.0.0.0', '--access.open=false']
-const STORED = fileURLToPath(new URL('../../released/3a6bdac/stored.tar.gz', import.meta.url))
+const STORED = fileURLToPath(new URL('../../released/0.1.0/stored.tar.gz', import.meta.url))
 
 async function statusOf({ url }: TestServer, credentials = ''): Promise<number> {
   return (await sendRequest(`${url}/nacos/v1/ns/service/list?pageNo=1&pageSize=1${credentials}`))

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { globSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { sampleOf } from '../../support/long.ts'
@@ -9,9 +9,7 @@ import { eventually, makeDirectory, runCairn, TestServer } from '../../support/s
 
 const RELEASED = fileURLToPath(new URL('../../released/', import.meta.url))
 /** The releases that have stored data. */
-const RELEASES = readdirSync(RELEASED).filter((name) => {
-  return !name.includes('.') && readdirSync(join(RELEASED, name)).includes('stored.tar.gz')
-})
+const RELEASES = globSync('*/stored.tar.gz', { cwd: RELEASED }).map(dirname).toSorted()
 const FLAGS = ['--config.history-days=36500', '--history.days=3650']
 
 /** Checks each line of `found.txt`: the data source, a request path and part of the response. */

@@ -72,8 +72,8 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
     const header = { ...fields, views: (JSON.parse(value) as { views?: unknown }).views }
     return roles.encodeRoleMessage(
       header,
-      results.map(({ service, key, isHealthy, seen }) =>
-        roles.encodeSharedResult({ service, key, isHealthy, seen }),
+      results.map(({ service, key, isHealthy, unstored, seen }) =>
+        roles.encodeSharedResult({ service, key, isHealthy, unstored, seen }),
       ),
     )
   },

@@ -84,13 +84,14 @@ async function runCommand(
   try {
     using _ = actAsOwnerOf(command.settings.server.dataDir)
     const { extractSettings, makeBackup, restoreBackup } = await import('./cli/backup.ts')
+    const hasTerminal = isatty(0) && isatty(2)
     if (command.kind === 'job') {
       const { createCommandContext } = await import('./cli/command-context.ts')
       const context = createCommandContext(command, process.env, {
         write,
         writeStderr,
         waitForSignal,
-        ask: isatty(0) && isatty(2) ? ask : undefined,
+        ask: hasTerminal ? ask : undefined,
       })
       // Resolve file arguments relative to the caller's directory.
       process.chdir(callerDirectory() || '.')
@@ -98,10 +99,12 @@ async function runCommand(
       process.exitCode = await withFailover(context.servers, () => command.job(context))
     } else if (command.kind === 'backup') await makeBackup(command, writeLine)
     else if (command.kind === 'extract') await extractSettings(command, writeLine)
-    else if (command.withSettings) {
-      const { restoreWithSettings } = await import('./cli/restore-settings.ts')
-      await restoreWithSettings(command, writeLine)
-    } else await restoreBackup(command, writeLine)
+    else {
+      const restore = command.withSettings
+        ? (await import('./cli/restore-settings.ts')).restoreWithSettings
+        : restoreBackup
+      await restore({ ...command, ask: hasTerminal && command.mayAsk ? ask : undefined }, writeLine)
+    }
   } catch (error) {
     const { text, exitCode } = describeCommandFailure(error)
     printError(text)

@@ -48,6 +48,8 @@ const BARE_SWITCHES: ReadonlyMap<string, Switch> = new Map([
 ])
 /** Commands that take a file argument. */
 const WITH_FILE: ReadonlySet<string> = new Set(['backup', 'restore'])
+/** The flags that commands outside `COMMAND_SPECS` share with commands in that table. */
+const LOCAL_FLAGS: ReadonlySet<string> = new Set(['settings output', 'restore yes'])
 /**
  * Returns the names of the flags that take no value for the command in `argv`. The set differs by
  * command, because the same flag may require a value in another command.
@@ -210,7 +212,7 @@ class CommandLineParser {
       this.#errors.push('--settings-to applies only to the command restore')
     }
     for (const option of this.#options.keys()) {
-      if (commandsWith(option).includes(command) || `${command} ${option}` === 'settings output')
+      if (commandsWith(option).includes(command) || LOCAL_FLAGS.has(`${command} ${option}`))
         continue
       const advice = suggestCommandFlag(command, this.#args[0] ?? '', option)
       this.#errors.push(`--${option} does not apply to ${command}${advice}`)

@@ -1,6 +1,13 @@
-import { accessSync, constants, existsSync, mkdtempDisposableSync, statSync } from 'node:fs'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdtempDisposableSync,
+  realpathSync,
+  statSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import { inDirectoryAsOwner } from '../../adapters/files/reach-directory.ts'
 import { findServerPath } from '../../adapters/files/server-user.ts'
 import { formatFileTimestamp } from '../../adapters/backup/backup-directory.ts'
@@ -31,7 +38,7 @@ import { currentCluster } from '../cluster/member-list.ts'
 import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
-import { DURABLE_DB_FILE } from '../server/storage.ts'
+import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../server/storage.ts'
 import { planRestoredPrimaries } from './restore-primaries.ts'
 import { backUpStoppedStore } from './stopped-store.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -40,6 +47,8 @@ import { displayUrl, routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import { FILES_DIRECTORY } from '../settings/secret-files.ts'
+import { confirm } from './changes.ts'
+import type { CommandContext } from './command-types.ts'
 import { retry } from './cluster/cluster-host.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
@@ -49,6 +58,13 @@ interface BackupArgs {
   readonly settings: Settings
   /** Path of the backup file. */
   readonly target: string
+}
+
+export interface RestoreArgs extends BackupArgs {
+  readonly withSettings?: boolean
+  readonly lostFiles?: readonly string[]
+  /** Asks the operator. Undefined without a terminal, and with `--yes`. */
+  readonly ask?: CommandContext['ask']
 }
 
 type PrintLine = (line: string) => void
@@ -84,7 +100,14 @@ export async function makeBackup(
   using scratch = makeScratch(target)
   const dataPath = join(scratch.path, 'data')
   const { source } = await backUpData(args, dataPath)
-  const written = await writeBackup(withFiles(dataPath, addSharedFiles(files, dataDir)), target)
+  const root = resolve(settingsDir)
+  const all = addSharedFiles(files, dataDir).map(({ path, mode, base64 }) => ({
+    path,
+    mode,
+    base64,
+    root,
+  }))
+  const written = await writeBackup(withFiles(dataPath, all), target)
   print(`${target}: backup of ${source} and ${settingsDir}, ${written.bytes} bytes`)
   print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
   for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
@@ -204,7 +227,7 @@ export async function countEntries(target: string): Promise<number> {
  * directory. Returns the path of that backup, or undefined if there was no data.
  */
 export async function restoreBackup(
-  args: BackupArgs & { readonly withSettings?: boolean; readonly lostFiles?: readonly string[] },
+  args: RestoreArgs,
   print: PrintLine,
 ): Promise<string | undefined> {
   const { dataDir } = args.settings.server
@@ -217,6 +240,7 @@ export async function restoreBackup(
     throw new CairnError('conflict', `${args.target} contains no entries; nothing was restored`)
   }
   requireMemberFiles(args.settings)
+  requireMemberDirectory(args.settings)
   if (args.withSettings !== true && (await readBackupFiles(args.target)).length > 0) {
     print(`the settings in ${args.target} are not restored; see --with-settings`)
   }
@@ -250,6 +274,27 @@ function requireMemberFiles(settings: Settings): void {
       'the settings that `cairn cluster` wrote, normally conf.d/cluster.toml. Then run ' +
       '`cairn restore FILE --with-settings` and `cairn cluster init`.',
   )
+}
+
+/** Throws if the settings name a cluster, but the data directory is not that of its member. */
+function requireMemberDirectory(settings: Settings): void {
+  const { server, cluster } = settings
+  if (cluster.etcd.length === 0 || isMemberDirectory(settings)) return
+  throw new CairnError(
+    'conflict',
+    `the settings name a cluster, but ${server.dataDir} is not the data directory of its ` +
+      'member; nothing was restored.\nTo get single services or configs back, run ' +
+      '`cairn export` or `cairn config export` with --from-backup FILE.',
+  )
+}
+
+function isMemberDirectory({ server, cluster }: Settings): boolean {
+  // `cairn cluster` keeps the certificates in the data directory, which tells it from a copy.
+  const dataDir = dirname(dirname(cluster.ca))
+  if (managedMember({ server: { ...server, dataDir }, cluster }) === undefined) {
+    return existsSync(join(server.dataDir, REPLICA_DB_FILE))
+  }
+  return !isMissing(server.dataDir) && realpathSync(server.dataDir) === realpathSync(dataDir)
 }
 
 /**
@@ -320,10 +365,11 @@ async function readAccessRecords(backup: string): Promise<AccessRecords> {
  * data to the restored data without seeing a mixture.
  */
 async function restoreCluster(
-  { settings, target }: BackupArgs,
+  { settings, target, ask }: RestoreArgs,
   access: EtcdClientOptions,
   print: PrintLine,
 ): Promise<string> {
+  await confirm({ mayAsk: true }, { ask }, `Replace all data of the cluster with ${target}?`)
   using client = new EtcdClient(access)
   // An etcd that has just been started, as in a rescue, may be slow to answer. Wait before the
   // backup, so that it includes the writes made meanwhile.

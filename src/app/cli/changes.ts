@@ -14,7 +14,7 @@ export function warn({ writeStderr }: Output, ...warnings: readonly string[]): v
 /** Asks a question on a terminal if `mayAsk` is true. Throws unless the user agrees. */
 export async function confirm(
   { mayAsk }: { readonly mayAsk: boolean },
-  { ask }: Output,
+  { ask }: Pick<Output, 'ask'>,
   question: string,
 ): Promise<void> {
   if (!mayAsk || ask === undefined) return

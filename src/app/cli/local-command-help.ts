@@ -54,9 +54,11 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
       summary: 'replace all data with a backup',
       details: `  Stop a standalone server first. In a cluster, keep all members running.
   The current data is backed up to the data directory before it is replaced.
+  To get back single services or configs, see --from-backup in cairn help export.
 
   --with-settings     also restore the zones, the shared settings and the backup schedule
   --settings-to DIR   extract the backup's settings to a new directory, and restore no data
+  -y, --yes           do not ask before replacing the data of a cluster
 `,
     },
   ],

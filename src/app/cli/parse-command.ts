@@ -59,6 +59,7 @@ export type Command =
   | (Runnable<'restore'> & {
       readonly target: string
       readonly withSettings: boolean
+      readonly mayAsk: boolean
       readonly lostFiles: readonly string[]
     })
   /** `cairn restore --settings-to`, which must work while the current settings are invalid. */
@@ -112,6 +113,7 @@ export function readCommand(context: CliContext): Command {
       ...runnable,
       target,
       lostFiles,
+      mayAsk: parsed.options.get('yes') !== 'true',
       withSettings: parsed.switches.has('with-settings'),
     }
   }

@@ -19,7 +19,7 @@ import { DEFAULT_FILE, listDirectory, readSettingsFiles } from '../settings/file
 import { resolveSettings, type SettingsResult } from '../settings/read.ts'
 import { FILES_DIRECTORY, formatSecretReference } from '../settings/secret-files.ts'
 import { unpackBundle, type BundledZone, type SharedBundle } from '../settings/shared-bundle.ts'
-import { replacedBackupPath, restoreBackup } from './backup.ts'
+import { replacedBackupPath, restoreBackup, type RestoreArgs } from './backup.ts'
 import { findZonesDir, prepareInstall } from './cluster/install-shared-settings.ts'
 import { listUncopied } from './cluster/join-advice.ts'
 import type { LocalSettings } from './command-types.ts'
@@ -35,10 +35,10 @@ type SavedFiles = ReadonlyMap<string, string>
 
 /** Implements `cairn restore FILE --with-settings`. */
 export async function restoreWithSettings(
-  args: LocalSettings & { readonly target: string },
+  args: LocalSettings & Pick<RestoreArgs, 'target' | 'ask'>,
   print: (line: string) => void,
 ): Promise<void> {
-  const { settings, file, target } = args
+  const { settings, file, target, ask } = args
   if (file === undefined) {
     throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
   }
@@ -50,7 +50,7 @@ export async function restoreWithSettings(
   const install = prepareInstall(keepOwnZones(saved.bundle, local), local)
   const replaced = exportSharedSettings(local)
   // The data comes first, because that step refuses to work beside a running standalone server.
-  const dataPath = await restoreBackup({ settings, target, withSettings: true }, print)
+  const dataPath = await restoreBackup({ settings, target, ask, withSettings: true }, print)
   if (dataPath !== undefined || args.rows.some(({ shared }) => shared?.isDefault === false)) {
     const path = dataPath ?? replacedBackupPath(server.dataDir)
     const text = dataPath === undefined ? frameBackup([], replaced) : withFiles(dataPath, replaced)
@@ -102,9 +102,10 @@ function readSavedSettings(files: readonly BackupFile[], settingsFile: string): 
   )
   const packed = saved.get(BUNDLE_PATH)
   if (packed !== undefined) return readScheduledSettings(packed)
-  // A backup does not record the directory that it was made of.
+  // A backup from before 0.6.0 does not record the directory that it was made of.
+  const roots = [files[0]?.root ?? [], dirname(settingsFile), dirname(DEFAULT_FILE)].flat()
   const locate = (path: string): string | undefined =>
-    [dirname(settingsFile), dirname(DEFAULT_FILE)]
+    roots
       .map((directory) => relative(directory, resolve(directory, path)))
       .find((name) => files.some((file) => file.path === name))
   const read = (path: string): string | undefined => {

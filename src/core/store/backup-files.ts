@@ -9,6 +9,8 @@ export interface BackupFile {
   readonly mode: number
   /** The contents in Base64. Undefined for a directory. */
   readonly base64?: string | undefined
+  /** The absolute path that the settings directory had. Absent before 0.6.0. */
+  readonly root?: string | undefined
 }
 
 /** The only file of a scheduled backup: the packed shared settings and zones of its server. */
@@ -20,18 +22,18 @@ export function isFileLine(line: string): boolean {
   return line.startsWith(PREFIX)
 }
 
-export function formatFileLine({ path, mode, base64 }: BackupFile): string {
-  return `${JSON.stringify({ path, mode, base64 })}\n`
+export function formatFileLine({ path, mode, base64, root }: BackupFile): string {
+  return `${JSON.stringify({ path, mode, base64, root })}\n`
 }
 
 /** Parses a file's line. Throws if the path could lead out of the directory that receives it. */
 export function parseFileLine(line: string): BackupFile {
-  const { path, mode, base64 } = asObject(parseJson(line))
+  const { path, mode, base64, root } = asObject(parseJson(line))
   const hasContents = base64 === undefined || typeof base64 === 'string'
   if (typeof path !== 'string' || !isRelativePath(path) || !hasContents || !isMode(mode)) {
     throw invalid(`invalid settings file in the backup: ${JSON.stringify(line.slice(0, 60))}`)
   }
-  return { path, mode, base64 }
+  return { path, mode, base64, root: typeof root === 'string' ? root : undefined }
 }
 
 function isRelativePath(path: string): boolean {

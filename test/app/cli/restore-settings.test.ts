@@ -13,10 +13,11 @@ import { expect, test } from 'vitest'
 import { openBackup } from '../../../src/adapters/backup/backup-directory.ts'
 import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
-import { extractSettings, makeBackup } from '../../../src/app/cli/backup.ts'
+import { extractSettings, makeBackup, restoreBackup } from '../../../src/app/cli/backup.ts'
 import { readCommand } from '../../../src/app/cli/parse-command.ts'
 import { restoreWithSettings } from '../../../src/app/cli/restore-settings.ts'
 import { readIfPresent as readFile } from '../../../src/app/cluster/member-certificates.ts'
+import { REPLICA_DB_FILE } from '../../../src/app/server/storage.ts'
 import { listDirectory, readSettingsFiles } from '../../../src/app/settings/files.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { packBundle, type SharedBundle } from '../../../src/app/settings/shared-bundle.ts'
@@ -217,4 +218,28 @@ test('the replaced settings can be extracted or restored', async () => {
   await restore(target)
   expect(load().settings).toEqual(settings)
   expect(readFile(settings.notify[0]?.secretFile ?? '')).toBe('hunter2')
+})
+
+test('zones are restored although the settings directory has another path', async () => {
+  const [old, fresh] = [bareHost(`[http]\nport = ${await freePort()}\n`), bareHost()]
+  await old.restore(await backupOf(MEMBER))
+  const target = join(newTempDir(), NAME)
+  await makeBackup({ ...old.load(), target, urls: [], settingsDir: old.dir }, () => undefined)
+  expect(await fresh.restore(target)).not.toContain('lacks')
+  expect(readdirSync(join(fresh.dir, 'zones'))).toContain('a.test.zone')
+})
+
+test("a restore into a cluster needs the member's directory and the operator's consent", async () => {
+  const { dir, load, parse } = bareHost(
+    `[cluster]\netcd = ["http://127.0.0.1:${await freePort()}"]`,
+  )
+  const args = { ...load(), target: await backupOf({}), ask: () => Promise.resolve('') }
+  const restore = () => restoreBackup(args, () => undefined)
+  mkdirSync(join(dir, 'data'))
+  await expect(restore()).rejects.toThrow('is not the data directory of its member')
+  writeFileSync(join(dir, 'data', REPLICA_DB_FILE), '')
+  await expect(restore()).rejects.toThrow('cancelled')
+  expect(parse('restore', NAME)).toMatchObject({ mayAsk: true })
+  for (const flag of ['-y', '--yes'])
+    expect(parse('restore', flag, NAME)).toMatchObject({ mayAsk: false })
 })

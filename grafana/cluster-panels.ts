@@ -19,6 +19,7 @@ const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
   certificate_expired: ['A certificate has expired'],
   ca_key_missing: ['The CA key is missing'],
   ca_replacement_unfinished: ['The CA is being replaced'],
+  etcd_versions_apart: ['etcd versions apart'],
   versions_differ: ['Versions differ'],
   setting_differs: ['A setting differs'],
   zone_differs: ['A zone file differs'],

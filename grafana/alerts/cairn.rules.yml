@@ -412,13 +412,14 @@ groups:
           summary: 'The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
           runbook_url: docs/operations/alerts.md#cairnzonediffers
       - alert: CairnClusterChangeUnfinished
-        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|two_members|etcd_learner|ca_key_missing|ca_replacement_unfinished"}) > 0
+        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|etcd_versions_apart|two_members|etcd_learner|ca_key_missing|ca_replacement_unfinished"}) > 0
         for: 6h
         labels: { severity: warning }
         annotations:
           summary: >-
             A change of the cluster is unfinished in job {{ $labels.job }}:
             {{- if eq $labels.problem "versions_differ" }} the members run different versions
+            {{- else if eq $labels.problem "etcd_versions_apart" }} the versions of etcd are too far apart
             {{- else if eq $labels.problem "two_members" }} two members tolerate no failure
             {{- else if eq $labels.problem "etcd_learner" }} a new member does not vote yet
             {{- else if eq $labels.problem "ca_key_missing" }} a member lacks the CA key

@@ -37,7 +37,8 @@ export async function restoreEtcd(
     await deleteOtherStores(client, lock)
     const store = newStoreId(randomHex())
     await writeAll(lock, store, entries)
-    const { count } = await client.call(RANGE, { ...etcdRangeOf(store, EVERYTHING), isCount: true })
+    const all = { ...etcdRangeOf(store, EVERYTHING), isCount: true }
+    const { count } = await client.call(RANGE, all, DEADLINE_MS)
     await lock.commit([{ put: STORE_KEY, value: store }])
     return count
   } finally {
@@ -78,11 +79,11 @@ export async function renewEtcdStore(client: EtcdClient): Promise<void> {
   const store = await currentStore(client)
   if (store === undefined) return
   const success = [{ put: STORE_KEY, value: renewedStoreId(store, randomHex()) }]
-  await client.call(TXN, { compare: [], success, failure: [] })
+  await client.call(TXN, { compare: [], success, failure: [] }, DEADLINE_MS)
 }
 
 async function currentStore(client: EtcdClient): Promise<StoreId | undefined> {
-  const [entry] = (await client.call(RANGE, { from: STORE_KEY })).entries
+  const [entry] = (await client.call(RANGE, { from: STORE_KEY }, DEADLINE_MS)).entries
   return entry && storeId(entry.value)
 }
 

@@ -1,3 +1,4 @@
+import { checkEtcdVersion } from '../../core/cluster/etcd-versions.ts'
 import type { RaftView } from '../../core/cluster/raft-status.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { StoredToken } from './join-token.ts'
@@ -14,6 +15,8 @@ export interface Candidate {
   readonly member: ClusterMember
   /** True if the same host has been admitted before, and may have etcd data from that attempt. */
   readonly isRetry: boolean
+  /** Unknown for a member file, and for a host that runs a release before 0.6.0. */
+  readonly etcdVersion?: string
   /** The tokens to store together with the new member. */
   readonly tokens?: readonly StoredToken[]
 }
@@ -32,7 +35,9 @@ export async function admitMember(
     await store.save(before, { tokens })
     return before
   }
-  checkAdmission(before, await store.readRaft(), member, now)
+  const raft = await store.readRaft()
+  checkAdmission(before, raft, member, now)
+  checkEtcdVersion(candidate.etcdVersion ?? '', raft)
   const joining = { ...member, joiningSince: now }
   const own = before.members.some(isSelf) ? findEtcdMember(before.etcdMembers, member) : undefined
   const abandoned = before.etcdMembers.filter((entry) => entry.isLearner && entry !== own)

@@ -137,7 +137,8 @@ export class ClusterRequests {
     const tokens = before.tokens.map((other) => {
       return other === token ? { ...token, usedBy: keyHash } : other
     })
-    const candidate = { member: { ...member, isWitness }, isRetry, tokens }
+    const etcdVersion = asString(request['etcdVersion'])
+    const candidate = { member: { ...member, isWitness }, isRetry, tokens, etcdVersion }
     const { members, etcdMembers } = await admitMember(store, before, candidate, clock.wall())
     const etcdId = findEtcdMember(etcdMembers, member)?.id
     if (etcdId === undefined) throw new CairnError('unavailable', 'the member list has changed')

@@ -57,7 +57,9 @@ export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable
       members: [name],
       subjects: [address],
       message: `keepalived does not run on ${name}, so ${name} cannot take over ${address}.`,
-      advice: `Install keepalived if it is missing, and run on ${name}`,
+      advice:
+        'Install keepalived, or fix what `journalctl -u cairn-keepalived` shows. ' +
+        `Then run on ${name}`,
       command: `cairn cluster float ${address}`,
     }
   }

@@ -4,6 +4,7 @@
  */
 import { findCaProblems, findCertificateProblems } from './certificate-problems.ts'
 import { findDifferences } from './differences.ts'
+import { findEtcdVersionProblems } from './etcd-versions.ts'
 import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
 import { findFloatingProblems, type FloatingAddressHolders } from './floating-address.ts'
 import { areaOf, PROBLEM_EFFECTS } from './problem-codes.ts'
@@ -49,6 +50,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...findStoppedServers(servers, outage === undefined),
     ...findLostPeers(servers),
     ...findEtcdProblems(sorted),
+    ...findEtcdVersionProblems(facts.raft),
     ...findFloatingProblems(servers),
     ...findCertificateProblems(sorted),
     ...findCaProblems(sorted),
@@ -315,7 +317,8 @@ function findEtcdMemberProblem(
     message: `etcd on ${name} ${state}.`,
     advice:
       'Check that the members can connect to its ports, usually 2379 and 2380. ' +
-      `If its data is lost, remove ${name} and join it again. Otherwise, on ${name}`,
+      `If its data is lost or restored from a snapshot, remove ${name} and join it again. ` +
+      `Otherwise, on ${name}`,
     command: 'systemctl restart cairn-etcd',
   }
 }
@@ -332,7 +335,7 @@ function findVersionProblems(servers: readonly ServerFacts[]): readonly Problem[
       members: known.map(({ name }) => name),
       subjects: groups.map(([version]) => version),
       message: `The members run different versions: ${list.join('; ')}.`,
-      advice: 'Finish the upgrade',
+      advice: 'Install the same package on each member. If they have no package, run',
       command: `cairn deploy --cluster ${known.map(({ host }) => host).join(' ')}`,
     },
   ]

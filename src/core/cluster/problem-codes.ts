@@ -15,6 +15,7 @@ const CLUSTER_EFFECTS = {
   two_members: 'If either member stops, writes and database names fail.',
   etcd_down: 'The cluster tolerates fewer failures. Users notice nothing while etcd has a leader.',
   etcd_learner: 'The member does not help the cluster to tolerate a failure.',
+  etcd_versions_apart: 'The older etcd can crash on an entry that the newer one writes.',
   etcd_nearly_full: 'Writes will fail when etcd is full.',
   compaction_refused: 'Writes will fail when etcd is full.',
   certificate_expiring: 'New connections will fail when the certificate expires.',

@@ -46,7 +46,7 @@ test.skipIf(!hasEtcd)(`a surviving member continues alone with its data ${NO_ETC
     const peers = `listen-peer-urls: ${peer}\ninitial-advertise-peer-urls: ${peer}\n`
     const cluster = `initial-cluster: ${name}=${peer}\n`
     writeFileSync(file, `name: ${name}\ndata-dir: ${data}\n${urls}${peers}${cluster}`)
-    await forceNewCluster(file, data, accessTo(a.url), `${name}=${peer}`)
+    await forceNewCluster({ file, dataDir: data }, accessTo(a.url), `${name}=${peer}`)
     a.start()
     using etcd = new EtcdClient(accessTo(a.url))
     const left = await eventually(() => etcd.call(MEMBER_LIST, undefined))

@@ -34,8 +34,8 @@ export class Host implements AsyncDisposable {
     return join(this.#folder, name)
   }
 
-  run(line: string): Promise<CairnRunResult> {
-    return runCairn([...line.split(' '), '-c', 'cairn.toml'], { folder: this.#folder })
+  run(line: string, env: Readonly<Record<string, string>> = {}): Promise<CairnRunResult> {
+    return runCairn([...line.split(' '), '-c', 'cairn.toml'], { folder: this.#folder, env })
   }
 
   async do(line: string): Promise<string> {

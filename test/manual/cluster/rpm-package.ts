@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findEtcd } from '../../../src/app/cli/cluster/find-etcd.ts'
 import { eventually } from '../../support/eventually.ts'
 import { BootedMachines } from './booted.ts'
 import { Versions } from './operator.ts'
@@ -51,7 +50,7 @@ const targets = Object.values(HOSTS).map((address) => `admin@${address}`)
 const deploy = `${new Versions(machines.directory).first} deploy ${targets.join(' ')} --cluster --yes`
 assert.match(machines.attempt(deploy).stderr, /etcd is not installed[^]*Nothing was changed/)
 for (const name of Object.keys(HOSTS)) {
-  copyFileSync(findEtcd() ?? 'etcd', join(machines.directory, name, 'usr/local/bin/etcd'))
+  copyFileSync('/usr/bin/etcd', join(machines.directory, name, 'usr/local/bin/etcd'))
 }
 machines.operate(deploy)
 assert.equal(run('cairn cluster status').match(/\bUP\b/g)?.length, 3)

@@ -31,7 +31,7 @@ export async function runCluster(args: ClusterArgs, context: CommandContext): Pr
   if (args.verb === 'sync') return syncSharedSettings(args.name, context)
   if (args.verb === 'keepalived') return superviseKeepalived(args.directory, context)
   const host = describeHost(context.local, (line) => context.write(`${line}\n`))
-  if (needsEtcd(args, host) && findEtcd() === undefined) {
+  if (needsEtcd(args, host) && findEtcd(host) === undefined) {
     host.print('cairn: etcd is not installed. On Debian or Ubuntu: apt install etcd-server')
     host.print('On other systems, copy etcd from its release archive to /usr/local/bin.')
     return EXIT_UNAVAILABLE

@@ -1,16 +1,19 @@
+import { once } from 'node:events'
 import { existsSync, statSync } from 'node:fs'
+import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { readIfPresent } from '../../cluster/member-certificates.ts'
 import { currentCluster, readLocalMembers, requireMembership } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
+import { PROBE_MS } from '../../cluster/member-requests.ts'
 import { replaceFile, writeOwnedFile } from '../../owned-files.ts'
 import { planSettingEdits } from '../../settings/edit.ts'
 import { formatTomlString } from '../../settings/value-types.ts'
 import { awaitServer, retry, type ClusterHost } from './cluster-host.ts'
 import { findInterface, withFullPrefix } from './keepalived-config.ts'
-import { ADDRESS_FILE, requireKeepalived } from './keepalived.ts'
+import { ADDRESS_FILE, requireKeepalived, VRRP_PID_FILE } from './keepalived.ts'
 import { findRouterId } from './router-id.ts'
 import { hasUnits, systemctl } from './units.ts'
 
@@ -37,6 +40,7 @@ export async function setFloatingAddress(address: string, host: ClusterHost): Pr
     if (await isInEffect(address)) return
     throw new CairnError('unavailable', `${UNIT} is not ready: see \`journalctl -u ${UNIT}\``)
   })
+  if (address !== '') await retry(host, () => requireHolder(address, settings.dns.port))
   const result = address === '' ? 'has no floating address' : `can hold ${address}`
   print(`This member ${result}. All members need the same: see \`cairn cluster status\`.`)
 }
@@ -77,5 +81,21 @@ async function isInEffect(address: string): Promise<boolean> {
   )
   if (address === '') return !isActive
   const running = readIfPresent(join('/run', UNIT, ADDRESS_FILE)) ?? ''
-  return isActive && running.startsWith(`${withFullPrefix(address)} `)
+  // A unit that restarts without end is active at times, but never gets as far as VRRP.
+  const pid = Number(readIfPresent(join('/run', UNIT, VRRP_PID_FILE)))
+  return isActive && existsSync(`/proc/${pid}`) && running.startsWith(`${withFullPrefix(address)} `)
+}
+
+/** Throws unless some member accepts DNS connections at the floating address. */
+async function requireHolder(address: string, port: number): Promise<void> {
+  const socket = connect({ host: address, port })
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(PROBE_MS) })
+  } catch (cause) {
+    const problem = `the address is set, but no member responds at ${address} on TCP port ${port}`
+    const advice = `check the firewalls, and see \`journalctl -u ${UNIT}\``
+    throw new CairnError('unavailable', `${problem}: ${advice}`, { cause })
+  } finally {
+    socket.destroy()
+  }
 }

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { closeSync, existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { findServerPath } from '../../../adapters/files/server-user.ts'
 import {
@@ -16,21 +16,35 @@ import { renewEtcdStore } from '../../../adapters/etcd/restore.ts'
 import { buildRaftView, type RaftView } from '../../../core/cluster/raft-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
+import type { ClusterHost } from './cluster-host.ts'
 import { setYamlKey } from './etcd-yaml.ts'
 import { findEtcd } from './find-etcd.ts'
+import { etcdFile } from './join.ts'
 
 /** How long to wait for etcd to replay its log and elect itself. A large log takes a while. */
 const START_MAX_MS = 120_000
 const POLL_INTERVAL_MS = 200
+/** Leads a process to its working directory, even if it may not enter the directories above. */
+const OWN_DIRECTORY = '/proc/self/cwd'
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+interface LocalEtcd {
+  readonly program?: string | undefined
+  /** The configuration file. */
+  readonly file: string
+  readonly dataDir: string
+}
+
+export function locateEtcd(host: ClusterHost): LocalEtcd {
+  return { program: findEtcd(host), file: etcdFile(host.home), dataDir: host.paths.etcd }
+}
 
 /**
  * Makes the local etcd the only member of its cluster, keeping its data if it has any. The etcd
  * service must be stopped first. `initialMember` is the member as `NAME=PEER_URL`.
  */
 export async function forceNewCluster(
-  file: string,
-  dataDir: string,
+  { program = 'etcd', file, dataDir }: LocalEtcd,
   access: EtcdClientOptions,
   initialMember: string,
 ): Promise<void> {
@@ -51,7 +65,7 @@ export async function forceNewCluster(
     readFileSync(file, 'utf8'),
   )
   makeDirectories(dataDir, 0o700)
-  const etcd = startEtcd(forced, yaml, dirname(dataDir))
+  const etcd = startEtcd(program, forced, yaml, dirname(dataDir))
   const interrupt = (): void => void etcd.kill('SIGKILL')
   for (const signal of STOP_SIGNALS) process.once(signal, interrupt)
   let stderr = ''
@@ -78,19 +92,19 @@ export async function forceNewCluster(
 }
 
 /** Writes `yaml` to `file`, and starts etcd with that file as the owner of `serverDir`. */
-function startEtcd(file: string, yaml: string, serverDir: string): ChildProcess {
-  const program = findEtcd() ?? 'etcd'
+function startEtcd(program: string, file: string, yaml: string, serverDir: string): ChildProcess {
   const found = findServerPath(serverDir)
   if (found === undefined) {
     writeOwnedFile(file, yaml, PUBLIC_FILE_MODE)
     return spawn(program, ['--config-file', file], { stdio: ['ignore', 'ignore', 'pipe'] })
   }
   // Outside its unit, the user may be unable to reach either the directory or the file by name.
-  const relative = `${['.', ...found.rest].join('/')}/`
+  // A relative path does not help, because etcd 3.5 and later make it absolute.
+  const alias = `${join(existsSync(OWN_DIRECTORY) ? OWN_DIRECTORY : found.base, ...found.rest)}/`
   const absolute = new RegExp(`(?<=[\\s"'])${RegExp.escape(serverDir)}/`, 'g')
   writeOwnedFile(
     file,
-    yaml.replaceAll(absolute, () => relative),
+    yaml.replaceAll(absolute, () => alias),
     PUBLIC_FILE_MODE,
   )
   using stack = new DisposableStack()

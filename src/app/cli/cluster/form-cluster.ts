@@ -18,8 +18,8 @@ import {
   type MemberSetting,
 } from '../../settings/sections/cluster.ts'
 import { awaitServer, ownName, printChanges, type ClusterHost } from './cluster-host.ts'
-import { becomeMember, etcdFile, installMemberFiles } from './join.ts'
-import { forceNewCluster } from './force-new-cluster.ts'
+import { becomeMember, installMemberFiles } from './join.ts'
+import { forceNewCluster, locateEtcd } from './force-new-cluster.ts'
 import { newPlan, type MemberFile } from './plan.ts'
 import { sourceHosts } from './source-hosts.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
@@ -73,7 +73,7 @@ async function setUpFirstMember(self: MemberSetting, host: ClusterHost): Promise
   const file = await issueSoleMember(self, await createAuthority(new Date()), host)
   installMemberFiles(file, home)
   const access = { urls: [clientUrl(self)], tls: readIdentity(paths), user: '', password: '' }
-  await forceNewCluster(etcdFile(home), paths.etcd, access, `${self.name}=${peerUrl(self)}`)
+  await forceNewCluster(locateEtcd(host), access, `${self.name}=${peerUrl(self)}`)
   printChanges(host, file, becomeMember(file, home))
 }
 

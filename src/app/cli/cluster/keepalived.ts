@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
@@ -19,6 +19,7 @@ const KEEPALIVED = '/usr/sbin/keepalived'
 const CONFIG_FILE = 'keepalived.conf'
 /** Holds the arguments with which the unit's `ip address delete` cleans up. */
 export const ADDRESS_FILE = 'address'
+export const VRRP_PID_FILE = 'vrrp.pid'
 
 export function hasKeepalived(): boolean {
   return existsSync(KEEPALIVED)
@@ -54,9 +55,11 @@ export async function superviseKeepalived(
   writeFileSync(pathOf(CONFIG_FILE), config)
   writeFileSync(pathOf(ADDRESS_FILE), `${withFullPrefix(address)} dev ${interfaceName}\n`)
   const signal = waitForSignal()
-  const files = ['-f', pathOf(CONFIG_FILE), '-p', pathOf('main.pid'), '-r', pathOf('vrrp.pid')]
+  const files = ['-f', pathOf(CONFIG_FILE), '-p', pathOf('main.pid'), '-r', pathOf(VRRP_PID_FILE)]
   // If keepalived's VRRP process dies, this process ends too, and the server reports the loss.
   const flags = ['--vrrp', '--dont-fork', '--dont-respawn', '--log-console', '--no-syslog']
+  // Despite --vrrp, keepalived 2.3 creates /run/bfd.pid, and ends if /run is read-only.
+  if (hasBfd()) flags.push('--no_bfd')
   const keepalived = spawn(KEEPALIVED, [...flags, ...files], { stdio: 'inherit' })
   const exit = once(keepalived, 'exit').then(() => false)
   // After an unexpected error, keepalived would keep the address at an outdated priority.
@@ -79,4 +82,9 @@ export async function superviseKeepalived(
   keepalived.kill()
   await exit
   return 0
+}
+
+/** Returns false if keepalived was built without BFD, so that it rejects the flags for BFD. */
+function hasBfd(): boolean {
+  return spawnSync(KEEPALIVED, ['--help'], { encoding: 'utf8' }).stderr.includes('--no_bfd')
 }

@@ -7,9 +7,9 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { clientUrl, managedMember, peerUrl } from '../../cluster/member-paths.ts'
 import { deleteAuthority } from './ca-files.ts'
 import { connect, printChanges, type ClusterHost } from './cluster-host.ts'
-import { forceNewCluster, queryRaft } from './force-new-cluster.ts'
+import { forceNewCluster, locateEtcd, queryRaft } from './force-new-cluster.ts'
 import { issueSoleMember } from './form-cluster.ts'
-import { becomeMember, etcdFile } from './join.ts'
+import { becomeMember } from './join.ts'
 import { hasUnits, printStartCommands, systemctl } from './units.ts'
 
 /** Describes how much of the committed data a surviving member holds after quorum loss. */
@@ -34,7 +34,7 @@ export async function rescue(discard: boolean, host: ClusterHost): Promise<void>
   if (!discard) return printSurvivingState(state, host)
   if (hasUnits(host)) await systemctl('stop', 'cairn-etcd')
   const own = { ...access, urls: [clientUrl(self)] }
-  await forceNewCluster(etcdFile(home), paths.etcd, own, `${self.name}=${peerUrl(self)}`)
+  await forceNewCluster(locateEtcd(host), own, `${self.name}=${peerUrl(self)}`)
   // The former members have certificates from the old CA, so they cannot rejoin on their own.
   const file = await issueSoleMember(self, await createAuthority(new Date()), host)
   printChanges(host, file, becomeMember(file, home))

@@ -28,6 +28,7 @@ import { awaitVote } from './await-vote.ts'
 import { requireAuthority } from './ca-files.ts'
 import { connect, ownName, printChanges, retry, type ClusterHost } from './cluster-host.ts'
 import { backUpLocalData, discardLocalData, moveEtcdData } from './discard-local-data.ts'
+import { readEtcdVersion, requireCompatibleEtcd } from './etcd-version.ts'
 import { issueOwnCertificate, listenedAddresses, withPeerPort } from './form-cluster.ts'
 import { installSharedSettings } from './install-shared-settings.ts'
 import { adviseOnSettings } from './join-advice.ts'
@@ -96,12 +97,15 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   }
   const key = readIfPresent(paths.joinKey) ?? readFileSync(paths.key, 'utf8')
   const hasEtcdData = hasCa && existsSync(paths.etcd) && ownName(host) === self.name
-  const applicant = { ca, key, token, self, hasEtcdData }
+  const etcdVersion = await readEtcdVersion(host)
+  const applicant = { ca, key, token, self, hasEtcdData, etcdVersion }
   const reply = await requestAdmission(args.server, applicant, host)
   const members = parseMembers(reply['members'])
   const etcdId = asString(reply['etcdId'])
-  // Both steps may refuse the reply, and the server must then keep running with its data.
+  // These steps may refuse the reply, and the server must then keep running with its data.
   const file = await memberFileOf(reply, applicant, host)
+  // A server of 0.5.0 admits any version.
+  await requireCompatibleEtcd(etcdVersion, file)
   if (!isWitness) copySettings(asString(reply['settings']), host)
   await disableStockEtcd(host)
   const isVoter = members.some((each) => each.name === self.name && each.joiningSince === undefined)
@@ -184,11 +188,12 @@ interface Applicant {
   readonly self: MemberSetting
   /** True if the host has run an etcd under this name in this cluster. */
   readonly hasEtcdData: boolean
+  readonly etcdVersion: string
 }
 
 async function requestAdmission(
   server: Server,
-  { ca, key, token, self, hasEtcdData }: Applicant,
+  { ca, key, token, self, hasEtcdData, etcdVersion }: Applicant,
   host: ClusterHost,
 ): Promise<JsonObject> {
   // The self-signed certificate only proves, in the handshake, that this host holds the key.
@@ -197,7 +202,7 @@ async function requestAdmission(
     .filter((own) => !own.startsWith('fe80:'))
     .slice(0, ADDRESSES_MAX)
   const witness = token.isWitness ? { isWitness: true, hasEtcdData, addresses } : {}
-  const request = { kind: 'join', member: self.text, secret: token.secret, ...witness }
+  const request = { kind: 'join', member: self.text, secret: token.secret, etcdVersion, ...witness }
   try {
     return await retry(host, () => sendRequest(target, request, REPLY_BYTES_MAX), TURN_MS)
   } catch (error) {

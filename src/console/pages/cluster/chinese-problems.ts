@@ -85,10 +85,15 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '旧 CA 签发的证书仍然有效。',
     '所有节点都信任新 CA 后，请在这些节点上运行：',
   ],
+  etcd_versions_apart: [
+    '各节点的 etcd 版本相差过大：{subjects}。',
+    '旧版 etcd 可能因新版写入的日志而崩溃。',
+    '请在 {members} 上安装下一个次版本，并逐台运行：',
+  ],
   versions_differ: [
     '各节点的版本不同：{subjects}。',
     '所有节点升级后才能使用新功能。',
-    '请完成升级：',
+    '请在每个节点上安装相同的软件包；如未使用软件包，请运行：',
   ],
   setting_differs: [
     '{members} 的设置 {subjects} 与其他节点不同。',
@@ -113,7 +118,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   keepalived_down: [
     '{members} 未运行 keepalived，无法接管 {subjects}。',
     '只剩该节点时，浮动地址将不可用。',
-    '请安装 keepalived，并在该节点上运行：',
+    '请安装 keepalived，或按 cairn-keepalived 的日志排除故障，然后在该节点上运行：',
   ],
   disk_full: [
     '{members} 的磁盘已满。',

@@ -15,6 +15,7 @@ import { hasAuthority, saveAuthority } from '../ca-files.ts'
 import { PRIVATE_FILE_MODE, writeOwnedFile } from '../../../owned-files.ts'
 import { printChanges, type ClusterHost } from '../cluster-host.ts'
 import { backUpLocalData, discardLocalData } from '../discard-local-data.ts'
+import { readEtcdVersion, requireCompatibleEtcd } from '../etcd-version.ts'
 import { sharedSettingsNotice } from '../install-shared-settings.ts'
 import {
   becomeMember,
@@ -125,6 +126,7 @@ export async function joinWithFile(
   const { home, paths } = host
   localMember(file, home)
   if (!existsSync(paths.etcd)) await requireUnusedMember(file)
+  await requireCompatibleEtcd(await readEtcdVersion(host), file)
   if (!discard) requireSettledCa(paths)
   // A host that is already a member has the cluster's data, and its peers accept it.
   if (installedCa(home) !== file.ca) {

@@ -148,6 +148,10 @@ export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number' | 'typ
    * `tag:NAME` (clients with that tag).
    */
   readonly of: string
+  /** The attributes that the config had when this version deleted it. Since 0.6.0. */
+  readonly about?:
+    | { readonly app: string; readonly description: string; readonly labels: readonly string[] }
+    | undefined
 }
 
 export interface ConfigVersionResponse extends ConfigVersion {

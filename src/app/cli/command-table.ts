@@ -53,7 +53,8 @@ function withNamespaceNames(spec: CommandSpec, ...except: readonly string[]): Co
     ...spec,
     parse(args, flags, env) {
       const job = spec.parse(args, flags, env)
-      const typed = flags.get('namespace')
+      // A backup has its own namespaces.
+      const typed = flags.has('from-backup') ? undefined : flags.get('namespace')
       if (typeof job === 'string' || typed === undefined || except.includes(args[0] ?? ''))
         return job
       return async (context) => {

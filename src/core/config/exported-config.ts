@@ -1,5 +1,6 @@
 import type { GroupName } from '../registry/ids.ts'
 import type { DataId, VersionId } from './ids.ts'
+import type { Config, Release } from './state.ts'
 
 /**
  * Maximum number of configs in an export archive. The size limit follows. Both limits apply to
@@ -20,6 +21,18 @@ export interface ExportedConfig {
   readonly labels?: readonly string[] | undefined
   /** The key needed to decrypt encrypted content. Nacos' archives do not include it. */
   readonly encryptedDataKey?: string
+}
+
+export function toExportedConfig(served: {
+  readonly config: Config
+  readonly release: Release
+  readonly content: string
+}): ExportedConfig {
+  const { config, release, content } = served
+  const { ref, app, description, labels } = config
+  const { type, encryptedDataKey } = release
+  const { group, dataId } = ref
+  return { group, dataId, content, type, app, description, labels, encryptedDataKey }
 }
 
 /** The contents of a config export archive. */

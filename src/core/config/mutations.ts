@@ -137,7 +137,9 @@ export function removeRelease(
   const config = { ...withoutRelease(current, channel), number: meta.number }
   const isEmpty =
     config.formal === undefined && config.beta === undefined && config.tagged.size === 0
-  const version = versionOf(current, channel, before, undefined, meta)
+  const { description, labels } = current
+  const details = channel.kind === 'formal' ? { description, labels } : undefined
+  const version = { ...versionOf(current, channel, before, undefined, meta), details }
   return { config: isEmpty ? undefined : config, version }
 }
 

@@ -107,7 +107,8 @@ function readConfig(ref: ConfigRef, value: string): Config {
 export function readVersion({ key, value }: Pick<StoreEntry, 'key' | 'value'>): ConfigHistoryEntry {
   const path = key.slice(CONFIG_VERSION_PREFIX.length)
   const end = path.lastIndexOf('/')
-  const { number, channel, at, author, app, before, after } = parseRecordJson(value)
+  const { number, channel, at, author, app, before, after, details } = parseRecordJson(value)
+  const { description, labels } = asObject(details)
   return {
     id: readVersionId(path.slice(end + 1)),
     number: requireNumber(number ?? 0),
@@ -118,6 +119,10 @@ export function readVersion({ key, value }: Pick<StoreEntry, 'key' | 'value'>): 
     app: asString(app),
     before: readRelease(before),
     after: readRelease(after),
+    details:
+      details === undefined
+        ? undefined
+        : { description: asString(description), labels: asStrings(labels) },
   }
 }
 

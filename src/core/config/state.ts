@@ -111,6 +111,8 @@ export interface ConfigHistoryEntry {
   readonly before: Release | undefined
   /** The release after this change. Undefined if the change deleted the release. */
   readonly after: Release | undefined
+  /** What the deletion of a formal release discarded, for a rollback. Absent before 0.6.0. */
+  readonly details?: Pick<ConfigDetails, 'description' | 'labels'> | undefined
 }
 
 /** The client that reads a config. Determines which release it receives. */

@@ -2,6 +2,8 @@ import { CairnError } from '../../kernel/errors.ts'
 import { PUBLIC_NAMESPACE, type NamespaceId } from './ids.ts'
 import { parseRecordJson } from '../../kernel/json.ts'
 
+export const NAMESPACE_PREFIX = 'namespace/'
+
 /**
  * A namespace's display name, description and config rules. A namespace can be used without having
  * this record.

@@ -3,6 +3,7 @@ import type { VersionId } from '../../core/config/ids.ts'
 import {
   ARCHIVE_BYTES_MAX,
   ARCHIVE_CONFIGS_MAX,
+  toExportedConfig,
   type ConfigImportResult,
   type ConfigCloneSpec,
   type OnExisting,
@@ -156,13 +157,6 @@ async function* toPortable(configs: AsyncIterable<ServedConfig>): AsyncGenerator
 function tooMany(total: number): CairnError {
   const message = `${total} configs exceed the limit: select at most ${ARCHIVE_CONFIGS_MAX}`
   return new CairnError('too_large', message)
-}
-
-function toExportedConfig({ config, release, content }: ServedConfig): ExportedConfig {
-  const { ref, app, description, labels } = config
-  const { type, encryptedDataKey } = release
-  const { group, dataId } = ref
-  return { group, dataId, content, type, app, description, labels, encryptedDataKey }
 }
 
 function publicationOf(

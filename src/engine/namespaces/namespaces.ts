@@ -2,6 +2,7 @@ import type { EntryChange } from '../../core/store/write.ts'
 import { parseNamespaceId, randomNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
 import {
   encodeNamespace,
+  NAMESPACE_PREFIX,
   NO_RULES,
   PUBLIC_INFO,
   readNamespace,
@@ -18,7 +19,6 @@ import type { AdminAction, ReadOwnAccount, ListNamespaces } from '../auth/action
 import type { NamespaceAliases } from './namespace-aliases.ts'
 import type { EntryConsumer, MaybePromise } from '../store/store-client.ts'
 
-const PREFIX = 'namespace/'
 const NOT_FOUND = { changes: [], outcome: 'not_found' } as const
 
 interface NamespaceEntry {
@@ -29,7 +29,7 @@ interface NamespaceEntry {
 
 /** Manages the explicitly created namespaces, kept in creation order. */
 export class Namespaces implements EntryConsumer<NamespaceEntry> {
-  readonly prefix: string = PREFIX
+  readonly prefix: string = NAMESPACE_PREFIX
   readonly #namespaces = new Map<NamespaceId, NamespaceInfo>([[PUBLIC_INFO.id, PUBLIC_INFO]])
   readonly #audit: Pick<Audit, 'write'>
   readonly #rng: Rng
@@ -133,14 +133,14 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
     return this.#audit.write(grant, 'namespace_removed', id, () => {
       const existing = this.#namespaces.get(id)
       if (existing === undefined || id === PUBLIC_INFO.id)
-        return { ...NOT_FOUND, absentKey: PREFIX + id }
+        return { ...NOT_FOUND, absentKey: NAMESPACE_PREFIX + id }
       this.aliases.checkRemoval(existing)
-      return { changes: [{ key: PREFIX + id, value: undefined }], outcome: 'removed' }
+      return { changes: [{ key: NAMESPACE_PREFIX + id, value: undefined }], outcome: 'removed' }
     })
   }
 
   read({ key, value }: EntryChange): NamespaceEntry {
-    const id = parseNamespaceId(key.slice(PREFIX.length))
+    const id = parseNamespaceId(key.slice(NAMESPACE_PREFIX.length))
     return { id, info: value === undefined ? undefined : readNamespace(id, value) }
   }
 
@@ -154,7 +154,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
 }
 
 function toEntry(info: NamespaceInfo): EntryChange {
-  return { key: PREFIX + info.id, value: encodeNamespace(info) }
+  return { key: NAMESPACE_PREFIX + info.id, value: encodeNamespace(info) }
 }
 
 function limitError(max: number): CairnError {

@@ -276,6 +276,8 @@ function versionToJson({
   channel,
   before,
   after,
+  app,
+  details,
 }: ConfigHistoryEntry): ConfigVersion {
   return {
     // Nacos' history calls this `nid`.
@@ -290,6 +292,7 @@ function versionToJson({
     type: (after ?? before)?.type,
     md5: after?.md5 ?? null,
     bytes: after?.bytes ?? 0,
+    about: details && { app, ...details },
   }
 }
 

@@ -1,43 +1,34 @@
 import type { DefinitionResponse } from '../../../api/definitions.ts'
+import { exportDefinition } from '../../../core/definitions/export-definition.ts'
+import { displayName } from '../../../core/dns/display-name.ts'
 import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
+import { readSavedServices } from '../backup-contents.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
-import { fetchByDnsName, fetchServices, type ServiceRow } from '../services/list.ts'
+import { fetchByDnsName, fetchServices, selectServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
 import { CONCURRENCY } from './run.ts'
 import type { ExportArgs } from './usage.ts'
 
-interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service'> {
+interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject
   readonly omitted: readonly string[]
 }
 
 /** Runs `cairn export` and returns the exit code. */
 export async function runExport(args: ExportArgs, context: ClientCommandContext): Promise<number> {
-  const { url } = context
-  const owner = args.flags.get('owner') ?? ''
-  const matches = await fetchServices(args, url, owner)
-  const rows = matches.length > 0 ? matches : await fetchByDnsName(args, context, owner)
-  const exported = new Map<ServiceRow, ExportedService>()
-  await forEachConcurrent(rows, CONCURRENCY, async (row) => {
-    const { namespace, group, service } = row
-    const query = { namespaceId: namespace, groupName: group, serviceName: service, owner }
-    const response = await getCairnApi(url, 'service/definition', query).catch((error: unknown) => {
-      // The service was removed after it was listed.
-      if (error instanceof CairnError && error.message === 'no such service') return {}
-      throw error
-    })
-    const { definition, omitted } = asObject<DefinitionResponse>(response)
-    const fields = { definition: asObject(definition), omitted: asStrings(omitted) }
-    exported.set(row, { namespace, group, service, ...fields })
-  })
-  const services = rows
-    .flatMap((row) => exported.get(row) ?? [])
-    .filter(({ definition, omitted }) => Object.keys(definition).length + omitted.length > 0)
+  const backup = args.flags.get('from-backup')
+  const matches =
+    backup === undefined
+      ? await fetchDefinitions(args, context)
+      : await readDefinitions(backup, args, context.zone)
+  const services = matches.filter(
+    ({ definition, omitted }) => Object.keys(definition).length + omitted.length > 0,
+  )
   if (services.length === 0) {
     const subject = args.name === '' ? 'no service' : `no service that matches ${args.name}`
     throw new CairnError('not_found', `${subject} has policy or persistent instances to export`)
@@ -47,10 +38,51 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
   return 0
 }
 
+async function fetchDefinitions(
+  args: ExportArgs,
+  context: ClientCommandContext,
+): Promise<readonly ExportedService[]> {
+  const { url } = context
+  const owner = args.flags.get('owner') ?? ''
+  const matches = await fetchServices(args, url, owner)
+  const rows = matches.length > 0 ? matches : await fetchByDnsName(args, context, owner)
+  const exported = new Map<ServiceRow, ExportedService>()
+  await forEachConcurrent(rows, CONCURRENCY, async (row) => {
+    const { namespace, group, service, dns } = row
+    const query = { namespaceId: namespace, groupName: group, serviceName: service, owner }
+    const response = await getCairnApi(url, 'service/definition', query).catch((error: unknown) => {
+      // The service was removed after it was listed.
+      if (error instanceof CairnError && error.message === 'no such service') return {}
+      throw error
+    })
+    const { definition, omitted } = asObject<DefinitionResponse>(response)
+    const fields = { definition: asObject(definition), omitted: asStrings(omitted) }
+    exported.set(row, { namespace, group, service, dns, ...fields })
+  })
+  return rows.flatMap((row) => exported.get(row) ?? [])
+}
+
+async function readDefinitions(
+  backup: string,
+  args: ExportArgs,
+  zone: string,
+): Promise<readonly ExportedService[]> {
+  const saved = await readSavedServices(backup, args.flags.get('namespace'))
+  const rows = saved.map((each) => {
+    const { namespace, group, name: service } = each.ref
+    const { definition, omitted } = exportDefinition(each, args.flags.get('owner'))
+    const dns = `${displayName(each.ref)}.${zone}`.replace(/\.$/, '')
+    return { namespace, group, service, dns, definition, omitted }
+  })
+  const matches = selectServices(rows, args)
+  const name = args.name.toLowerCase().replace(/\.$/, '')
+  return matches.length > 0 ? matches : rows.filter(({ dns }) => dns.toLowerCase() === name)
+}
+
 /** Warns if a pattern that is the whole name of a service has also matched longer names. */
 function warnOfPartialMatches(
   pattern: string,
-  matches: readonly ServiceRow[],
+  matches: readonly ExportedService[],
   exported: readonly ExportedService[],
   { writeStderr }: ClientCommandContext,
 ): void {

@@ -44,8 +44,9 @@ export const EXPORT_USAGE: CommandUsage = {
   --namespace ID     required if the services are in several namespaces
   --group NAME       only groups with this text in their name
   --owner LABEL      only what this owner applied
+  --from-backup FILE read this backup instead of a server; also for cairn config export
 `,
-  flags: { namespace: undefined, group: undefined, owner: undefined },
+  flags: { namespace: undefined, group: undefined, owner: undefined, 'from-backup': undefined },
 }
 
 export interface ApplyArgs {

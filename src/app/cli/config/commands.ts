@@ -1,7 +1,8 @@
+import { buffer } from 'node:stream/consumers'
 import { diff } from 'node:util'
 import type { ConfigVersions, ConfigVersion, ConfigVersionResponse } from '../../../api/configs.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { ContentChecker } from '../../../adapters/config-syntax/content-checker.ts'
@@ -37,6 +38,7 @@ interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr' | 'ask
 /** Runs `cairn config` and returns the exit code. */
 export function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
   if (args.verb === 'watch' && args.sync !== undefined) return syncToFile(args, args.sync, context)
+  if (args.backup !== undefined) return exportFromBackup(args.backup, args, context)
   const { url, write, writeStderr, ask } = context
   const api = new ConfigApi(url, args.namespace, args.group)
   const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output, HEADINGS))
@@ -97,12 +99,14 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
   },
   async rollback(context, dataId, version) {
     const { api } = context
+    const versions = await versionsOf(api, dataId)
     // A Nacos history ID refers to the content before that change.
-    const isId = (await versionsOf(api, dataId)).has(version)
+    const isId = versions.has(version)
     const old: Unvalidated<ConfigVersionResponse> = isId
       ? asObject(await api.get('history', { dataId, nid: version }))
       : await api.getCairn<ConfigVersionResponse>('version', { dataId, number: version })
     const overrides = {
+      ...deletedAttributes(versions.values().find(({ of }) => of === 'all')),
       type: asString(old.type),
       encryptedDataKey: asString(old.encryptedDataKey),
       changeMessage: isId ? '' : `rolled back to version ${version}`,
@@ -110,19 +114,15 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     await publish(context, dataId, asString(old.content), overrides)
     return 0
   },
-  async export({ api, args, print, write, writeStderr }, file, pattern) {
+  async export(context, _file, pattern) {
+    const { api, args } = context
     const dataIds = (await search(api, args, pattern)).map(({ dataId }) => asString(dataId))
-    const { length } = dataIds
-    if (length === 0) {
+    if (dataIds.length === 0) {
       await api.checkNamespace()
       throw new CairnError('not_found', 'nothing to export: no config matches')
     }
     const archive = await api.download('config/export', { ...groupFilter(args), dataId: pattern })
-    writeBytes(file, archive)
-    if (args.output === 'table') write(`${file}: ${length} config${length === 1 ? '' : 's'}\n`)
-    else print([{ file, configs: length }])
-    warnOfExportedCiphertext(dataIds, writeStderr)
-    return 0
+    return saveExport(args, context, archive, dataIds)
   },
   import: upload,
   watch: ({ api, args, print }) => watchConfig(api, args, (row) => print([row])),
@@ -134,6 +134,44 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     await runGray({ ...context, warnOfSyntax: warn }, gray)
     return 0
   },
+}
+
+async function exportFromBackup(
+  backup: string,
+  args: ConfigArgs,
+  context: ConfigContext,
+): Promise<number> {
+  const { readSavedConfigs } = await import('../backup-contents.ts')
+  const { packConfigs } = await import('../../../adapters/config-archive/pack.ts')
+  const configs = await readSavedConfigs(backup, { ...args, pattern: args.positionals[1] })
+  const dataIds = configs.map(({ dataId }) => dataId)
+  return saveExport(args, context, await buffer(packConfigs(configs)), dataIds)
+}
+
+/** Writes the archive of `cairn config export`, and returns the exit code. */
+function saveExport(
+  { positionals: [file], output }: ConfigArgs,
+  { write, writeStderr }: Pick<ConfigContext, 'write' | 'writeStderr'>,
+  archive: Uint8Array,
+  dataIds: readonly string[],
+): number {
+  const { length } = dataIds
+  writeBytes(file, archive)
+  if (output === 'table') write(`${file}: ${length} config${length === 1 ? '' : 's'}\n`)
+  else write(formatRows([{ file, configs: length }], output))
+  warnOfExportedCiphertext(dataIds, writeStderr)
+  return 0
+}
+
+/** Returns the attributes of a config whose latest formal version deleted it, as form fields. */
+function deletedAttributes({ about }: Unvalidated<ConfigVersion> = {}): Form {
+  if (about === undefined) return {}
+  const { description, app, labels } = asObject<ConfigVersion['about']>(about)
+  return {
+    desc: asString(description),
+    appName: asString(app),
+    configTags: asStrings(labels).join(),
+  }
 }
 
 async function warnOfSyntax(

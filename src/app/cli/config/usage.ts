@@ -55,7 +55,11 @@ export const CONFIG_USAGE: Noun<Verb> = defineNoun({
     diff: { synopsis: 'DATAID FILE', summary: 'show what publishing the file would change' },
     history: { synopsis: 'DATAID', summary: 'list versions with author, time and message' },
     rollback: { synopsis: 'DATAID VERSION', summary: 'republish an earlier version' },
-    export: { synopsis: 'FILE [PATTERN]', summary: 'write a zip file that Nacos can also import' },
+    export: {
+      synopsis: 'FILE [PATTERN]',
+      summary: 'write a zip file that Nacos can also import',
+      flags: { 'from-backup': valueFlag('BACKUP', 'read this backup file instead of a server') },
+    },
     import: {
       synopsis: 'FILE',
       summary: 'import configs from a zip file',
@@ -117,6 +121,8 @@ export interface ConfigArgs {
   readonly group: string | undefined
   readonly type: string | undefined
   readonly policy: string
+  /** The backup file that `export` reads instead of a server. */
+  readonly backup: string | undefined
   /** The values of `--description`, `--app` and `--labels`. */
   readonly attributes: Readonly<Record<string, string>>
   readonly mayAsk: boolean
@@ -136,6 +142,8 @@ export function parseConfigCommand(
   // Ignoring such a flag would publish to all clients what was meant for a few.
   const grayFlag = GRAY_FLAGS.find((flag) => gray === undefined && flags.has(flag))
   if (grayFlag !== undefined) return `--${grayFlag} applies only to config gray`
+  if (flags.has('from-backup') && name !== 'export')
+    return '--from-backup applies only to config export'
   if (name === 'rollback' && positionals.length === 1) {
     return 'usage: cairn config rollback DATAID VERSION; see cairn config history DATAID'
   }
@@ -157,6 +165,7 @@ export function parseConfigCommand(
     group: flags.get('group'),
     type: flags.get('type'),
     policy: flags.get('policy') ?? 'abort',
+    backup: flags.get('from-backup'),
     sync,
     gray,
     output: args.output,

@@ -10,7 +10,18 @@ export async function resolveNamespace(
   signal: AbortSignal | null = null,
 ): Promise<string> {
   if (text === '' || text === 'public') return text
-  const all = await fetchVisibleNamespaces(url, signal)
+  return chooseNamespace(await fetchVisibleNamespaces(url, signal), text)
+}
+
+/** Like `resolveNamespace`, among the given namespaces. */
+export function chooseNamespace(
+  all: readonly {
+    readonly id: string
+    readonly name: string
+    readonly dnsLabel?: string | undefined
+  }[],
+  text: string,
+): string {
   if (all.some(({ id }) => id === text)) return text
   const [named, other] = all.filter(({ name }) => name === text)
   if (other !== undefined) throw invalid(`several namespaces are named ${text}: use the ID`)

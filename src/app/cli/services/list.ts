@@ -241,7 +241,6 @@ async function fetchInNamespace(
   owner: string,
 ): Promise<readonly ServiceRow[]> {
   const namespace = parseNamespaceId(namespaceId)
-  const group = (flags.get('group') ?? '').toLowerCase()
   const rows: ServiceRow[] = []
   for (let skip = 0, count = 1; skip < count; skip += PAGE_SIZE) {
     const query = {
@@ -255,12 +254,21 @@ async function fetchInNamespace(
     count = Number(page.count)
     rows.push(...asObjects(page.services).map((row) => toRow(row, namespace)))
   }
+  return selectServices(rows, { name, flags })
+}
+
+/** Returns the rows that match the pattern and `--group`, sorted by group and name. */
+export function selectServices<Row extends Pick<ServiceRow, 'group' | 'service'>>(
+  rows: readonly Row[],
+  { name, flags }: ServiceFilter,
+): readonly Row[] {
+  const group = (flags.get('group') ?? '').toLowerCase()
   return rows
     .filter((row) => matches(row.service, name) && row.group.toLowerCase().includes(group))
     .toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
 }
 
-function keyOf({ group, service }: ServiceRow): string {
+function keyOf({ group, service }: Pick<ServiceRow, 'group' | 'service'>): string {
   return `${group}@@${service}`
 }
 

@@ -300,3 +300,12 @@ test.each([
 ])('config %s with %j cannot reach the formal release', async (line, flags, message) => {
   expect(await cairn(line, flags)).toContain(message)
 })
+
+test('a rollback brings a deleted config back with its attributes', async () => {
+  const attributes = { description: 'Limits', app: 'shop', labels: 'blue,red' }
+  await cairn(`set lost.txt ${fileOf('lost.txt', 'a')}`, attributes)
+  await cairn('delete lost.txt')
+  await cairn('rollback lost.txt 1')
+  const shown = await fixture.text('GET /cairn/v1/config?groupName=DEFAULT_GROUP&dataId=lost.txt')
+  expect(JSON.parse(shown)).toMatchObject({ about: { ...attributes, labels: ['blue', 'red'] } })
+})

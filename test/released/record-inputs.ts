@@ -1,4 +1,4 @@
-// record-inputs.ts VERSION: runs the examples of that release's manual and random service files with
+// record-inputs.ts VERSION: runs the examples of a release's manual and random service files with
 // its own command line and server, and writes those that it accepts to VERSION/inputs.jsonl.
 
 import { execSync } from 'node:child_process'

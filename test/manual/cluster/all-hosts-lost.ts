@@ -1,7 +1,6 @@
 // Destroys all hosts of a cluster on booted Debian machines, and follows the manual to get it back
 // from one scheduled backup. Then replaces the CA and rescues a member, under the real units.
-// Usage: `all-hosts-lost.ts NEW.deb BASE`, where BASE is a debootstrap tree as in `booted.ts`, with
-// libatomic1, etcd-server and keepalived. Requires root, systemd-container, dig and curl.
+// Usage: `all-hosts-lost.ts NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,7 +20,7 @@ const image = makeImage(join(work.path, 'image'), base, { installed, next: insta
 await using machines = new BootedMachines(image)
 
 function on(name: string, script: string): string {
-  return machines.do(name, `set -e; unset NODE_EXTRA_CA_CERTS; cd /root\n${script}`)
+  return machines.do(name, `set -e; cd /root\n${script}`)
 }
 
 function follow(heading: string): void {

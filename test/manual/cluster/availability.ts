@@ -1,7 +1,6 @@
 // Tests that hosts do not notice the failure of a member. Booted Debian machines run three members,
 // a PostgreSQL pair, two nginx hosts and two hosts that resolve through glibc.
-// Usage: `availability.ts NEW.deb NEW-CLI.deb OLD.deb BASE [SCENARIO...]`, where OLD.deb is release
-// 0.4.0. README.md lists the requirements.
+// Usage: `availability.ts NEW.deb NEW-CLI.deb OLD.deb BASE [SCENARIO...]`.
 import assert from 'node:assert/strict'
 import { mkdtempDisposableSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
@@ -15,6 +14,7 @@ import {
   DATABASES,
   FLEET_SIZE,
   JAVA_ADDRESS,
+  PG_UNIT,
   Site,
   WEB_HOSTS,
   type Database,
@@ -241,7 +241,7 @@ async function failOver(): Promise<void> {
     const powerOn = await FAULTS.kill(member)
     await sleep(MOVE_MS)
     if (losesPower) await site.machines.powerOff(old)
-    else site.do(old, 'systemctl stop postgresql@15-main')
+    else site.do(old, `systemctl stop ${PG_UNIT}`)
     primary = old === 'db1' ? 'db2' : 'db1'
     const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint'
     const promotedAt = Number(site.sql(primary, `SELECT pg_promote(), ${now}`).split('|')[1])

@@ -14,7 +14,12 @@ import type { ScriptResult } from './machines.ts'
 
 /** The address of the operator host. */
 const OPERATOR = '10.0.0.100'
-const PACKAGES = 'systemd,systemd-sysv,dbus,iproute2,sudo,openssh-server'
+/** Commands on a machine get none of this host's variables, whose paths it may lack. */
+const ENVIRONMENT = {
+  PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin',
+  HOME: '/root',
+  LANG: 'C.UTF-8',
+}
 
 /**
  * Script that creates host keys and three users: with passwordless sudo, with sudo by password, and
@@ -32,8 +37,9 @@ const USERS = `
   done`
 
 const INITS: Readonly<Record<'systemd' | 'sshd', readonly string[]>> = {
-  systemd: ['--boot'],
-  sshd: ['sh', '-c', 'mkdir /run/sshd; exec /usr/sbin/sshd -D'],
+  // Debian 13 uses the legacy cgroup hierarchy of an older host only on request.
+  systemd: ['--boot', 'SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1'],
+  sshd: ['sh', '-c', 'mkdir -p /run/sshd; exec /usr/sbin/sshd -D'],
 }
 
 interface Machine {
@@ -44,7 +50,7 @@ interface Machine {
 
 /**
  * Minimal Debian containers with systemd and sshd on an isolated network, plus an operator host
- * with its own SSH configuration. Requires root, debootstrap and systemd-container.
+ * with its own SSH configuration. Requires root and systemd-container.
  */
 export class BootedMachines implements AsyncDisposable {
   readonly directory: string = mkdtempSync(join(tmpdir(), 'cairn-booted-'))
@@ -55,18 +61,9 @@ export class BootedMachines implements AsyncDisposable {
   /** The names of the machines that have a disk, whether they run or not. */
   readonly #disks = new Set<string>()
 
-  /** `base` is an existing `debootstrap` tree to use as a read-only base image. */
-  constructor(
-    base: string | undefined,
-    release = 'bookworm',
-    extraPackages: readonly string[] = [],
-  ) {
-    this.#base = base ?? join(this.directory, 'base')
-    if (base === undefined) {
-      const include = [PACKAGES, ...extraPackages].join(',')
-      const args = ['--variant=minbase', `--include=${include}`, release, this.#base]
-      execFileSync('debootstrap', args, { stdio: 'ignore' })
-    }
+  /** `base` is a tree from `trials/debian-tree.sh`, which is not modified. */
+  constructor(base: string) {
+    this.#base = base
     const home = join(this.directory, 'home')
     mkdirSync(home)
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(home, 'id_ed25519')])
@@ -96,7 +93,7 @@ export class BootedMachines implements AsyncDisposable {
       mkdir ${upper} ${work}; mount -t overlay -o ${layers} overlay ${root}
       cp ${this.directory}/home/id_ed25519.pub ${root}/key.pub; echo ${name} >${root}/etc/hostname`
     execFileSync('sh', ['-euc', setUp])
-    execFileSync('chroot', [root, 'sh', '-euc', USERS])
+    execFileSync('chroot', [root, 'sh', '-euc', USERS], { env: ENVIRONMENT })
     this.#disks.add(name)
     await this.powerOn(name, address, init)
   }
@@ -183,7 +180,7 @@ export class BootedMachines implements AsyncDisposable {
   run(name: string, script: string): ScriptResult {
     const leader = this.leaderOf(name)
     const args = ['-t', leader, '-a', '-r', '-w', 'sh', '-c', script]
-    return spawnSync('nsenter', args, { encoding: 'utf8' })
+    return spawnSync('nsenter', args, { encoding: 'utf8', env: ENVIRONMENT })
   }
 
   /** Runs a script on a machine as root and returns its output. Throws if the script fails. */
@@ -264,7 +261,8 @@ function signalTree(pid: number, signal: NodeJS.Signals): void {
 
 /**
  * Creates the directory `layer` with what installing the package `installed` and running `script`
- * change in `base`, and with the package `next` in `/new.deb`. Returns a base image for `add`.
+ * change in `base`, and with both packages, as `/first.deb` and `/new.deb`. Returns a base image
+ * for `add`.
  */
 export function makeImage(
   layer: string,
@@ -275,9 +273,9 @@ export function makeImage(
   const setUp = `mkdir ${layer} ${layer}.work ${layer}.root
     mount -t overlay -o "lowerdir=$1,upperdir=${layer},workdir=${layer}.work" overlay ${layer}.root
     cp "$2" ${layer}.root/new.deb; cp "$3" ${layer}.root/first.deb
-    chroot ${layer}.root sh -euc "dpkg -i /first.deb >/dev/null; rm /first.deb; $4"`
+    chroot ${layer}.root sh -euc "dpkg -i /first.deb >/dev/null; $4"`
   const command = ['-m', 'sh', '-euc', setUp, 'sh', base, next, installed, script]
-  execFileSync('unshare', command, { stdio: 'inherit' })
+  execFileSync('unshare', command, { stdio: 'inherit', env: ENVIRONMENT })
   return `${layer}:${base}`
 }
 

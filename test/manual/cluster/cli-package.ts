@@ -1,18 +1,17 @@
-// Tests how the cairn and cairn-cli packages replace each other on a booted Debian machine. Has the
-// same requirements as `deploy.ts`. Usage: `cli-package.ts CAIRN.deb CAIRN-CLI.deb OLD.deb [BASE]`,
-// where OLD.deb is a release without cairn-cli and BASE is a debootstrap tree with libatomic1.
+// Tests how the cairn and cairn-cli packages replace each other on a booted Debian machine.
+// Usage: `cli-package.ts NEW.deb NEW-CLI.deb OLD.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BootedMachines } from './booted.ts'
 import { logStep } from './set-up.ts'
 
-const [server = '', cli = '', old = '', base] = process.argv.slice(2)
+const [server = '', cli = '', old = '', base = ''] = process.argv.slice(2)
 const APT = 'apt-get -qq -y'
 const UNITS = 'cd /usr/lib/systemd/system; echo cairn*'
 const LINK = '/etc/systemd/system/ssh.service.wants/cairn-register@ssh.service'
 
-await using machines = new BootedMachines(base, 'bookworm', ['libatomic1'])
+await using machines = new BootedMachines(base)
 await machines.add('host', '10.0.0.1')
 for (const [name, file] of Object.entries({ server, cli, old })) {
   copyFileSync(file, join(machines.directory, `host/srv/${name}.deb`))

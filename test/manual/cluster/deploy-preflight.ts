@@ -1,6 +1,5 @@
-// Tests that `cairn deploy` reports all host problems before it changes anything. Has the same
-// requirements as `deploy.ts`. Usage: `deploy-preflight.ts [BASE]`, where BASE is a debootstrap
-// tree that is not modified.
+// Tests that `cairn deploy` reports all host problems before it changes anything.
+// Usage: `deploy-preflight.ts NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { BootedMachines } from './booted.ts'
 import { Versions } from './operator.ts'
@@ -26,7 +25,8 @@ const UNFIT = {
   plain: 'the host does not run systemd',
 }
 
-await using machines = new BootedMachines(process.argv[2])
+const [deb = '', base = ''] = process.argv.slice(2)
+await using machines = new BootedMachines(base)
 const names = Object.keys(UNFIT)
 const addressOf = (name: string): string => `10.0.0.${names.indexOf(name) + 1}`
 for (const name of names) {
@@ -43,7 +43,7 @@ machines.do('late', CLOCK)
 machines.do('old', OLD)
 logStep('each host has a different problem')
 
-const { first } = new Versions(machines.directory)
+const { first } = new Versions(machines.directory, deb)
 const marks = names.map((name) => machines.do(name, 'ls -d /usr/lib/* /etc/*'))
 const all = [...names.map((name) => `admin@${addressOf(name)}`), 'admin@10.0.0.99']
 const { status, stdout, stderr } = machines.attempt(`${first} deploy ${all.join(' ')} --yes`)

@@ -1,6 +1,5 @@
-// Tests `cairn deploy` against minimal Debian machines with real systemd and sshd. Requires root,
-// debootstrap and systemd-container. Usage: `deploy.ts [BASE]`, where BASE is a debootstrap tree
-// with keepalived, which is not modified.
+// Tests `cairn deploy` against minimal Debian machines with real systemd and sshd.
+// Usage: `deploy.ts NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { eventually } from '../../support/eventually.ts'
 import { BootedMachines } from './booted.ts'
@@ -15,19 +14,20 @@ const FAULTS = {
 
 const HOSTS = ['a', 'b', 'c'].map((name, at) => ({ name, address: `10.0.0.${at + 1}` }))
 
-await using machines = new BootedMachines(process.argv[2], 'bookworm', ['keepalived'])
+const [deb = '', base = ''] = process.argv.slice(2)
+await using machines = new BootedMachines(base)
 for (const { name, address } of HOSTS) {
   await machines.add(name, address)
   machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
 }
 logStep('three minimal hosts are running')
-const versions = new Versions(machines.directory)
+const versions = new Versions(machines.directory, deb)
 const cairn = versions.first
 
 /** Files that the machine writes on its own, namely logs and the sudo marker. */
 const others = '-path "/var/l*/systemd/*" -o -path "/var/log/*" -o -name ".sudo_as*"'
 machines.do('a', 'touch /tmp/mark')
-assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.5\.0/)
+assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: \d+\.\d+\.\d+/)
 assert.equal(machines.do('a', `find / -xdev -newer /tmp/mark -type f -not '(' ${others} ')'`), '')
 logStep('the dry run changed no file')
 
@@ -52,7 +52,7 @@ for (const [name, fault] of Object.entries(FAULTS)) {
     `${versions.add(name, fault)} deploy admin@10.0.0.1 --yes`,
   )
   assert.equal(status, 1)
-  assert.match(stdout, /0\.5\.0 good +0\.5\.0 good +failed, rolled back/)
+  assert.match(stdout, /\d+\.\d+\.\d+ good +\d+\.\d+\.\d+ good +failed, rolled back/)
   if (name === 'broken') assert.match(stderr, /this version is broken/)
   assert.match(machines.do('a', 'cairn services'), /^db /m)
   logStep(`the ${name} version was rolled back`)
@@ -63,7 +63,7 @@ assert.doesNotMatch(machines.do('a', 'cat /usr/lib/cairn/package.json'), /good/)
 assert.match(machines.do('a', 'cairn services'), /^db /m)
 logStep('rolled back to the first version')
 
-const programs = stubAptGet(machines.directory)
+const programs = stubAptGet(machines, base)
 const all = HOSTS.map(({ address }) => `admin@${address}`).join(' ')
 machines.operate(`PATH=${programs}:$PATH ${cairn} deploy ${all} --cluster --yes`)
 machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')

@@ -1,8 +1,6 @@
 // Forms, repairs, grows, shrinks and upgrades a cluster on booted Debian machines, while clients
 // query and write. Fails if a running member loses a query or an acknowledged write.
-// Usage: `lifecycle.ts NEW.deb OLD.deb BASE [SCENARIO...]`, where OLD.deb is release 0.4.0 and BASE
-// is a debootstrap tree as in `booted.ts`, with libatomic1 and etcd-server. Requires root,
-// systemd-container and dig.
+// Usage: `lifecycle.ts NEW.deb OLD.deb BASE [SCENARIO...]`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { once } from 'node:events'
@@ -59,7 +57,7 @@ class Trial implements AsyncDisposable {
   }
 
   quietly({ machine }: Host, script: string): string {
-    return this.#machines.do(machine, `set -e; unset NODE_EXTRA_CA_CERTS; cd /root; ${script}`)
+    return this.#machines.do(machine, `set -e; cd /root; ${script}`)
   }
 
   /** Runs an operator's command, and logs it with its output. */
@@ -233,6 +231,12 @@ async function upgrade(trial: Trial, hosts: readonly Host[]): Promise<void> {
 
 async function formAndUpgrade(trial: Trial): Promise<void> {
   const [a, b, c] = await formWithOldRelease(trial)
+  await upgrade(trial, [b, c, a])
+  for (const host of [a, b, c]) {
+    trial.run(host, 'dpkg -i /first.deb && cairn cluster status --wait')
+    await trial.checkWrites()
+  }
+  await trial.expectHealthy(1)
   await upgrade(trial, [b, c, a])
   await trial.expectHealthy(1)
 }

@@ -1,9 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-
-const BUILD = fileURLToPath(new URL('../../../src/packaging/build.ts', import.meta.url))
+import type { BootedMachines } from './booted.ts'
 
 /**
  * Builds versions of Cairn to deploy. Each version is represented by the shell command that runs
@@ -14,12 +12,14 @@ export class Versions {
   readonly #dir: string
   readonly #tree: string
 
-  /** Builds the program in a subdirectory of `dir` whose name does not clash with machine names. */
-  constructor(dir: string) {
+  /** Unpacks a package in a subdirectory of `dir` whose name does not clash with machine names. */
+  constructor(dir: string, deb: string) {
     this.#dir = join(dir, 'versions.built')
-    this.#tree = join(this.#dir, 'tree')
+    this.#tree = join(this.#dir, 'usr/lib/cairn')
     mkdirSync(this.#dir)
-    execFileSync(process.execPath, [BUILD, this.#tree])
+    execFileSync('dpkg-deb', ['-x', deb, this.#dir])
+    // Each version would copy the file, although all run on this process's Node.
+    rmSync(join(this.#tree, 'node'))
     this.first = `${process.execPath} ${this.#tree}/main.js`
   }
 
@@ -44,11 +44,16 @@ export class Versions {
  * Creates a fake apt-get that provides the etcd package, because neither the servers nor the
  * operator host have internet access. Returns the directory to add to PATH.
  */
-export function stubAptGet(dir: string): string {
+export function stubAptGet(machines: BootedMachines, base: string): string {
+  const dir = machines.directory
+  // `cairn deploy` downloads etcd only for hosts with the operator's own system.
+  machines.operate(`mount --bind ${base}/usr/lib/os-release /etc/os-release`)
   const [packages, programs] = [join(dir, 'packages'), join(dir, 'programs')]
   mkdirSync(packages)
   mkdirSync(programs)
-  execFileSync('apt-get', ['-qq', 'download', 'etcd-server'], { cwd: packages, stdio: 'ignore' })
+  const download = `mount --bind ${packages} ${base}/mnt
+    chroot ${base} sh -c 'cd /mnt; TMPDIR=/tmp apt-get -qq download etcd-server'`
+  execFileSync('unshare', ['-m', 'sh', '-ec', download], { stdio: 'pipe' })
   writeFileSync(join(programs, 'apt-get'), `#!/bin/sh\ncp ${packages}/*.deb .\n`, { mode: 0o755 })
   return programs
 }

@@ -1,32 +1,26 @@
 // Tests upgrades on a minimal Debian machine with data and modified settings: a package over an
 // older package, a package over an older systemd/install.sh, and `cairn deploy` over that
-// installation with a rollback. Has the same requirements as `deploy.ts`. Usage: `packages.ts
-// NEW.deb OLD.deb TREE [BASE]`, where TREE is the DESTDIR of install.sh.
+// installation with a rollback.
+// Usage: `packages.ts NEW.deb OLD.deb OLD-DESTDIR BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { eventually } from '../../support/eventually.ts'
 import { BootedMachines } from './booted.ts'
 import { Versions } from './operator.ts'
 import { logStep } from './set-up.ts'
 
-const [newer = '', older = '', tree = '', base] = process.argv.slice(2)
+const [newer = '', older = '', tree = '', base = ''] = process.argv.slice(2)
 const HOSTS = { deb: '10.0.0.1', checkout: '10.0.0.2', deployed: '10.0.0.3' } as const
 type Name = keyof typeof HOSTS
 /** The install command. It fails if dpkg prompts, because it has no standard input. */
 const INSTALL = 'apt-get install -qq -y'
 
 await using machines = new BootedMachines(base)
-const libraries = join(machines.directory, 'libraries')
-mkdirSync(libraries)
-execFileSync('apt-get', ['-qq', 'download', 'libatomic1'], { cwd: libraries, stdio: 'ignore' })
 
 async function add(name: Name): Promise<void> {
   const address = HOSTS[name]
   await machines.add(name, address)
-  machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts
-    scp -q ${libraries}/*.deb root@${address}:/srv/`)
+  machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
 }
 
 function install(name: Name, file: string): void {
@@ -36,7 +30,7 @@ function install(name: Name, file: string): void {
 
 function unpackTree(name: Name): void {
   machines.operate(`tar -C ${tree} -c . | ssh root@${HOSTS[name]} 'tar -x -C / --no-same-owner'`)
-  machines.do(name, `${INSTALL} /srv/libatomic1*.deb; systemctl enable --now cairn`)
+  machines.do(name, 'systemctl enable --now cairn')
 }
 
 /** The base URL of the v1 API on the default port, which all versions support. */
@@ -107,7 +101,7 @@ await add('deployed')
 unpackTree('deployed')
 const ofDeployed = change('deployed')
 await fill('deployed', 'before')
-const { first } = new Versions(machines.directory)
+const { first } = new Versions(machines.directory, newer)
 const deploy = `${first} deploy admin@${HOSTS.deployed} --yes`
 machines.operate(deploy)
 await has('deployed', 'before')

@@ -1,7 +1,5 @@
 // Follows docs/production.md on booted Debian machines, and compares the output that it shows.
-// Usage: `production.ts NEW.deb BASE`, where BASE is a debootstrap tree as in `booted.ts`, with
-// libatomic1, etcd-server, keepalived, nginx-light, prometheus and curl. Requires root,
-// systemd-container and dnsmasq.
+// Usage: `production.ts NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { copyFileSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -22,7 +20,7 @@ using _upstream = machines.begin(
 )
 
 function on(name: string, script: string): string {
-  return machines.do(name, `set -e; exec 2>&1; unset NODE_EXTRA_CA_CERTS; cd /root\n${script}`)
+  return machines.do(name, `set -e; exec 2>&1; cd /root\n${script}`)
 }
 
 /** Removes what differs between runs: numbers, passwords and the widths of columns. */

@@ -1,8 +1,6 @@
 // Follows docs/services/ordinary-programs.md on booted Debian machines: one Cairn server, two nginx
-// hosts with cairn-cli, and a client behind Unbound. Requires root, debootstrap, systemd-container,
-// unbound, dig, curl and ansible-core. Usage: `register-unit.ts CAIRN.deb CAIRN-CLI.deb [BASE]
-// [SCENARIO...]`, where BASE is a debootstrap tree that includes EXTRA_PACKAGES, or '' to create
-// one.
+// hosts with cairn-cli, and a client behind Unbound.
+// Usage: `register-unit.ts NEW.deb NEW-CLI.deb BASE [SCENARIO...]`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -14,7 +12,6 @@ import { BootedMachines } from './booted.ts'
 import { readRecipe } from './page-blocks.ts'
 import { logStep } from './set-up.ts'
 
-const EXTRA_PACKAGES = ['libatomic1', 'nginx', 'python3']
 const GUIDE = 'docs/services/ordinary-programs.md'
 const ANSIBLE_GUIDE = 'docs/services/ansible.md'
 const ADDRESSES = { cairn: '10.0.0.53', a: '10.0.0.11', b: '10.0.0.12' } as const
@@ -24,8 +21,8 @@ const ROUNDS = 10
 const UNIT = 'cairn-register@nginx'
 const FILE = '/etc/cairn/services/nginx.toml'
 
-const [serverPackage = '', cliPackage = '', base, ...selected] = process.argv.slice(2)
-await using machines = new BootedMachines(base || undefined, 'bookworm', EXTRA_PACKAGES)
+const [serverPackage = '', cliPackage = '', base = '', ...selected] = process.argv.slice(2)
+await using machines = new BootedMachines(base)
 const work = join(machines.directory, 'operator.files')
 mkdirSync(join(work, 'services'), { recursive: true })
 

@@ -1,6 +1,5 @@
-// Tests restarts, upgrades and failures of cairn.service on booted Debian machines. Requires root,
-// systemd-container and dig. Usage: `restart.ts NEW.deb OLD.deb BASE...`, where OLD.deb is release
-// 0.2.0 and each BASE is a debootstrap tree as in `booted.ts`, with libatomic1.
+// Tests restarts, upgrades and failures of cairn.service on booted Debian machines.
+// Usage: `restart.ts NEW.deb OLD.deb BASE...`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -151,7 +150,7 @@ async function installOverRelease(host: Host): Promise<void> {
     systemd-run --quiet --unit=app cairn register app 127.0.0.2:80`)
   await until(() => assert.match(host.do('cairn why app'), /127\.0\.0\.2/))
   host.expectAnswers()
-  host.log('upgraded from 0.2.0')
+  host.log('upgraded from the previous release')
 }
 
 async function restartAndUpgrade(host: Host): Promise<void> {
@@ -231,7 +230,7 @@ async function rollBack(host: Host): Promise<void> {
   assert.equal(host.property('NRestarts'), '0')
   host.do('systemctl stop cairn')
   await until(() => assert.deepEqual(host.listeners(), []))
-  host.log('rolled back to 0.2.0')
+  host.log('rolled back to the previous release')
 }
 
 async function withJournal(host: Host, run: () => Promise<void>): Promise<void> {

@@ -1,7 +1,6 @@
 // Installs, upgrades and removes the RPM on a booted Debian machine, then deploys a cluster to
-// machines that have no apt and whose etcd is in /usr/local/bin, as on the Red Hat family. Has the
-// same requirements as `deploy.ts`, and needs dig and etcd. Usage: `rpm-package.ts NEW.rpm OLD.rpm
-// [BASE]`, where BASE is a debootstrap tree with rpm and libatomic1.
+// machines that have no apt and whose etcd is in /usr/local/bin, as on the Red Hat family.
+// Usage: `rpm-package.ts NEW.rpm OLD.rpm NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,10 +9,10 @@ import { BootedMachines } from './booted.ts'
 import { Versions } from './operator.ts'
 import { logStep } from './set-up.ts'
 
-const [newer = '', older = '', base] = process.argv.slice(2)
+const [newer = '', older = '', deb = '', base = ''] = process.argv.slice(2)
 const HOSTS = { a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' }
 
-await using machines = new BootedMachines(base, 'bookworm', ['libatomic1', 'rpm'])
+await using machines = new BootedMachines(base)
 const run = (script: string): string => machines.do('a', `set -e; ${script}`).trim()
 const expectInDns = (): Promise<void> =>
   eventually(() => {
@@ -47,7 +46,7 @@ for (const [name, address] of Object.entries(HOSTS)) {
   machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
 }
 const targets = Object.values(HOSTS).map((address) => `admin@${address}`)
-const deploy = `${new Versions(machines.directory).first} deploy ${targets.join(' ')} --cluster --yes`
+const deploy = `${new Versions(machines.directory, deb).first} deploy ${targets.join(' ')} --cluster --yes`
 assert.match(machines.attempt(deploy).stderr, /etcd is not installed[^]*Nothing was changed/)
 for (const name of Object.keys(HOSTS)) {
   copyFileSync('/usr/bin/etcd', join(machines.directory, name, 'usr/local/bin/etcd'))

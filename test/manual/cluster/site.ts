@@ -27,8 +27,11 @@ const NACOS_SERVERS = MEMBERS.map((address) => `${address}:8848`).join()
 const SERVERS = MEMBERS.map((address) => `http://${address}:8848`).join()
 const JAVA = java('2.5.1')
 const DRIVERS = join(import.meta.dirname, '../nacos/clients')
-const PG_DATA = '/var/lib/postgresql/15/main'
-const PG_ACCESS = `cd /etc/postgresql/15/main
+/** The shell of a database host expands this to its version of PostgreSQL. */
+const PG_VERSION = '$(ls /etc/postgresql)'
+export const PG_UNIT: string = `postgresql@${PG_VERSION}-main`
+const PG_DATA = `/var/lib/postgresql/${PG_VERSION}/main`
+const PG_ACCESS = `cd /etc/postgresql/${PG_VERSION}/main
   echo "listen_addresses = '*'" >conf.d/network.conf
   echo 'host postgres monitor 10.0.0.0/24 scram-sha-256' >>pg_hba.conf
   echo 'host replication postgres 10.0.0.0/24 trust' >>pg_hba.conf`
@@ -65,7 +68,7 @@ export class Site implements AsyncDisposable {
   }
 
   do(host: string, script: string): string {
-    return this.machines.do(host, `set -e; unset NODE_EXTRA_CA_CERTS; cd /root\n${script}`)
+    return this.machines.do(host, `set -e; cd /root\n${script}`)
   }
 
   /** Repeats a script until it succeeds. Throws after `seconds`. */
@@ -87,9 +90,7 @@ export class Site implements AsyncDisposable {
     this.do('a', `echo 'nameserver ${OPERATOR}' >/etc/resolv.conf`)
     this.do('a', readRecipe('docs/install/systemd.md', 'serve-network'))
     const keyFrom = (script: string): string => /cairn_\S+/.exec(this.do('a', script))?.[0] ?? ''
-    // The members may run 0.4.0, which knows only the older spelling.
-    const account = readRecipe(PROGRAMS, 'account').replace('cairn key add', 'cairn user key')
-    this.#keys.apps = keyFrom(account)
+    this.#keys.apps = keyFrom(readRecipe(PROGRAMS, 'account'))
     this.#keys.ops = keyFrom('cairn user key ops')
     for (const name of NAMES) this.do(name, 'cairn health --wait 120')
   }
@@ -106,7 +107,7 @@ export class Site implements AsyncDisposable {
       await this.machines.add(name, address)
       this.do(name, PG_ACCESS)
     }
-    await this.waitFor('db1', 'systemctl start postgresql@15-main')
+    await this.waitFor('db1', `systemctl start ${PG_UNIT}`)
     this.sql('db1', "CREATE ROLE monitor LOGIN PASSWORD 'secret'")
     await this.makeReplica('db2', 'db1')
     writeFileSync(this.#pathOn('a', 'root/db.toml'), DB_FILE)
@@ -120,7 +121,7 @@ export class Site implements AsyncDisposable {
   async makeReplica(host: Database, primary: Database): Promise<void> {
     const copy = `pg_basebackup -R -c fast -h ${DATABASES[primary]} -D ${PG_DATA}`
     const script = `cd /; rm -rf ${PG_DATA}; sudo -u postgres ${copy}`
-    await this.waitFor(host, `${script}; systemctl start postgresql@15-main`)
+    await this.waitFor(host, `${script}; systemctl start ${PG_UNIT}`)
   }
 
   async addWebHosts(): Promise<void> {

@@ -1,7 +1,6 @@
 // Tests SSH access and error messages of `cairn deploy`: host keys, logins, jump hosts and sudo,
-// with and without a terminal. Has the same requirements as `deploy.ts`. Usage: `ssh-access.ts
-// [BASE] [STICK]`, where BASE is a debootstrap tree that is not modified, and STICK is
-// `sk-dummy.so` from Debian's openssh-tests, which simulates a FIDO security key.
+// with and without a terminal.
+// Usage: `ssh-access.ts NEW.deb BASE [STICK]`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,7 +11,7 @@ import { logStep } from './set-up.ts'
 
 const HOSTS = { a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' } as const
 const PASSWORD = 'Sesam-4711-auf'
-const [base, stick] = process.argv.slice(2)
+const [deb = '', base = '', stick] = process.argv.slice(2)
 
 await using machines = new BootedMachines(base)
 for (const [name, address] of Object.entries(HOSTS)) await machines.add(name, address)
@@ -23,9 +22,9 @@ const linesOf = (name: keyof typeof HOSTS): string =>
 const setKnownHosts = (...lines: readonly string[]): void =>
   machines.writeHome('known_hosts', lines.join(''))
 
-const { first } = new Versions(machines.directory)
+const { first } = new Versions(machines.directory, deb)
 const dryRun = (hosts: string): string => `${first} deploy ${hosts} --dry-run`
-const isFound = /install: 0\.5\.0/
+const isFound = /install: \d+\.\d+\.\d+/
 /** Asserts that a dry run without a terminal succeeds. */
 function expectAccess(hosts: string): void {
   assert.match(machines.operate(`${dryRun(hosts)} </dev/null`), isFound)

@@ -1,6 +1,6 @@
 // Creates a cluster on three minimal Debian machines and updates it with `cairn deploy` under
-// client load. Has the same requirements as `deploy.ts`. Usage: `update.ts [BASE]`, where BASE is a
-// debootstrap tree that is not modified.
+// client load.
+// Usage: `update.ts NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -18,13 +18,14 @@ const SETTINGS = new URL('../../../systemd/cairn.toml', import.meta.url)
 const HOSTS = ['a', 'b', 'c'].map((name, at) => ({ name, address: `10.0.0.${at + 1}` }))
 const ADDRESSES = HOSTS.map(({ address }) => address).join(' ')
 
-await using machines = new BootedMachines(process.argv[2])
+const [deb = '', base = ''] = process.argv.slice(2)
+await using machines = new BootedMachines(base)
 for (const { name, address } of HOSTS) {
   await machines.add(name, address)
   machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
 }
-const versions = new Versions(machines.directory)
-const programs = stubAptGet(machines.directory)
+const versions = new Versions(machines.directory, deb)
+const programs = stubAptGet(machines, base)
 const all = HOSTS.map(({ address }) => `admin@${address}`).join(' ')
 const buildOf = (name: string): string | undefined =>
   /"build": "(.*)"/.exec(machines.do(name, 'cat /usr/lib/cairn/package.json'))?.[1]

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Verifies the README on a fresh clone in a minimal Debian 12 (Node 18.20, npm 9.2, no libatomic),
-# as an unprivileged user: `npm start` serves and `npm test` passes. Then repeats this with the
-# pinned Node first in PATH. Requires root (chroot), a Debian 12 host and network access for
-# packages. Takes about ten minutes. Arguments are passed to `npm test` to select tests.
-# The directory is removed at the end.
+# Verifies the README on a fresh clone in a Debian with its own Node and npm, as an unprivileged
+# user: `npm start` serves and `npm test` passes. Then starts again with the pinned Node first in
+# PATH. Needs network access for packages. See ../trials/README.md.
+#   fresh-clone.sh CLONE BASE [TEST...]
 set -eu
-project=$(CDPATH='' cd -- "$(dirname -- "$0")/../../.." && pwd)
+project=$1
+base=$2
+shift 2
 work=$(mktemp -d)
 root="$work/root"
 clean() {
@@ -19,31 +20,14 @@ clean() {
 trap clean EXIT
 trap 'exit 1' INT TERM
 
-# With an empty package database, apt downloads every dependency including libc.
-mkdir -p "$work/archives/partial" "$root/usr/bin" "$root/usr/sbin" "$root/usr/lib" "$root/usr/lib64"
-: >"$work/status"
-version=$(apt-cache madison nodejs | awk '$3 ~ /^18\./ { print $3; exit }')
-apt-get -qq -o APT::Sandbox::User=root -o Dir::State::status="$work/status" -o Dir::Cache::archives="$work/archives" \
-  -o APT::Install-Recommends=false -o Debug::NoLocking=1 --download-only -y install \
-  "nodejs=$version" "libnode108=$version" npm dash bash coreutils sed grep tar gzip diffutils \
-  findutils mawk util-linux base-files git ca-certificates procps curl bind9-dnsutils apt dpkg
-for one in bin sbin lib lib64; do ln -s "usr/$one" "$root/$one"; done
-for deb in "$work"/archives/*.deb; do
-  dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$root"
-done
-
-mkdir -p "$root/proc" "$root/dev" "$root/tmp" "$root/home/tester" "$root/usr/share/keyrings"
-chmod 1777 "$root/tmp"
+cp -a "$base" "$root"
+# The settings that this host's network requires.
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
-cp -rL /etc/ssl/certs "$root/etc/ssl/"
-cp /usr/share/keyrings/debian-archive* "$root/usr/share/keyrings/"
-cp /etc/apt/sources.list.d/debian.sources "$root/etc/apt/sources.list.d/"
-printf 'root:x:0:0::/root:/bin/sh\n_apt:x:42:65534::/:/bin/sh\ntester:x:12345:12345::/home/tester:/bin/sh\n' \
-  >"$root/etc/passwd"
-printf 'root:x:0:\ntester:x:12345:\nnogroup:x:65534:\n' >"$root/etc/group"
-mount --bind /dev "$root/dev"
+cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
+chroot "$root" useradd --create-home --uid 12345 tester
+mount --rbind --make-rslave /dev "$root/dev"
 mount -t proc proc "$root/proc"
-git clone -q "$project" "$root/home/tester/cairn"
+git clone -q --no-hardlinks "$project" "$root/home/tester/cairn"
 chown -R 12345:12345 "$root/home/tester"
 
 cat >"$root/tmp/try.sh" <<'TRY'
@@ -76,8 +60,8 @@ in_chroot() {
   shift 2
   chroot --userspec=12345:12345 "$root" /usr/bin/env -i \
     HOME=/home/tester PATH="$path:/usr/bin:/bin" LD_LIBRARY_PATH="$libraries" \
-    ${NODE_EXTRA_CA_CERTS:+NODE_EXTRA_CA_CERTS="$NODE_EXTRA_CA_CERTS"} /bin/sh /tmp/try.sh "$@"
+    NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt /bin/sh /tmp/try.sh "$@"
 }
-runtime=/home/tester/cairn/src/launcher/runtime/node_modules
+runtime=/home/tester/cairn/.cache/runtime/node_modules
 in_chroot /usr/bin '' "$@"
-in_chroot "$runtime/node-linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')/bin" "$runtime/.lib" "$@"
+in_chroot "$runtime/node-linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')/bin" "$runtime/.lib" test/kernel

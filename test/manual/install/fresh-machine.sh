@@ -1,20 +1,16 @@
 #!/bin/sh
 # Boots a minimal Debian with systemd, in its own network namespace with a link that reaches only this host.
-#   fresh-machine.sh FOLDER PROJECT [RELEASE]    creates the system in FOLDER/root if needed, copies
-#                                                the project to /srv/cairn.git, and runs it until the
-#                                                script exits; RELEASE defaults to Debian 12
-# Writes the PID of init to FOLDER/leader. Requires root, debootstrap and systemd-container.
+#   fresh-machine.sh FOLDER PROJECT    copies the project to /srv/cairn.git of the system in
+#                                      FOLDER/root, and runs that system until the script exits
+# Writes the PID of init to FOLDER/leader. Requires root and systemd-container.
 set -eu
 folder=$1
 project=$2
-release=${3:-bookworm}
 root="$folder/root"
 name=cairn-fresh
 net=10.77.53
-include=systemd,systemd-sysv,dbus,ca-certificates,iproute2,sudo
+unset TMPDIR
 
-[ -e "$root" ] ||
-  debootstrap --variant=minbase --include=$include "$release" "$root" >"$folder/debootstrap.log"
 cp /etc/resolv.conf "$root/etc/resolv.conf"
 echo $name >"$root/etc/hostname"
 printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$name" >"$root/etc/hosts"
@@ -33,7 +29,7 @@ chroot "$root" useradd --create-home --shell /bin/bash ops
   echo 'export DEBIAN_FRONTEND=noninteractive'
   echo 'export NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt'
 } >>"$root/home/ops/.profile"
-git clone -q --bare "$project" "$root/srv/cairn.git"
+git clone -q --bare --no-hardlinks "$project" "$root/srv/cairn.git"
 chroot "$root" chown -R ops /srv/cairn.git
 
 trap 'kill "$nspawn" 2>/dev/null && wait "$nspawn" || true' EXIT

@@ -1,8 +1,7 @@
-// Installs Cairn on a bare Debian 12 with the exact commands of the documentation, then checks the
+// Installs Cairn on a bare Debian with the exact commands of the documentation, then checks the
 // service, a DNS name, that Debian's Prometheus has data for every panel, and access from
-// another host. Requires root, debootstrap, systemd-container, dnsmasq and network access for
-// packages. Only the commands that download packages use this host's network. Takes about five
-// minutes. Usage: `fresh-machine.ts [BASE]`, where BASE is a debootstrap tree to copy.
+// another host. Only the commands that download packages use this host's network.
+// Usage: `fresh-machine.ts CLONE BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -37,14 +36,18 @@ const ROUND_MS = 10_000
 const WITH_HOST_NETWORK = ['-m', '-p', '-u']
 
 if (process.argv[2] === 'boards') await checkBoards()
-else await main(process.argv[2])
+else await main(process.argv[2] ?? '', process.argv[3] ?? '')
 
-async function main(base: string | undefined): Promise<void> {
+async function main(project: string, base: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'cairn-fresh-'))
-  if (base !== undefined) execFileSync('cp', ['-a', base, join(folder, 'root')])
-  const machine = spawn('sh', [join(ROOT, 'test/manual/install/fresh-machine.sh'), folder, ROOT], {
-    stdio: 'inherit',
-  })
+  execFileSync('cp', ['-a', base, join(folder, 'root')])
+  const machine = spawn(
+    'sh',
+    [join(ROOT, 'test/manual/install/fresh-machine.sh'), folder, project],
+    {
+      stdio: 'inherit',
+    },
+  )
   const ended = once(machine, 'exit')
   try {
     const leader = join(folder, 'leader')

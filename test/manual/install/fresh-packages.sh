@@ -2,22 +2,18 @@
 # Installs each file of a release on a minimal Debian that has no network, and waits for a DNS answer.
 # Only the installations with npm use this host's network. Reports the seconds from the first command
 # to the first answer, and the disk usage.
-#   fresh-packages.sh FOLDER PACKAGES [RELEASE]
-# PACKAGES is the output of src/packaging/packages.sh, and RELEASE defaults to Debian 12. FOLDER/base
-# keeps the unchanged system for the next run. Requires root, debootstrap, systemd-container and dig.
+#   fresh-packages.sh CLONE PACKAGES BASE
+# PACKAGES is the output of src/packaging/packages.sh. See ../trials/README.md.
 set -eu
-project=$(CDPATH='' cd -- "$(dirname -- "$0")/../../.." && pwd)
-folder=$1
+project=$1
 packages=$2
+folder=$(mktemp -d)
 root="$folder/root"
+unset TMPDIR
 
-mkdir -p "$folder"
-[ -e "$folder/base" ] || debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo \
-  "${3:-bookworm}" "$folder/base" >"$folder/debootstrap.log"
-rm -rf --one-file-system "$root"
-cp -a "$folder/base" "$root"
+cp -a "$3" "$root"
 cp -R "$packages" "$root/srv/packages"
-git clone -q --bare "$project" "$root/srv/cairn.git"
+git clone -q --bare --no-hardlinks "$project" "$root/srv/cairn.git"
 chroot "$root" sh -ec 'useradd -m -s /bin/bash ops; useradd -m -s /bin/bash guest
   chown -R ops /srv/cairn.git'
 echo "127.0.0.1 localhost cairn-fresh" >"$root/etc/hosts"

@@ -41,7 +41,7 @@ if [ -z "$tree" ]; then
   trap 'rm -rf "$tree"' EXIT
   as_owner sh "$root/src/launcher/node" "$root/src/packaging/build.ts" "$tree"
 fi
-node=${BUILT_NODE:-$(ls "$root"/src/launcher/runtime/node_modules/node-linux-*/bin/node)}
+node=${BUILT_NODE:-$(ls "$root"/.cache/runtime/node_modules/node-linux-*/bin/node)}
 
 # Complete the new tree before it replaces the old one.
 rm -rf "$lib.new"

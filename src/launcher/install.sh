@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Sourced by `node` in this directory when a dependency is missing. The host's Node and npm are used
 # only for step 1, so the result does not depend on them. Installs:
-# 1. Node 26 (on Linux) and npm from src/launcher/runtime (own lockfile, no install scripts);
+# 1. Node 26 (on Linux) and npm, as src/launcher/runtime pins them, into .cache/runtime;
 # 2. libatomic, which Node >= 25 links and a minimal Debian lacks;
 # 3. the project's packages, using the pinned Node and npm.
 
@@ -16,11 +16,11 @@ development_mb=110
 blame() {
   path=$(printf '%s\n' "$2" | sed -nE 's/^npm (error|ERR!) path //p' | head -n 1)
   case "$2" in
-  *ENOSPC* | *EDQUOT*)
+  *ENOSPC* | *EDQUOT* | *'No space left'*)
     free=$(df -Pm "$1" "${HOME:-/}" | awk 'NR > 1 { print $4 " MB on " $6 }' | uniq | paste -sd, -)
     say "the disk is full (free: $free); Cairn needs 350 MB, and its tests another 300 MB"
     ;;
-  *EACCES* | *EPERM* | *EROFS*)
+  *EACCES* | *EPERM* | *EROFS* | mkdir:* | cp:*)
     say "cannot write to ${path:-$1} as $(id -un 2>/dev/null || id -u)"
     say 'make it writable, or clone Cairn into a directory that you own'
     ;;
@@ -63,9 +63,20 @@ fetch_runtime() {
   else
     say "first start: fetching Node 26 ($runtime_mb MB) ..."
   fi
+  said=$(mkdir -p "$rt" 2>&1 && cp "$pins"/package*.json "$rt/" 2>&1) || blame "$root" "$said"
   fetch "$rt" npm ci
   [ -x "$bin" ] || blame "$rt" "$said"
   cp "$rt/package-lock.json" "$rt/$stamp"
+}
+
+# Releases up to 0.5.0 installed the runtime beside its pins. Moving it needs no network. The link
+# serves running processes and the links in node_modules, and searches do not follow it.
+adopt_former_runtime() {
+  former="$pins/node_modules"
+  [ -d "$former" ] && [ ! -L "$former" ] && [ ! -e "$rt/node_modules" ] || return 0
+  mkdir -p "$rt" 2>/dev/null && mv "$former" "$rt/" || return 0
+  ln -s ../../../.cache/runtime/node_modules "$former"
+  use_lib
 }
 
 fetch_packages() {
@@ -92,11 +103,12 @@ fetch_packages() {
 }
 
 # Serialize concurrent installs. The second process finds the work already done. macOS lacks flock.
-exec 9<"$rt"
+exec 9<"$pins"
 ! command -v flock >/dev/null || flock -n 9 || {
   say 'waiting for another cairn process to finish fetching dependencies ...'
   flock 9
 }
+adopt_former_runtime
 has_runtime || fetch_runtime
 "$bin" -v >/dev/null 2>&1 || fetch_libatomic
 "$bin" -v >/dev/null || exit 69

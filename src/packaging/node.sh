@@ -9,7 +9,7 @@ platform=
 [ -x "$node" ] || . "$here/platform.sh"
 [ "$platform" != darwin ] || node=$(find_host_node)
 # A checkout linked by `npm install PATH` uses the launcher's Node.
-[ -x "$node" ] || node="$here/../src/launcher/runtime/node_modules/node-$platform/bin/node"
+[ -x "$node" ] || node="$here/../.cache/runtime/node_modules/node-$platform/bin/node"
 above="$here/"
 until [ -x "$node" ]; do
   [ -n "$above" ] || {

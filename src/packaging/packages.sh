@@ -16,7 +16,7 @@ trap 'rm -rf "$work"' EXIT
 sh "$root/src/launcher/node" "$root/src/packaging/build.ts" "$work/tree"
 release=$(sed -n 's/^  "version": "\(.*\)",/\1/p' "$work/tree/package.json")
 version="$release+$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)"
-runtime="$root/src/launcher/runtime"
+runtime="$root/.cache/runtime"
 packages=${PACKAGES:-$root/packages}
 out="$work/out"
 # Higher compression levels take a minute and save only 10%.
@@ -30,7 +30,7 @@ npm() { sh "$root/src/launcher/node" "$runtime/node_modules/npm/bin/npm-cli.js" 
 # Fetches the pinned Node for another architecture, as recorded in the lockfile.
 fetch_node() {
   mkdir -p "$work/$1"
-  cp "$runtime/package.json" "$runtime/package-lock.json" "$work/$1/"
+  cp "$root"/src/launcher/runtime/package*.json "$work/$1/"
   npm ci --prefix "$work/$1" --os=linux --cpu="$1" --ignore-scripts --no-audit --no-fund --silent
 }
 

@@ -20,7 +20,7 @@ esac
 
 # For a git URL, and after `npm ci`, npm has already installed the pinned Node and the build tools.
 set -- node_modules/node-linux-*/bin/node
-if [ -x "$1" ] && [ -e node_modules/typescript ] && [ ! -e src/launcher/runtime/node_modules ]; then
+if [ -x "$1" ] && [ -e node_modules/typescript ] && [ ! -e .cache/runtime/node_modules ]; then
   here="$PWD/dist"
   mkdir -p "$here"
   cp src/launcher/libatomic.sh src/launcher/platform.sh "$here/"

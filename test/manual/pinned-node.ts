@@ -9,7 +9,7 @@ import { checkPinnedNode, type Release } from '../support/node-releases.ts'
  * Warns if the Node version in `src/launcher/runtime` is outdated or insecure according to the npm
  * registry. Never fails, because upstream releases are unrelated to the change under test.
  */
-const NPM = join(import.meta.dirname, '../../src/launcher/runtime/node_modules/npm/bin/npm-cli.js')
+const NPM = join(import.meta.dirname, '../../.cache/runtime/node_modules/npm/bin/npm-cli.js')
 
 function npm(cwd: string, ...args: readonly string[]): unknown {
   const all = [NPM, ...args, '--json', '--loglevel=error', '--no-update-notifier']

@@ -6,6 +6,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
@@ -97,6 +98,18 @@ test('running tests adds the development packages to the runtime packages', () =
   expect(launch('src/main.ts').asked).toEqual(['node src/main.ts'])
 })
 
+test('the runtime is installed outside src, and an earlier one is moved without a download', () => {
+  const [former, current] = [
+    join(folder, 'src/launcher/runtime/node_modules'),
+    join(folder, '.cache/runtime/node_modules'),
+  ]
+  launch('src/main.ts')
+  expect(existsSync(former)).toBe(false)
+  renameSync(current, former)
+  expect(launch('src/main.ts')).toEqual({ status: 0, said: '', asked: ['node src/main.ts'] })
+  for (const path of [former, current]) expect(existsSync(join(path, '.cairn-lock'))).toBe(true)
+})
+
 test('a changed lockfile triggers a clean install', () => {
   launch('test.mjs')
   put('package-lock.json', '{ "changed": true }')
@@ -114,7 +127,7 @@ const CAUSES = [
 
 test.for(CAUSES)('an npm failure is reported with its cause: %s', ([words, blamed]) => {
   for (const name of ['npm26', 'npm']) {
-    rmSync(join(folder, 'src/launcher/runtime/node_modules'), { recursive: true, force: true })
+    rmSync(join(folder, '.cache/runtime/node_modules'), { recursive: true, force: true })
     put(`fail-${name}`, words)
     const { status, said, asked } = launch('src/main.ts')
     expect(status).toBe(69)

@@ -41,6 +41,20 @@ jobs:
           name: chaos-${{ strategy.job-index }}
           path: /tmp/chaos
 
+  mutants:
+    name: mutants ${{ matrix.suite }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ['', --cluster, --shared, --writes, --etcd, --roles]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: src/launcher/node test/sim/mutants/run.ts --quick ${{ matrix.suite }}
+
   simulate:
     name: ${{ matrix.program }}
     runs-on: ubuntu-latest

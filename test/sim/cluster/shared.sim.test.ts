@@ -1,8 +1,5 @@
-import { beforeAll, describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { sampleOf } from '../../support/long.ts'
-import { readMutantResults } from '../mutants/results.ts'
-import type { MutantResult } from '../mutants/run.ts'
-import { SHARED_MUTANTS } from './shared-mutants.ts'
 import { runSeed } from './shared.ts'
 
 const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1)
@@ -15,15 +12,3 @@ test.each(sampleOf(SEEDS, 1))(
     expect(counts.handovers).toBeGreaterThan(0)
   },
 )
-
-describe('the simulation of shared addresses finds the mutant:', () => {
-  const mutants = sampleOf(SHARED_MUTANTS, 1)
-  let verdicts: ReadonlyMap<string, MutantResult> = new Map()
-  beforeAll(async () => {
-    verdicts = await readMutantResults(mutants, '--shared')
-  })
-
-  test.each(mutants)('$name', ({ name }) => {
-    expect(verdicts.get(name)).toMatchObject({ kind: 'found' })
-  })
-})

@@ -1,12 +1,8 @@
-import { beforeAll, describe, expect, test } from 'vitest'
-import { IS_LONG, sampleOf } from '../../support/long.ts'
-import type { MutantResult } from '../mutants/run.ts'
-import { readMutantResults } from '../mutants/results.ts'
-import { ETCD_MUTANTS } from './mutants.ts'
+import { describe, expect, test } from 'vitest'
+import { sampleOf } from '../../support/long.ts'
 import { runSeed } from './run.ts'
 
 const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1)
-const planted = sampleOf(ETCD_MUTANTS, 2)
 
 describe('members on an etcd that loses events', () => {
   test('converge with etcd and report each write outcome correctly', async () => {
@@ -17,20 +13,5 @@ describe('members on an etcd that loses events', () => {
       losses += outcome.losses
     }
     expect(losses).toBeGreaterThan(0)
-  })
-})
-
-describe('the etcd simulation detects:', () => {
-  let verdicts: ReadonlyMap<string, MutantResult> = new Map()
-  beforeAll(async () => {
-    verdicts = await readMutantResults(planted, '--etcd')
-  })
-
-  test.each(planted)('$name', ({ name, seed }) => {
-    expect(verdicts.get(name)).toMatchObject({ kind: 'found', seed })
-  })
-
-  test.runIf(IS_LONG)('nothing without a mutation', () => {
-    expect(verdicts.get('')).toEqual({ kind: 'missed' })
   })
 })

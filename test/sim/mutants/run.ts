@@ -12,6 +12,8 @@ interface Suite {
   /** Path of the simulator. Unmutated code passes all of `seeds`. */
   readonly simulator: string
   readonly seeds: readonly number[]
+  /** Matches the violations that count as a detection. By default, all do. */
+  readonly detection?: RegExp
 }
 
 const ONE: Suite = { mutants: MUTANTS, simulator: 'test/sim/run.ts', seeds: seedsTo(240) }
@@ -34,15 +36,18 @@ const WRITES: Suite = {
   mutants: WRITE_MUTANTS,
   simulator: 'test/sim/cluster/writes.ts',
   seeds: seedsTo(200),
+  detection: /not_linearizable/,
 }
 const ROLES: Suite = {
   mutants: ROLE_MUTANTS,
   simulator: 'test/sim/roles/run.ts',
+  // A violation starts with its time, unlike an exception.
+  detection: /^\d/,
   // Few seeds have a rival fail while a contest cannot be stored.
   seeds: [...seedsTo(150), 456],
 }
 
-export type MutantResult =
+type MutantResult =
   | { readonly kind: 'found'; readonly seed: number; readonly by: string }
   | { readonly kind: 'missed' }
   | { readonly kind: 'stale'; readonly times: number }
@@ -86,8 +91,8 @@ function seedsTo(last: number): readonly number[] {
 /**
  * Selects the suite: `--cluster` (replication), `--shared` (shared addresses), `--etcd` (the etcd
  * store), `--writes` (linearizability) or `--roles` (database roles). `--name lease --name beat`
- * runs the mutants whose name contains one of the strings. `--quick` prints one JSON line per
- * result, for the tests; the run without a mutant has the name ''.
+ * runs the mutants whose name contains one of the strings. `--quick` starts with each mutant's
+ * recorded seed, and runs unmutated code only on the seeds that have detected a mutant.
  */
 async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -103,20 +108,22 @@ async function main(args: readonly string[]): Promise<number> {
     },
   })
   const isQuick = values.quick === true
-  const show = isQuick ? printJson : printText
   const { simulator, seeds, ...suite } = suiteOf(values)
   const mutants = suite.mutants.filter(({ name }) => values.name.some((one) => name.includes(one)))
   let found = 0
+  const known = new Set<number>()
   for (const mutant of mutants) {
     const verdict = await runMutant(mutant, seedsFor(mutant, seeds, isQuick), simulator)
-    if (verdict.kind === 'found') found++
-    show(mutant, verdict)
+    printResult(mutant, verdict)
+    if (verdict.kind !== 'found') continue
+    known.add(verdict.seed)
+    if (suite.detection?.test(verdict.by) ?? true) found++
+    else console.log('    this violation does not count')
   }
   if (mutants.length < suite.mutants.length) return found === mutants.length ? 0 : 1
-  const known = new Set(mutants.map(({ seed }) => seed))
   const alone = await runMutant(undefined, isQuick ? [...known] : seeds, simulator)
-  show(undefined, alone)
-  if (!isQuick) console.log(`${found} of ${mutants.length} mutants were killed`)
+  printResult(undefined, alone)
+  console.log(`${found} of ${mutants.length} mutants were killed`)
   return found === mutants.length && alone.kind === 'missed' ? 0 : 1
 }
 
@@ -130,11 +137,7 @@ function suiteOf(
   return flags.etcd === true ? ETCD : ONE
 }
 
-function printJson(mutant: Mutant | undefined, verdict: MutantResult): void {
-  console.log(JSON.stringify({ name: mutant?.name ?? '', verdict }))
-}
-
-function printText(mutant: Mutant | undefined, verdict: MutantResult): void {
+function printResult(mutant: Mutant | undefined, verdict: MutantResult): void {
   const name = mutant === undefined ? 'no mutant' : `${mutant.name} (${mutant.file})`
   console.log(`${verdict.kind}: ${name}`)
   if (verdict.kind === 'found') console.log(`    seed ${verdict.seed}: ${verdict.by}`)

@@ -1,8 +1,5 @@
-import { beforeAll, describe, expect, test } from 'vitest'
-import { IS_LONG, sampleOf } from '../../support/long.ts'
-import { readMutantResults } from '../mutants/results.ts'
-import type { MutantResult } from '../mutants/run.ts'
-import { ROLE_MUTANTS } from './mutants.ts'
+import { expect, test } from 'vitest'
+import { IS_LONG } from '../../support/long.ts'
 import { runSeed } from './run.ts'
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
@@ -48,18 +45,4 @@ test('the role rules hold in a run that its seed determines', async () => {
   const { violation, digest } = await runSeed(4)
   expect(violation).toBeUndefined()
   expect((await runSeed(4)).digest).toBe(digest)
-})
-
-describe('the role simulation detects:', () => {
-  const mutants = sampleOf(ROLE_MUTANTS, 2)
-  let verdicts: ReadonlyMap<string, MutantResult> = new Map()
-  beforeAll(async () => {
-    verdicts = await readMutantResults(mutants, '--roles')
-  })
-
-  test.each(mutants)('$name', ({ name }) => {
-    // A violation starts with its time. An exception does not count as detection.
-    const by: unknown = expect.stringMatching(/^\d/)
-    expect(verdicts.get(name)).toMatchObject({ kind: 'found', by })
-  })
 })

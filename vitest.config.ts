@@ -23,7 +23,6 @@ const ISOLATED = [
 const HAS_OTHER_ENGINE = process.env['CAIRN_DNS_ENGINE'] !== undefined
 const ROOT = new URL('.', import.meta.url).pathname
 const PROGRAM = new URL('test/support/built-program.ts', import.meta.url).pathname
-const CLUSTER_SLOT = new URL('test/support/cluster-slot.ts', import.meta.url).pathname
 const CORES = availableParallelism()
 
 /** Tests run through Node's own type stripping: what would fail in production fails here. */
@@ -37,7 +36,7 @@ const common = {
   expect: { poll: { timeout: HANG_MS, interval: 10 } },
 }
 /** The options of projects whose tests start servers. */
-const withServers = { ...common, globalSetup: [PROGRAM], setupFiles: [CLUSTER_SLOT] }
+const withServers = { ...common, globalSetup: [PROGRAM] }
 
 const FILES = fs.globSync('test/**/*.test.ts', { cwd: ROOT })
 const isLongFile = (path: string): boolean => path.endsWith('.long.test.ts')
@@ -63,32 +62,23 @@ function namedLongFiles(): string[] {
 
 /** Small but slow test files. If started last, one of them would run alone at the end. */
 const SLOW =
-  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring)\.long|fuzz\/http2)\.test\.ts$/
+  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover)\.long|fuzz\/http2)\.test\.ts$/
 
-/**
- * Starts slow files first. Without timings from an earlier run, Vitest orders files by size.
- * Files with clusters take turns, so they are spread out, and few workers wait for their turn.
- */
+/** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
 class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const groups = Object.groupBy(await super.sort(files), ({ moduleId }) => {
-      if (startsCluster(moduleId)) return 'clusters'
-      return SLOW.test(moduleId) ? 'slow' : 'others'
-    })
-    const { slow = [], others = [], clusters = [] } = groups
-    const order = [...slow, ...others]
-    // The last third consists of small files, which end too soon to run beside a cluster.
-    const gap = ((2 / 3) * files.length) / clusters.length
-    for (const [n, file] of clusters.entries()) order.splice(Math.floor(n * gap), 0, file)
-    return order
+    const sorted = await super.sort(files)
+    return sorted.toSorted((a, b) => Number(SLOW.test(b.moduleId)) - Number(SLOW.test(a.moduleId)))
   }
 }
 
+const CLUSTER_FILES = FILES.filter((path) => startsCluster(ROOT + path))
+/** Beside other tests, the members of a cluster starve, reject writes and lose their peers. */
+const CLUSTER_PHASE = { maxWorkers: CORES, sequence: { groupOrder: 3 } }
 const LONG_FILES = longFiles()
 const LONG_PROJECT = {
   ...withServers,
   name: 'long',
-  include: LONG_FILES,
   env: { TESTS: 'long' },
   testTimeout: 20 * HANG_MS,
   hookTimeout: 20 * HANG_MS,
@@ -96,12 +86,21 @@ const LONG_PROJECT = {
   maxWorkers: CORES + 4,
   sequence: { groupOrder: 2 },
 }
+const LONG_PROJECTS = [
+  { ...LONG_PROJECT, include: LONG_FILES.filter((path) => !CLUSTER_FILES.includes(path)) },
+  {
+    ...LONG_PROJECT,
+    ...CLUSTER_PHASE,
+    name: 'long-cluster',
+    include: LONG_FILES.filter((path) => CLUSTER_FILES.includes(path)),
+  },
+]
 const SHORT_PROJECTS = [
   {
     ...common,
     name: 'unit',
     include: ['test/**/*.test.ts'],
-    exclude: [E2E, LONG, ...ISOLATED, ...LONG_FILES],
+    exclude: [E2E, LONG, ...ISOLATED, ...LONG_FILES, ...CLUSTER_FILES],
     // One process loads the program once, for all test files that it runs.
     isolate: false,
   },
@@ -110,12 +109,19 @@ const SHORT_PROJECTS = [
     ...withServers,
     name: 'e2e',
     include: [E2E],
-    exclude: HAS_OTHER_ENGINE ? [] : [LONG, ...LONG_FILES],
+    exclude: HAS_OTHER_ENGINE ? [] : [LONG, ...LONG_FILES, ...CLUSTER_FILES],
     // These tests do nearly all their work in child processes.
     isolate: false,
     // They wait half the time. They run after the unit tests, whose load would stall servers.
     maxWorkers: CORES + 2,
     sequence: { groupOrder: 1 },
+  },
+  {
+    ...withServers,
+    ...CLUSTER_PHASE,
+    name: 'cluster',
+    include: CLUSTER_FILES,
+    exclude: [LONG, ...LONG_FILES],
   },
 ]
 
@@ -127,7 +133,7 @@ const config: ViteUserConfig = defineConfig({
     sequence: { sequencer: FileOrder },
     projects: [
       ...(process.env['TESTS'] === 'long' ? [] : SHORT_PROJECTS),
-      ...(LONG_FILES.length === 0 ? [] : [LONG_PROJECT]),
+      ...LONG_PROJECTS.filter(({ include }) => include.length > 0),
     ].map((test) => ({ test })),
     coverage: {
       include: ['src/**/*.ts'],

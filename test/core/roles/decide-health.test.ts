@@ -19,3 +19,17 @@ test('a database that a peer has seen recover is healthy at once, and its failur
     change: PASSED,
   })
 })
+
+test.each([true, false])('a rejected login counts unless the primary is kept: %s', (isKept) => {
+  const own = { outcome: 'failed', error: 'login' } as const
+  const { change } = decideHealth({
+    instance: instance(1, { kind: 'persistent' }),
+    streak: { passed: 0, failed: 5 },
+    thresholds: { rise: 3, fall: 3 },
+    own,
+    verdict: undefined,
+    isKept,
+    isHealthyOnPeer: false,
+  })
+  expect(change).toBe(isKept ? undefined : own)
+})

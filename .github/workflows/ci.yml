@@ -14,12 +14,13 @@ concurrency:
 
 jobs:
   check:
-    name: ${{ matrix.parts }}
+    name: Debian ${{ matrix.debian }}, ${{ matrix.parts }}
     runs-on: ubuntu-latest
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
+        debian: [12, 13]
         parts:
           - static test memory node
           - long:1/3
@@ -27,7 +28,7 @@ jobs:
           - long:3/3
           - cluster dgram
     container:
-      image: debian:12
+      image: debian:${{ matrix.debian }}
       # Tests create network and mount namespaces, and keep databases in /dev/shm.
       options: --privileged --init --shm-size=2g
     steps:

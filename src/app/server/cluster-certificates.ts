@@ -20,7 +20,8 @@ export class CertificateKeeper {
   readonly #settings: MemberSettings
   readonly #paths: MemberPaths
   readonly #telemetry: Pick<Telemetry, 'event'>
-  #loggedFailure = ''
+  /** The last failure that each task has logged. */
+  readonly #loggedFailures = new Map<string, string>()
 
   constructor(settings: MemberSettings, telemetry: Pick<Telemetry, 'event'>) {
     this.#settings = settings
@@ -34,11 +35,11 @@ export class CertificateKeeper {
       completeSwitch(this.#paths)
       const { certLifetimeMs } = this.#settings.cluster
       const expiry = await renewCertificate(this.#paths, certLifetimeMs, Date.now())
-      this.#loggedFailure = ''
+      this.#loggedFailures.clear()
       if (expiry === undefined) return
       this.#telemetry.event('info', 'cluster_certificate_renewed', { expiry: expiry.toISOString() })
     } catch (error) {
-      this.#logFailure(error)
+      this.#logFailure('renew', error)
     }
   }
 
@@ -56,7 +57,7 @@ export class CertificateKeeper {
         return
       }
     } catch (error) {
-      this.#logFailure(error)
+      this.#logFailure('fetch', error)
     }
   }
 
@@ -70,15 +71,15 @@ export class CertificateKeeper {
       switchToNextCertificate(this.#paths)
       this.#telemetry.event('info', 'cluster_ca_switched', {})
     } catch (error) {
-      this.#logFailure(error)
+      this.#logFailure('switch', error)
     }
   }
 
-  #logFailure(error: unknown): void {
+  #logFailure(task: string, error: unknown): void {
     const isKeyMissing = error instanceof CairnError && error.code === 'not_found'
     const message = (isKeyMissing ? this.#describeExpiry() : undefined) ?? errorMessage(error)
-    if (message === this.#loggedFailure) return
-    this.#loggedFailure = message
+    if (message === this.#loggedFailures.get(task)) return
+    this.#loggedFailures.set(task, message)
     this.#telemetry.event('error', 'cluster_certificate_not_renewed', { message })
   }
 

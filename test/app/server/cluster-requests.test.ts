@@ -253,3 +253,16 @@ test.each([
     expect(await renewTwice(settings)).toEqual([expect.stringMatching(advice)])
   },
 )
+
+test('tasks that keep failing to read the certificates log that once each', async () => {
+  const { paths, settings } = await newMember(GOOD)
+  for (const path of [paths.cert, paths.caKey]) rmSync(path)
+  mkdirSync(paths.caKey)
+  const log: string[] = []
+  const keeper = new CertificateKeeper(settings, { event: (_level, name) => void log.push(name) })
+  for (let round = 0; round < 3; round++) {
+    await keeper.renew()
+    await keeper.fetchCaKey([])
+  }
+  expect(log).toHaveLength(2)
+})

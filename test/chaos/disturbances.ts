@@ -8,6 +8,8 @@ import { isFatal, SYSTEM_CALLS, type Work } from './system-calls.ts'
 export const PROPAGATION_MS = 3_000
 /** A failed member is noticed after 10 s, and a started one warms up for 15 s. */
 const RECOVERY_MS = 20_000
+/** The warm-up of a server begins only when it has started and loaded its data. */
+const RETURN_MS = RECOVERY_MS + 10_000
 /** Cairn probes a failed upstream server every 30 s, and refreshes its problems every 10 s. */
 const PROBLEM_MS = 40_000
 
@@ -131,7 +133,7 @@ export class Disturbances {
     return (
       site.UPSTREAMS[subject]?.every((server) => lost.has(server)) === true ||
       recent.some((fault) => work !== undefined && workNeeding(fault).includes(work)) ||
-      own.some((fault) => maySilence(fault) && meets(withRecovery(fault)))
+      own.some((fault) => maySilence(fault) && meets({ ...fault, end: fault.end + RETURN_MS }))
     )
   }
 

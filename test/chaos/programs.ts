@@ -1,6 +1,6 @@
 // Builds the programs of a run. Later edits of the checkout then do not affect the run.
 import { execFile } from 'node:child_process'
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs'
+import { mkdirSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -18,12 +18,13 @@ export async function buildCheckout(): Promise<void> {
 }
 
 /**
- * Builds the newest release in test/released from the Git history, with the checkout's
- * dependencies, and returns its entry point.
+ * Builds the previous release with the checkout's dependencies, and returns its entry point. The
+ * first commit after a release raises `PREVIOUS_RELEASE`, so the release is that commit's parent.
  */
 export async function buildPreviousRelease(): Promise<string> {
-  const commits = readdirSync(join(ROOT, 'test/released')).filter((name) => /^[\da-f]+$/.test(name))
-  const { stdout } = await execute('git', ['rev-list', '-1', ...commits, '--'], { cwd: ROOT })
+  const search = ['-G^const PREVIOUS_RELEASE', '--', 'src/core/cluster/upgrade-path.ts']
+  const { stdout } = await execute('git', ['log', '-1', '--format=%P', ...search], { cwd: ROOT })
+  if (stdout.trim() === '') throw new Error('the previous release needs the whole Git history')
   const [source, program] = [join(tmpdir(), 'previous-source'), join(tmpdir(), 'previous')]
   mkdirSync(source)
   await execute('git', ['archive', '-o', `${source}.tar`, stdout.trim()], { cwd: ROOT })

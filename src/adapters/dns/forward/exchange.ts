@@ -27,10 +27,11 @@ export function queryOverUdp(
   packet: Uint8Array,
   { onPacket, onError }: ExchangeEvents,
 ): UpstreamExchange {
+  const host = withNamedZone(address)
   const family = address.includes(':') ? 6 : 4
   const socket: UdpSocket = createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
-    lookup: (host, _options, done) => done(null, host, family),
+    lookup: (literal, _options, done) => done(null, literal, family),
   })
   let isClosed = false
   const close = (): void => {
@@ -38,17 +39,20 @@ export function queryOverUdp(
     isClosed = true
     socket.close()
   }
-  socket.on('error', () => {
-    if (!isClosed) onError()
-  })
+  const failOn = (error?: Error | null): void => {
+    if (error && !isClosed) onError()
+  }
+  socket.on('error', failOn)
   socket.on('message', (message, from) => {
     // Check again, because a packet from another source can arrive between bind and connect.
     const isFromUpstream = from.port === port && withoutZone(from.address) === withoutZone(address)
     if (!isClosed && isFromUpstream) onPacket(message)
   })
-  socket.connect(port, withNamedZone(address), () => {
-    if (!isClosed) socket.send(packet)
+  // Without a callback, `connect` emits its errors, and `send` drops them.
+  socket.on('connect', () => {
+    if (!isClosed) socket.send(packet, failOn)
   })
+  socket.connect(port, host)
   return { close }
 }
 

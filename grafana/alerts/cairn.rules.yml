@@ -490,14 +490,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'The upstream DNS server {{ $labels.subject }} does not respond, and no other is left. Forwarded names get stale answers or fail.'
+          summary: 'The upstream DNS server {{ $labels.subject }} is down, and no other is left. Forwarded names get stale answers or fail.'
           runbook_url: docs/operations/alerts.md#cairnforwardingdown
       - alert: CairnUpstreamDown
         expr: max by (job, subject) (cairn_server_problems{problem="upstream_down"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The upstream DNS server {{ $labels.subject }} does not respond. The others still do.'
+          summary: 'The upstream DNS server {{ $labels.subject }} is down. The others still work.'
           runbook_url: docs/operations/alerts.md#cairnupstreamdown
       - alert: CairnDnsServfail
         expr: max by (job) (cairn:dns_servfail:ratio) > 0.01 unless on (job) (cairn:no_quorum or cairn_server_problems{problem="forwarding_down"} > 0)

@@ -1,5 +1,6 @@
 import type { InvalidMetadataJson, NameStatusJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
+import type { UpstreamFailure } from '../core/dns/forward/upstream-failure.ts'
 import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
 import type { ExpiryRule } from '../core/health/expiry-rule.ts'
 
@@ -153,22 +154,42 @@ export interface ZonesResponse {
 
 export interface ForwardingResponse {
   /** The forwarding routes. The longest matching suffix selects the upstream servers. */
-  readonly routes: readonly { readonly suffix: string; readonly servers: readonly string[] }[]
-  readonly servers: readonly {
-    readonly server: string
-    /**
-     * The upstream's health. `looping` means that the upstream is this member or forwards back to
-     * it.
-     */
-    readonly state: 'well' | 'silent' | 'looping' | 'unused'
-    readonly tookMs: number | null
-    /**
-     * The number of queries the upstream answered. `errors` counts failures and `silences`
-     * timeouts.
-     */
-    readonly answers: number
-    readonly errors: number
-    readonly silences: number
-  }[]
+  readonly routes: readonly ForwardRouteJson[]
+  readonly servers: readonly UpstreamJson[]
   readonly cache: { readonly hits: number; readonly misses: number; readonly entries: number }
+  /** The path in `dns.resolv_conf`, if neither that file nor `dns.forward` names a server. */
+  readonly emptyResolvConf?: string | undefined
+}
+
+export interface ForwardRouteJson {
+  readonly suffix: string
+  readonly servers: readonly string[]
+  /** The servers of which the fastest is asked first. The others are fallbacks. */
+  readonly preferred: readonly string[]
+  /** The servers that fail the probe of this route. */
+  readonly down: readonly { readonly server: string; readonly failure: UpstreamFailure }[]
+}
+
+export interface UpstreamJson {
+  readonly server: string
+  /**
+   * The upstream's health. `looping` means that the upstream is this member or forwards back to it,
+   * and `silent` that it is down in another way, for at least one route. `unused` means not known.
+   */
+  readonly state: 'well' | 'silent' | 'looping' | 'unused'
+  readonly failure?: UpstreamFailure | undefined
+  readonly tookMs: number | null
+  /** The number of responses. `errors` counts unusable ones, and `silences` missing ones. */
+  readonly answers: number
+  readonly errors: number
+  readonly silences: number
+}
+
+export interface CacheFlushResponse {
+  /** The flushed domain, or `.` for the whole cache. */
+  readonly name: string
+  /** The members that confirmed the flush, with the number of answers that each dropped. */
+  readonly members: readonly { readonly name: string; readonly dropped: number }[]
+  /** The members that did not confirm the flush, and may still have the answers. */
+  readonly missedMembers: readonly string[]
 }

@@ -19,6 +19,7 @@ export interface ApiResponses {
   'GET /dns/busiest': overview.TopNamesResponse
   'GET /dns/zones': dns.ZonesResponse
   'GET /dns/forwarding': dns.ForwardingResponse
+  'DELETE /dns/cache': dns.CacheFlushResponse
   'GET /series': overview.SeriesResponse
   'GET /me': admin.Me
   'GET /overview': overview.OverviewResponse

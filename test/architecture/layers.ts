@@ -151,6 +151,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/routing/status-reasons.ts',
       'src/core/history/change-types.ts',
       'src/core/health/expiry-rule.ts',
+      'src/core/dns/forward/upstream-failure.ts',
       'src/core/registry/route-summary.ts',
     ],
   },

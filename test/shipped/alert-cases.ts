@@ -515,13 +515,13 @@ const PROBLEMS: readonly AlertCase[] = [
   simple(
     'CairnForwardingDown',
     [ownProblem('forwarding_down'), 1, '0 0 0 1'],
-    'The upstream DNS server x does not respond, and no other is left. Forwarded names get stale answers or fail.',
+    'The upstream DNS server x is down, and no other is left. Forwarded names get stale answers or fail.',
     { labels: `${CRITICAL},subject="x"` },
   ),
   simple(
     'CairnUpstreamDown',
     [ownProblem('upstream_down'), 1, '0 0 1x5'],
-    'The upstream DNS server x does not respond. The others still do.',
+    'The upstream DNS server x is down. The others still work.',
     { labels: 'subject="x"', minute: 6 },
   ),
   simple('CairnDiskLow', [ownProblem('disk_low'), 1, '0 0 1x5'], 'The disk on a is nearly full.', {

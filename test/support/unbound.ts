@@ -23,8 +23,11 @@ export class Unbound implements AsyncDisposable {
     this.#folder = folder
   }
 
-  /** Starts Unbound. `data` holds records in `local-data` syntax. */
-  static async start(data: readonly string[]): Promise<Unbound> {
+  /**
+   * Starts Unbound. `data` holds records in `local-data` syntax. `zone` is a file for the zone
+   * `example.`, which Unbound resolves as it would a remote zone.
+   */
+  static async start(data: readonly string[], zone?: string): Promise<Unbound> {
     const folder = makeDirectory()
     const port = await freePort()
     const lines = [
@@ -45,6 +48,11 @@ export class Unbound implements AsyncDisposable {
       'remote-control:',
       '  control-enable: no',
     ]
+    if (zone !== undefined) {
+      writeFileSync(join(folder, 'example.zone'), zone)
+      lines.push('server:', 'local-zone: example. transparent', 'do-ip6: no')
+      lines.push('auth-zone:', 'name: example.', 'zonefile: example.zone', 'for-downstream: no')
+    }
     const file = join(folder, 'unbound.conf')
     writeFileSync(file, `${lines.join('\n')}\n`)
     const child = spawn(UNBOUND, ['-d', '-c', file], { stdio: 'ignore' })

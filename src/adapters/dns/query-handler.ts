@@ -134,9 +134,14 @@ export class QueryHandler {
     const packet = new DataView(buffer, byteOffset, byteLength)
     if (results.length === 0 && !this.#isReleasing) this.countName(packet, 0, byteLength)
     const seconds = (): number => (performance.now() - query.started) / 1_000
+    let length: number
     reader.enter()
-    const length = this.respond(packet, 0, byteLength, start, seconds)
-    reader.leave()
+    try {
+      length = this.respond(packet, 0, byteLength, start, seconds)
+    } finally {
+      // The forwarder survives an exception, so later queries must find the guard free.
+      reader.leave()
+    }
     if (length === DEFERRED) this.defer(query, results)
     else query.end(length)
   }

@@ -11,8 +11,11 @@ import { TickBudget } from './tick-budget.ts'
  * header, a question with the longest name, and an OPT record. No ordinary query is longer.
  */
 const FAST_QUERY_MAX = 282
-/** Maximum queries per connection that wait for upstream servers. */
-const WAITING_MAX = 100
+/**
+ * Total size of a connection's queries that wait for upstream servers, above which reading pauses.
+ * This holds thousands of ordinary queries, so the forwarder displaces stuck lookups first.
+ */
+const WAITING_TOTAL_MAX = 128 * 1024
 /**
  * Maximum size of a query that is held for forwarding. No legitimate query is this long; UDP has
  * the same limit.
@@ -51,8 +54,8 @@ export class TcpConnection implements TransferConnection {
   /** Number of zone transfer chunks written to the socket but not yet flushed. */
   #unflushed = 0
   #flushedAt = 0
-  /** Number of queries waiting for upstream servers. */
-  #waiting = 0
+  /** Total size of the queries waiting for upstream servers. */
+  #waitingBytes = 0
   /** Number of responses written for the queries in the latest socket read. */
   #answers = 0
   /** Arrival time of the last complete message, from `performance.now()`. */
@@ -95,7 +98,7 @@ export class TcpConnection implements TransferConnection {
     const since = this.unfinishedSince
     if (since !== undefined && now - since > messageMs) return true
     if (this.#unflushed > 0) return now - this.#flushedAt > idleMs
-    const isWaiting = this.#waiting > 0 || this.#transfers > 0
+    const isWaiting = this.#waitingBytes > 0 || this.#transfers > 0
     return !isWaiting && now - this.lastMessageAt > idleMs
   }
 
@@ -123,7 +126,7 @@ export class TcpConnection implements TransferConnection {
   }
 
   #endWhenDone(): void {
-    const isDone = this.#unparsed === undefined && this.#transfers === 0 && this.#waiting === 0
+    const isDone = this.#unparsed === undefined && this.#transfers === 0 && this.#waitingBytes === 0
     if (isDone) this.#socket.end()
   }
 
@@ -188,7 +191,7 @@ export class TcpConnection implements TransferConnection {
         filled = 0
         if (this.#isBackedUp) return this.#pause(bytes.subarray(at))
       }
-      if (this.#waiting >= WAITING_MAX) {
+      if (this.#waitingBytes >= WAITING_TOTAL_MAX) {
         if (filled > 0) this.#write(filled)
         return this.#pause(bytes.subarray(at))
       }
@@ -198,7 +201,7 @@ export class TcpConnection implements TransferConnection {
       }
       const result = this.#answer(view, at + LENGTH_PREFIX, length, filled, now)
       if (result === 0) return this.#closeOnError(filled)
-      if (result === DEFERRED) this.#waiting++
+      if (result === DEFERRED) this.#waitingBytes += length
       else if (result === TRANSFER)
         this.#startTransfer(bytes.slice(at + LENGTH_PREFIX, at + LENGTH_PREFIX + length))
       else {
@@ -262,12 +265,12 @@ export class TcpConnection implements TransferConnection {
         setClient(client, this.address)
         return LENGTH_PREFIX
       },
-      end: (length) => this.#endWaiting(length),
+      end: (length) => this.#endWaiting(message, length),
     }
   }
 
-  #endWaiting(length: number): void {
-    this.#waiting--
+  #endWaiting(message: Uint8Array, length: number): void {
+    this.#waitingBytes -= message.length
     if (length > 0) {
       this.#deps.outputView.setUint16(0, length)
       this.#write(LENGTH_PREFIX + length)
@@ -283,7 +286,7 @@ export class TcpConnection implements TransferConnection {
    * answered from the cache.
    */
   #requeue(message: Uint8Array): void {
-    this.#waiting--
+    this.#waitingBytes -= message.length
     const held = [Uint8Array.of(message.length >> 8, message.length & 255), message]
     this.#pause(Buffer.concat(this.#unparsed === undefined ? held : [...held, this.#unparsed]))
   }

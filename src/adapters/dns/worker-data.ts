@@ -1,12 +1,12 @@
 import type { ResponderSettings } from '../../core/dns/answer/responder.ts'
 import type { RrlSettings } from '../../core/dns/rrl/rrl-policy.ts'
 import type { TransferAccess } from '../../core/dns/transfer/access.ts'
+import type { ForwardRouting, WorkerForwardSettings } from './forward/worker-settings.ts'
 import type {
-  ForwardFailureEvent,
-  WorkerForwardSettings,
-  UpstreamLoopEvent,
-} from './forward/worker-settings.ts'
-import type { ForwardStatusRequest, ForwardStatusReply } from './forward/worker-messages.ts'
+  ForwardEvent,
+  ForwardStatusRequest,
+  ForwardStatusReply,
+} from './forward/worker-messages.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
 
@@ -47,8 +47,7 @@ export interface DnsWorkerData {
   /** The value of `NOTIFY_SOCKET` if systemd keeps the sockets open across restarts. */
   readonly notifySocket: string | undefined
   readonly tcp: TcpSettings
-  /** Forwarding settings. If absent, non-authoritative queries are refused. */
-  readonly forward?: WorkerForwardSettings | undefined
+  readonly forward: WorkerForwardSettings
 }
 
 interface GateData {
@@ -132,6 +131,7 @@ export type ToWorker =
   | { readonly kind: 'tls'; readonly identity: TlsIdentity }
   | { readonly kind: 'cookies'; readonly secrets: readonly Uint8Array[] }
   | { readonly kind: 'aliases'; readonly namespaces: ReadonlyMap<string, string> }
+  | { readonly kind: 'routing'; readonly routing: ForwardRouting }
   | { readonly kind: 'stop'; readonly leaveStored: boolean }
   | ForwardStatusRequest
   | ToTransferProxy
@@ -159,7 +159,6 @@ export type FromWorker =
    * socket is closed and after one is opened.
    */
   | { readonly kind: 'sockets'; readonly sockets: readonly KeptSocket[] }
-  | UpstreamLoopEvent
-  | ForwardFailureEvent
+  | { readonly kind: 'forward_event'; readonly event: ForwardEvent }
   | ForwardStatusReply
   | FromTransferProxy

@@ -10,9 +10,13 @@ import { clearReaderSlot, type TableMemory } from '../../core/dns/table/memory.t
 import { READERS_MAX } from '../../core/dns/table/layout.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { expandWildcards, hasWildcard } from './local-addresses.ts'
-import type { ForwardFailureEvent, UpstreamLoopEvent } from './forward/worker-settings.ts'
+import type { ForwardRouting } from './forward/worker-settings.ts'
 import { ForwardStatusRequests } from './forward/status-requests.ts'
-import type { ForwardState } from './forward/worker-messages.ts'
+import type {
+  ForwardEvent,
+  ForwardStatusReply,
+  ForwardStatusRequest,
+} from './forward/worker-messages.ts'
 import { QueryLog } from './query-log.ts'
 import { probePort, probeTcpPort } from './port-check.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
@@ -164,6 +168,12 @@ export class DnsWorkerPool {
     this.#sendAll({ kind: 'aliases', namespaces })
   }
 
+  /** Sets the forwarding routes, including those of replacement workers. */
+  setRouting(routing: ForwardRouting): void {
+    this.#shared = { ...this.#shared, forward: { ...this.#shared.forward, routing } }
+    this.#sendAll({ kind: 'routing', routing })
+  }
+
   /** The listen addresses as configured, including wildcards. */
   get listening(): readonly string[] {
     return this.#listen
@@ -183,18 +193,17 @@ export class DnsWorkerPool {
     const reply =
       first &&
       this.#forwardRequests.request((message) => this.#send(first.worker, message), {
-        packet,
-        client,
+        question: { packet, client },
       })
     return (await reply)?.answer
   }
 
-  /** Returns each worker's view of its upstream servers. */
-  async forwardStates(): Promise<readonly ForwardState[]> {
+  /** Returns each worker's view of its upstream servers, after an optional flush. */
+  askForwarders(task: Pick<ForwardStatusRequest, 'flush'>): Promise<readonly ForwardStatusReply[]> {
     const replies = Array.from(this.#running.values(), ({ worker }) => {
-      return this.#forwardRequests.request((message) => this.#send(worker, message))
+      return this.#forwardRequests.request((message) => this.#send(worker, message), task)
     })
-    return (await Promise.all(replies)).map(({ state }) => state)
+    return Promise.all(replies)
   }
 
   /** Live views of the workers' counters, in worker order. */
@@ -288,8 +297,7 @@ export class DnsWorkerPool {
       if (message.kind === 'listening') this.#onListening(running, message)
       else if (message.kind === 'sockets') this.#sockets.set(index, message.sockets)
       else if (message.kind === 'realtime_refused') this.#reportRealtimeDenied(index, message.code)
-      else if (message.kind === 'upstream_loop') this.#reportLoop(index, message)
-      else if (message.kind === 'forward_failed') this.#reportForwardFailure(index, message)
+      else if (message.kind === 'forward_event') this.#logForwarding(index, message.event)
       else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
       else if (message.kind !== 'stopped') this.#relayTransfer(running, message)
     })
@@ -347,21 +355,12 @@ export class DnsWorkerPool {
     this.#options.telemetry.event('warn', 'dns_realtime_refused', { worker, code })
   }
 
-  /**
-   * Logs a warning about an upstream server that is this server or forwards back to it. Such an
-   * upstream is not used for forwarding.
-   */
-  #reportLoop(worker: number, { upstream, how }: UpstreamLoopEvent): void {
-    this.#options.telemetry.event('warn', 'dns_upstream_loop', { worker, upstream, how })
-  }
-
-  #reportForwardFailure(worker: number, { name, upstreams, failures }: ForwardFailureEvent): void {
-    this.#options.telemetry.event('warn', 'dns_forward_failed', {
-      worker,
-      name,
-      upstreams,
-      failures,
-    })
+  #logForwarding(worker: number, { kind, ...details }: ForwardEvent): void {
+    const { telemetry } = this.#options
+    const fields = { worker, ...details }
+    if (kind === 'loop') telemetry.event('warn', 'dns_upstream_loop', fields)
+    else if (kind === 'failure') telemetry.event('warn', 'dns_forward_failed', fields)
+    else telemetry.event('error', 'dns_forward_error', fields)
   }
 
   #reportDeath(worker: number, error: unknown): void {

@@ -10,6 +10,7 @@ import { FastPath } from '../../core/dns/answer/fast-path.ts'
 import { Responder } from '../../core/dns/answer/responder.ts'
 import { makeNameAliases, type NameAliases } from '../../core/dns/answer/name-variants.ts'
 import { ServerCookies } from '../../core/dns/cookie/cookies.ts'
+import { ForwardedDomains } from '../../core/dns/forward/forwarded-domains.ts'
 import { LocalZones } from '../../core/dns/forward/local-zones.ts'
 import { QueryLogWriter } from '../../core/dns/query-log/ring.ts'
 import { TransferLimits } from '../../core/dns/transfer/limits.ts'
@@ -18,6 +19,8 @@ import { openTable, TableReadGuard, type TableMemory } from '../../core/dns/tabl
 import { QueryHandler } from './query-handler.ts'
 import type { DohServer, DohDeps } from './doh.ts'
 import type { DotServer } from './dot.ts'
+import { CryptoRng } from './forward/crypto-rng.ts'
+import { queryUpstream } from './forward/exchange.ts'
 import { ForwardStatusHandler } from './forward/status-handler.ts'
 import type { ForwardStatusRequest } from './forward/worker-messages.ts'
 import { WorkerForwarding } from './forward/forwarding.ts'
@@ -33,7 +36,7 @@ import { SocketKeeper, type SocketKeeperOptions } from './socket-keeper.ts'
 import { setRealtimePriority } from './udp-batch/realtime.ts'
 import { DgramServer } from './dgram-server.ts'
 import type { UdpEngine } from './udp-engine-interface.ts'
-import type { UpstreamLoopEvent } from './forward/worker-settings.ts'
+import type { ForwardRouting } from './forward/worker-settings.ts'
 import type { BindFailure, FromWorker, DnsPorts, ToWorker, DnsWorkerData } from './worker-data.ts'
 
 /** Interval at which the worker reports liveness and the zone serial that it sees. */
@@ -63,9 +66,10 @@ class DnsWorker {
   readonly #doh: DohServer | undefined
   readonly #cookies: ServerCookies
   readonly aliases: NameAliases
-  readonly #forwarding: WorkerForwarding | undefined
+  readonly #forwarding: WorkerForwarding
+  readonly #forwardedDomains = new ForwardedDomains()
   readonly transfers: TransferProxy = new TransferProxy(post)
-  readonly #createForwardHandler: () => ForwardStatusHandler | undefined
+  readonly #createForwardHandler: () => ForwardStatusHandler
   #forwardHandler: ForwardStatusHandler | undefined
   readonly #alive: NodeJS.Timeout
 
@@ -78,24 +82,23 @@ class DnsWorker {
     this.#cookies = new ServerCookies(data.gate.secrets)
     const gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table)
     const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
-    const hooks = { rrl: gate, monotonicNow, emptyAnswers }
+    const forwardedDomains = this.#forwardedDomains
+    forwardedDomains.set(data.forward.routing.domains)
+    const hooks = { rrl: gate, monotonicNow, emptyAnswers, forwardedDomains }
     const settings = { ...data.responder, nameAliases: this.aliases, transfer, ...hooks }
     const rng = new SeededRng(data.seed)
     const slots = new Float64Array(data.counters)
     const counters = new AnswerCounters(slots, openQueryLog(data, rng))
-    this.#forwarding = openForwarding(data, table, reader)
-    const forwarding = this.#forwarding
+    const forwarding = (this.#forwarding = openForwarding(data, table, reader))
     const createResponder = (output: Uint8Array): Responder =>
-      new Responder(table, settings, rng, output, forwarding?.forwardedNames)
+      new Responder(table, settings, rng, output, forwarding.forwardedNames)
     this.#createForwardHandler = () => {
       const output = new Uint8Array(TCP_OUTPUT_BYTES)
-      return (
-        forwarding &&
-        new ForwardStatusHandler({ responder: createResponder(output), output, reader, forwarding })
-      )
+      const responder = createResponder(output)
+      return new ForwardStatusHandler({ responder, output, reader, forwarding })
     }
     const tcpOutput = new Uint8Array(TCP_OUTPUT_BYTES)
-    const foreign = forwarding?.forwardedNames
+    const foreign = forwarding.forwardedNames
     const openFastPath = (client: DnsClient): FastPath =>
       new FastPath({ memory: table, settings, rng, client, cache: foreign })
     const names = new NameCounter(data.names, rng)
@@ -132,6 +135,7 @@ class DnsWorker {
       this.#cookies.unixSeconds = Math.floor(Date.now() / 1_000)
       counters.set('alive_ms', performance.timeOrigin + performance.now())
       this.#udp.reportLosses()
+      forwarding.updateGauges()
       counters.set('serial_seen', Atomics.load(table.words, TABLE_HEADER.SERIAL >> 2) >>> 0)
     }
     // Report immediately, so that a server that has just started is ready.
@@ -172,7 +176,7 @@ class DnsWorker {
     // The kernel would keep delivering queries to a socket that is open but not served.
     batch?.closeUnclaimed()
     this.#keeper.retain(this.#open)
-    this.#forwarding?.setListenAddresses({ addresses, port: bound.dns })
+    this.#forwarding.setListenAddresses({ addresses, port: bound.dns })
     post({ kind: 'listening', ports: bound, failed })
   }
 
@@ -223,13 +227,13 @@ class DnsWorker {
     // Read the queries that have arrived on open connections.
     await setImmediate()
     await setImmediate()
-    await this.#forwarding?.drain(UPSTREAM_DRAIN_MS)
+    await this.#forwarding.drain(UPSTREAM_DRAIN_MS)
     for (const address of this.#udp.addresses) this.#udp.close(address)
     this.#tcp.stop()
     this.#dot?.stop()
     this.#doh?.stop()
     this.#keeper.retain(new Set())
-    this.#forwarding?.close()
+    this.#forwarding.close()
     post({ kind: 'stopped' })
   }
 
@@ -238,8 +242,14 @@ class DnsWorker {
    * created on first use, because most workers never receive such a request.
    */
   handleForwardRequest(request: ForwardStatusRequest): void {
-    this.#forwardHandler ??= this.#createForwardHandler()
-    this.#forwardHandler?.handle(request, post)
+    const handler = (this.#forwardHandler ??= this.#createForwardHandler())
+    this.#forwarding.guard(() => handler.handle(request, post))
+  }
+
+  /** An exception ends this thread, so that its replacement starts with the new routes. */
+  setRouting(routing: ForwardRouting): void {
+    this.#forwardedDomains.set(routing.domains)
+    this.#forwarding.setRouting(routing)
   }
 
   /** Sets the certificate for new connections. */
@@ -302,15 +312,16 @@ function openForwarding(
   { forward, counters }: DnsWorkerData,
   table: TableMemory,
   reader: TableReadGuard,
-): WorkerForwarding | undefined {
-  if (forward === undefined) return undefined
+): WorkerForwarding {
   const own = new LocalZones(table)
   // Called when an upstream responds, never during a query, so the read guard is free.
   const isOurs = (name: Uint8Array): boolean => {
     reader.enter()
-    const isOwn = own.has(name)
-    reader.leave()
-    return isOwn
+    try {
+      return own.has(name)
+    } finally {
+      reader.leave()
+    }
   }
   const slots = new Float64Array(counters)
   const hashKeys = [
@@ -322,13 +333,10 @@ function openForwarding(
     hashKeys,
     slots,
     isAuthoritative: isOurs,
-    onLoop: reportLoop,
-    onFailure: post,
+    send: queryUpstream,
+    rng: new CryptoRng(),
+    report: (event) => post({ kind: 'forward_event', event }),
   })
-}
-
-function reportLoop(upstream: string, how: UpstreamLoopEvent['how']): void {
-  post({ kind: 'upstream_loop', upstream, how })
 }
 
 function becomeRealtime(): void {
@@ -380,6 +388,7 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'tls') worker.setIdentity(message.identity)
   else if (message.kind === 'cookies') worker.setSecrets(message.secrets)
   else if (message.kind === 'aliases') worker.aliases.setNamespaces(message.namespaces)
+  else if (message.kind === 'routing') worker.setRouting(message.routing)
   else if (message.kind === 'forward_inquiry') worker.handleForwardRequest(message)
   else worker.transfers.handle(message)
 })

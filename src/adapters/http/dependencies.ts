@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream'
 import type { BackupsResponse } from '../../api/administration.ts'
-import type { ForwardingResponse } from '../../api/dns.ts'
+import type { CacheFlushResponse, ForwardingResponse } from '../../api/dns.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../core/config/exported-config.ts'
 import type { Explanation, ExplainQuery } from '../../core/dns/explain/explainer.ts'
@@ -198,7 +198,7 @@ export interface HttpDeps
    * The server settings for display to administrators. `formatted` is the value in TOML syntax, and
    * `origin` is where the value was set.
    */
-  readonly settings: readonly {
+  readonly settings: () => readonly {
     readonly key: string
     /** The documented key of a setting that was renamed after `key` was released. */
     readonly currentKey?: string | undefined
@@ -278,6 +278,8 @@ export interface HttpDeps
   explain(question: ExplainQuery, grant: Grant<ReadOwnAccount>): Explanation | Promise<Explanation>
   /** Returns the status of DNS forwarding. */
   forwarding(): Promise<ForwardingResponse>
+  /** Drops a domain and the names below it from the forwarding cache of all members. */
+  readonly flushCache: (grant: Grant<AdminAction>, domain: string) => Promise<CacheFlushResponse>
   /** Returns the metrics, with the names that the grant's holder may see. */
   metrics(grant: Pick<Grant<ReadMetrics>, 'account'>): Promise<MetricsPage>
   /** Returns the web console's files by name: `index.html` and the files in `assets/`. */

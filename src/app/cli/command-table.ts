@@ -7,6 +7,7 @@ import {
   parseBridgeCommand,
   BRIDGE_SUBCOMMANDS as BRIDGE_VERBS,
 } from './bridge/usage.ts'
+import { CACHE_NOUN } from './cache/usage.ts'
 import { CLUSTER_USAGE, parseClusterCommand } from './cluster/usage.ts'
 import { CONFIG_USAGE, parseConfigCommand } from './config/usage.ts'
 import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
@@ -142,6 +143,12 @@ function webhookCommand(isFormer: boolean): CommandSpec {
   )
 }
 
+const CACHE = defineCommand(
+  CACHE_NOUN,
+  (words, flags) => parseNoun(CACHE_NOUN, words, flags),
+  async (args, context) => (await import('./cache/flush.ts')).flushCache(args, context),
+)
+
 const HOST = defineCommand(
   HOST_NOUN,
   (words, flags) => parseNoun(HOST_NOUN, words, flags),
@@ -252,6 +259,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['config', withNamespaceNames(CONFIG, 'watch', 'import')],
   ['import', IMPORT],
   ['bridge', BRIDGE],
+  ['cache', CACHE],
   ['cluster', CLUSTER],
   ['deploy', DEPLOY],
   ...ACCESS,

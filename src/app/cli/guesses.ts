@@ -30,6 +30,7 @@ const GUESSES: Readonly<Record<string, RegExp>> = {
   'help settings notify': /^webhook (?:add|create|set|delete|remove|rm)$/,
   'history --follow': /^(?:events?|logs?|watch|tail|monitor)$/,
   'history SERVICE': /^service (?:history|logs?|events)$/,
+  'cache flush NAME': /^(?:flush(?:-?caches?|-?dns)?|dns flush|cache (?:clear|purge|delete))$/,
   'why NAME': /^(?:dns|dig|lookup|resolve|query|explain)$/,
   'cluster status': /^(?:members?|peers|leader)$/,
   'cluster init': /^cluster create$/,

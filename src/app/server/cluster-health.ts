@@ -18,7 +18,7 @@ import type { Settings } from '../settings/settings.ts'
 import type { FloatingAddress } from './floating-address.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
-import { readForwarding } from './dns/forward-status.ts'
+import type { DnsForwarding } from './dns/forwarding.ts'
 import { readLocalFaults, type FaultSources } from './local-faults.ts'
 
 /** The interval at which the health in the metrics is refreshed, so that no scrape has to wait. */
@@ -27,7 +27,7 @@ const REFRESH_MS = millis(10_000)
 const PATIENCE_MS = millis(250)
 
 interface ClusterHealthDeps extends FaultSources {
-  readonly dns: Parameters<typeof readForwarding>[1]
+  readonly forwarding: Pick<DnsForwarding, 'read'>
   readonly raft: Pick<RaftStatusReader, 'read'>
   readonly sharedSettings: Pick<SharedSettingsSource, 'digests'>
   readonly certificates: () => CertificateExpiries
@@ -109,8 +109,7 @@ export class ClusterHealthMonitor {
   }
 
   async #readUpstreams(): Promise<void> {
-    const { settings, dns } = this.#deps
-    this.#upstreamFaults = findUpstreamFaults(await readForwarding(settings, dns))
+    this.#upstreamFaults = findUpstreamFaults(await this.#deps.forwarding.read())
   }
 
   #lostPeers(): readonly string[] {

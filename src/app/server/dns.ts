@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { adviseHugePages } from '../../adapters/dns/udp-batch/huge-pages.ts'
 import { chooseEngine } from '../../adapters/dns/choose-engine.ts'
-import { reportBadResolvConf } from '../../adapters/dns/forward/resolv-conf.ts'
 import { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import type { ZoneInfo } from '../../adapters/http/dependencies.ts'
 import { TablePublisher } from '../../adapters/dns/table-publisher.ts'
@@ -26,6 +25,7 @@ import { SeededRng } from '../../kernel/rng.ts'
 import type { Build } from '../build.ts'
 import { CookieSecrets, createRateLimitData, openTlsFiles } from './dns/cookies-and-tls.ts'
 import { dnsPorts, dnsWorkerConfig, zoneTableSettings } from './dns/settings.ts'
+import { DnsForwarding } from './dns/forwarding.ts'
 import { createTransfers } from './dns/transfer.ts'
 import { readDnsStats } from './dns/metrics-source.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -54,13 +54,13 @@ export interface DnsSubsystemOptions {
 export class DnsSubsystem {
   readonly publisher: TablePublisher
   readonly workers: DnsWorkerPool
+  readonly forwarding: DnsForwarding
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
   readonly #transfers: TransferThread | undefined
   readonly #tls: TlsFiles | undefined
-  readonly #resolvConf: Disposable | undefined
   readonly #aliases: NameAliases
   readonly #secrets: CookieSecrets
   readonly #warmUpMs: Millis
@@ -99,9 +99,6 @@ export class DnsSubsystem {
     this.#secrets = new CookieSecrets(settings)
     const gate = createRateLimitData(settings, this.#secrets.current)
     this.#tls = openTlsFiles(settings, telemetry, (identity) => this.workers.setIdentity(identity))
-    const { resolvConf } = settings.dns
-    this.#resolvConf =
-      resolvConf === undefined ? undefined : reportBadResolvConf(resolvConf, telemetry)
     const engine = chooseEngine(settings.dns.engine, telemetry)
     const shared = dnsWorkerConfig(settings, build, { gate, tls: this.#tls?.identity, engine })
     this.workers = new DnsWorkerPool({
@@ -116,10 +113,12 @@ export class DnsSubsystem {
       ...(transfers === undefined ? {} : { transfers }),
       seed: () => randomBytes(4).readInt32LE(0),
     })
+    this.forwarding = new DnsForwarding(settings.dns, { workers: this.workers, clock, telemetry })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
     // The explainer computes answers as the workers do, but outside them.
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))
-    this.explainer = new Explainer(memory, { ...shared.responder, nameAliases: this.#aliases }, rng)
+    const live = { nameAliases: this.#aliases, forwardedDomains: this.forwarding.domains }
+    this.explainer = new Explainer(memory, { ...shared.responder, ...live }, rng)
   }
 
   /** Starts loading the worker threads before `start`, in parallel with other startup work. */
@@ -128,7 +127,7 @@ export class DnsSubsystem {
   }
 
   async start(): Promise<void> {
-    await this.#zones.load()
+    await this.loadZones()
     this.#hasLoadedZones = true
     await this.workers.start()
     await this.#zones.watch()
@@ -169,12 +168,14 @@ export class DnsSubsystem {
   }
 
   /** Reloads the zone files. */
-  loadZones(): Promise<void> {
-    return this.#zones.load()
+  async loadZones(): Promise<void> {
+    await this.#zones.load()
+    this.forwarding.checkRules(this.zones.map(({ zone }) => zone))
   }
 
-  /** Reloads the TLS certificates and DNS cookie secrets. */
+  /** Reloads the upstream servers, TLS certificates and DNS cookie secrets. */
   reload(settings: Settings): void {
+    this.forwarding.reload(settings.dns)
     this.#tls?.reload()
     this.workers.setSecrets(this.#secrets.rotate(settings))
   }
@@ -182,7 +183,7 @@ export class DnsSubsystem {
   /** Stops watching zone and certificate files. Queries are still answered until `stop`. */
   drain(): void {
     this.#tls?.stop()
-    this.#resolvConf?.[Symbol.dispose]()
+    this.forwarding[Symbol.dispose]()
     this.#zones[Symbol.dispose]()
   }
 

@@ -42,7 +42,8 @@ import { ClusterHealthMonitor } from './cluster-health.ts'
 import { createClusterView } from './cluster-view.ts'
 import { createExplainHandler } from './dns/explain.ts'
 import { createDnsStats } from './dns/stats.ts'
-import { readForwarding } from './dns/forward-status.ts'
+import { createCacheFlush } from './dns/cache-flush.ts'
+import type { DnsForwarding } from './dns/forwarding.ts'
 import { isAbsentLoopback, isLoopbackOnly, withoutCovered } from './listen-addresses.ts'
 import type { BackupManager } from './backups.ts'
 import type { FloatingAddress } from './floating-address.ts'
@@ -92,6 +93,7 @@ export interface HttpListenersOptions {
   readonly admission: HttpAdmission
   readonly pushes: UdpPushes
   readonly dns: DnsWorkerPool
+  readonly forwarding: DnsForwarding
   readonly table: Pick<ZonePublisher, 'isFull'>
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
@@ -127,6 +129,7 @@ export class HttpListeners {
   /** The listeners for all addresses except the first. */
   readonly #extraListeners: ExtraListener[] = []
   readonly #addresses: string[] = []
+  #rows: readonly EffectiveSetting[]
   #port: number
   #proxyProtocol: Disposable | undefined
   #tls: TlsFiles | undefined
@@ -135,6 +138,7 @@ export class HttpListeners {
 
   constructor(options: HttpListenersOptions) {
     this.#options = options
+    this.#rows = options.rows
     const fullPage = throttleMetrics(options.clock, () => options.metrics.render('all'))
     const publicPage = throttleMetrics(options.clock, () => options.metrics.render('public'))
     this.#metrics = ({ account }) =>
@@ -270,8 +274,9 @@ export class HttpListeners {
     this.#proxyProtocol = reader
   }
 
-  /** Reloads the TLS certificate. */
-  reload(): void {
+  /** Reloads the TLS certificate, and takes over the settings that are now in effect. */
+  reload(running: readonly EffectiveSetting[]): void {
+    this.#rows = running
     this.#tls?.reload()
   }
 
@@ -294,7 +299,7 @@ export class HttpListeners {
   }
 
   #createDeps(): HttpDeps {
-    const { settings, build, engine, clock, metrics, log, explainer } = this.#options
+    const { settings, build, engine, clock, metrics, log } = this.#options
     const { admission, pushes } = this.#options
     const { naming, dns } = settings
     return {
@@ -309,11 +314,12 @@ export class HttpListeners {
         metadata: { keysMax: naming.metadataKeysMax, bytesMax: naming.metadataBytesMax },
       },
       version: build.version,
-      settings: this.#options.rows.map((row) => ({
-        ...row,
-        key: releasedKeyOf(row),
-        currentKey: row.formerKey && row.key,
-      })),
+      settings: () =>
+        this.#rows.map((row) => ({
+          ...row,
+          key: releasedKeyOf(row),
+          currentKey: row.formerKey && row.key,
+        })),
       selfAddress: () => this.#selfAddress(),
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),
@@ -343,14 +349,7 @@ export class HttpListeners {
       isDraining: () => this.#state === 'draining',
       counts: () => ({ ...readOperatorCounts(engine), isHttpOnly: settings.grpc.port === 'off' }),
       owned: async () => engine.cluster?.owned.read(),
-      explain: createExplainHandler({
-        explainer,
-        settings,
-        workers: this.#options.dns,
-        aliases: engine.namespaces.aliases,
-        snapshot: () => engine.registry.snapshot,
-      }),
-      forwarding: () => readForwarding(settings, this.#options.dns),
+      ...this.#dnsHandlers(),
       metrics: this.#metrics,
       readConsole: readConsoleFiles,
       ...this.#backups(),
@@ -360,6 +359,22 @@ export class HttpListeners {
         log.event('error', 'request_failed', { route, message })
         if (error instanceof InvariantError) this.#options.onFatalError(error)
       },
+    }
+  }
+
+  #dnsHandlers(): Pick<HttpDeps, 'explain' | 'forwarding' | 'flushCache'> {
+    const { explainer, settings, dns, forwarding, engine } = this.#options
+    return {
+      explain: createExplainHandler({
+        explainer,
+        settings,
+        forwarding,
+        workers: dns,
+        aliases: engine.namespaces.aliases,
+        snapshot: () => engine.registry.snapshot,
+      }),
+      forwarding: () => forwarding.read(),
+      flushCache: createCacheFlush(settings.server.name, forwarding, engine),
     }
   }
 

@@ -1,7 +1,7 @@
 import type { ServiceStatus } from '../../adapters/systemd/service-status.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
-import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
+import { releasedKeyOf, type EffectiveSetting, type SettingsResult } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 
 /** The settings that take effect on reload, without a restart. */
@@ -9,11 +9,16 @@ export const RELOADABLE_SETTINGS: ReadonlySet<string> = new Set([
   'log.level',
   'dns.cookie_secret',
   'cluster.may_differ',
+  'dns.forward',
+  'dns.forward_zones',
+  'dns.forward_order',
+  'dns.forward_trusted',
+  'dns.resolv_conf',
 ])
 
 /** The settings that were read, or else the text of their errors. */
 type ReadResult =
-  | { readonly settings: Settings; readonly rows: readonly EffectiveSetting[] }
+  | Pick<SettingsResult, 'settings' | 'rows' | 'warnings'>
   | { readonly kind: string; readonly text?: string }
 
 export interface ReloaderOptions {
@@ -78,6 +83,9 @@ export class Reloader {
       }
       status?.ready('Serving; the last reload failed because the settings are invalid')
       return
+    }
+    for (const { where, what: message, isSuspicious } of command.warnings) {
+      if (isSuspicious === true) log.event('warn', 'setting_suspicious', { where, message })
     }
     this.#applyChanges(command.settings, command.rows)
     apply(command.settings, [...this.#running.values()])

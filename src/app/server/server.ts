@@ -181,7 +181,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       subsystems.sharedSettings.reload(next, running)
       dns.reload(next)
       grpc.reload()
-      http.reload()
+      http.reload(running)
       // Reloads the credentials that the peer network uses, too.
       storage.shared?.reload(next)
       cluster?.reload()
@@ -336,6 +336,7 @@ function createSubsystems(
     clock,
     metrics,
     dns: dns.workers,
+    forwarding: dns.forwarding,
     table: dns.publisher,
     explainer: dns.explainer,
     history: dns.history,

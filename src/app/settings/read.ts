@@ -13,6 +13,7 @@ import type { HostFacts, MatchRule, SettingOptions } from './define-setting.ts'
 import type { Settings } from './settings.ts'
 import type { SettingsError, TomlFile } from './toml.ts'
 import { readSecretReference } from './secret-files.ts'
+import { findForwardWarnings } from './forward-warnings.ts'
 import { isServiceLink } from './service-links.ts'
 
 /**
@@ -88,6 +89,10 @@ export function resolveSettings(sources: SettingSources, host: HostFacts): Setti
   const settings = describeSettings((...row) => reader.resolve(...row), host, named)
   const errors = [...reader.errors, ...reader.unknownKeys(), ...reader.unknownVariables()]
   if (errors.length === 0) errors.push(...crossValidate(settings, reader.rows))
+  for (const [key, text] of findForwardWarnings(settings)) {
+    const where = reader.rows.find((row) => row.key === key)?.origin ?? key
+    reader.warnings.push({ where, what: `${key}: ${text}`, isSuspicious: true })
+  }
   const warnings = sortByLocation([...reader.warnings, ...reader.deprecationWarnings()])
   return {
     settings: deepFreeze(settings),

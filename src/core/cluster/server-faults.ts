@@ -20,10 +20,20 @@ interface DiskUsage {
 }
 
 interface Forwarding {
-  readonly routes: readonly { readonly servers: readonly string[] }[]
-  readonly servers: readonly { readonly server: string; readonly state: string }[]
+  readonly routes: readonly {
+    readonly suffix: string
+    readonly servers: readonly string[]
+    readonly down: readonly { readonly server: string; readonly failure: keyof typeof FAILURES }[]
+  }[]
+  readonly emptyResolvConf?: string | undefined
 }
 
+const FAILURES = {
+  silent: 'no response',
+  unreachable: 'unreachable',
+  refusing: 'queries are refused or fail',
+  looping: 'forwarding loop',
+} as const
 const MIB = 2 ** 20
 /** Space is low below both limits. The first is over an hour of logs on a busy server. */
 const LOW_BYTES = 1_024 * MIB
@@ -49,17 +59,26 @@ export function findCrashFaults(crashes: readonly number[], now: number): readon
   return length < CRASHES_MIN ? [] : [serverFault('crash_loop', '', String(length))]
 }
 
-/** Returns a fault for each silent upstream server, which is grave if a route has no other left. */
-export function findUpstreamFaults({ routes, servers }: Forwarding): readonly ServerFault[] {
-  const states = new Map(servers.map(({ server, state }) => [server, state]))
-  const isSilent = (server: string): boolean => states.get(server) === 'silent'
-  const isUseless = (server: string): boolean =>
-    isSilent(server) || states.get(server) === 'looping'
-  const lists = routes.map((route) => route.servers)
-  const last = new Set(lists.filter((list) => list.every(isUseless)).flat())
-  return [...new Set(lists.flat())]
-    .filter(isSilent)
-    .map((server) => serverFault(last.has(server) ? 'forwarding_down' : 'upstream_down', server))
+/** Returns a fault for each upstream server that is down. It is grave if a route has no other. */
+export function findUpstreamFaults({
+  routes,
+  emptyResolvConf,
+}: Forwarding): readonly ServerFault[] {
+  const failures = routes.flatMap(({ suffix, servers, down }) =>
+    down.map((each) => ({ ...each, suffix, isLast: down.length === servers.length })),
+  )
+  const byServer = Map.groupBy(failures, ({ server }) => server)
+  const faults = Array.from(byServer, ([server, all]) => {
+    const isGrave = all.some(({ isLast }) => isLast)
+    const worst = all.filter(({ isLast }) => isLast === isGrave)
+    const causes = new Set(worst.map(({ failure }) => FAILURES[failure]))
+    const domains = worst.map(({ suffix }) => suffix.slice(0, -1))
+    const scope = domains.includes('') ? '' : ` for ${domains.join(', ')}`
+    const detail = [...causes].join(', ') + scope
+    return serverFault(isGrave ? 'forwarding_down' : 'upstream_down', server, detail)
+  })
+  if (emptyResolvConf === undefined) return faults
+  return [...faults, serverFault('forwarding_down', emptyResolvConf, 'the file names no server')]
 }
 
 /** Parses another member's faults, and skips the codes of later releases. */

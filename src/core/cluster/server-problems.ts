@@ -27,16 +27,16 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     advice: `Find the cause on ${on}, such as a lack of memory`,
     command: 'journalctl -u cairn -p warning',
   }),
-  forwarding_down: ({ on, subject }) => ({
+  forwarding_down: ({ on, subject, detail }) => ({
     severity: 'error',
-    message: `The upstream DNS server ${subject} does not respond to ${on}; no other is left.`,
-    advice: `Repair that server, or change the setting that names it. On ${on}`,
+    message: `${describeUpstream(on, subject, detail)}; no other is left.`,
+    advice: `Repair that server, or change the setting that names it and reload. On ${on}`,
     command: 'cairn settings | grep -E "forward|resolv"',
   }),
-  upstream_down: ({ on, subject }) => ({
+  upstream_down: ({ on, subject, detail }) => ({
     severity: 'warning',
-    message: `The upstream DNS server ${subject} does not respond to ${on}.`,
-    advice: `Repair that server, or change the setting that names it. On ${on}`,
+    message: `${describeUpstream(on, subject, detail)}.`,
+    advice: `Repair that server, or change the setting that names it and reload. On ${on}`,
     command: 'cairn settings | grep -E "forward|resolv"',
   }),
   zone_broken: ({ on, subject }) => ({
@@ -105,6 +105,11 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     advice: 'Repair the receiver, and then run',
     command: `cairn webhook test ${subject}`,
   }),
+}
+
+/** Members of 0.5.0 send no cause, because they report only silence. */
+function describeUpstream(on: string, server: string, cause: string): string {
+  return `The upstream DNS server ${server} fails on ${on} (${cause || 'no response'})`
 }
 
 /** Returns one problem for all servers that report the same fault. */

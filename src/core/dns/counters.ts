@@ -80,7 +80,6 @@ export const SCALARS = [
   'forward_discarded',
   'forward_shed',
   'forward_in_flight',
-  'forward_queued',
   'forward_looping',
   'area_local',
   'area_beyond',

@@ -258,7 +258,7 @@ export class HttpFixture implements AsyncDisposable {
       admission: this.admission,
       pushes: this.pushes,
       version: '0.1.0',
-      settings: [
+      settings: () => [
         { key: 'dns.ttl', formatted: '"5s"', isSecret: false, origin: '--dns.ttl' },
         {
           key: 'cluster.secret',
@@ -285,6 +285,7 @@ export class HttpFixture implements AsyncDisposable {
       },
       zones: () => this.zones,
       topNames: async () => this.busiest,
+      flushCache: async (_grant, name) => ({ name, members: [], missedMembers: [] }),
       forwarding: async () => ({
         routes: [],
         servers: [],

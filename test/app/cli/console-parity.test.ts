@@ -21,6 +21,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'DELETE instance/override': 'instance set web :80 --reset',
   'DELETE ns/instance': 'instance delete web :80',
   'POST instance/drain': 'instance drain web :80',
+  'DELETE dns/cache': 'cache flush',
   'DELETE instance/drain': 'instance undrain web :80',
   'DELETE ns/instance/metadata/batch': 'host undrain vm1',
   'POST cs/config': 'config set a FILE',

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { forwardData } from '../../../src/app/server/dns/forward-settings.ts'
+import { buildRouting, forwardData } from '../../../src/app/server/dns/forward-settings.ts'
+import { hasRotateOption, parseResolvConf } from '../../../src/core/dns/forward/upstream-address.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { formatEffectiveSettings } from '../../../src/app/settings/show.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
@@ -60,14 +61,39 @@ test.each([
 })
 
 test('forwarding is off unless upstream servers are configured', () => {
-  expect(forwardData(read('').settings)).toBeUndefined()
+  expect(buildRouting(read('').settings.dns, undefined).isEnabled).toBe(false)
   const data = forwardData(read(TABLE).settings)
-  expect(data?.upstreams).toHaveLength(3)
   // The limits are divided among two workers.
-  expect(data?.cacheBytes).toBe(2 ** 25)
-  expect(data?.inFlightMax).toBe(500)
-  expect(data?.allow).toContain('127.0.0.0/8')
-  expect(data?.allow).not.toContain('attached')
-  expect(data?.loop.label).toMatch(/^[0-9a-f]{32}$/)
-  expect(data?.loop.label).not.toBe(data?.loop.proof)
+  expect(data.cacheBytes).toBe(2 ** 25)
+  expect(data.inFlightMax).toBe(1_000)
+  expect(data.allow).toContain('127.0.0.0/8')
+  expect(data.allow).not.toContain('attached')
+  expect(data.loop.label).toMatch(/^[0-9a-f]{32}$/)
+  expect(data.loop.label).not.toBe(data.loop.proof)
+})
+
+test.each([
+  ['', '', [1, 2]],
+  ['', 'options ndots:2 rotate', [1, 1]],
+  ['', '# options rotate', [1, 2]],
+  ['forward = ["10.0.0.2", "10.0.0.3"]', '', [0, 0, 1]],
+  ['forward = ["10.0.0.2", "10.0.0.3"]\nforward_order = "listed"', '', [0, 1, 2]],
+])('%j and a resolv.conf with %j give the tiers %j', (toml, options, tiers) => {
+  const text = `nameserver 10.0.0.1\nnameserver 10.0.0.2\n${options}\n`
+  const file = { servers: parseResolvConf(text), rotates: hasRotateOption(text) }
+  const { routes } = buildRouting(read(`[dns]\n${toml}\n`).settings.dns, file)
+  expect(routes[0]?.servers.map(({ tier }) => tier)).toEqual(tiers)
+})
+
+test.each([
+  ['forward = ["10.0.0.2", "192.0.2.1"]', ['dns.forward_order']],
+  ['forward = ["10.0.0.2", "192.0.2.1"]\nforward_order = "listed"', []],
+  ['forward = ["10.0.0.2", "fe80::1%eth0", "100.100.2.136"]', []],
+  ['forward_zones = { corp = ["fd00::1", "2001:db8::1"] }', ['dns.forward_order']],
+  ['forward_zones = { "prod.nacos" = "10.0.0.2", xnacos = "10.0.0.2" }', ['prod.nacos. has no']],
+  ['forward_per_client_max = 20', ['SERVFAIL']],
+])('%j is accepted with the warnings %j', (toml, expected) => {
+  const { mistakes, warnings } = read(`[dns]\n${toml}\n`)
+  expect(mistakes).toEqual([])
+  expect(warnings).toMatchObject(expected.map((text) => ({ what: expect.stringContaining(text) })))
 })

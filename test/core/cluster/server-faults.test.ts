@@ -24,16 +24,20 @@ test('three crashes are a loop until the first is 15 minutes old', () => {
   expect(findCrashFaults([0, 1, 2], 900_000)).toEqual([])
 })
 
-test.each([
-  ['well', 'upstream_down'],
-  ['unused', 'upstream_down'],
-  ['looping', 'forwarding_down'],
-])('a silent upstream beside one that is %s gives %s', (state, code) => {
-  const servers = [
-    { server: 'x', state: 'silent' },
-    { server: 'y', state },
-  ]
-  expect(findUpstreamFaults({ routes: [{ servers: ['x', 'y'] }], servers })).toMatchObject([
-    { code, subject: 'x' },
+test('an upstream has one fault, which is grave if one of its routes has no other server', () => {
+  const down = [{ server: 'x', failure: 'unreachable' as const }]
+  const outside = { suffix: '.', servers: ['x', 'y'], down }
+  const corp = { suffix: 'corp.', servers: ['x'], down }
+  expect(findUpstreamFaults({ routes: [outside] })).toEqual([
+    { code: 'upstream_down', subject: 'x', detail: 'unreachable' },
+  ])
+  expect(findUpstreamFaults({ routes: [outside, corp] })).toEqual([
+    { code: 'forwarding_down', subject: 'x', detail: 'unreachable for corp' },
+  ])
+})
+
+test('a resolv.conf that has never named a server is a fault', () => {
+  expect(findUpstreamFaults({ routes: [], emptyResolvConf: '/run/resolv.conf' })).toMatchObject([
+    { code: 'forwarding_down', subject: '/run/resolv.conf' },
   ])
 })

@@ -1,6 +1,7 @@
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import type { HostResponse } from '../../../src/api/hosts.ts'
+import { FakeUpstream } from '../../adapters/dns/forward/fake-upstream.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { EPHEMERAL } from '../../support/nacos-api.ts'
@@ -29,7 +30,9 @@ interface Site extends AsyncDisposable {
 /** Starts a server with a contested database, and a signed-in browser for each user. */
 async function startSite(): Promise<Site> {
   await using stack = new AsyncDisposableStack()
-  const { server, password } = await startSecured(['--health.checks=true'], undefined, false)
+  const upstream = stack.use(await FakeUpstream.start())
+  const flags = ['--health.checks=true', `--dns.forward=${upstream.address}`]
+  const { server, password } = await startSecured(flags, undefined, false)
   const { url } = stack.use(server)
   const form = new URLSearchParams({ username: 'ops', password })
   const login = await sendRequest(`${url}/nacos/v1/auth/login`, { method: 'POST', body: form })

@@ -215,6 +215,12 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     stored: [configAt('pool.yaml'), 'timeout: 20000', 'ssl=red', '"tagged":[]'],
     isAudited: true,
   },
+  'flush-cache': {
+    route: '#/dns',
+    open: press('Flush cache'),
+    fill: type({ 'Domain (empty for all names)': 'USER.example' }),
+    isAudited: true,
+  },
   'new-namespace': {
     route: '#/namespaces',
     open: press('New namespace'),

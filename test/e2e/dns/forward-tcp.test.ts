@@ -11,8 +11,6 @@ import {
 import { eventually, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
-/** Maximum number of queries per connection that may wait for an upstream. */
-const WAITING_MAX = 100
 const OWN = 0x7777
 
 /** Holds the responses of an upstream until the test releases them. */
@@ -34,9 +32,11 @@ class HeldUpstream {
   }
 }
 
-function framed(name: string, id: number): Buffer {
+function framed(name: string, id: number, padding = 0): Buffer {
   const questions = [{ name, type: 'A' as const }]
-  const packet = encode({ type: 'query', id, flags: 0x100, questions })
+  const additionals =
+    padding > 0 ? [{ name: '.', type: 'NULL' as const, data: Buffer.alloc(padding) }] : []
+  const packet = encode({ type: 'query', id, flags: 0x100, questions, additionals })
   return Buffer.concat([Buffer.from([packet.length >> 8, packet.length & 255]), packet])
 }
 
@@ -67,8 +67,8 @@ afterAll(async () => await upstream[Symbol.asyncDispose]())
 
 test.each([
   ['one', 1, true],
-  ['ninety-nine', WAITING_MAX - 1, true],
-  ['a hundred', WAITING_MAX, false],
+  ['150', 150, true],
+  ['128 KiB of', 33, false],
 ])(
   'after %s pending forwarded queries, a local answer comes first: %s',
   async (_, count, isFirst) => {
@@ -77,7 +77,7 @@ test.each([
     await once(socket, 'connect')
     const ids = idsOf(socket)
     const forwarded = Array.from({ length: count }, (_none, i) =>
-      framed(`n${i}.of${count}.example`, i),
+      framed(`n${i}.of${count}.example`, i, isFirst ? 0 : 4_000),
     )
     socket.write(Buffer.concat([...forwarded, framed('nobody.nacos', OWN)]))
     await eventually(() => expect(upstream.names.length).toBeGreaterThanOrEqual(count))

@@ -34,7 +34,7 @@ test('cairn status and the metrics name a dead upstream, a failed join and a bad
   await eventually(async () => {
     const { code, stdout } = await cairn('status')
     expect(stdout).toContain('Not safe (standalone server)')
-    expect(stdout).toContain(`ERROR    The upstream DNS server ${upstream} does not respond`)
+    expect(stdout).toContain(`ERROR    The upstream DNS server ${upstream} fails on`)
     expect(stdout).toMatch(/revoked or unknown key[^]*failed to join a cluster/)
     expect(code).toBe(1)
   })

@@ -1,13 +1,14 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import type { OutgoingQuery } from '../../../core/dns/forward/resolution.ts'
 import type { UpstreamAddress } from '../../../core/dns/forward/upstream.ts'
 
 /** Size of the length prefix before each DNS message over TCP (RFC 1035 §4.2.2). */
 const TCP_PREFIX_BYTES = 2
 const HEADER_BYTES = 12
 
-/** Callbacks for one query sent to an upstream server. Neither is called after `close()`. */
+/** Callbacks for one upstream query. Neither is called synchronously, or after `close()`. */
 export interface ExchangeEvents {
   readonly onPacket: (bytes: Uint8Array) => void
   readonly onError: () => void
@@ -17,12 +18,17 @@ export interface UpstreamExchange {
   close(): void
 }
 
+export function queryUpstream(query: OutgoingQuery, events: ExchangeEvents): UpstreamExchange {
+  const send = query.transport === 'udp' ? queryOverUdp : queryOverTcp
+  return send(query.upstream, query.packet, events)
+}
+
 /**
  * Sends one query over UDP from a new socket, so that a spoofer must guess both port and ID each
  * time (RFC 5452 §9.2). The socket is connected, so the kernel drops packets from other sources and
  * a closed port is detected immediately.
  */
-export function queryOverUdp(
+function queryOverUdp(
   { address, port }: UpstreamAddress,
   packet: Uint8Array,
   { onPacket, onError }: ExchangeEvents,
@@ -39,8 +45,9 @@ export function queryOverUdp(
     isClosed = true
     socket.close()
   }
-  const failOn = (error?: Error | null): void => {
-    if (error && !isClosed) onError()
+  const failOn = (error: Error | null): void => {
+    // A failed bind is emitted from within `connect`.
+    if (error !== null) queueMicrotask(() => isClosed || onError())
   }
   socket.on('error', failOn)
   socket.on('message', (message, from) => {

@@ -1,27 +1,24 @@
-import type { Rng } from '../../../kernel/rng.ts'
-import type { Scalar } from '../../../core/dns/counters.ts'
-import { EDE } from '../../../core/dns/protocol.ts'
-import { ForwardAdmission, type ForwardLimits } from '../../../core/dns/forward/admission.ts'
-import type { ForwardCache } from '../../../core/dns/forward/cache.ts'
-import type { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import {
-  Resolution,
-  RESOLUTION_TIMEOUT_MS,
-  type ResolutionSettings,
-  type ResolutionOutcome,
-} from '../../../core/dns/forward/resolution.ts'
+  ForwardAdmission,
+  type ForwardLimits,
+  type LookupOwner,
+} from '../../../core/dns/forward/admission.ts'
+import type { ForwardCache } from '../../../core/dns/forward/cache.ts'
+import type { CacheEntry } from '../../../core/dns/forward/cache-entry.ts'
+import type { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
+import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
 import type {
   ResolvedQuestion,
   PendingQuestion,
 } from '../../../core/dns/forward/forwarded-names.ts'
 import { questionKey, type ForwardQuestion } from '../../../core/dns/forward/question.ts'
 import type { ForwardRoute } from '../../../core/dns/forward/routes.ts'
-import { ResolutionDriver } from './resolution-driver.ts'
+import type { Upstream } from '../../../core/dns/forward/upstream.ts'
+import { latin1 } from '../../../core/dns/name.ts'
+import { ABORTED, ResolutionDriver, type ResolutionDriverDeps } from './resolution-driver.ts'
 
 /** How long a client waits for a refresh before it is served stale data (RFC 8767 §5). */
 const CLIENT_TIMER_MS = 1_800
-/** The least time between two reports of failed lookups. */
-const FAILURE_REPORT_MS = 60_000
 /** Maximum total client queries waiting for upstream lookups, to bound memory. */
 const WAITERS_MAX = 10_000
 /**
@@ -30,39 +27,34 @@ const WAITERS_MAX = 10_000
  */
 const PREFETCH_CLIENT = ''
 
-export interface ForwarderDeps {
+export interface ForwarderDeps extends ResolutionDriverDeps {
   readonly cache: ForwardCache
   readonly failures: FailureCache
-  readonly rng: Rng
-  readonly resolution: ResolutionSettings
   readonly limits: ForwardLimits
-  readonly now: () => number
-  readonly count: (scalar: Scalar, by: number) => void
   /** Records the duration of one upstream lookup, in seconds. */
   readonly observe: (seconds: number) => void
-  /** Reports a failed lookup, with the number of failures since the last report. */
-  readonly onFailure: (question: ForwardQuestion, route: ForwardRoute, count: number) => void
+  /** Reports an attempt that timed out or failed. */
+  readonly onMiss: (upstream: Upstream, question: ForwardQuestion) => void
+  /** Reports a lookup that no upstream answered. */
+  readonly onFailure: (question: ForwardQuestion, route: ForwardRoute) => void
 }
 
 /**
  * Callback that receives the result of an upstream lookup. An undefined `result` means that the
- * query should be answered from the expired cache entry.
+ * query should be processed again, which usually answers it from the expired cache entry.
  */
 export type LookupCallback = (result: ResolvedQuestion | undefined) => void
 
 /** One upstream lookup in progress, with the clients waiting for it. */
-interface Lookup {
+interface Lookup extends LookupOwner {
   readonly key: string
   readonly question: ForwardQuestion
   readonly route: ForwardRoute
-  readonly client: string
   readonly since: number
-  waiting: LookupCallback[]
-  driver: ResolutionDriver | undefined
+  readonly driver: ResolutionDriver
+  readonly waiting: LookupCallback[]
   /** Timer that serves stale data to the waiting clients. */
   staleTimer: NodeJS.Timeout | undefined
-  /** Timer that expires the lookup if it stays queued for too long. */
-  queueTimer: NodeJS.Timeout | undefined
 }
 
 /**
@@ -74,20 +66,14 @@ export class Forwarder {
   readonly #lookups = new Map<string, Lookup>()
   readonly #admission: ForwardAdmission<Lookup>
   #waiters = 0
-  #unreported = 0
-  #reportedAt = -Infinity
 
   constructor(deps: ForwarderDeps) {
     this.#deps = deps
-    this.#admission = new ForwardAdmission(deps.limits)
+    this.#admission = new ForwardAdmission(deps.limits, ({ driver }) => driver.resolution.isOverdue)
   }
 
   get inFlight(): number {
-    return this.#admission.inFlight
-  }
-
-  get queued(): number {
-    return this.#admission.queued
+    return this.#lookups.size
   }
 
   /**
@@ -96,88 +82,81 @@ export class Forwarder {
    */
   resolve(pending: PendingQuestion, client: string, done: LookupCallback): void {
     const key = questionKey(pending.question)
-    if (this.#waiters < WAITERS_MAX && this.#join(key, pending, client, done)) {
-      this.#waiters++
-      return
-    }
-    const result = this.#shed(key, pending.question)
-    queueMicrotask(() => done(result))
+    if (!this.#deps.guard(() => this.#join(key, pending, client, done)))
+      this.#deliver([done], { key, outcome: ABORTED })
   }
 
   /** Prefetches a question with no client waiting. Skipped if there is no capacity. */
   refresh(pending: PendingQuestion): void {
-    const key = questionKey(pending.question)
-    if (this.#lookups.has(key)) return
-    if (!this.#admission.hasCapacity(PREFETCH_CLIENT)) {
-      this.#deps.cache.cancelRefresh(pending.question, this.#deps.now())
-      return
+    const { cache, count, guard, now } = this.#deps
+    guard(() => {
+      const key = questionKey(pending.question)
+      if (this.#lookups.has(key)) return
+      const lookup = this.#admit(key, pending, PREFETCH_CLIENT)
+      if (lookup === undefined) return cache.cancelRefresh(pending.question, now())
+      lookup.driver.start()
+      count('cache_prefetches', 1)
+    })
+  }
+
+  /** Makes the waiting queries start over, so that no response to an earlier query is cached. */
+  restart(): void {
+    const { cache, failures, now } = this.#deps
+    failures.clear()
+    for (const lookup of this.#lookups.values()) {
+      this.#end(lookup, () => void cache.cancelRefresh(lookup.question, now()))
     }
-    this.#deps.count('cache_prefetches', 1)
-    this.#begin(key, pending, PREFETCH_CLIENT, [])
   }
 
   /** Cancels all lookups without calling their callbacks. */
   close(): void {
-    for (const lookup of this.#lookups.values()) {
-      lookup.driver?.close()
-      clearTimers(lookup)
+    for (const lookup of this.#lookups.values()) this.#remove(lookup)
+  }
+
+  #join(key: string, pending: PendingQuestion, client: string, done: LookupCallback): void {
+    if (this.#waiters >= WAITERS_MAX) {
+      const lookups = this.#lookups.values()
+      this.#displace(lookups.reduce((a, b) => (b.waiting.length > a.waiting.length ? b : a)))
     }
-    this.#lookups.clear()
-  }
-
-  #join(key: string, pending: PendingQuestion, client: string, done: LookupCallback): boolean {
-    const lookup = this.#lookups.get(key)
-    if (lookup === undefined) return this.#begin(key, pending, client, [done])
+    const running = this.#lookups.get(key)
+    const lookup = running ?? this.#admit(key, pending, client)
+    if (lookup === undefined) return this.#deliver([done], this.#shed(key, pending.question))
     lookup.waiting.push(done)
+    this.#waiters++
     if (pending.hasStale) this.#offerStale(lookup)
-    return true
+    if (running === undefined) lookup.driver.start()
   }
 
-  #begin(
-    key: string,
-    pending: PendingQuestion,
-    client: string,
-    waiting: LookupCallback[],
-  ): boolean {
-    const { question, route, hasStale } = pending
+  /** Returns a new lookup, which the caller must start, or undefined if there is no room. */
+  #admit(key: string, { question, route }: PendingQuestion, client: string): Lookup | undefined {
+    const domain = domainOf(question.name, route)
+    if (!this.#admission.hasCapacity(client)) {
+      const displaced = this.#admission.chooseDisplaced({ client, domain })
+      if (displaced === undefined) return undefined
+      if (client === PREFETCH_CLIENT && displaced.waiting.length > 0) return undefined
+      this.#displace(displaced)
+    }
+    const onMiss = (upstream: Upstream): void => this.#deps.onMiss(upstream, question)
     const lookup: Lookup = {
       key,
       question,
       route,
       client,
-      waiting,
+      domain,
       since: this.#deps.now(),
-      driver: undefined,
+      driver: new ResolutionDriver({ question, route, onMiss }, this.#deps, (outcome) =>
+        this.#end(lookup, () => this.#record(lookup, outcome)),
+      ),
+      waiting: [],
       staleTimer: undefined,
-      queueTimer: undefined,
     }
-    const decision = this.#admission.acquire(client, lookup)
-    if (decision === 'full') return false
+    this.#admission.add(lookup)
     this.#lookups.set(key, lookup)
-    if (decision === 'go') this.#start(lookup)
-    else lookup.queueTimer = setTimeout(() => this.#expire(lookup), RESOLUTION_TIMEOUT_MS)
-    if (hasStale && waiting.length > 0) this.#offerStale(lookup)
-    return true
+    return lookup
   }
 
-  #start(lookup: Lookup): void {
-    const { resolution: settings, rng, now, count } = this.#deps
-    clearTimeout(lookup.queueTimer)
-    const { question, route } = lookup
-    const resolution = new Resolution({ question, route, settings, rng }, now())
-    lookup.driver = new ResolutionDriver(resolution, { now, count }, (outcome) =>
-      this.#onResolved(lookup, outcome),
-    )
-    lookup.driver.start()
-  }
-
-  /**
-   * Ends a lookup that timed out while still queued. No failure is recorded for its upstream
-   * servers, because they were never queried.
-   */
-  #expire(lookup: Lookup): void {
-    this.#admission.cancel(lookup)
-    this.#end(lookup, this.#shed(lookup.key, lookup.question))
+  #displace(lookup: Lookup): void {
+    this.#end(lookup, () => this.#shed(lookup.key, lookup.question))
   }
 
   /**
@@ -187,62 +166,77 @@ export class Forwarder {
   #shed(key: string, question: ForwardQuestion): ResolvedQuestion | undefined {
     const { cache, count, now } = this.#deps
     count('forward_shed', 1)
-    if (cache.holdStale(question, now())) return undefined
-    return { key, outcome: { kind: 'failure', ede: EDE.NONE } }
+    return cache.holdStale(question, now()) ? undefined : { key, outcome: ABORTED }
   }
 
-  #onResolved(lookup: Lookup, outcome: ResolutionOutcome): void {
-    const { cache, failures, now, count, observe } = this.#deps
-    const { question, key, client, since } = lookup
+  /** Caches the outcome of a lookup, and returns the result for its clients. */
+  #record(lookup: Lookup, outcome: ResolutionOutcome): ResolvedQuestion | undefined {
+    const { cache, failures, now, count, observe, onFailure } = this.#deps
+    const { question, route, key, since } = lookup
     observe((now() - since) / 1_000)
-    let result: ResolvedQuestion | undefined = { key, outcome }
-    if (outcome.kind === 'answer') {
+    if (outcome.kind === 'failure') {
+      count('forward_failures', 1)
+      onFailure(question, route)
+    } else if (!this.#isOutranked(question, outcome.entry)) {
       cache.put(question, outcome.entry, now())
       failures.delete(question)
-    } else {
-      count('forward_failures', 1)
-      this.#reportFailure(lookup)
-      failures.record(question, now())
-      if (cache.holdStale(question, now())) result = undefined
+      return { key, outcome }
     }
-    const next = this.#admission.release(client)
-    this.#end(lookup, result)
-    if (next !== undefined) this.#start(next)
+    failures.record(question, now())
+    return cache.holdStale(question, now()) ? undefined : { key, outcome }
   }
 
-  #reportFailure({ question, route }: Lookup): void {
-    const { now, onFailure } = this.#deps
-    this.#unreported++
-    if (now() - this.#reportedAt < FAILURE_REPORT_MS) return
-    onFailure(question, route, this.#unreported)
-    this.#unreported = 0
-    this.#reportedAt = now()
+  /** Returns true if a fallback denies a name whose cached answer came from a preferred server. */
+  #isOutranked(question: ForwardQuestion, { isFallback, isDenial }: CacheEntry): boolean {
+    if (isFallback !== true || isDenial !== true) return false
+    return this.#deps.cache.find(question, this.#deps.now())?.entry.isFallback === false
   }
 
-  #end(lookup: Lookup, result: ResolvedQuestion | undefined): void {
-    clearTimers(lookup)
+  /** Ends a lookup, and gives its clients the result of `conclude`, or a failure if that throws. */
+  #end(lookup: Lookup, conclude: () => ResolvedQuestion | undefined): void {
+    let result: ResolvedQuestion | undefined = { key: lookup.key, outcome: ABORTED }
+    this.#deps.guard(() => {
+      this.#remove(lookup)
+      result = conclude()
+    })
+    this.#release(lookup, result)
+  }
+
+  #remove(lookup: Lookup): void {
     this.#lookups.delete(lookup.key)
-    this.#notifyWaiters(lookup, result)
+    this.#admission.delete(lookup)
+    clearTimeout(lookup.staleTimer)
+    lookup.driver.close()
   }
 
   /** Starts the timer that serves stale data to waiting clients while the refresh continues. */
   #offerStale(lookup: Lookup): void {
-    const { cache, now } = this.#deps
-    lookup.staleTimer ??= setTimeout(() => {
+    const { cache, guard, now } = this.#deps
+    const serve = (): void => {
       lookup.staleTimer = undefined
-      if (cache.holdStale(lookup.question, now())) this.#notifyWaiters(lookup, undefined)
-    }, CLIENT_TIMER_MS)
+      if (cache.holdStale(lookup.question, now())) this.#release(lookup, undefined)
+    }
+    const isRouteDown = lookup.route.upstreams.every(({ isDown }) => isDown)
+    lookup.staleTimer ??= setTimeout(() => guard(serve), isRouteDown ? 0 : CLIENT_TIMER_MS)
   }
 
-  #notifyWaiters(lookup: Lookup, result: ResolvedQuestion | undefined): void {
-    const { waiting } = lookup
-    lookup.waiting = []
+  #release({ waiting }: Lookup, result: ResolvedQuestion | undefined): void {
     this.#waiters -= waiting.length
-    for (const done of waiting) done(result)
+    this.#deliver(waiting.splice(0), result)
+  }
+
+  /** Calls back later, because a lookup can end while another query is being answered. */
+  #deliver(callbacks: readonly LookupCallback[], result: ResolvedQuestion | undefined): void {
+    queueMicrotask(() => {
+      for (const done of callbacks) this.#deps.guard(() => done(result))
+    })
   }
 }
 
-function clearTimers({ staleTimer, queueTimer }: Lookup): void {
-  clearTimeout(staleTimer)
-  clearTimeout(queueTimer)
+/** Returns the suffix of a conditional route, or else the last two labels of the name. */
+function domainOf(name: Uint8Array, { suffix }: ForwardRoute): string {
+  if (suffix.length > 1) return latin1(suffix)
+  const starts: number[] = []
+  for (let at = 0; (name[at] ?? 0) > 0; at += 1 + (name[at] ?? 0)) starts.push(at)
+  return latin1(name.subarray(starts.at(-2)))
 }

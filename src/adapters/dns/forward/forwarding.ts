@@ -10,33 +10,28 @@ import { HotCache } from '../../../core/dns/forward/hot-cache.ts'
 import { isSpecialUse } from '../../../core/dns/forward/special-use-names.ts'
 import { formatUpstream } from '../../../core/dns/forward/upstream-address.ts'
 import type { Upstream } from '../../../core/dns/forward/upstream.ts'
-import { formatName } from '../../../core/dns/name.ts'
+import { describeRoute, type RouteState } from '../../../core/dns/forward/route-state.ts'
+import { findBySuffix, ForwardRoutes } from '../../../core/dns/forward/routes.ts'
+import { formatName, nameKey, parseName } from '../../../core/dns/name.ts'
 import { clientNetworkOf } from '../../../kernel/ip.ts'
-import { CryptoRng } from './crypto-rng.ts'
-import type {
-  ForwardFailureEvent,
-  WorkerForwardSettings,
-  UpstreamLoopEvent,
-} from './worker-settings.ts'
-import type { ForwardState } from './worker-messages.ts'
+import type { ForwardRouting, WorkerForwardSettings } from './worker-settings.ts'
+import type { ForwardEvent } from './worker-messages.ts'
 import { Forwarder } from './forwarder.ts'
-import { LoopDetector } from './loop-detector.ts'
-import { watchResolvConf, readResolvConf } from './resolv-conf.ts'
+import type { ResolutionDriverDeps } from './resolution-driver.ts'
 import { UpstreamList, type ListenAddresses } from './upstream-list.ts'
+import { UpstreamMonitor, type UpstreamMonitorDeps } from './upstream-monitor.ts'
 
 /**
  * Maximum upstream lookups for one query, for example along a CNAME chain across several upstreams.
  */
 const QUESTIONS_MAX = 8
-/** Interval at which the forwarding gauges are updated. */
-const GAUGE_MS = 1_000
 const DRAIN_POLL_MS = 10
-/** Maximum number of queued upstream lookups, as a multiple of the maximum number in flight. */
-const QUEUE_FACTOR = 1
+/** The least time between two reports of one kind of failure. */
+const REPORT_MS = 60_000
 
 export type { ResolvedQuestion }
 
-export interface WorkerForwardingDeps {
+export interface WorkerForwardingDeps extends Pick<ResolutionDriverDeps, 'send' | 'rng'> {
   readonly data: WorkerForwardSettings
   /**
    * Seeds for hashing DNS names. The forwarding cache must use the same seeds as the zone table.
@@ -46,116 +41,120 @@ export interface WorkerForwardingDeps {
   readonly slots: Float64Array
   /** Returns whether a name is in a zone for which this server is authoritative. */
   readonly isAuthoritative: (name: Uint8Array) => boolean
-  /**
-   * Called when a forwarding loop is detected or ends. There is a loop if `upstream` is this server
-   * itself or forwards queries back to it.
-   */
-  readonly onLoop: (upstream: string, how: UpstreamLoopEvent['how']) => void
-  readonly onFailure: (event: ForwardFailureEvent) => void
+  readonly report: (event: ForwardEvent) => void
 }
 
-/**
- * One DNS worker's forwarding subsystem: cache, upstreams and loop detection. Driven by
- * `QueryHandler`.
- */
+/** One DNS worker's forwarding subsystem: cache, upstreams and probes. Driven by `QueryHandler`. */
 export class WorkerForwarding {
   readonly forwardedNames: ForwardedNames
   readonly #deps: WorkerForwardingDeps
   readonly #allowed: AddressSet
   readonly #cache: ForwardCache
   readonly #forwarder: Forwarder
-  readonly #upstreams: UpstreamList
-  readonly #loopDetector: LoopDetector
-  readonly #gauges: NodeJS.Timeout
-  readonly #resolvConfWatcher: Disposable | undefined
-  readonly #looping = new Set<string>()
-  /**
-   * The name servers last read from resolv.conf. Kept if the file becomes unreadable or lists no
-   * servers.
-   */
-  #nameservers: ReturnType<typeof readResolvConf> = []
-  #dropped: readonly string[] = []
+  readonly #upstreams = new UpstreamList()
+  readonly #monitorDeps: UpstreamMonitorDeps
+  readonly #monitors = new Map<Upstream, UpstreamMonitor>()
+  readonly #countBug = throttleReports()
+  #routing: ForwardRouting
+  #listening: ListenAddresses | undefined
 
   constructor(deps: WorkerForwardingDeps) {
-    const { data } = deps
+    const { data, send, rng, report } = deps
     this.#deps = deps
+    this.#routing = data.routing
     this.#allowed = new AddressSet(data.allow)
     this.#cache = new ForwardCache({ bytesMax: data.cacheBytes, staleMs: data.staleMs })
-    this.#upstreams = new UpstreamList(data)
-    const failures = new FailureCache()
-    const probe = new LoopProbe(data.loop)
-    const { isMixed: randomizesCase, ttlMax, negativeTtlMax, inFlightMax, perClientMax } = data
+    const { isMixed: randomizesCase, ttlMax, negativeTtlMax } = data
     const shared = {
-      resolution: { randomizesCase, ttlMax, negativeTtlMax },
-      rng: new CryptoRng(),
+      cache: this.#cache,
+      failures: new FailureCache(),
+      probe: new LoopProbe(data.loop),
+      settings: { randomizesCase, ttlMax, negativeTtlMax },
+      send,
+      rng,
       now: () => performance.now(),
-      count: (scalar: Scalar, by: number) => this.#add(scalar, by),
+      count: (scalar: Scalar, by = 1) => this.#add(scalar, by),
+      guard: (work: () => void) => this.guard(work),
+      onBug: (error: unknown) => this.#reportBug(error),
     }
-    const limits = { inFlightMax, perClientMax, queueMax: inFlightMax * QUEUE_FACTOR }
-    const observe = (seconds: number): void => observeForward(deps.slots, seconds)
+    const countFailure = throttleReports()
     this.#forwarder = new Forwarder({
       ...shared,
-      cache: this.#cache,
-      failures,
-      limits,
-      observe,
-      onFailure({ name }, route, count) {
-        const upstreams = route.upstreams.map(formatUpstream).join()
-        deps.onFailure({
-          kind: 'forward_failed',
-          name: formatName(name),
-          upstreams,
-          failures: count,
-        })
-      },
+      limits: data,
+      observe: (seconds) => observeForward(deps.slots, seconds),
+      onMiss: (upstream, question) => this.#monitors.get(upstream)?.recordMiss(question),
+      onFailure: ({ name }, route) =>
+        countFailure((failures) => {
+          const upstreams = route.upstreams.map(formatUpstream).join()
+          report({ kind: 'failure', name: formatName(name), upstreams, failures })
+        }),
     })
     const onLoop = (upstream: Upstream, isLooping: boolean): void => {
-      this.#recordLoop(formatUpstream(upstream), isLooping)
+      const how = isLooping ? 'loops' : 'loops_no_more'
+      report({ kind: 'loop', upstream: formatUpstream(upstream), how })
     }
-    this.#loopDetector = new LoopDetector({ ...shared, probe, onLoop })
+    this.#monitorDeps = { ...shared, onLoop }
     this.forwardedNames = new ForwardedNames(this.#buildRoutes(), {
-      cache: this.#cache,
+      ...shared,
       hotCache: new HotCache(...deps.hashKeys),
-      failures,
-      probe,
       reserved: data.reserved,
-      count: (scalar) => this.#add(scalar, 1),
     })
-    this.#gauges = setInterval(() => this.#reportGauges(), GAUGE_MS)
-    this.#resolvConfWatcher =
-      data.resolvConf === undefined
-        ? undefined
-        : watchResolvConf(data.resolvConf, () => this.#rebuildRoutes())
+    this.forwardedNames.isEnabled = data.routing.isEnabled
   }
 
-  get state(): ForwardState {
-    return {
-      routes: this.forwardedNames.routes.all.map(({ suffix, upstreams }) => {
-        return { suffix: formatName(suffix), servers: upstreams.map(formatUpstream) }
-      }),
-      servers: this.#upstreams.all.map((upstream) => ({
-        server: formatUpstream(upstream),
-        isDown: upstream.isSilent,
-        isLooping: upstream.isLooping,
-        tookMs: upstream.measuredRttMs,
-        answers: upstream.answers,
-        errors: upstream.errors,
-        silences: upstream.timeouts,
-      })),
+  get state(): readonly RouteState[] {
+    return this.forwardedNames.routes.all.map(describeRoute)
+  }
+
+  /**
+   * Runs `work`, and logs an exception instead of ending the thread, which also answers the local
+   * names. Returns false if there was one.
+   */
+  guard(work: () => void): boolean {
+    try {
+      work()
+      return true
+    } catch (error) {
+      this.#reportBug(error)
+      return false
     }
   }
 
-  /** Sets this server's listen addresses, which are then excluded as upstreams. */
-  setListenAddresses(own: ListenAddresses): void {
-    this.#upstreams.setListenAddresses(own)
+  /** Excludes this server's listen addresses as upstreams, and starts the probes. */
+  setListenAddresses(listening: ListenAddresses): void {
+    this.#listening = listening
     this.#rebuildRoutes()
+  }
+
+  /**
+   * Replaces the routes. Cached answers are dropped if their route is added or removed, and become
+   * stale if only its servers change.
+   */
+  setRouting(routing: ForwardRouting): void {
+    const [before, after] = [indexServers(this.#routing), indexServers(routing)]
+    this.#routing = routing
+    this.forwardedNames.isEnabled = routing.isEnabled
+    this.#rebuildRoutes()
+    const suffixes = [...before.keys(), ...after.keys()]
+    const moved = new Map(suffixes.map((key) => [key, before.has(key) !== after.has(key)]))
+    const changed = new Map(suffixes.map((key) => [key, before.get(key) !== after.get(key)]))
+    this.#cache.flush((name) => findBySuffix(moved, name) === true)
+    this.#cache.expire((name) => findBySuffix(changed, name) === true, performance.now())
+    this.#forwarder.restart()
+  }
+
+  /** Drops the cached answers for a domain and the names below it. Returns their number. */
+  flush(domain: string): number {
+    const flushed = new Map([[nameKey(parseName(domain)), true]])
+    this.#forwarder.restart()
+    return this.#cache.flush((name) => findBySuffix(flushed, name) === true)
   }
 
   /** Resets the per-query state before a query is answered. */
   prepare(client: DnsClient, now: number, results: readonly ResolvedQuestion[]): void {
     const { forwardedNames } = this
     forwardedNames.now = now
-    forwardedNames.isAllowed = this.#allowed.has(client)
+    forwardedNames.isAllowed = forwardedNames.isEnabled && this.#allowed.has(client)
     forwardedNames.resolved = results
     forwardedNames.isLastAttempt = results.length >= QUESTIONS_MAX
   }
@@ -177,14 +176,9 @@ export class WorkerForwarding {
     this.refresh()
     const { pending } = this.forwardedNames
     if (pending === undefined) return
-    let isSynchronous = true
-    this.#forwarder.resolve(pending, clientNetworkOf(client), (result) => {
-      const more = result === undefined ? results : [...results, result]
-      // The result may be available immediately, but the caller must finish first.
-      if (isSynchronous) queueMicrotask(() => retry(more))
-      else retry(more)
-    })
-    isSynchronous = false
+    this.#forwarder.resolve(pending, clientNetworkOf(client), (result) =>
+      retry(result === undefined ? results : [...results, result]),
+    )
   }
 
   /**
@@ -207,46 +201,51 @@ export class WorkerForwarding {
   }
 
   close(): void {
-    clearInterval(this.#gauges)
-    this.#resolvConfWatcher?.[Symbol.dispose]()
-    this.#loopDetector.close()
+    for (const monitor of this.#monitors.values()) monitor.close()
     this.#forwarder.close()
   }
 
-  #buildRoutes(): ForwardedNames['routes'] {
-    const { resolvConf, reserved } = this.#deps.data
-    const fromFile = resolvConf === undefined ? [] : readResolvConf(resolvConf)
-    if (fromFile.length > 0) this.#nameservers = fromFile
-    return this.#upstreams.buildRoutes(this.#nameservers, {
-      isLocal: this.#deps.isAuthoritative,
-      isReserved: (name) => isSpecialUse(name, reserved),
-    })
-  }
-
-  #rebuildRoutes(): void {
-    this.forwardedNames.routes = this.#buildRoutes()
-    const { dropped } = this.#upstreams
-    for (const name of dropped) {
-      if (!this.#dropped.includes(name)) this.#deps.onLoop(name, 'is_own')
-    }
-    this.#dropped = dropped
-    this.#loopDetector.watch(this.forwardedNames.routes)
-  }
-
-  #recordLoop(name: string, isLooping: boolean): void {
-    if (isLooping === this.#looping.has(name)) return
-    if (isLooping) this.#looping.add(name)
-    else this.#looping.delete(name)
-    this.#deps.onLoop(name, isLooping ? 'loops' : 'loops_no_more')
-  }
-
-  #reportGauges(): void {
+  updateGauges(): void {
+    const looping = this.#monitors.keys().filter(({ failure }) => failure === 'looping')
+    const skipped = new Set([...looping.map(formatUpstream), ...this.#upstreams.own])
     this.#set('cache_entries', this.#cache.size)
     this.#set('cache_bytes', this.#cache.bytes)
     this.#set('cache_evictions', this.#cache.evictions)
     this.#set('forward_in_flight', this.#forwarder.inFlight)
-    this.#set('forward_queued', this.#forwarder.queued)
-    this.#set('forward_looping', this.#looping.size + this.#dropped.length)
+    this.#set('forward_looping', skipped.size)
+  }
+
+  #buildRoutes(): ForwardRoutes {
+    return new ForwardRoutes(this.#upstreams.buildRules(this.#routing.routes, this.#listening), {
+      isLocal: this.#deps.isAuthoritative,
+      isReserved: (name) => isSpecialUse(name, this.#deps.data.reserved),
+    })
+  }
+
+  #rebuildRoutes(): void {
+    const ownBefore = this.#upstreams.own
+    const routes = (this.forwardedNames.routes = this.#buildRoutes())
+    for (const upstream of this.#upstreams.own.difference(ownBefore)) {
+      this.#deps.report({ kind: 'loop', upstream, how: 'is_own' })
+    }
+    const unused = new Map(this.#monitors)
+    for (const { suffix, upstreams } of routes.all) {
+      for (const upstream of upstreams) {
+        if (unused.delete(upstream)) continue
+        this.#monitors.set(upstream, new UpstreamMonitor(suffix, upstream, this.#monitorDeps))
+      }
+    }
+    for (const [upstream, monitor] of unused) {
+      monitor.close()
+      this.#monitors.delete(upstream)
+    }
+  }
+
+  #reportBug(error: unknown): void {
+    this.#countBug((failures) => {
+      const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
+      this.#deps.report({ kind: 'bug', message, failures })
+    })
   }
 
   #add(scalar: Scalar, by: number): void {
@@ -256,5 +255,25 @@ export class WorkerForwarding {
 
   #set(scalar: Scalar, value: number): void {
     this.#deps.slots[scalarSlot(scalar)] = value
+  }
+}
+
+/** Maps the `nameKey` of each route's suffix to a text that identifies the route's servers. */
+function indexServers({ routes }: ForwardRouting): ReadonlyMap<string, string> {
+  return new Map(
+    routes.map(({ suffix, servers }) => [nameKey(parseName(suffix)), JSON.stringify(servers)]),
+  )
+}
+
+/** Returns a function that counts a failure, and reports the count at most once per `REPORT_MS`. */
+function throttleReports(): (report: (count: number) => void) => void {
+  let unreported = 0
+  let reportedAt = -Infinity
+  return (report) => {
+    unreported++
+    if (performance.now() - reportedAt < REPORT_MS) return
+    reportedAt = performance.now()
+    report(unreported)
+    unreported = 0
   }
 }

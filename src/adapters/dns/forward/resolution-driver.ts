@@ -1,20 +1,28 @@
 import type { Scalar } from '../../../core/dns/counters.ts'
-import type {
-  OutgoingQuery,
+import {
   Resolution,
-  ResolutionAction,
-  ResolutionOutcome,
+  type OutgoingQuery,
+  type ResolutionAction,
+  type ResolutionDeps,
+  type ResolutionOutcome,
 } from '../../../core/dns/forward/resolution.ts'
-import { queryOverTcp, queryOverUdp, type UpstreamExchange } from './exchange.ts'
+import { EDE } from '../../../core/dns/protocol.ts'
+import type { queryUpstream, UpstreamExchange } from './exchange.ts'
 
-export interface ResolutionDriverDeps {
+export interface ResolutionDriverDeps extends Pick<ResolutionDeps, 'settings' | 'rng'> {
   readonly now: () => number
   readonly count: (scalar: Scalar, by: number) => void
+  readonly send: typeof queryUpstream
+  /** Runs `work`, and reports an exception instead of throwing. Returns false if there was one. */
+  readonly guard: (work: () => void) => boolean
 }
+
+/** The outcome of a lookup that Cairn itself ended, because of a limit or a bug. */
+export const ABORTED: ResolutionOutcome = { kind: 'failure', ede: EDE.NONE }
 
 /**
  * Performs the I/O of a `Resolution`: sends its queries, runs its timer and feeds responses back to
- * it.
+ * it. An exception in any step fails only this resolution.
  */
 export class ResolutionDriver {
   readonly resolution: Resolution
@@ -25,58 +33,67 @@ export class ResolutionDriver {
   #isDone = false
 
   constructor(
-    resolution: Resolution,
+    task: Omit<ResolutionDeps, 'settings' | 'rng'>,
     deps: ResolutionDriverDeps,
     onDone: (outcome: ResolutionOutcome) => void,
   ) {
-    this.resolution = resolution
+    const { settings, rng, now } = deps
+    this.resolution = new Resolution({ ...task, settings, rng }, now())
     this.#deps = deps
     this.#onDone = onDone
   }
 
   start(): void {
-    this.#apply(this.resolution.start(this.#deps.now()))
+    this.#step((now) => this.resolution.start(now))
   }
 
   /** Cancels the resolution without reporting an outcome. */
   close(): void {
     this.#isDone = true
     clearTimeout(this.#timer)
-    for (const exchange of this.#exchanges) exchange.close()
+    for (const exchange of this.#exchanges) this.#deps.guard(() => exchange.close())
   }
 
-  #apply(step: ResolutionAction): void {
-    if (this.#isDone) return
-    if (step.kind === 'done') {
-      this.close()
+  #step(advance: (now: number) => ResolutionAction): void {
+    const { guard, now } = this.#deps
+    if (!this.#isDone && !guard(() => this.#apply(advance(now())))) this.#finish(ABORTED)
+  }
+
+  #apply(action: ResolutionAction): void {
+    if (action.kind === 'done') {
       this.#deps.count('forward_discarded', this.resolution.mismatches)
-      this.#onDone(step.outcome)
-      return
+      return this.#finish(action.outcome)
     }
-    if (step.kind === 'ask') this.#send(step.query)
+    for (const [id, exchange] of this.#exchanges.entries()) {
+      if (!this.resolution.isOpen(id)) exchange.close()
+    }
+    if (action.kind === 'ask') this.#send(action.query)
     this.#arm()
   }
 
-  #send({ exchange, upstream, transport, packet }: OutgoingQuery): void {
-    const { now, count } = this.#deps
-    const events = {
-      onPacket: (bytes: Uint8Array): void => {
-        this.#apply(this.resolution.receive(exchange, bytes, now()))
-      },
-      onError: (): void => this.#apply(this.resolution.fail(exchange, now())),
-    }
-    count(transport === 'udp' ? 'forward_udp' : 'forward_tcp', 1)
-    const query = transport === 'udp' ? queryOverUdp : queryOverTcp
-    this.#exchanges.push(query(upstream, packet, events))
+  #finish(outcome: ResolutionOutcome): void {
+    this.close()
+    this.#deps.guard(() => this.#onDone(outcome))
+  }
+
+  #send(query: OutgoingQuery): void {
+    const { exchange, transport } = query
+    this.#deps.count(transport === 'udp' ? 'forward_udp' : 'forward_tcp', 1)
+    this.#exchanges[exchange] = this.#deps.send(query, {
+      onPacket: (bytes) => this.#step((now) => this.resolution.receive(exchange, bytes, now)),
+      onError: () => this.#step((now) => this.resolution.fail(exchange, now)),
+    })
   }
 
   #arm(): void {
     clearTimeout(this.#timer)
-    const { now, count } = this.#deps
-    const waitMs = Math.max(0, this.resolution.wakeAt - now())
-    this.#timer = setTimeout(() => {
-      count('forward_timeouts', 1)
-      this.#apply(this.resolution.wake(now()))
-    }, Math.ceil(waitMs))
+    const { wakeAt } = this.resolution
+    const wake = (now: number): ResolutionAction => {
+      this.#deps.count('forward_timeouts', 1)
+      // Node's timers can fire slightly early.
+      return this.resolution.wake(Math.max(now, wakeAt))
+    }
+    const waitMs = Math.max(0, Math.ceil(wakeAt - this.#deps.now()))
+    this.#timer = setTimeout(() => this.#step(wake), waitMs)
   }
 }

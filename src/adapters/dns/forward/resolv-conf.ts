@@ -1,38 +1,19 @@
-import { readFileSync, unwatchFile, watchFile } from 'node:fs'
-import { parseResolvConf } from '../../../core/dns/forward/upstream-address.ts'
+import { readFileSync } from 'node:fs'
+import { hasRotateOption, parseResolvConf } from '../../../core/dns/forward/upstream-address.ts'
 import type { UpstreamAddress } from '../../../core/dns/forward/upstream.ts'
-import type { Telemetry } from '../../../engine/ports.ts'
 
-/**
- * Polling interval for resolv.conf. DHCP clients and VPNs often replace the file by renaming, which
- * only polling detects.
- */
-const POLL_MS = 5_000
+export interface ResolvConf {
+  readonly servers: readonly UpstreamAddress[]
+  readonly rotates: boolean
+}
 
-/** Returns the name servers in a resolv.conf file, or none if it is unreadable. */
-export function readResolvConf(path: string): readonly UpstreamAddress[] {
+/** Reads a resolv.conf file. Returns undefined if it is unreadable or names no server. */
+export function readResolvConf(path: string): ResolvConf | undefined {
   try {
-    return parseResolvConf(readFileSync(path, 'utf8'))
+    const text = readFileSync(path, 'utf8')
+    const servers = parseResolvConf(text)
+    return servers.length === 0 ? undefined : { servers, rotates: hasRotateOption(text) }
   } catch {
-    return []
+    return undefined
   }
-}
-
-/**
- * Watches resolv.conf and logs an error if a change leaves it unreadable or without name servers.
- * The DNS workers then keep their previous list. Runs in the main thread, so that the error is not
- * logged once per worker.
- */
-export function reportBadResolvConf(path: string, telemetry: Pick<Telemetry, 'event'>): Disposable {
-  return watchResolvConf(path, () => {
-    if (readResolvConf(path).length > 0) return
-    const message = `${path} is unreadable or has no nameserver line`
-    telemetry.event('error', 'file_refused', { setting: 'dns.resolv_conf', message })
-  })
-}
-
-/** Calls `onChange` whenever a resolv.conf file changes, until the result is disposed. */
-export function watchResolvConf(path: string, onChange: () => void): Disposable {
-  watchFile(path, { interval: POLL_MS, persistent: false }, onChange)
-  return { [Symbol.dispose]: () => unwatchFile(path, onChange) }
 }

@@ -37,9 +37,12 @@ export class ForwardStatusHandler {
     this.#handler = new QueryHandler({ ...deps, proto: 1, counters: UNCOUNTED })
   }
 
-  handle({ id, question }: ForwardStatusRequest, send: (reply: ForwardStatusReply) => void): void {
-    const { state } = this.#deps.forwarding
-    if (question === undefined) send({ kind: 'forward_news', id, state })
+  handle(request: ForwardStatusRequest, send: (reply: ForwardStatusReply) => void): void {
+    const { id, question, flush } = request
+    const { forwarding } = this.#deps
+    const { state } = forwarding
+    const flushed = flush === undefined ? undefined : forwarding.flush(flush)
+    if (question === undefined) send({ kind: 'forward_news', id, state, flushed })
     else this.#answer(question, (answer) => send({ kind: 'forward_news', id, answer, state }))
   }
 
@@ -71,6 +74,7 @@ export class ForwardStatusHandler {
       isStale,
       tookMs: performance.now() - started,
       ede: responder.ede,
+      isLooping: route?.upstreams.every(({ failure }) => failure === 'looping') === true,
     }
   }
 }

@@ -14,7 +14,7 @@ export class ForwardStatusRequests {
 
   async request(
     send: (request: ForwardStatusRequest) => void,
-    question?: ForwardStatusRequest['question'],
+    task: Pick<ForwardStatusRequest, 'question' | 'flush'>,
   ): Promise<ForwardStatusReply> {
     const id = ++this.#lastId
     const { promise, resolve, reject } = Promise.withResolvers<ForwardStatusReply>()
@@ -22,7 +22,7 @@ export class ForwardStatusRequests {
     const timer = setTimeout(() => {
       reject(new CairnError('unavailable', 'a DNS thread is not responding: try again'))
     }, REPLY_TIMEOUT_MS)
-    send({ kind: 'forward_inquiry', id, question })
+    send({ kind: 'forward_inquiry', id, ...task })
     try {
       return await promise
     } finally {

@@ -1,8 +1,9 @@
 import type { ForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
+import type { RouteState } from '../../../core/dns/forward/route-state.ts'
 
 /**
- * Request from the main thread for a worker's forwarding state, optionally with a query to resolve.
- * Structured-cloneable.
+ * Request from the main thread for a worker's forwarding state, optionally with a query to resolve
+ * or a domain to flush. Structured-cloneable.
  */
 export interface ForwardStatusRequest {
   readonly kind: 'forward_inquiry'
@@ -10,6 +11,8 @@ export interface ForwardStatusRequest {
   readonly id: number
   /** A wire-format DNS query and its client address. Absent if only the state is requested. */
   readonly question?: { readonly packet: Uint8Array; readonly client: string } | undefined
+  /** The domain to drop from the cache. */
+  readonly flush?: string
 }
 
 /** A worker's reply to a `ForwardStatusRequest`. */
@@ -17,27 +20,25 @@ export interface ForwardStatusReply {
   readonly kind: 'forward_news'
   readonly id: number
   readonly answer?: ForwardedAnswer | undefined
-  readonly state: ForwardState
+  /** The number of dropped cache entries. */
+  readonly flushed?: number | undefined
+  readonly state: readonly RouteState[]
 }
 
-/** One worker's forwarding routes and the observed state of its upstream servers. */
-export interface ForwardState {
-  readonly routes: readonly { readonly suffix: string; readonly servers: readonly string[] }[]
-  readonly servers: readonly UpstreamState[]
-}
-
-export interface UpstreamState {
-  readonly server: string
-  /** True if the upstream timed out several times in a row. */
-  readonly isDown: boolean
-  /** True if the upstream is this server or forwards back to it, and is therefore skipped. */
-  readonly isLooping: boolean
-  /**
-   * Round-trip time, weighted toward recent queries. Undefined if the upstream has never responded.
-   */
-  readonly tookMs: number | undefined
-  readonly answers: number
-  readonly errors: number
-  /** Number of queries to the upstream that timed out. */
-  readonly silences: number
-}
+/** A worker's report for the log. */
+export type ForwardEvent =
+  /** The upstream is this server itself, forwards queries back to it, or has stopped doing so. */
+  | {
+      readonly kind: 'loop'
+      readonly upstream: string
+      readonly how: 'is_own' | 'loops' | 'loops_no_more'
+    }
+  /** No upstream answered `name`. `failures` counts the failed lookups since the last report. */
+  | {
+      readonly kind: 'failure'
+      readonly name: string
+      readonly upstreams: string
+      readonly failures: number
+    }
+  /** The forwarder threw an exception. `failures` counts the exceptions since the last report. */
+  | { readonly kind: 'bug'; readonly message: string; readonly failures: number }

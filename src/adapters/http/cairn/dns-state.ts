@@ -1,5 +1,7 @@
+import { domainToASCII } from 'node:url'
 import type { ZonesResponse } from '../../../api/dns.ts'
 import type { TopNamesResponse, SeriesResponse } from '../../../api/overview.ts'
+import { formatName, lowerName, parseName } from '../../../core/dns/name.ts'
 import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DnsSeriesResult } from '../../../engine/views/dns-series.ts'
@@ -21,9 +23,23 @@ export function dnsStateEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     ),
     // The upstream servers for forwarded names, with their status.
     simpleGet('/dns/forwarding', async () => jsonReply(await deps.forwarding()), admin),
+    endpoint({
+      route: 'DELETE /dns/cache',
+      parse: ({ params }) => parseDomain(optionalParam(params, 'name').trim()),
+      access: admin,
+      handle: async (domain, grant) => jsonReply(await deps.flushCache(grant, domain)),
+    }),
     topNamesEndpoint(deps),
     seriesEndpoint(deps),
   ]
+}
+
+/** Normalizes the domain of a flush. Rejects a URL or a pattern, which would match nothing. */
+function parseDomain(text: string): string {
+  if (text === '') return '.'
+  if (/[\s*:/@,]/.test(text))
+    throw invalid(`name must be a domain such as example.com, got ${text}`)
+  return formatName(lowerName(parseName(/\P{ASCII}/u.test(text) ? domainToASCII(text) : text)))
 }
 
 /**

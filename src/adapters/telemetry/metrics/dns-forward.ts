@@ -52,7 +52,7 @@ const TOTALS: ScalarMetrics = [
   [
     'forward_shed',
     'cairn_dns_forward_shed_total',
-    'Queries not forwarded because too many were in flight or queued.',
+    'Forwarded queries rejected or displaced because too many were in flight.',
   ],
   ['cache_hits', 'cairn_dns_cache_hits_total', 'Queries answered from the forwarding cache.'],
   ['cache_misses', 'cairn_dns_cache_misses_total', 'Queries not found in the forwarding cache.'],
@@ -89,5 +89,4 @@ const GAUGES: ScalarMetrics = [
     'cairn_dns_forward_in_flight',
     'Forwarded queries that are waiting for an upstream response.',
   ],
-  ['forward_queued', 'cairn_dns_forward_queued', 'Queries that are waiting to be forwarded.'],
 ]

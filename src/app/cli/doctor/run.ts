@@ -17,6 +17,7 @@ import { checkLiveMembers } from './member-checks.ts'
 import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
 import { checkServer, checkStatus, getJson } from './server-checks.ts'
+import { checkUpstreams } from './upstream-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 
 /** The number of namespaces that are searched for a service to test the resolvers with. */
@@ -40,6 +41,7 @@ export async function runDoctor(args: DoctorArgs, context: CommandContext): Prom
     ...certificate,
     isGrpcOff ? GRPC_OFF : grpc,
     ...dns,
+    ...(server.me === undefined ? [] : await checkUpstreams(url)),
   ]
   const rows = findings.map((finding) => ({ ...finding }))
   context.write(args.output === 'table' ? formatReport(findings) : formatRows(rows, args.output))

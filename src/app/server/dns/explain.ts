@@ -16,13 +16,14 @@ import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
 import type { NamespaceAliases } from '../../../engine/namespaces/namespace-aliases.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { dnsViewsOf } from '../../settings/dns-views.ts'
-import { isForwarding } from './forward-settings.ts'
+import type { DnsForwarding } from './forwarding.ts'
 
 interface ExplainDeps {
   readonly explainer: Explainer
   readonly aliases: Pick<NamespaceAliases, 'labels' | 'nameOf'>
   readonly snapshot: () => Snapshot
   readonly settings: Pick<Settings, 'dns'>
+  readonly forwarding: Pick<DnsForwarding, 'isEnabled'>
   /** The DNS workers, which resolve forwarded names on behalf of a client. */
   readonly workers: Pick<DnsWorkerPool, 'resolveForwarded'>
 }
@@ -40,7 +41,7 @@ type Explain<Outcome = Explanation> = (
 export function createExplainHandler(
   deps: ExplainDeps,
 ): Explain<Explanation | Promise<Explanation>> {
-  const { explainer, aliases, snapshot, settings } = deps
+  const { explainer, aliases, snapshot, settings, forwarding } = deps
   const { dns } = settings
   const viewByNamespace = new Map(
     dnsViewsOf(settings).flatMap(({ namespaces }, i) => namespaces.map((id) => [id, i + 1])),
@@ -63,7 +64,7 @@ export function createExplainHandler(
   return (question, grant) => {
     const zone = dns.zone[0] ?? ''
     const explain = (query: ExplainQuery): Explanation => explainOne(query, grant)
-    const explanation = explainUserInput(question, zone, explain, isForwarding(settings))
+    const explanation = explainUserInput(question, zone, explain, forwarding.isEnabled)
     if (explanation.cnameTarget === undefined)
       return addForwarded(deps, explanation, question, grant)
     if (!isReadable(explanation, grant)) return explanation
@@ -72,7 +73,7 @@ export function createExplainHandler(
       const target = explainVisible(deps, { ...question, name, type }, grant)
       if (!isReadable(target, grant)) return undefined
       const isSkipped = question.isOwnOnly === true && target.location.kind === 'elsewhere'
-      if (isSkipped && isForwarding(settings)) return { ...target, hint: OWN_ONLY_HINT }
+      if (isSkipped && forwarding.isEnabled) return { ...target, hint: OWN_ONLY_HINT }
       return addForwarded(deps, target, question, grant)
     })
   }
@@ -103,13 +104,13 @@ function explainVisible(
 
 /** Adds the upstream answer if the name is forwarded and the caller may see that answer. */
 function addForwarded(
-  { settings, workers }: ExplainDeps,
+  { settings, workers, forwarding }: ExplainDeps,
   explanation: Explanation,
   question: ExplainQuery,
   grant: Grant<ReadOwnAccount>,
 ): Explanation | Promise<Explanation> {
   const isElsewhere = explanation.location.kind === 'elsewhere'
-  if (!isElsewhere || !isForwarding(settings)) return explanation
+  if (!isElsewhere || !forwarding.isEnabled) return explanation
   if (question.isOwnOnly === true) return explanation
   // Behind a proxy that is not configured, an unauthenticated client appears to be local.
   if (grant.isUnprivileged) return { ...explanation, hint: LOGIN_HINT }

@@ -1,28 +1,54 @@
 import { randomBytes } from 'node:crypto'
-import type { WorkerForwardSettings } from '../../../adapters/dns/forward/worker-settings.ts'
+import type { ResolvConf } from '../../../adapters/dns/forward/resolv-conf.ts'
+import type {
+  ForwardRouting,
+  WorkerForwardSettings,
+} from '../../../adapters/dns/forward/worker-settings.ts'
 import { attachedNets } from '../../../adapters/dns/local-addresses.ts'
+import { formatUpstream } from '../../../core/dns/forward/upstream-address.ts'
+import type { RouteSettings } from '../../../core/dns/forward/routes.ts'
+import { findServiceZone } from '../../settings/forward-warnings.ts'
 import { upstreamAddresses } from '../../settings/sections/dns/forward.ts'
 import type { Settings } from '../../settings/settings.ts'
 
-/** Returns true if any upstream DNS server is configured. */
-export function isForwarding({ dns }: Pick<Settings, 'dns'>): boolean {
-  return dns.forward.length > 0 || dns.forwardZones.size > 0 || dns.resolvConf !== undefined
+/** Builds the routes from the settings and the content of `dns.resolv_conf`. */
+export function buildRouting(dns: Settings['dns'], file: ResolvConf | undefined): ForwardRouting {
+  const isOrdered = dns.forwardOrder === 'listed'
+  const listed = (servers: readonly string[]): Tiers => tiersOf(servers, isOrdered)
+  const toRoute = (suffix: string, tiers: Tiers): RouteSettings => ({
+    suffix,
+    servers: upstreamAddresses([...new Set(tiers.flat())]).map((address) => ({
+      ...address,
+      tier: tiers.findIndex((tier) => tier.includes(formatUpstream(address))),
+      isTrusted: dns.forwardTrusted.includes(formatUpstream(address)),
+    })),
+  })
+  const rules = [...dns.forwardZones].filter(
+    ([domain]) => findServiceZone(dns, domain) === undefined,
+  )
+  const fromFile = tiersOf(file?.servers.map(formatUpstream) ?? [], file?.rotates !== true)
+  const routes = [
+    ...rules.map(([domain, servers]) => toRoute(domain, listed(servers))),
+    toRoute('.', [...listed(dns.forward), ...fromFile]),
+  ]
+  return {
+    isEnabled: dns.forward.length > 0 || dns.forwardZones.size > 0 || dns.resolvConf !== undefined,
+    routes: routes.filter(({ servers }) => servers.length > 0),
+    domains: rules.map(([domain]) => domain),
+  }
 }
 
-/**
- * Builds the forwarding configuration of each DNS worker, or returns undefined if no upstream is
- * configured.
- */
-export function forwardData(settings: Settings): WorkerForwardSettings | undefined {
-  if (!isForwarding(settings)) return undefined
-  const { dns } = settings
+/** Groups of equivalent servers, the preferred group first. */
+type Tiers = readonly (readonly string[])[]
+
+function tiersOf(servers: readonly string[], isOrdered: boolean): Tiers {
+  return isOrdered ? servers.map((server) => [server]) : [servers]
+}
+
+/** Builds the forwarding configuration of each DNS worker. `DnsForwarding` supplies the routes. */
+export function forwardData({ dns }: Settings): WorkerForwardSettings {
   return {
-    upstreams: upstreamAddresses(dns.forward),
-    resolvConf: dns.resolvConf,
-    zones: new Map(
-      [...dns.forwardZones].map(([zone, servers]) => [zone, upstreamAddresses(servers)]),
-    ),
-    trusted: upstreamAddresses(dns.forwardTrusted),
+    routing: { isEnabled: false, routes: [], domains: [] },
     allow: dns.recursionAllow.flatMap((net) => (net === 'attached' ? attachedNets() : [net])),
     cacheBytes: Math.floor(dns.cacheBytes / dns.workers),
     staleMs: dns.serveStaleMs,

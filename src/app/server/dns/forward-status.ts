@@ -1,60 +1,71 @@
-import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
-import type { UpstreamState } from '../../../adapters/dns/forward/worker-messages.ts'
-import type { ForwardingResponse } from '../../../api/dns.ts'
-import { readScalar } from '../../../core/dns/counters.ts'
-import type { Settings } from '../../settings/settings.ts'
-import { isForwarding } from './forward-settings.ts'
+import type { ForwardingResponse, ForwardRouteJson, UpstreamJson } from '../../../api/dns.ts'
+import { readScalar, type Scalar } from '../../../core/dns/counters.ts'
+import {
+  mergeFailures,
+  type RouteState,
+  type UpstreamState,
+} from '../../../core/dns/forward/route-state.ts'
+import type { UpstreamFailure } from '../../../core/dns/forward/upstream-failure.ts'
 
-/** Returns the status of the upstream DNS servers and the cache, aggregated over all workers. */
-export async function readForwarding(
-  settings: Pick<Settings, 'dns'>,
-  workers: Pick<DnsWorkerPool, 'forwardStates' | 'counters'>,
-): Promise<ForwardingResponse> {
-  const states = isForwarding(settings) ? await workers.forwardStates() : []
-  const { counters } = workers
-  const sum = (scalar: Parameters<typeof readScalar>[1]): number => {
-    return readScalar(counters, scalar).reduce((total, value) => total + value, 0)
-  }
-  const servers = Map.groupBy(
-    states.flatMap((state) => state.servers),
-    ({ server }) => server,
-  )
+/** Combines the routes and counters of all DNS workers. */
+export function summarizeForwarding(
+  states: readonly RouteState[],
+  counters: readonly Float64Array[],
+): ForwardingResponse {
+  const sum = (scalar: Scalar): number =>
+    readScalar(counters, scalar).reduce((total, value) => total + value, 0)
+  const bySuffix = Map.groupBy(states, ({ suffix }) => suffix)
+  const routes = Array.from(bySuffix, ([suffix, views]) => summarizeRoute(suffix, views))
+  const down = routes.flatMap((route) => route.down)
   return {
-    routes: states[0]?.routes ?? [],
-    servers: Array.from(servers, ([server, perWorker]) => ({ server, ...merge(perWorker) })),
-    cache: {
-      hits: sum('cache_hits'),
-      misses: sum('cache_misses'),
-      entries: sum('cache_entries'),
-    },
+    routes,
+    servers: Array.from(groupByServer(states), ([server, views]) =>
+      summarizeServer(server, views, down.find((each) => each.server === server)?.failure),
+    ),
+    cache: { hits: sum('cache_hits'), misses: sum('cache_misses'), entries: sum('cache_entries') },
   }
 }
 
-function merge(
-  perWorker: readonly UpstreamState[],
-): Omit<ForwardingResponse['servers'][number], 'server'> {
-  const sum = (pick: (state: UpstreamState) => number): number => {
-    return perWorker.reduce((total, state) => total + pick(state), 0)
-  }
-  const answers = sum((state) => state.answers)
-  const errors = sum((state) => state.errors)
-  const timeouts = sum((state) => state.silences)
+function groupByServer(states: readonly RouteState[]): Map<string, readonly UpstreamState[]> {
+  const upstreams = states.flatMap((state) => state.upstreams)
+  return Map.groupBy(upstreams, ({ server }) => server)
+}
+
+function summarizeRoute(suffix: string, states: readonly RouteState[]): ForwardRouteJson {
+  const byServer = groupByServer(states)
+  const upstreams = states[0]?.upstreams ?? []
   return {
-    state: stateOf(perWorker, answers, errors + timeouts),
+    suffix,
+    servers: [...byServer.keys()],
+    preferred: upstreams
+      .filter(({ tier }) => tier === upstreams[0]?.tier)
+      .map(({ server }) => server),
+    down: [...byServer].flatMap(([server, views]) => {
+      const failure = mergeFailures(views)
+      return failure === undefined ? [] : [{ server, failure }]
+    }),
+  }
+}
+
+function summarizeServer(
+  server: string,
+  views: readonly UpstreamState[],
+  failure: UpstreamFailure | undefined,
+): UpstreamJson {
+  const sum = (pick: (view: UpstreamState) => number): number =>
+    views.reduce((total, view) => total + pick(view), 0)
+  const answers = sum((view) => view.answers)
+  const stateIfUp = views.some(({ successes }) => successes > 0) ? 'well' : 'unused'
+  const stateIfDown = failure === 'looping' ? 'looping' : 'silent'
+  return {
+    server,
+    state: failure === undefined ? stateIfUp : stateIfDown,
+    failure,
     // Average the workers' latencies, weighted by the number of responses that each received.
-    tookMs: answers === 0 ? null : sum((state) => state.answers * (state.tookMs ?? 0)) / answers,
+    tookMs:
+      answers === 0 ? null : sum((view) => view.answers * (view.measuredRttMs ?? 0)) / answers,
     answers,
-    errors,
-    silences: timeouts,
+    errors: sum((view) => view.errors),
+    silences: sum((view) => view.timeouts),
   }
-}
-
-function stateOf(
-  perWorker: readonly UpstreamState[],
-  answers: number,
-  failures: number,
-): ForwardingResponse['servers'][number]['state'] {
-  if (perWorker.some(({ isLooping }) => isLooping)) return 'looping'
-  if (answers === 0) return failures === 0 ? 'unused' : 'silent'
-  return perWorker.some(({ isDown }) => isDown) ? 'silent' : 'well'
 }

@@ -5,6 +5,7 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { number } from '../../i18n.ts'
+import { FlushCache } from './flush-cache.tsx'
 import { forwardingTexts } from './texts.tsx'
 
 /** Poll interval for the state of the upstream servers. */
@@ -36,13 +37,15 @@ export function ForwardingPanel() {
           )
         }
       </QueryResult>
+      {(query.value?.servers.length ?? 0) > 0 && <FlushCache />}
     </Panel>
   )
 }
 
 type ServerProps = ForwardingResponse['servers'][number] & { readonly suffixes: readonly string[] }
 
-function Server({ server, state, tookMs, answers, errors, silences, suffixes }: ServerProps) {
+function Server(props: ServerProps) {
+  const { server, state, failure, tookMs, answers, errors, silences, suffixes } = props
   const texts = forwardingTexts()
   const failed = errors + silences
   return (
@@ -55,9 +58,13 @@ function Server({ server, state, tookMs, answers, errors, silences, suffixes }: 
         <StatusBadge
           icon={ICONS[state]}
           variant={state === 'unused' ? '' : undefined}
-          text={texts.states[state]}
+          text={texts.states[failure ?? state]}
         />
-        {failed > 0 && <small class="quiet under">{texts.failed(failed, failed + answers)}</small>}
+        {failed > 0 && (
+          <small class="quiet under">
+            {texts.failed(failed, Math.max(failed, answers + silences))}
+          </small>
+        )}
       </td>
       <td class="num">{tookMs !== null && `${number(tookMs, 1)} ms`}</td>
     </tr>

@@ -259,10 +259,18 @@ export const forwardingTexts = defineTexts(
     failed: (failed: number, all: number) => `${number(failed)} of ${number(all)} failed`,
     states: {
       well: 'Responding',
-      unused: 'Not queried yet',
+      unused: 'No answer yet',
       silent: 'Not responding',
+      unreachable: 'Unreachable',
+      refusing: 'Refusing queries',
       looping: 'Forwarding loop',
     },
+    flush: 'Flush cache',
+    flushName: 'Domain (empty for all names)',
+    flushNote: 'All members drop the domain and the names below it, including stale answers.',
+    flushed: (count: number) => `Cache flushed. Dropped answers: ${number(count)}`,
+    missed: (members: readonly string[]) =>
+      `The flush missed ${members.join(', ')}. Repeat it when every member is reachable.`,
   },
   {
     title: 'DNS 转发',
@@ -272,9 +280,16 @@ export const forwardingTexts = defineTexts(
     failed: (failed, all) => `${number(all)} 次中失败 ${number(failed)} 次`,
     states: {
       well: '正常',
-      unused: '尚未查询',
+      unused: '尚无应答',
       silent: '无响应',
+      unreachable: '无法连接',
+      refusing: '拒绝查询',
       looping: '转发环路',
     },
+    flush: '清除缓存',
+    flushName: '域名（留空则清除全部）',
+    flushNote: '所有节点都会清除该域名及其子域名的缓存，包括过期的结果。',
+    flushed: (count) => `已清除 ${number(count)} 条缓存`,
+    missed: (members) => `节点 ${members.join('、')} 未清除。请在所有节点可达后重试。`,
   },
 )

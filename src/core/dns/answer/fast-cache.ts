@@ -28,6 +28,7 @@ export interface FastCacheSource {
   findCached(query: FastQuery): CachedAnswer | undefined
   /** Records a cache hit. Called when the cached answer is served. */
   recordHit(cached: CachedAnswer): void
+  reportBug(error: unknown): void
 }
 
 /**
@@ -52,6 +53,15 @@ export class FastCacheAnswer {
    * which case the general `Responder` must answer.
    */
   write(packet: DataView, base: number, query: FastQuery): number {
+    try {
+      return this.#write(packet, base, query)
+    } catch (error) {
+      this.#cache.reportBug(error)
+      return 0
+    }
+  }
+
+  #write(packet: DataView, base: number, query: FastQuery): number {
     const cached = this.#cache.findCached(query)
     if (cached === undefined) return 0
     const { entry } = cached

@@ -55,7 +55,13 @@ export interface FastPathDeps {
   readonly memory: TableMemory
   readonly settings: Pick<
     ResponderSettings,
-    'udpSize' | 'localNets' | 'localities' | 'nameAliases' | 'audiences' | 'emptyAnswers'
+    | 'udpSize'
+    | 'localNets'
+    | 'localities'
+    | 'nameAliases'
+    | 'audiences'
+    | 'emptyAnswers'
+    | 'forwardedDomains'
   >
   readonly rng: Rng
   /** The sender of the current query. The caller must update this object before each query. */
@@ -91,6 +97,7 @@ export class FastPath {
   readonly #udpSize: number
   readonly #cache: FastCacheSource | undefined
   readonly #cacheAnswer: FastCacheAnswer | undefined
+  readonly #forwardedDomains: ResponderSettings['forwardedDomains']
   readonly #views: ViewMatcher | undefined
   readonly #emptyAnswers: EmptyAnswers | undefined
 
@@ -111,6 +118,7 @@ export class FastPath {
     this.#variant = new FastVariant(memory, settings.nameAliases)
     this.#udpSize = settings.udpSize
     this.#cache = cache
+    this.#forwardedDomains = settings.forwardedDomains
     this.#emptyAnswers = settings.emptyAnswers
     const { audiences: views = [] } = settings
     // Queries with an ECS option take the full path.
@@ -158,10 +166,15 @@ export class FastPath {
     if ((flags & FULL_PATH_NAME) !== 0 || !this.#isComplete(flags)) return 0
     const isNode = table.getInt32(block + BLOCK.KIND, true) === BLOCK_KIND.NODE
     if (!isNode) return this.#services.write(packet, base, query, block)
-    // An empty non-terminal may have records in one of the client's views.
-    const isEmpty = this.#views !== undefined && this.#isEmptyNonTerminal(block)
-    if (isEmpty && (this.#views?.find().length ?? 0) > 0) return 0
+    if (this.#isEmptyNonTerminal(block)) {
+      // The name may have records in one of the client's views, or upstream.
+      if ((this.#views?.find().length ?? 0) > 0 || this.#mayBeForwarded(query)) return 0
+    }
     return this.#node.write(packet, base, query, block)
+  }
+
+  #mayBeForwarded({ key, nameLength }: FastQuery): boolean {
+    return (this.#forwardedDomains?.match(key, nameLength) ?? 0) > 0
   }
 
   #isEmptyNonTerminal(node: number): boolean {
@@ -196,7 +209,7 @@ export class FastPath {
       const block = this.#findInViews(views, query)
       return block === 0 ? 0 : this.#write(packet, base, query, block)
     }
-    if (query.key[1] === UNDERSCORE) return 0
+    if (query.key[1] === UNDERSCORE || this.#mayBeForwarded(query)) return 0
     const flags = this.#table.getInt32(encloser + BLOCK.FLAGS, true)
     if ((flags & FULL_PATH_ENCLOSER) !== 0 || !this.#isComplete(flags)) return 0
     this.summary.rcode = RCODE.NXDOMAIN

@@ -213,6 +213,21 @@ export class NameLookup {
     if (cut !== 0) this.#setResult(LOOKUP_RESULT.DELEGATED, cut)
   }
 
+  /**
+   * Changes the result to NOT_LOCAL if a forwarding rule takes the last name from its local zone.
+   * `length` is the length of that name, and `domainLength` that of the rule's domain.
+   */
+  cedeToRule(length: number, domainLength: number): void {
+    const { result, apex, block } = this
+    if (apex === 0 || this.#hasData || this.hasFlag(block, BLOCK_FLAG.UNREADY)) return
+    const depth = domainLength - this.#table.getInt32(apex + NODE.NAME_LENGTH, true)
+    // A zone file is complete, but a generated reverse zone knows only the instances.
+    if (depth < 0 || (depth === 0 && !this.hasFlag(apex, BLOCK_FLAG.DYNAMIC))) return
+    const isSynthesized = result === LOOKUP_RESULT.WILDCARD || result === LOOKUP_RESULT.DNAME
+    if (isSynthesized && length - this.encloserAt >= domainLength) return
+    this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
+  }
+
   isSameZone(a: number, b: number): boolean {
     const zone = this.#table.getInt32(a + BLOCK.ZONE, true)
     return zone === this.#table.getInt32(b + BLOCK.ZONE, true)

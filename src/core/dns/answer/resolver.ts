@@ -1,4 +1,5 @@
 import { EDE, RCODE, TYPE } from '../protocol.ts'
+import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
 import { BLOCK_FLAG, rolesUntilOffset } from '../table/layout.ts'
 import { AdditionalWriter } from './additional.ts'
@@ -15,6 +16,7 @@ export const HOPS_MAX = 16
 /** Offset of RDATA within a record whose owner name is a 2-byte compression pointer. */
 const RDATA_OFFSET = 12
 const QNAME = 12
+const RD = 0x0100
 /** Offset of the TTL field within a record in the table. */
 const TTL_OFFSET = 6
 const RDLENGTH_OFFSET = 10
@@ -32,6 +34,7 @@ export interface ResolverDeps {
   readonly services: ServiceAnswer
   /** Source of answers for names outside the local zones. If undefined, such names are refused. */
   readonly forwarded: ForwardedNames | undefined
+  readonly forwardedDomains: ForwardedDomains | undefined
   /** True to end a chain at the CNAME of a service instead of resolving its target. */
   readonly stopsAtServices: boolean
   readonly monotonicNow: (() => number) | undefined
@@ -60,6 +63,7 @@ export class Resolver {
   readonly #denial: DenialWriter
   readonly #additional: AdditionalWriter
   readonly #forwarded: ForwardedNames | undefined
+  readonly #forwardedDomains: ForwardedDomains | undefined
   readonly #stopsAtServices: boolean
   readonly #monotonicNow: (() => number) | undefined
   /** Message offsets of the names in the CNAME chain. */
@@ -90,6 +94,7 @@ export class Resolver {
     this.#denial = new DenialWriter(deps.table, deps.message, deps.lookup, deps.nodes)
     this.#additional = new AdditionalWriter(deps.message, deps.lookup, deps.nodes)
     this.#forwarded = deps.forwarded
+    this.#forwardedDomains = deps.forwardedDomains
     this.#stopsAtServices = deps.stopsAtServices
     this.#monotonicNow = deps.monotonicNow
   }
@@ -138,8 +143,9 @@ export class Resolver {
     for (let hop = 0; ; hop++) {
       this.#owners[hop] = owner
       if (query.type === TYPE.DS) this.#lookup.toParentSide(query.key, length)
+      this.#applyForwardingRule(query, length)
       const isForwarded =
-        this.#forwarded !== undefined && this.#lookup.result === LOOKUP_RESULT.NOT_LOCAL
+        this.#forwarded?.isEnabled === true && this.#lookup.result === LOOKUP_RESULT.NOT_LOCAL
       hasForwarded ||= isForwarded
       const target = isForwarded
         ? this.#resolveForwarded(query, owner, length, hop)
@@ -153,6 +159,15 @@ export class Resolver {
       owner = target
       length = this.#lookUpTarget(query, target)
     }
+  }
+
+  /** Applies a rule for a domain inside a local zone. Only recursive queries are affected. */
+  #applyForwardingRule({ key, flags, type }: DnsQuery, length: number): void {
+    const domainLength = this.#forwardedDomains?.match(key, length) ?? 0
+    if (domainLength === 0 || (flags & RD) === 0 || this.#forwarded?.isAllowed === false) return
+    const { result, cutAt } = this.#lookup
+    const isParentSide = type === TYPE.DS && result === LOOKUP_RESULT.DELEGATED && cutAt === 0
+    if (!isParentSide) this.#lookup.cedeToRule(length, domainLength)
   }
 
   /** Returns true if `target` is already in the CNAME chain, which would loop forever. */
@@ -206,6 +221,18 @@ export class Resolver {
    * response is still pending. Returns the message offset of the next name in the chain, or 0.
    */
   #resolveForwarded(query: DnsQuery, owner: number, length: number, hop: number): number {
+    const { at } = this.#message
+    try {
+      return this.#writeForwarded(query, owner, length, hop)
+    } catch (error) {
+      this.#forwarded?.reportBug(error)
+      this.#message.at = at
+      this.rcode = RCODE.SERVFAIL
+      return 0
+    }
+  }
+
+  #writeForwarded(query: DnsQuery, owner: number, length: number, hop: number): number {
     const forwarded = this.#forwarded
     if (forwarded === undefined) return 0
     const status = forwarded.lookUp(query, length)

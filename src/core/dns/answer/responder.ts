@@ -6,6 +6,7 @@ import { latin1 } from '../name.ts'
 import { CLASS, EDE, OPCODE, RCODE, TYPE } from '../protocol.ts'
 import type { EmptyAnswers } from '../table/empty-answers.ts'
 import type { TableMemory } from '../table/memory.ts'
+import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import type { ForwardedNames } from '../forward/forwarded-names.ts'
 import { writeServfailReason } from '../why/servfail-reason.ts'
 import { mayTransfer, type TransferAccess } from '../transfer/access.ts'
@@ -34,6 +35,7 @@ export interface ResponderSettings extends SelectionSettings {
   /** Idle timeout of connections, in units of 100 ms (RFC 7828). */
   readonly tcpKeepalive: number
   readonly nameAliases: NameAliases
+  readonly forwardedDomains?: ForwardedDomains
   /**
    * Split-horizon views that restrict namespaces to certain client networks. Must be the same views
    * that were used to build the zone table.
@@ -169,6 +171,7 @@ export class Responder {
       nodes,
       services,
       forwarded,
+      forwardedDomains: settings.forwardedDomains,
       stopsAtServices,
       monotonicNow: settings.monotonicNow,
     })

@@ -13,8 +13,11 @@ export interface ForwardedAnswer extends ForwardingDetails {
   readonly message: Uint8Array
   /** The response's `EDE` code. */
   readonly ede: number
+  /** True if all servers of the route forward back to this server. */
+  readonly isLooping: boolean
 }
 
+const LOOP_HINT = 'the upstream servers forward queries back to this server, so none is used'
 const HINTS_BY_EDE = new Map([
   ...SERVFAIL_HINTS,
   [EDE.PROHIBITED, 'forwarding is not allowed for this client (dns.recursion_allow)'],
@@ -25,14 +28,16 @@ const HINTS_BY_EDE = new Map([
  */
 export function withForwardedAnswer(
   explanation: Explanation,
-  { message, ede, ...forwarded }: ForwardedAnswer,
+  { message, ede, isLooping, ...forwarded }: ForwardedAnswer,
 ): Explanation {
   const answers = readAnswerRecords(message)
   const { hint } = explanation
   // A name in a zone of `dns.forward_zones` is not a misspelled service name.
   const suggestion = (forwarded.suffix ?? '.') === '.' ? explanation.suggestion : undefined
   const isFound = answers.length > 0
-  const cause = HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded)
+  const cause = isLooping
+    ? LOOP_HINT
+    : (HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded))
   return {
     ...explanation,
     rcode: rcodeName(parseDnsResponse(message)?.rcode ?? 0),

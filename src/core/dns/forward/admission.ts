@@ -1,76 +1,86 @@
 export interface ForwardLimits {
-  /** Maximum number of concurrent upstream queries. `perClientMax` limits one client's share. */
+  /** Maximum number of concurrent lookups. `perClientMax` limits one client's share. */
   readonly inFlightMax: number
   readonly perClientMax: number
-  /** Maximum number of queries that wait for a free slot. */
-  readonly queueMax: number
 }
 
+export interface LookupOwner {
+  readonly client: string
+  /** Identifies the names that are likely to fail together. */
+  readonly domain: string
+}
+
+/** Only this many of the oldest lookups are compared, to bound the work for one query. */
+const CANDIDATES_MAX = 64
+
 /**
- * Limits concurrent upstream queries, in total and per client. Excess queries wait in a bounded
- * queue. A client that only waits for an identical query already in flight does not count against
- * the limits.
+ * Limits concurrent upstream lookups, in total and per client. There is no queue, because healthy
+ * names would wait in it behind dead ones. At a limit, a new lookup displaces an old one.
  */
-export class ForwardAdmission<T> {
+export class ForwardAdmission<T extends LookupOwner> {
   readonly #limits: ForwardLimits
-  readonly #perClient = new Map<string, number>()
-  readonly #queue: { readonly client: string; readonly task: T }[] = []
-  #inFlight = 0
+  readonly #isOverdue: (lookup: T) => boolean
+  /** The running lookups, oldest first. */
+  readonly #all = new Set<T>()
+  readonly #byClient = new Map<string, Set<T>>()
+  readonly #byDomain = new Map<string, Set<T>>()
 
-  constructor(limits: ForwardLimits) {
+  constructor(limits: ForwardLimits, isOverdue: (lookup: T) => boolean) {
     this.#limits = limits
+    this.#isOverdue = isOverdue
   }
 
-  get inFlight(): number {
-    return this.#inFlight
-  }
-
-  get queued(): number {
-    return this.#queue.length
-  }
-
-  /** Returns true if a task for this client would start immediately. */
   hasCapacity(client: string): boolean {
-    const { inFlightMax, perClientMax } = this.#limits
-    return this.#inFlight < inFlightMax && (this.#perClient.get(client) ?? 0) < perClientMax
+    return this.#fullSetOf(client) === undefined
   }
 
   /**
-   * Requests permission to start an upstream query. Returns `go` if `task` may start now, `queued`
-   * if a later `release` will return `task`, or `full` if the queue is full.
+   * Returns the lookup that must end to make room for `newcomer`. Prefers an overdue lookup, then
+   * the busiest domain and client. Returns undefined if `newcomer` must be rejected instead: if
+   * equal lookups displaced each other before their responses were due, none would finish.
    */
-  acquire(client: string, task: T): 'go' | 'queued' | 'full' {
-    if (this.hasCapacity(client)) {
-      this.#begin(client)
-      return 'go'
+  chooseDisplaced(newcomer: LookupOwner): T | undefined {
+    const full = this.#fullSetOf(newcomer.client)
+    const oldest = full?.values().take(CANDIDATES_MAX).toArray() ?? []
+    const overdue = oldest.filter(this.#isOverdue)
+    let chosen: T | undefined
+    // Once admitted, the newcomer would add one to its client and one to its domain.
+    let highest = overdue.length > 0 ? 0 : this.#loadOf(newcomer) + 2
+    for (const lookup of overdue.length > 0 ? overdue : oldest) {
+      const load = this.#loadOf(lookup)
+      if (load <= highest) continue
+      chosen = lookup
+      highest = load
     }
-    if (this.#queue.length >= this.#limits.queueMax) return 'full'
-    this.#queue.push({ client, task })
-    return 'queued'
+    return chosen
   }
 
-  /** Frees a client's slot. Returns the queued task that should start next, if any. */
-  release(client: string): T | undefined {
-    this.#inFlight--
-    const remaining = (this.#perClient.get(client) ?? 1) - 1
-    if (remaining > 0) this.#perClient.set(client, remaining)
-    else this.#perClient.delete(client)
-    const at = this.#queue.findIndex((waiting) => this.hasCapacity(waiting.client))
-    if (at < 0) return undefined
-    const [next] = this.#queue.splice(at, 1)
-    if (next === undefined) return undefined
-    this.#begin(next.client)
-    return next.task
+  add(lookup: T): void {
+    this.#all.add(lookup)
+    this.#byClient.getOrInsertComputed(lookup.client, () => new Set()).add(lookup)
+    this.#byDomain.getOrInsertComputed(lookup.domain, () => new Set()).add(lookup)
   }
 
-  /** Removes a task from the queue. */
-  cancel(task: T): void {
-    const at = this.#queue.findIndex((waiting) => waiting.task === task)
-    if (at >= 0) this.#queue.splice(at, 1)
+  delete(lookup: T): void {
+    this.#all.delete(lookup)
+    deleteFromGroup(this.#byClient, lookup.client, lookup)
+    deleteFromGroup(this.#byDomain, lookup.domain, lookup)
   }
 
-  #begin(client: string): void {
-    this.#inFlight++
-    this.#perClient.set(client, (this.#perClient.get(client) ?? 0) + 1)
+  /** Returns the lookups that fill a limit of the client, or undefined if there is room. */
+  #fullSetOf(client: string): ReadonlySet<T> | undefined {
+    const own = this.#byClient.get(client)
+    if (own !== undefined && own.size >= this.#limits.perClientMax) return own
+    return this.#all.size >= this.#limits.inFlightMax ? this.#all : undefined
   }
+
+  #loadOf({ client, domain }: LookupOwner): number {
+    return (this.#byClient.get(client)?.size ?? 0) + (this.#byDomain.get(domain)?.size ?? 0)
+  }
+}
+
+function deleteFromGroup<T>(groups: Map<string, Set<T>>, key: string, item: T): void {
+  const group = groups.get(key)
+  group?.delete(item)
+  if (group?.size === 0) groups.delete(key)
 }

@@ -1,10 +1,11 @@
 import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/message-writer.ts'
+import { nameKey } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 import type { AnswerRecord } from './parse-response.ts'
 import type { UpstreamAddress } from './upstream.ts'
 
 /** Maximum number of CNAMEs accepted from one upstream response. */
-export const CNAME_LINKS_MAX = 8
+export const CNAME_LINKS_MAX = 16
 /**
  * Special value for a record's owner in `CacheEntry.index`. It means that the owner name is stored
  * in full in `body`, because it is not part of the CNAME chain.
@@ -51,6 +52,10 @@ export interface CacheEntry {
   readonly wireBytes: number
   /** The upstream that sent the answer. Absent for locally generated answers. */
   readonly upstream?: UpstreamAddress
+  /** True if the upstream answered in place of a preferred server. */
+  readonly isFallback?: boolean
+  /** True if the upstream said that the last name of the chain has no such records. */
+  readonly isDenial?: boolean
 }
 
 export type EntryAttributes = Pick<CacheEntry, 'rcode' | 'isAuthentic' | 'isUnfinished' | 'ttl'>
@@ -142,6 +147,18 @@ function writePart(body: Uint8Array, view: DataView, start: number, part: Linked
   view.setUint16(at + 8, record.data.length)
   body.set(record.data, at + 10)
   return at + 10 + record.data.length
+}
+
+/** Returns the `nameKey` of each CNAME target in an entry. */
+export function listCnameTargets({ body, index, answers }: CacheEntry): readonly string[] {
+  const targets: string[] = []
+  for (let i = 0; i < answers; i++) {
+    const at = index[i * INDEX_FIELDS] ?? 0
+    if (body.getUint16(at) !== TYPE.CNAME) continue
+    const length = body.getUint16(at + 8)
+    targets.push(nameKey(new Uint8Array(body.buffer, body.byteOffset + at + 10, length)))
+  }
+  return targets
 }
 
 /** Empty placeholder that replaces an evicted entry. */

@@ -1,6 +1,6 @@
 import { RCODE } from '../protocol.ts'
-import { NO_ENTRY, type CacheEntry } from './cache-entry.ts'
-import { nxdomainKey, questionKey, type ForwardQuestion } from './question.ts'
+import { listCnameTargets, NO_ENTRY, type CacheEntry } from './cache-entry.ts'
+import { nameInKey, nxdomainKey, questionKey, type ForwardQuestion } from './question.ts'
 
 /** Memory overhead of a cache entry's objects and map slot, measured and rounded up. */
 const OVERHEAD_BYTES = 400
@@ -17,6 +17,9 @@ const PREFETCH_SHARE = 0.1
  */
 const LRU_REFRESH_MS = 10_000
 
+/** Tests a name, given as its `nameKey`. */
+export type NameFilter = (name: string) => boolean
+
 export interface CacheSettings {
   readonly bytesMax: number
   /** How long after expiry an entry may still be served stale. 0 disables stale answers. */
@@ -29,7 +32,7 @@ export class CachedAnswer {
   /** The cache key, or an empty string after eviction. */
   key: string
   readonly storedAt: number
-  readonly expiresAt: number
+  expiresAt: number
   hits = 0
   /** Time until which the stale answer is served without querying upstream. */
   staleUntil = 0
@@ -155,6 +158,27 @@ export class ForwardCache {
     cached.isRefreshing = false
     cached.staleUntil = now + RECHECK_MS
     return true
+  }
+
+  /** Drops the answers that involve a matching name, and returns their number. */
+  flush(matches: NameFilter): number {
+    const before = this.size
+    for (const { key } of this.#involving(matches)) this.#drop(key)
+    return before - this.size
+  }
+
+  /** Ends the TTL of the answers that involve a matching name. They can still be served stale. */
+  expire(matches: NameFilter, now: number): void {
+    for (const cached of this.#involving(matches)) {
+      cached.expiresAt = Math.min(cached.expiresAt, now)
+      cached.staleUntil = 0
+    }
+  }
+
+  #involving(matches: NameFilter): Iterable<CachedAnswer> {
+    return this.#entries
+      .values()
+      .filter(({ key, entry }) => matches(nameInKey(key)) || listCnameTargets(entry).some(matches))
   }
 
   #getAndTouch(key: string, now: number): CachedAnswer | undefined {

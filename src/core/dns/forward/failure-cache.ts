@@ -37,6 +37,10 @@ export class FailureCache {
     evictOldest(this.#failed, FAILURES_MAX)
   }
 
+  clear(): void {
+    this.#failed.clear()
+  }
+
   delete(question: ForwardQuestion): void {
     this.#failed.delete(questionKey(question))
   }

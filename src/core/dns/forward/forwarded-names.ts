@@ -65,6 +65,8 @@ export interface ForwardedNamesDeps {
   readonly probe: LoopProbe
   readonly reserved: SpecialUseSettings
   readonly count: (scalar: Scalar) => void
+  /** Reports an unexpected exception, which has cost one query. */
+  readonly onBug: (error: unknown) => void
 }
 
 /**
@@ -75,6 +77,8 @@ export interface ForwardedNamesDeps {
  */
 export class ForwardedNames {
   routes: ForwardRoutes
+  /** False while the settings name no upstream server. */
+  isEnabled = true
   /** Current time in ms, on the cache's clock. */
   now = 0
   /** Whether the current client may use recursion (RFC 5358). */
@@ -164,6 +168,11 @@ export class ForwardedNames {
     const tag = questionTag(type, wantsDnssec, (idAndFlags & CD) !== 0)
     const cached = this.#deps.hotCache.find(hash, tag, keyView, nameLength)
     return cached?.isFastServable(this.now) === true ? cached : undefined
+  }
+
+  reportBug(error: unknown): void {
+    this.begin()
+    this.#deps.onBug(error)
   }
 
   /** Records a hit on a fresh cache entry. */

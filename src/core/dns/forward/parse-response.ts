@@ -17,6 +17,7 @@ export interface AnswerRecord {
 export interface UpstreamResponse {
   /** The extended response code, including the upper bits from the OPT record. */
   readonly rcode: number
+  readonly isAuthoritative: boolean
   readonly isTruncated: boolean
   readonly isAuthentic: boolean
   readonly hasOpt: boolean
@@ -25,6 +26,7 @@ export interface UpstreamResponse {
 }
 
 const HEADER_BYTES = 12
+const AA = 0x0400
 const TC = 0x0200
 const AD = 0x0020
 /** The top bit of a 32-bit TTL. A TTL with this bit set must be treated as 0 (RFC 2181 §8). */
@@ -37,7 +39,10 @@ const RECORDS_MAX = 4_096
 /** Maximum number of compression pointers followed per name, to bound the parsing work. */
 const JUMPS_MAX = 16
 
-/** Parses a DNS response. Returns undefined if any part of it is malformed. */
+/**
+ * Parses a DNS response. Returns undefined if any part of it is malformed. Ignores bytes after the
+ * last record, which some NAT devices append.
+ */
 export function parseDnsResponse(bytes: Uint8Array): UpstreamResponse | undefined {
   if (bytes.length < HEADER_BYTES) return undefined
   return new ResponseParser(bytes).read()
@@ -68,10 +73,11 @@ class ResponseParser {
     const answers = this.#readRecords(counts[0] ?? 0)
     const authorities = answers && this.#readRecords(counts[1] ?? 0)
     const additionals = authorities && this.#readRecords(counts[2] ?? 0)
-    if (additionals === undefined || this.#at !== this.#bytes.length) return undefined
+    if (additionals === undefined || this.#at > this.#bytes.length) return undefined
     const flags = this.#view.getUint16(2)
     return {
       rcode: (flags & 15) | (this.#extendedRcode << 4),
+      isAuthoritative: (flags & AA) !== 0,
       isTruncated: (flags & TC) !== 0,
       isAuthentic: (flags & AD) !== 0,
       hasOpt: this.#hasOpt,

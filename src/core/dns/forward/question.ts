@@ -35,6 +35,11 @@ function buildKey(name: Uint8Array, type: number, bits: number): string {
   return latin1(name) + String.fromCharCode(type, bits)
 }
 
+/** Returns the `nameKey` of the name in a cache key. */
+export function nameInKey(key: string): string {
+  return key.slice(0, -2)
+}
+
 function bitsOf(isDnssec: boolean, isCheckingDisabled: boolean): number {
   return (isDnssec ? DO_BIT : 0) | (isCheckingDisabled ? CD_BIT : 0)
 }

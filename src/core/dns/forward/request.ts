@@ -89,6 +89,16 @@ function randomizeCase(name: Uint8Array, rng: Rng): void {
   }
 }
 
+/**
+ * Returns a copy of a matching response with the question in lower case. Compressed names point
+ * into the question, and would otherwise show its random case to clients.
+ */
+export function restoreCase(response: Uint8Array, { name }: ForwardQuestion): Uint8Array {
+  const copy = new Uint8Array(response)
+  copy.set(name, HEADER_BYTES)
+  return copy
+}
+
 /** How a received packet matches an upstream request. */
 export const RESPONSE_MATCH = {
   /** The packet is not a response to the request and is ignored. */
@@ -99,7 +109,7 @@ export const RESPONSE_MATCH = {
    * preserve case or the packet is forged.
    */
   OTHER_CASE: 2,
-  /** FORMERR or NOTIMP without a question section, as sent by old servers. */
+  /** An error without a question section, as sent by old servers and by Unbound's access list. */
   HEADER_ONLY_ERROR: 3,
 } as const
 
@@ -115,7 +125,7 @@ export function matchResponse({ packet, questionEnd }: UpstreamRequest, bytes: U
   const questions = ((bytes[4] ?? 0) << 8) | (bytes[5] ?? 0)
   if (questions === 0) {
     const rcode = flags & 15
-    const isError = rcode === RCODE.FORMERR || rcode === RCODE.NOTIMP
+    const isError = rcode !== RCODE.NOERROR && rcode !== RCODE.NXDOMAIN
     return isError ? RESPONSE_MATCH.HEADER_ONLY_ERROR : RESPONSE_MATCH.MISMATCH
   }
   if (questions !== 1 || bytes.length < questionEnd) return RESPONSE_MATCH.MISMATCH

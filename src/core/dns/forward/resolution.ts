@@ -1,5 +1,6 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { EDE, RCODE } from '../protocol.ts'
+import { AttemptSchedule } from './attempt-schedule.ts'
 import type { CacheEntry } from './cache-entry.ts'
 import type { ForwardQuestion } from './question.ts'
 import { parseDnsResponse, rejectsEdns, type UpstreamResponse } from './parse-response.ts'
@@ -9,6 +10,7 @@ import {
   NO_EDNS_UDP_BYTES,
   UPSTREAM_UDP_BYTES,
   buildUpstreamRequest,
+  restoreCase,
   type UpstreamRequest,
 } from './request.ts'
 import type { ForwardRoute } from './routes.ts'
@@ -21,10 +23,10 @@ import { orderUpstreams, type Upstream } from './upstream.ts'
  */
 export const RESOLUTION_TIMEOUT_MS = 4_500
 /**
- * Maximum number of attempts for one question, across all upstreams. If there are more upstreams
- * than this, each gets one attempt. Retries over TCP or without EDNS do not count.
+ * Upper limit for the TTLs of a fallback's answer, in seconds. The preferred server may give
+ * another answer when it is back. A fallback's denial gets a TTL of 0.
  */
-const TRIES_MAX = 4
+const FALLBACK_TTL_MAX = 30
 /**
  * After this many received packets that are not a valid response, the query is retried over TCP.
  */
@@ -67,6 +69,10 @@ export interface ResolutionDeps {
   readonly settings: ResolutionSettings
   /** Source of unpredictable random numbers. */
   readonly rng: Rng
+  /** True for a probe, which also asks a looping upstream. */
+  readonly isProbe?: boolean
+  /** Called when an attempt times out or fails. */
+  readonly onMiss?: ((upstream: Upstream) => void) | undefined
 }
 
 interface Exchange {
@@ -91,33 +97,40 @@ export class Resolution {
   wakeAt: number
   /** Number of received packets that were not a valid response. */
   mismatches = 0
-  readonly #route: ForwardRoute
-  readonly #settings: ResolutionSettings
-  readonly #rng: Rng
-  readonly #order: readonly Upstream[]
+  /** True once an attempt has timed out. */
+  isOverdue = false
+  readonly #deps: ResolutionDeps
+  readonly #schedule: AttemptSchedule
+  /** The tier of the preferred upstreams. */
+  readonly #firstTier: number
   readonly #exchanges: Exchange[] = []
   readonly #deadline: number
   /** Upstreams that have been queried over TCP. Each upstream gets at most one TCP attempt. */
   readonly #overTcp = new Set<Upstream>()
   /** Upstreams that rejected this question with EDNS and are now queried without it. */
   readonly #withoutEdns = new Set<Upstream>()
-  /** Upstreams that failed this question and are not tried again. */
-  readonly #failed = new Set<Upstream>()
-  #tries = 0
+  /** A fallback's denial, which is used only if no preferred upstream answers. */
+  #denial: { readonly entry: CacheEntry; readonly tier: number } | undefined
   #ede: number = EDE.NO_REACHABLE_AUTHORITY
 
-  constructor({ question, route, settings, rng }: ResolutionDeps, now: number) {
+  constructor(deps: ResolutionDeps, now: number) {
+    const { question, route, rng, isProbe = false } = deps
+    const order = isProbe ? route.upstreams : orderUpstreams(route.upstreams, rng)
     this.question = question
-    this.#route = route
-    this.#settings = settings
-    this.#rng = rng
-    this.#order = orderUpstreams(route.upstreams, now, rng)
+    this.#deps = deps
+    this.#schedule = new AttemptSchedule(order)
+    this.#firstTier = order[0]?.tier ?? 0
     this.#deadline = now + RESOLUTION_TIMEOUT_MS
     this.wakeAt = this.#deadline
   }
 
   start(now: number): ResolutionAction {
     return this.#next(now)
+  }
+
+  /** Returns false if the caller can close the socket of an `OutgoingQuery`. */
+  isOpen(exchangeId: number): boolean {
+    return this.#exchanges[exchangeId]?.isOpen === true
   }
 
   /**
@@ -142,7 +155,7 @@ export class Resolution {
     const exchange = this.#exchanges[exchangeId]
     if (exchange === undefined || !exchange.isOpen) return WAIT
     this.#ede = EDE.NETWORK_ERROR
-    exchange.upstream.recordTimeout(now)
+    exchange.upstream.timeouts++
     return this.#abandon(exchange, now)
   }
 
@@ -151,28 +164,29 @@ export class Resolution {
     const last = this.#exchanges.at(-1)
     if (last !== undefined && last.isOpen && !last.isTimedOut) {
       last.isTimedOut = true
-      last.upstream.recordTimeout(now)
+      last.upstream.timeouts++
+      this.#deps.onMiss?.(last.upstream)
     }
-    if (now >= this.#deadline) return this.#fail()
+    this.isOverdue = true
     return this.#next(now)
   }
 
-  /**
-   * Sends the question to the next upstream. After all have been tried, starts again from the first
-   * with a longer timeout.
-   */
+  /** Makes the next attempt, or ends the resolution if none can change the outcome. */
   #next(now: number): ResolutionAction {
-    const count = this.#order.length
-    const triesMax = count === 0 ? 0 : Math.max(TRIES_MAX, count)
-    while (this.#tries < triesMax && now < this.#deadline) {
-      const upstream = this.#order[this.#tries % count]
-      const round = Math.floor(this.#tries / count)
-      this.#tries++
-      if (upstream === undefined || this.#failed.has(upstream)) continue
-      return this.#send(upstream, 'udp', now, upstream.timeoutMs(round))
+    const isDenied = this.#denial && !this.#schedule.awaitsTierBelow(this.#denial.tier)
+    if (isDenied === true || now >= this.#deadline) return this.#giveUp()
+    const attempt = this.#schedule.next(now)
+    if (attempt === undefined) {
+      this.wakeAt = this.#deadline
+      return this.#exchanges.some(({ isOpen }) => isOpen) ? WAIT : this.#giveUp()
     }
-    this.wakeAt = this.#deadline
-    return this.#exchanges.some(({ isOpen }) => isOpen) ? WAIT : this.#fail()
+    // Keep the first attempt open for a slow response. A retry replaces the previous retry, which
+    // bounds the sockets of a dead name.
+    const [, previousRetry] = this.#exchanges.filter(
+      ({ upstream, via, isOpen }) => upstream === attempt.upstream && via === 'udp' && isOpen,
+    )
+    if (previousRetry !== undefined) previousRetry.isOpen = false
+    return this.#send(attempt.upstream, 'udp', now, attempt.waitMs)
   }
 
   #send(
@@ -182,11 +196,11 @@ export class Resolution {
     waitMs: number,
   ): ResolutionAction {
     const options = {
-      randomizesCase: this.#settings.randomizesCase && upstream.preservesCase(now),
+      randomizesCase: this.#deps.settings.randomizesCase && upstream.preservesCase(now),
       hasEdns: upstream.hasEdns(now) && !this.#withoutEdns.has(upstream),
       wantsAuthentic: upstream.isTrusted,
     }
-    const request = buildUpstreamRequest(this.question, options, this.#rng)
+    const request = buildUpstreamRequest(this.question, options, this.#deps.rng)
     const exchange = this.#exchanges.length
     if (transport === 'tcp') this.#overTcp.add(upstream)
     this.#exchanges.push({
@@ -212,7 +226,7 @@ export class Resolution {
    * EDNS query stays open, because such an error is matched only by ID and port and may be forged.
    */
   #onHeaderOnlyError(exchange: Exchange, now: number): ResolutionAction {
-    if (!exchange.request.hasEdns) return this.#abandon(exchange, now)
+    if (!exchange.request.hasEdns) return this.#reject(exchange, now)
     return this.#withoutEdns.has(exchange.upstream)
       ? this.#discard(exchange, now)
       : this.#retryWithoutEdns(exchange, now)
@@ -238,7 +252,7 @@ export class Resolution {
   }
 
   #onResponse(exchange: Exchange, bytes: Uint8Array, now: number): ResolutionAction {
-    const answer = parseDnsResponse(bytes)
+    const answer = parseDnsResponse(restoreCase(bytes, this.question))
     const limit = exchange.request.hasEdns ? UPSTREAM_UDP_BYTES : NO_EDNS_UDP_BYTES
     // Treat a response above the advertised size as truncated. A truncated response may be
     // unparsable.
@@ -246,20 +260,39 @@ export class Resolution {
     if (exchange.via === 'udp' && isTruncated) {
       exchange.upstream.recordResponse(now - exchange.sentAt)
       exchange.isOpen = false
+      // Another attempt over UDP would be truncated too.
+      this.#schedule.exclude(exchange.upstream)
       const action = this.#retryOverTcp(exchange, now)
       return action === WAIT ? this.#next(now) : action
     }
     if (answer === undefined) return this.#discard(exchange, now)
     // A response that is truncated even over TCP cannot be completed by this upstream.
-    if (answer.isTruncated) return this.#abandon(exchange, now)
+    if (answer.isTruncated) return this.#reject(exchange, now)
     if (exchange.via === 'udp') exchange.upstream.recordResponse(now - exchange.sentAt)
     if (exchange.request.hasEdns && rejectsEdns(answer)) {
       exchange.isOpen = false
       return this.#retryWithoutEdns(exchange, now)
     }
     const entry = this.#scrub(answer, exchange.upstream)
-    if (entry === undefined) return this.#abandon(exchange, now)
+    if (entry === undefined) return this.#reject(exchange, now)
     this.#learnEdns(exchange, now)
+    return this.#onAnswer(exchange.upstream, entry, now)
+  }
+
+  #onAnswer(upstream: Upstream, entry: CacheEntry, now: number): ResolutionAction {
+    upstream.recordSuccess()
+    if (this.#deps.isProbe !== true) upstream.lastAnswered = this.question
+    if (entry.isFallback === true && entry.isDenial === true) {
+      if (upstream.tier < (this.#denial?.tier ?? Infinity))
+        this.#denial = { entry, tier: upstream.tier }
+      this.#schedule.exclude(upstream)
+      this.#closeAll(upstream)
+      return this.#next(now)
+    }
+    for (const earlier of this.#exchanges) {
+      if (earlier.upstream === upstream) break
+      if (earlier.upstream.tier === upstream.tier) earlier.upstream.demote()
+    }
     return { kind: 'done', outcome: { kind: 'answer', entry } }
   }
 
@@ -273,35 +306,45 @@ export class Resolution {
   }
 
   #scrub(answer: UpstreamResponse, upstream: Upstream): CacheEntry | undefined {
-    const isUsable = answer.rcode === RCODE.NOERROR || answer.rcode === RCODE.NXDOMAIN
-    const { ttlMax, negativeTtlMax } = this.#settings
-    const { isInBailiwick } = this.#route
-    const rules = { isTrusted: upstream.isTrusted, ttlMax, negativeTtlMax, isInBailiwick }
-    const entry = isUsable ? scrubResponse(answer, this.question, rules) : undefined
-    if (entry === undefined) upstream.errors++
-    return entry && { ...entry, upstream }
+    if (answer.rcode !== RCODE.NOERROR && answer.rcode !== RCODE.NXDOMAIN) return undefined
+    const { settings, route } = this.#deps
+    const isFallback = upstream.tier > this.#firstTier
+    const entry = scrubResponse(answer, this.question, {
+      isTrusted: upstream.isTrusted,
+      ttlMax: isFallback ? Math.min(settings.ttlMax, FALLBACK_TTL_MAX) : settings.ttlMax,
+      negativeTtlMax: isFallback ? 0 : settings.negativeTtlMax,
+      isInBailiwick: route.isInBailiwick,
+    })
+    return entry && { ...entry, upstream, isFallback }
+  }
+
+  /** Handles an unusable response. */
+  #reject(exchange: Exchange, now: number): ResolutionAction {
+    exchange.upstream.errors++
+    if (this.#withoutEdns.has(exchange.upstream)) this.#closeAll(exchange.upstream)
+    return this.#abandon(exchange, now)
   }
 
   #abandon(exchange: Exchange, now: number): ResolutionAction {
     exchange.isOpen = false
-    this.#failed.add(exchange.upstream)
-    if (this.#withoutEdns.has(exchange.upstream)) this.#closeAll(exchange.upstream)
+    this.#schedule.exclude(exchange.upstream)
+    this.#deps.onMiss?.(exchange.upstream)
     // The failure of an older attempt must not cut short a newer one that has not timed out.
     const last = this.#exchanges.at(-1)
     if (last !== undefined && last !== exchange && last.isOpen && !last.isTimedOut) return WAIT
     return this.#next(now)
   }
 
-  /**
-   * Stops waiting for any outstanding response from an upstream. Called when it has rejected the
-   * question both with and without EDNS.
-   */
+  /** Stops waiting for any outstanding response from an upstream. */
   #closeAll(upstream: Upstream): void {
     for (const exchange of this.#exchanges)
       if (exchange.upstream === upstream) exchange.isOpen = false
   }
 
-  #fail(): ResolutionAction {
-    return { kind: 'done', outcome: { kind: 'failure', ede: this.#ede } }
+  #giveUp(): ResolutionAction {
+    const entry = this.#denial?.entry
+    const outcome: ResolutionOutcome =
+      entry === undefined ? { kind: 'failure', ede: this.#ede } : { kind: 'answer', entry }
+    return { kind: 'done', outcome }
   }
 }

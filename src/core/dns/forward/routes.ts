@@ -1,5 +1,5 @@
 import { latin1, lowerName, nameKey } from '../name.ts'
-import type { Upstream } from './upstream.ts'
+import type { Upstream, UpstreamAddress } from './upstream.ts'
 
 /** The upstream servers that names below a suffix are forwarded to. */
 export interface ForwardRoute {
@@ -13,6 +13,13 @@ export interface ForwardRoute {
   readonly isInBailiwick: (name: Uint8Array) => boolean
 }
 
+/** A route as the settings and resolv.conf describe it. Structured-cloneable. */
+export interface RouteSettings {
+  /** A domain such as `corp.example.`, or `.` for the default route. */
+  readonly suffix: string
+  readonly servers: readonly (UpstreamAddress & Pick<Upstream, 'tier' | 'isTrusted'>)[]
+}
+
 export interface RouteRule {
   readonly suffix: Uint8Array
   readonly upstreams: readonly Upstream[]
@@ -21,8 +28,8 @@ export interface RouteRule {
 /** Predicates for names that are excluded from forwarding. */
 export interface ForwardExclusions {
   /**
-   * Returns true if the name is in a local zone. Such a name is never forwarded, even if a
-   * forwarding rule matches it, and upstream records for it are never accepted.
+   * Returns true if the name is in a local zone. An upstream's CNAME chain is cut at such a name,
+   * because local data takes precedence.
    */
   readonly isLocal: (name: Uint8Array) => boolean
   /** Returns true for a special-use name, which is answered locally unless a rule forwards it. */
@@ -38,34 +45,20 @@ export class ForwardRoutes {
   readonly #default: ForwardRoute | undefined
   readonly #exclusions: ForwardExclusions
 
-  constructor(
-    rules: readonly RouteRule[],
-    defaults: readonly Upstream[],
-    exclusions: ForwardExclusions,
-  ) {
+  constructor(rules: readonly RouteRule[], exclusions: ForwardExclusions) {
     this.#exclusions = exclusions
     for (const rule of rules) this.#bySuffix.set(nameKey(rule.suffix), this.#createRoute(rule))
-    const root = new Uint8Array(1)
-    this.#default =
-      this.#bySuffix.get('\0') ??
-      (defaults.length > 0 ? this.#createRoute({ suffix: root, upstreams: defaults }) : undefined)
+    this.#default = this.#bySuffix.get('\0')
   }
 
   get all(): readonly ForwardRoute[] {
-    const routes = new Set(this.#bySuffix.values())
-    if (this.#default !== undefined) routes.add(this.#default)
-    return [...routes]
+    return [...this.#bySuffix.values()]
   }
 
   /** Returns the conditional route for a lower-case name, or undefined if no rule matches. */
   findConditional(name: Uint8Array): ForwardRoute | undefined {
-    if (this.#bySuffix.size === 0) return undefined
-    const key = latin1(name)
-    for (let at = 0; (name[at] ?? 0) > 0; at += 1 + (name[at] ?? 0)) {
-      const route = this.#bySuffix.get(key.slice(at))
-      if (route !== undefined) return route
-    }
-    return undefined
+    const route = findBySuffix(this.#bySuffix, latin1(name))
+    return route === this.#default ? undefined : route
   }
 
   /** Returns the route for a lower-case, non-local name, or undefined if it is not forwarded. */
@@ -86,4 +79,13 @@ export class ForwardRoutes {
     }
     return route
   }
+}
+
+/** Returns the value for a name or its closest ancestor. All names are given as their `nameKey`. */
+export function findBySuffix<T>(bySuffix: ReadonlyMap<string, T>, name: string): T | undefined {
+  for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) {
+    const value = bySuffix.get(name.slice(at))
+    if (value !== undefined) return value
+  }
+  return undefined
 }

@@ -1,4 +1,4 @@
-import { isSubdomain, sameName } from '../name.ts'
+import { isSubdomain, lowerName, sameName } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import { soaMinimum } from '../records/wire.ts'
 import { EntryBuilder, CNAME_LINKS_MAX, type CacheEntry } from './cache-entry.ts'
@@ -26,7 +26,7 @@ export interface ScrubRules {
  * from the query name, the records at its end, and the SOA of a negative answer. If the query set
  * the DO bit, also keeps their signatures and denial proofs. Drops everything else, including the
  * additional section, to prevent cache poisoning (RFC 2181 §5.4.1). Returns undefined if the
- * response contradicts itself or its CNAME chain loops or is too long.
+ * response is a referral or contradicts itself, or if its CNAME chain loops or is too long.
  */
 export function scrubResponse(
   answer: UpstreamResponse,
@@ -91,7 +91,9 @@ class Scrubber {
 
   #addData(data: readonly AnswerRecord[]): void {
     const { type } = this.#question
-    const capped = data.map((record) => this.#capTtl(record))
+    const capped = data.map((record) =>
+      this.#capTtl(record.type === TYPE.CNAME ? this.#addDname(record) : record),
+    )
     const isAddress = type === TYPE.A || type === TYPE.AAAA
     if (isAddress) this.#builder.addAddresses(capped, this.#link)
     else for (const record of capped) this.#builder.addAnswer(record, this.#link, 0)
@@ -108,16 +110,18 @@ class Scrubber {
         sameName(record.owner, this.#name),
     )
     if (alias === undefined) return false
-    this.#addDname()
-    this.#builder.addAnswer(this.#capTtl(alias), this.#link, 0)
+    this.#builder.addAnswer(this.#capTtl(this.#addDname(alias)), this.#link, 0)
     this.#addSignatures(TYPE.CNAME)
     this.#name = alias.data
     this.#link++
     return true
   }
 
-  /** Adds the DNAME from which the next CNAME was synthesized, if any (RFC 6672 §3.1). */
-  #addDname(): void {
+  /**
+   * Adds the DNAME from which a CNAME was synthesized, if any (RFC 6672 §3.1). Returns the CNAME,
+   * without the random case that a synthesized target inherits from the query.
+   */
+  #addDname(alias: AnswerRecord): AnswerRecord {
     const dname = this.#answer.answers.find(
       (record) =>
         record.type === TYPE.DNAME &&
@@ -126,22 +130,26 @@ class Scrubber {
         isSubdomain(this.#name, record.owner) &&
         this.#rules.isInBailiwick(record.owner),
     )
-    if (dname === undefined) return
+    if (dname === undefined) return alias
     const skip = this.#name.length - dname.owner.length
     this.#builder.addAnswer(this.#capTtl(dname), this.#link, skip)
+    this.#addSignatures(TYPE.DNAME, skip)
+    return { ...alias, data: lowerName(alias.data) }
   }
 
-  #addSignatures(covered: number): void {
+  /** Adds the signatures of an RRset whose owner is the current name without `skip` octets. */
+  #addSignatures(covered: number, skip = 0): void {
     if (!this.#question.isDnssec || this.#question.type === TYPE.RRSIG) return
+    const owner = this.#name.subarray(skip)
     for (const record of this.#answer.answers) {
-      if (!isSignatureOf(record, covered) || !sameName(record.owner, this.#name)) continue
-      this.#builder.addAnswer(this.#capTtl(record), this.#link, 0)
+      if (!isSignatureOf(record, covered) || !sameName(record.owner, owner)) continue
+      this.#builder.addAnswer(this.#capTtl(record), this.#link, skip)
     }
   }
 
   /** Builds a negative entry, whose TTL comes from the SOA (RFC 2308 §5). */
   #endNegative(isAuthentic: boolean): CacheEntry | undefined {
-    const { rcode, authorities } = this.#answer
+    const { rcode, authorities, isAuthoritative } = this.#answer
     const soa = authorities.find(
       (record) =>
         record.type === TYPE.SOA &&
@@ -150,15 +158,22 @@ class Scrubber {
     )
     if (soa === undefined) {
       // The response ends in a CNAME, whose target must be resolved separately.
-      const isUnfinished = this.#link > 0 && rcode === RCODE.NOERROR
-      if (!isUnfinished) this.#ttl = Math.min(this.#ttl, NO_SOA_TTL)
-      return this.#build(rcode, isAuthentic, isUnfinished)
+      if (this.#link > 0 && rcode === RCODE.NOERROR) return this.#build(rcode, isAuthentic, true)
+      // NS records without an SOA make a referral, not a denial (RFC 2308 §2.2).
+      const hasServers = authorities.some(({ type }) => type === TYPE.NS)
+      if (rcode === RCODE.NOERROR && hasServers && !isAuthoritative) return undefined
+      return this.#buildDenial(isAuthentic, Math.min(NO_SOA_TTL, this.#rules.negativeTtlMax))
     }
     const ttl = Math.min(soa.ttl, soaMinimum(soa.data), this.#rules.negativeTtlMax)
-    this.#ttl = Math.min(this.#ttl, ttl)
     this.#builder.addAuthority({ ...soa, ttl }, this.#link, this.#name.length - soa.owner.length)
     this.#addProofs()
-    return this.#build(rcode, isAuthentic, false)
+    return this.#buildDenial(isAuthentic, ttl)
+  }
+
+  #buildDenial(isAuthentic: boolean, ttl: number): CacheEntry | undefined {
+    this.#ttl = Math.min(this.#ttl, ttl)
+    const entry = this.#build(this.#answer.rcode, isAuthentic, false)
+    return entry && { ...entry, isDenial: true }
   }
 
   /** Adds the authority records that a validating client needs: NSEC, NSEC3 and signatures. */

@@ -50,3 +50,8 @@ export function parseResolvConf(text: string): readonly UpstreamAddress[] {
     .filter((server) => server !== undefined)
   return servers.slice(0, NAMESERVERS_MAX)
 }
+
+/** Returns true if a resolv.conf file declares its name servers equivalent. */
+export function hasRotateOption(text: string): boolean {
+  return /^[ \t]*options[^\n#;]*[ \t]rotate\b/m.test(text)
+}

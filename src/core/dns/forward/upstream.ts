@@ -1,4 +1,6 @@
 import type { Rng } from '../../../kernel/rng.ts'
+import type { ForwardQuestion } from './question.ts'
+import type { UpstreamFailure } from './upstream-failure.ts'
 
 /** Round-trip time assumed for an upstream that has not responded yet. */
 const INITIAL_RTT_MS = 300
@@ -12,13 +14,6 @@ const RTT_MAX_MS = 1_500
 const TIMEOUT_MIN_MS = 150
 const TIMEOUT_MAX_MS = 1_500
 const TIMEOUT_FACTOR = 1.2
-/**
- * After this many consecutive timeouts, an upstream counts as down. It is then ranked behind the
- * other upstreams until a backoff period ends.
- */
-const DOWN_AFTER = 3
-const DOWN_MIN_MS = 1_000
-const DOWN_MAX_MS = 30_000
 /** How long case randomization stays off for an upstream that does not preserve case. */
 const CASE_RETEST_MS = 3_600_000
 /**
@@ -49,16 +44,25 @@ export interface UpstreamAddress {
 }
 
 /**
- * An upstream name server, with its observed latency, availability and capabilities. Times are in
- * ms on the caller's clock.
+ * An upstream name server of one route, with its observed latency, availability and capabilities.
+ * Times are in ms on the caller's clock.
  */
 export class Upstream {
   readonly address: string
   readonly port: number
   /** Whether to trust this server's AD bit. */
   readonly isTrusted: boolean
-  /** True if the upstream is this server itself or forwards back to it. */
-  isLooping = false
+  /** A server is a fallback for those with a lower tier. Within a tier, the fastest is used. */
+  tier = 0
+  /** Set by a failed probe. A usable response clears any failure except a loop. */
+  failure: UpstreamFailure | undefined
+  /** True if the server gave no usable response to the last query for the probe's own name. */
+  rejectsProbeName = false
+  /** The latest questions of clients that the server answered, and failed to answer. */
+  lastAnswered: ForwardQuestion | undefined
+  lastMissed: ForwardQuestion | undefined
+  /** Number of usable responses. */
+  successes = 0
   /**
    * Number of queries that the upstream responded to. `errors` counts unusable responses, and
    * `timeouts` missing ones.
@@ -72,8 +76,6 @@ export class Upstream {
    */
   measuredRttMs: number | undefined
   #ewmaMs = INITIAL_RTT_MS
-  #timeoutStreak = 0
-  #downUntil = 0
   #noEdnsUntil = 0
   #ednsFailures = 0
   #foldsCaseUntil = 0
@@ -87,40 +89,42 @@ export class Upstream {
 
   /**
    * Estimated round-trip time in ms, used to rank upstreams and set timeouts. An exponentially
-   * weighted moving average that each timeout also increases.
+   * weighted moving average that `demote` also increases.
    */
   get ewmaMs(): number {
     return this.#ewmaMs
   }
 
   timeoutMs(round: number): number {
-    const timeout = this.#ewmaMs * TIMEOUT_FACTOR * 2 ** round
-    return Math.min(TIMEOUT_MAX_MS, Math.max(TIMEOUT_MIN_MS, timeout))
+    const first = Math.max(TIMEOUT_MIN_MS, this.#ewmaMs * TIMEOUT_FACTOR)
+    return Math.min(TIMEOUT_MAX_MS, first * 2 ** round)
   }
 
-  /** Whether the latest queries all went unanswered. Only a response ends this state. */
-  get isSilent(): boolean {
-    return this.#timeoutStreak >= DOWN_AFTER
-  }
-
-  isDown(now: number): boolean {
-    return this.isSilent && now < this.#downUntil
+  get isDown(): boolean {
+    return this.failure !== undefined
   }
 
   recordResponse(roundTripMs: number): void {
     this.answers++
-    this.#timeoutStreak = 0
     this.measuredRttMs = updateEwma(this.measuredRttMs ?? roundTripMs, roundTripMs)
     this.#ewmaMs = updateEwma(this.#ewmaMs, Math.min(roundTripMs, RTT_MAX_MS))
   }
 
-  /** Records a timeout or network error. */
-  recordTimeout(now: number): void {
-    this.timeouts++
-    this.#timeoutStreak++
-    this.#ewmaMs = Math.min(RTT_MAX_MS, this.#ewmaMs * 1.5)
-    const backoff = DOWN_MIN_MS * 2 ** Math.min(10, this.#timeoutStreak - DOWN_AFTER)
-    this.#downUntil = now + Math.min(DOWN_MAX_MS, backoff)
+  /** Records a usable response. */
+  recordSuccess(): void {
+    this.successes++
+    if (this.failure === undefined || this.failure === 'looping') return
+    this.failure = undefined
+    this.#ewmaMs = Math.min(this.#ewmaMs, this.measuredRttMs ?? INITIAL_RTT_MS)
+  }
+
+  /**
+   * Lowers the rank of a server that missed a question which another server answered. A question
+   * that nobody answers says nothing about a server.
+   */
+  demote(): void {
+    const slower = Math.max(this.#ewmaMs * 1.5, updateEwma(this.#ewmaMs, TIMEOUT_MIN_MS))
+    this.#ewmaMs = Math.min(RTT_MAX_MS, slower)
   }
 
   hasEdns(now: number): boolean {
@@ -170,21 +174,19 @@ function updateEwma(average: number, sample: number): number {
 }
 
 /**
- * Returns the upstreams in the order to query them, usually fastest first. Omits upstreams that
- * forward queries back to this server.
+ * Returns the upstreams in the order to query them: by tier, and then usually fastest first. Omits
+ * upstreams that forward queries back to this server.
  */
-export function orderUpstreams(
-  upstreams: readonly Upstream[],
-  now: number,
-  rng: Rng,
-): readonly Upstream[] {
-  const usable = upstreams.filter(({ isLooping }) => !isLooping)
-  const ordered = usable.toSorted((a, b) => rank(a, now) - rank(b, now))
-  if (ordered.length < 2 || rng.u32() % EXPLORE_ONE_IN !== 0) return ordered
-  const explored = ordered.splice(1 + (rng.u32() % (ordered.length - 1)), 1)
-  return [...explored, ...ordered]
+export function orderUpstreams(upstreams: readonly Upstream[], rng: Rng): readonly Upstream[] {
+  const usable = upstreams.filter(({ failure }) => failure !== 'looping')
+  if (usable.length < 2) return usable
+  const ordered = usable.toSorted((a, b) => rank(a) - rank(b))
+  if (rng.u32() % EXPLORE_ONE_IN === 0) {
+    ordered.unshift(...ordered.splice(1 + (rng.u32() % (ordered.length - 1)), 1))
+  }
+  return ordered.toSorted((a, b) => a.tier - b.tier)
 }
 
-function rank(upstream: Upstream, now: number): number {
-  return upstream.ewmaMs + (upstream.isDown(now) ? 2 * RTT_MAX_MS : 0)
+function rank({ ewmaMs, isDown }: Upstream): number {
+  return ewmaMs + (isDown ? 2 * RTT_MAX_MS : 0)
 }

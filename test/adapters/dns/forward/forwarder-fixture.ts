@@ -1,5 +1,6 @@
 import { millis } from '../../../../src/kernel/brand.ts'
 import { CryptoRng } from '../../../../src/adapters/dns/forward/crypto-rng.ts'
+import { queryUpstream } from '../../../../src/adapters/dns/forward/exchange.ts'
 import { Forwarder } from '../../../../src/adapters/dns/forward/forwarder.ts'
 import type { ForwardLimits } from '../../../../src/core/dns/forward/admission.ts'
 import { ForwardCache, type CachedAnswer } from '../../../../src/core/dns/forward/cache.ts'
@@ -21,10 +22,6 @@ export class ForwarderFixture implements Disposable {
     staleMs: millis(86_400_000),
   })
   readonly counts: Map<string, number> = new Map()
-  /** The number of failures in each report. */
-  readonly reports: number[] = []
-  /** Moves the forwarder's clock forward. */
-  skewMs = 0
   readonly forwarder: Forwarder
   readonly #upstreams: readonly Upstream[]
 
@@ -36,12 +33,18 @@ export class ForwarderFixture implements Disposable {
       cache: this.cache,
       failures: new FailureCache(),
       rng: new CryptoRng(),
-      resolution: { randomizesCase: true, ttlMax: 86_400, negativeTtlMax: 3_600 },
-      limits: { inFlightMax: 1_000, perClientMax: 1_000, queueMax: 1_000, ...limits },
-      now: () => performance.now() + this.skewMs,
+      settings: { randomizesCase: true, ttlMax: 86_400, negativeTtlMax: 3_600 },
+      limits: { inFlightMax: 1_000, perClientMax: 1_000, ...limits },
+      now: () => performance.now(),
       count: (scalar, by) => this.counts.set(scalar, (this.counts.get(scalar) ?? 0) + by),
       observe: () => undefined,
-      onFailure: (_question, _route, count) => this.reports.push(count),
+      onFailure: () => undefined,
+      onMiss: () => undefined,
+      send: queryUpstream,
+      guard: (work) => {
+        work()
+        return true
+      },
     })
   }
 

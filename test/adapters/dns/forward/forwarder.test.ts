@@ -12,7 +12,7 @@ const HOSTILE: Behaviour = ({ packet, id, name }, reply) => {
   reply(answerTo(packet, { ...spoofed, id: id ^ 0x1111 }))
   reply(answerTo(packet, { ...spoofed, question: [3, 0x77, 0x77, 0x77, 0, 0, 1, 0, 1] }))
   reply(answerTo(packet, { ...spoofed, flags: 0x0100 }))
-  reply(answerTo(packet, { ...spoofed, tail: [1, 2, 3] }))
+  reply(answerTo(packet, spoofed).subarray(0, -1))
   const poison = { additionals: ['bank.example. 300 A 6.6.6.6'], authorities: ['. 9 NS evil.'] }
   reply(answerTo(packet, { answers: [`${name} 300 A 192.0.2.7`], ...poison }))
 }
@@ -107,43 +107,21 @@ test('a closed port fails immediately, and the next upstream is tried', async ()
   expect(await alone.resolve('www.example.')).toBe('failure 23')
 })
 
-test('queries over the per-client limit are queued, and shed when the queue is full', async () => {
-  await using upstream = await FakeUpstream.start()
-  using fixture = new ForwarderFixture([upstream], { perClientMax: 2, queueMax: 3 })
-  const waiting: (() => void)[] = []
-  const started = Promise.withResolvers<void>()
-  upstream.behaviour = (query, reply) => {
-    waiting.push(() => WELL_BEHAVED(query, reply))
-    // The other client's query is the third to arrive.
-    if (waiting.length === 3) started.resolve()
-  }
-  const results = Array.from({ length: 6 }, (_, i) => fixture.resolve(`n${i}.example.`))
-  const other = fixture.resolve('other.example.', 'b')
-  expect(await results[5]).toBe('failure -1')
-  expect(fixture.counts.get('forward_shed')).toBe(1)
-  await started.promise
-  expect([fixture.forwarder.inFlight, fixture.forwarder.queued]).toEqual([3, 3])
-  upstream.behaviour = WELL_BEHAVED
-  for (const answer of waiting) answer()
-  expect(await Promise.all([...results.slice(0, 5), other])).toEqual(Array(6).fill('7'))
-  expect([fixture.forwarder.inFlight, fixture.forwarder.queued]).toEqual([0, 0])
-})
-
 test('a shed query is answered from the stale cache', async () => {
   await using upstream = await FakeUpstream.start()
-  using fixture = new ForwarderFixture([upstream], { inFlightMax: 1, queueMax: 1 })
+  using fixture = new ForwarderFixture([upstream], { inFlightMax: 1 })
   fixture.seed('stale.example.', 300)
   upstream.behaviour = () => undefined
-  for (const name of ['a.example.', 'b.example.']) void fixture.resolve(name)
+  void fixture.resolve('a.example.')
   expect(await fixture.resolve('c.example.', 'a', true)).toBe('failure -1')
   expect(await fixture.resolve('stale.example.', 'a', true)).toBe('stale')
   expect(fixture.cached('stale.example.')?.staleUntil).toBeGreaterThan(0)
   expect(fixture.counts.get('forward_shed')).toBe(2)
 })
 
-test('a prefetch is never queued, and can be retried if it got no slot', async () => {
+test('a prefetch displaces no client, and can be retried if it got no slot', async () => {
   await using upstream = await FakeUpstream.start()
-  using fixture = new ForwarderFixture([upstream], { inFlightMax: 1, queueMax: 1 })
+  using fixture = new ForwarderFixture([upstream], { inFlightMax: 1 })
   fixture.seed('popular.example.', 300)
   const popular = fixture.cached('popular.example.')
   const started = Promise.withResolvers<() => void>()
@@ -151,17 +129,14 @@ test('a prefetch is never queued, and can be retried if it got no slot', async (
   const first = fixture.resolve('a.example.')
   if (popular !== undefined) popular.isRefreshing = true
   fixture.refresh('popular.example.')
-  expect(fixture.forwarder.queued).toBe(0)
   expect(popular?.isRefreshing).toBe(false)
   // The prefetch was skipped, not failed, so the entry must not be served past its TTL.
   expect(popular?.staleUntil).toBe(0)
   expect(fixture.counts.get('cache_prefetches')).toBeUndefined()
-  const second = fixture.resolve('b.example.')
-  expect(fixture.forwarder.queued).toBe(1)
   const answer = await started.promise
   upstream.behaviour = WELL_BEHAVED
   answer()
-  expect(await Promise.all([first, second])).toEqual(['7', '7'])
+  expect(await first).toBe('7')
   fixture.refresh('popular.example.')
   expect(fixture.forwarder.inFlight).toBe(1)
   expect(fixture.counts.get('cache_prefetches')).toBe(1)
@@ -195,14 +170,4 @@ test('an upstream that supports neither EDNS nor case preservation still works',
   expect(await fixture.resolve('second.example.')).toBe('7')
   const last = upstream.heard.at(-1)
   expect([last?.via, last?.name, last?.packet[11]]).toEqual(['udp', 'second.example.', 0])
-})
-
-test('failed lookups are reported once a minute, with their number', async () => {
-  const dead = await FakeUpstream.start()
-  using fixture = new ForwarderFixture([dead])
-  await dead[Symbol.asyncDispose]()
-  for (const name of ['a', 'b', 'c']) await fixture.resolve(`${name}.example.`)
-  fixture.skewMs = 60_000
-  await fixture.resolve('d.example.')
-  expect(fixture.reports).toEqual([1, 3])
 })

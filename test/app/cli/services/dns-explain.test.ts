@@ -28,6 +28,7 @@ async function explainAs(...readable: readonly string[]): Promise<Explanation> {
     aliases: new NamespaceAliases(dns),
     snapshot: () => dns.snapshot,
     settings: resolved.settings,
+    forwarding: { isEnabled: true },
     workers: { resolveForwarded: () => Promise.reject(new Error('no name is forwarded')) },
   })
   const may = ({ namespace }: { namespace: string }): boolean => readable.includes(namespace)

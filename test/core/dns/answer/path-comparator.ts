@@ -121,7 +121,13 @@ export class PathComparator {
 
 /** Returns a forwarding stub with an empty cache. */
 function emptyCache(isAllowed: boolean): FastCacheSource {
-  return { isAllowed, now: 0, findCached: () => undefined, recordHit: () => {} }
+  return {
+    isAllowed,
+    now: 0,
+    findCached: () => undefined,
+    reportBug: () => {},
+    recordHit: () => {},
+  }
 }
 
 function same(what: string, fast: unknown, full: unknown): void {

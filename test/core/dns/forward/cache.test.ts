@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { ForwardAdmission } from '../../../../src/core/dns/forward/admission.ts'
 import { ForwardCache } from '../../../../src/core/dns/forward/cache.ts'
 import { EntryBuilder, type CacheEntry } from '../../../../src/core/dns/forward/cache-entry.ts'
 import { FailureCache } from '../../../../src/core/dns/forward/failure-cache.ts'
@@ -101,27 +100,4 @@ test('the failure cache is bounded', () => {
   for (let i = 0; i < 10_001; i++) failures.record(question(`n${i}.example.`), 0)
   expect(failures.has(question('n0.example.'), 0)).toBe(false)
   expect(failures.has(question('n1.example.'), 0)).toBe(true)
-})
-
-describe('admission', () => {
-  test('a client at its limit is queued while another is admitted', () => {
-    const admission = new ForwardAdmission<string>({ inFlightMax: 3, perClientMax: 2, queueMax: 2 })
-    const verdicts = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1'].map((task) =>
-      admission.acquire(task.charAt(0), task),
-    )
-    expect(verdicts).toEqual(['go', 'go', 'queued', 'go', 'queued', 'full'])
-    // Each client gets a slot as soon as one of its own tasks finishes.
-    expect(admission.release('b')).toBe('b2')
-    expect(admission.release('a')).toBe('a3')
-    expect([admission.inFlight, admission.queued]).toEqual([3, 0])
-    expect(admission.release('a')).toBeUndefined()
-  })
-
-  test('a cancelled task is skipped', () => {
-    const admission = new ForwardAdmission<string>({ inFlightMax: 1, perClientMax: 1, queueMax: 2 })
-    for (const task of ['a1', 'a2', 'a3']) admission.acquire('a', task)
-    admission.cancel('a2')
-    admission.cancel('nobody')
-    expect(admission.release('a')).toBe('a3')
-  })
 })

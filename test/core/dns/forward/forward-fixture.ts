@@ -1,4 +1,4 @@
-import { ok } from 'node:assert'
+import { ifError, ok } from 'node:assert'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { FastPath } from '../../../../src/core/dns/answer/fast-path.ts'
 import { Responder } from '../../../../src/core/dns/answer/responder.ts'
@@ -12,6 +12,7 @@ import {
   type ResolvedQuestion,
   type PendingQuestion,
 } from '../../../../src/core/dns/forward/forwarded-names.ts'
+import { ForwardedDomains } from '../../../../src/core/dns/forward/forwarded-domains.ts'
 import { LoopProbe } from '../../../../src/core/dns/forward/loop-probe.ts'
 import { LocalZones } from '../../../../src/core/dns/forward/local-zones.ts'
 import { questionKey } from '../../../../src/core/dns/forward/question.ts'
@@ -83,8 +84,10 @@ export class ForwardFixture {
       suffix: parseName(suffix),
       upstreams: [upstream(address)],
     }))
-    const defaults = hasDefault ? [upstream('192.0.2.53')] : []
-    const routes = new ForwardRoutes(rules, defaults, {
+    const defaults = hasDefault
+      ? [{ suffix: parseName('.'), upstreams: [upstream('192.0.2.53')] }]
+      : []
+    const routes = new ForwardRoutes([...rules, ...defaults], {
       isLocal: (name) => own.has(name),
       isReserved: (name) => isSpecialUse(name, reserved),
     })
@@ -94,11 +97,14 @@ export class ForwardFixture {
       failures: this.#failures,
       probe: new LoopProbe({ label: 'f00d', proof: 'proven' }),
       reserved,
+      onBug: ifError,
       count: (scalar) => this.counts.set(scalar, (this.counts.get(scalar) ?? 0) + 1),
     })
     this.forwarded.isAllowed = true
     const spellings = makeNameAliases(new Map(), new Map())
-    const settings = { ...RESPONDER, nameAliases: spellings }
+    const forwardedDomains = new ForwardedDomains()
+    forwardedDomains.set(Object.keys(zones))
+    const settings = { ...RESPONDER, nameAliases: spellings, forwardedDomains }
     const { memory, output } = this.dns
     const rng = new SeededRng(42)
     this.#responder = new Responder(memory, settings, rng, output, this.forwarded)

@@ -85,7 +85,6 @@ describe('a forged response is ignored, and the genuine one is still accepted:',
     ['another class', (p) => answerTo(p, { ...FORGED, question: flip(p, 0) })],
     ['another case', (p) => answerTo(p, { ...FORGED, question: otherCase(p) })],
     ['no question', (p) => answerTo(p, { ...FORGED, question: [] })],
-    ['trailing bytes', (p) => answerTo(p, { ...FORGED, tail: [0] })],
     ['truncated in the middle', (p) => answerTo(p, FORGED).subarray(0, -20)],
     ['too short for a header', () => Uint8Array.of(1, 2, 3)],
     ['empty', () => new Uint8Array()],
@@ -238,7 +237,7 @@ describe('timing:', () => {
       move = flight.wake(now)
       if (move.kind === 'ask') order.push(move.query.upstream.address)
     }
-    expect(order).toHaveLength(4)
+    expect(order).toHaveLength(6)
     expect(new Set(order.slice(0, 2)).size).toBe(upstreams.length)
     expect(now).toBe(RESOLUTION_TIMEOUT_MS)
     expect(resultOf(move)).toBe('failure 22')
@@ -276,9 +275,9 @@ describe('timing:', () => {
     expect(resultOf(flight.fail(0, 3))).toBe('failure 23')
   })
 
-  test('upstreams that time out repeatedly are tried last', () => {
+  test('upstreams that are down are tried last', () => {
     const [dead, good] = [upstream('192.0.2.1'), upstream('192.0.2.2')]
-    for (let i = 0; i < 3; i++) dead.recordTimeout(0)
+    dead.failure = 'silent'
     good.recordResponse(1_400)
     const firsts = Array.from({ length: 100 }, (_, i) => resolve(2, i, [dead, good]).first.upstream)
     expect(firsts.filter((server) => server === good).length).toBeGreaterThan(85)
@@ -286,7 +285,7 @@ describe('timing:', () => {
 
   test('fails immediately without a usable upstream', () => {
     const looping = upstream('192.0.2.1')
-    looping.isLooping = true
+    looping.failure = 'looping'
     const route = { suffix: parseName('.'), upstreams: [looping], isInBailiwick: () => true }
     const deps = { question: QUESTION, route, settings: LIMITS, rng: new SeededRng(1) }
     expect(resultOf(new Resolution(deps, 0).start(0))).toBe('failure 22')

@@ -86,15 +86,15 @@ describe('scrubbing an upstream response:', () => {
       'loops back to its start',
       ['www.example. 9 CNAME b.example.', 'b.example. 9 CNAME www.example.'],
     ],
-    ['has nine aliases', chainOf(9)],
+    ['has 17 aliases', chainOf(17)],
   ])('a chain that %s yields SERVFAIL', (_, answers) => {
     const answer = answerOf({ answers })
     expect([answer.rcode, answer.answers]).toEqual([2, []])
   })
 
-  test('accepts a chain of eight CNAMEs', () => {
-    const { rcode, answers } = answerOf({ answers: chainOf(8) })
-    expect([rcode, answers.length, answers.at(-1)?.data]).toEqual([0, 9, '192.0.2.9'])
+  test('accepts a chain of 16 CNAMEs', () => {
+    const { rcode, answers } = answerOf({ answers: chainOf(16) })
+    expect([rcode, answers.length, answers.at(-1)?.data]).toEqual([0, 17, '192.0.2.9'])
   })
 
   test('does not follow the alias for a CNAME query', () => {

@@ -1,10 +1,12 @@
 import { isCidr } from '../../../../core/dns/message/address-set.ts'
+import { PRIVATE_NETWORKS } from '../../../../core/dns/forward/mixed-list.ts'
 import { formatUpstream, parseUpstream } from '../../../../core/dns/forward/upstream-address.ts'
 import type { UpstreamAddress } from '../../../../core/dns/forward/upstream.ts'
 import { millis, type Millis } from '../../../../kernel/brand.ts'
 import {
   duration,
   BOOLEAN,
+  choice,
   integer,
   ok,
   problem,
@@ -33,6 +35,7 @@ export interface DnsForwardSettings {
    * Maps a domain suffix, in lowercase with a trailing dot, to its upstream servers (at least one).
    */
   readonly forwardZones: ReadonlyMap<string, readonly string[]>
+  readonly forwardOrder: 'fastest' | 'listed'
   readonly resolvConf: string | undefined
   readonly forwardTrusted: readonly string[]
   /**
@@ -113,17 +116,7 @@ const SERVERS: SettingType<readonly string[]> = {
  * The networks that may use forwarding by default (RFC 5358): loopback, private, link-local and
  * directly attached ones.
  */
-const DEFAULT_RECURSION_ALLOW: readonly string[] = [
-  '127.0.0.0/8',
-  '::1/128',
-  '10.0.0.0/8',
-  '172.16.0.0/12',
-  '192.168.0.0/16',
-  '169.254.0.0/16',
-  'fe80::/10',
-  'fc00::/7',
-  'attached',
-]
+const DEFAULT_RECURSION_ALLOW: readonly string[] = [...PRIVATE_NETWORKS, 'attached']
 
 /** Declares the DNS forwarding settings: upstream servers, allowed clients and caching. */
 export function describeDnsForward(
@@ -139,8 +132,12 @@ export function describeDnsForward(
       doc: 'Upstream servers for specific domains: "corp.example." = ["10.0.0.2"].',
       mustMatch: 'value',
     }),
+    forwardOrder: define('dns.forward_order', choice(['fastest', 'listed']), 'fastest', {
+      doc: 'Which server of a list to ask: the fastest, or the first listed that works.',
+      mustMatch: 'value',
+    }),
     resolvConf: define('dns.resolv_conf', PATH_OR_OFF, undefined, {
-      doc: 'Also forward to the name servers in this resolv.conf. Reloaded when it changes.',
+      doc: 'Also forward to the servers in this resolv.conf, in order. Reloaded when it changes.',
       mustMatch: 'value',
     }),
     forwardTrusted: define('dns.forward_trusted', listType(UPSTREAM, 0), [], {
@@ -162,11 +159,11 @@ export function describeDnsForward(
       doc: 'Forward PTR queries for private addresses. false: return NXDOMAIN.',
       mustMatch: 'value',
     }),
-    forwardInFlightMax: define('dns.forward_in_flight_max', integer(1, 65_535), 1_000, {
-      doc: 'Maximum concurrent forwarded queries. The same number can wait in a queue.',
+    forwardInFlightMax: define('dns.forward_in_flight_max', integer(1, 65_535), 2_000, {
+      doc: 'Maximum concurrent forwarded queries. At the limit, a new query displaces a stuck one.',
     }),
-    forwardPerClientMax: define('dns.forward_per_client_max', integer(1, 65_535), 20, {
-      doc: 'Maximum concurrent forwarded queries per client and DNS thread. The rest are queued.',
+    forwardPerClientMax: define('dns.forward_per_client_max', integer(1, 65_535), 500, {
+      doc: 'Maximum concurrent forwarded queries per client and DNS thread.',
     }),
     cacheBytes: define('dns.cache_bytes', size('64KiB', '16GiB'), memory.size(64 * 2 ** 20), {
       doc: 'Memory for the cache of forwarded answers.',

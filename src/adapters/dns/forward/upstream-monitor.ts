@@ -1,0 +1,108 @@
+import type { LoopProbe } from '../../../core/dns/forward/loop-probe.ts'
+import type { ForwardQuestion } from '../../../core/dns/forward/question.ts'
+import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
+import type { Upstream } from '../../../core/dns/forward/upstream.ts'
+import { EDE } from '../../../core/dns/protocol.ts'
+import { ResolutionDriver, type ResolutionDriverDeps } from './resolution-driver.ts'
+
+/** Pauses between two probes: of a working server, of one that is down, and while clients fail. */
+const WORKING_PAUSE_MS = 60_000
+const DOWN_PAUSE_MS = 5_000
+const SUSPECT_PAUSE_MS = 1_000
+
+export interface UpstreamMonitorDeps extends ResolutionDriverDeps {
+  readonly probe: LoopProbe
+  readonly onBug: (error: unknown) => void
+  readonly onLoop: (upstream: Upstream, isLooping: boolean) => void
+}
+
+/**
+ * Probes one upstream of one route, and decides whether it is down. A client's failure only
+ * triggers a probe, because the name may be dead and not the server.
+ */
+export class UpstreamMonitor {
+  readonly #suffix: Uint8Array
+  readonly #upstream: Upstream
+  readonly #deps: UpstreamMonitorDeps
+  readonly #drivers = new Set<ResolutionDriver>()
+  #timer: NodeJS.Timeout | undefined
+  /** When the last probe ended. Undefined while a probe runs. */
+  #idleSince: number | undefined
+  /** True if a client's query has failed since the last probe began. */
+  #isSuspect = false
+  #isClosed = false
+
+  constructor(suffix: Uint8Array, upstream: Upstream, deps: UpstreamMonitorDeps) {
+    this.#suffix = suffix
+    this.#upstream = upstream
+    this.#deps = deps
+    this.#schedule(0)
+  }
+
+  /** Records that the server did not answer a client's question, and brings the probe forward. */
+  recordMiss(question: ForwardQuestion): void {
+    this.#upstream.lastMissed = question
+    if (this.#isSuspect) return
+    this.#isSuspect = true
+    if (this.#idleSince !== undefined)
+      this.#schedule(this.#idleSince + SUSPECT_PAUSE_MS - this.#deps.now())
+  }
+
+  close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#timer)
+    for (const driver of this.#drivers) driver.close()
+  }
+
+  #schedule(waitMs: number): void {
+    clearTimeout(this.#timer)
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#run(), Math.max(0, waitMs))
+  }
+
+  async #run(): Promise<void> {
+    this.#idleSince = undefined
+    this.#isSuspect = false
+    await this.#probe().catch(this.#deps.onBug)
+    this.#idleSince = this.#deps.now()
+    const pauseMs = this.#upstream.isDown ? DOWN_PAUSE_MS : WORKING_PAUSE_MS
+    this.#schedule(this.#isSuspect ? SUSPECT_PAUSE_MS : pauseMs)
+  }
+
+  async #probe(): Promise<void> {
+    const { probe, onLoop } = this.#deps
+    const upstream = this.#upstream
+    const { successes, errors, lastAnswered, lastMissed } = upstream
+    const wasLooping = upstream.failure === 'looping'
+    const known = [lastAnswered, lastMissed].filter((question) => question !== undefined)
+    let repeats: readonly Promise<unknown>[] | undefined
+    const outcome = await this.#ask(probe.questionFor(this.#suffix), () => {
+      // A server that knows only internal names fails the probe's name, but not those of clients.
+      if (!wasLooping) repeats ??= known.map((question) => this.#ask(question))
+    })
+    upstream.rejectsProbeName = outcome.kind === 'failure'
+    if (outcome.kind === 'answer') {
+      upstream.failure = probe.isProof(outcome.entry) ? 'looping' : undefined
+    } else {
+      await Promise.all(repeats ?? [])
+      if (upstream.successes > successes) upstream.failure = undefined
+      else if (outcome.ede === EDE.NETWORK_ERROR) upstream.failure = 'unreachable'
+      else if (upstream.errors === errors) upstream.failure = 'silent'
+      // Refusing the probe's name is no failure until the server has failed a client's name too.
+      else upstream.failure = known.length > 0 ? 'refusing' : undefined
+    }
+    if (wasLooping !== (upstream.failure === 'looping')) onLoop(upstream, !wasLooping)
+  }
+
+  #ask(question: ForwardQuestion, onMiss?: () => void): Promise<ResolutionOutcome> {
+    const { promise, resolve } = Promise.withResolvers<ResolutionOutcome>()
+    const route = { suffix: this.#suffix, upstreams: [this.#upstream], isInBailiwick: () => true }
+    const task = { question, route, isProbe: true, onMiss }
+    const driver = new ResolutionDriver(task, this.#deps, (outcome) => {
+      this.#drivers.delete(driver)
+      resolve(outcome)
+    })
+    this.#drivers.add(driver)
+    driver.start()
+    return promise
+  }
+}

@@ -1,0 +1,15 @@
+import { defineNoun, type Noun } from '../nouns.ts'
+
+export const CACHE_NOUN: Noun = defineNoun({
+  name: 'cache',
+  summary: 'flush the cache of forwarded DNS answers',
+  subcommands: {
+    flush: {
+      synopsis: '[NAME]',
+      summary: 'drop NAME and the names below it, or all names; exit 1 if a member is missed',
+    },
+  },
+  notes: `  A flush reaches all members. It also drops the stale answers that Cairn serves
+  while upstream servers are down. To see a cached answer, run cairn why NAME.
+`,
+})

@@ -1,0 +1,28 @@
+import type { ForwardingResponse, ForwardRouteJson } from '../../../api/dns.ts'
+import { findMixedListWarning } from '../../../core/dns/forward/mixed-list.ts'
+import { asObjects, asString, asStrings } from '../../../kernel/json.ts'
+import { warn, type Finding } from './finding.ts'
+import { getJson } from './server-checks.ts'
+
+const ORDER_ADVICE =
+  'List the private server first, and set dns.forward_order = "listed". ' +
+  'In dns.resolv_conf, remove the option rotate.'
+
+/** Warns of upstream servers that are down or not equivalent. Only administrators can see them. */
+export async function checkUpstreams(url: string): Promise<readonly Finding[]> {
+  const status = await getJson<ForwardingResponse>(url, '/cairn/v1/dns/forwarding').catch(
+    () => undefined,
+  )
+  return asObjects<ForwardRouteJson>(status?.routes).flatMap(({ suffix, preferred, down }) => {
+    const names = suffix === '.' ? 'outside names' : asString(suffix)
+    const mixed = findMixedListWarning(asStrings(preferred))
+    const findings = asObjects<ForwardRouteJson['down'][number]>(down).map(({ server, failure }) =>
+      warn(
+        'upstream',
+        `${asString(server)} is ${asString(failure)}, so it does not resolve ${names}`,
+        'Repair that server, or replace it in the settings and reload Cairn.',
+      ),
+    )
+    return mixed === undefined ? findings : [...findings, warn('upstream', mixed, ORDER_ADVICE)]
+  })
+}

@@ -1,0 +1,37 @@
+import { findMixedListWarning } from '../../core/dns/forward/mixed-list.ts'
+import type { Settings } from './settings.ts'
+
+/** One busy client commonly has this many lookups in progress. */
+const ORDINARY_BURST = 100
+
+/** Returns the zone of services that contains a domain. No name in such a zone is forwarded. */
+export function findServiceZone({ zone }: Settings['dns'], domain: string): string | undefined {
+  return zone.find((apex) => `.${domain}`.endsWith(`.${apex}`))
+}
+
+/** Yields the forwarding settings that are valid, but probably do not do what was meant. */
+export function* findForwardWarnings({
+  dns,
+}: Settings): Iterable<readonly [key: string, text: string]> {
+  for (const [domain, servers] of [['.', dns.forward] as const, ...dns.forwardZones]) {
+    const key = domain === '.' ? 'dns.forward' : 'dns.forward_zones'
+    const zone = findServiceZone(dns, domain)
+    const mixed = dns.forwardOrder === 'fastest' ? findMixedListWarning(servers) : undefined
+    if (zone !== undefined)
+      yield [key, `the rule for ${domain} has no effect, because ${zone} is the zone of services`]
+    else if (mixed !== undefined) yield [key, `${mixed}; set dns.forward_order = "listed"`]
+  }
+  const limit = dns.forwardPerClientMax
+  if (limit < ORDINARY_BURST)
+    yield ['dns.forward_per_client_max', `a burst of more than ${limit} new names gets SERVFAIL`]
+}
+
+/** Returns a warning for each rule whose whole domain is answered from a zone file. */
+export function findShadowedRules(
+  { forwardZones }: Settings['dns'],
+  zones: readonly string[],
+): readonly string[] {
+  return zones
+    .filter((zone) => forwardZones.has(zone))
+    .map((zone) => `dns.forward_zones: the rule for ${zone} has no effect beside its zone file`)
+}

@@ -104,7 +104,8 @@ export class Forwarder {
     const { cache, failures, now } = this.#deps
     failures.clear()
     for (const lookup of this.#lookups.values()) {
-      this.#end(lookup, () => void cache.cancelRefresh(lookup.question, now()))
+      this.#end(lookup, () => undefined)
+      cache.cancelRefresh(lookup.question, now())
     }
   }
 

@@ -23,6 +23,7 @@ export async function checkUpstreams(url: string): Promise<readonly Finding[]> {
         'Repair that server, or replace it in the settings and reload Cairn.',
       ),
     )
-    return mixed === undefined ? findings : [...findings, warn('upstream', mixed, ORDER_ADVICE)]
+    if (mixed !== undefined) findings.push(warn('upstream', mixed, ORDER_ADVICE))
+    return findings
   })
 }

@@ -17,10 +17,11 @@ export function buildRouting(dns: Settings['dns'], file: ResolvConf | undefined)
   const listed = (servers: readonly string[]): Tiers => tiersOf(servers, isOrdered)
   const toRoute = (suffix: string, tiers: Tiers): RouteSettings => ({
     suffix,
-    servers: upstreamAddresses([...new Set(tiers.flat())]).map((address) => ({
-      ...address,
-      tier: tiers.findIndex((tier) => tier.includes(formatUpstream(address))),
-      isTrusted: dns.forwardTrusted.includes(formatUpstream(address)),
+    servers: upstreamAddresses([...new Set(tiers.flat())]).map(({ address, port }) => ({
+      address,
+      port,
+      tier: tiers.findIndex((tier) => tier.includes(formatUpstream({ address, port }))),
+      isTrusted: dns.forwardTrusted.includes(formatUpstream({ address, port })),
     })),
   })
   const rules = [...dns.forwardZones].filter(

@@ -1,4 +1,3 @@
-import { readBlocks, runBlock } from './page-blocks.ts'
 import { retry, type Machines } from './machines.ts'
 
 export const HOSTS = { a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' } as const
@@ -8,23 +7,6 @@ export const NAMES: readonly Name[] = ['a', 'b', 'c']
 /** Prints a progress message with the elapsed time. */
 export function logStep(message: string): void {
   console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${message}`)
-}
-
-/** Forms a cluster of the machines a, b and c with member files, as the manual describes. */
-export function formWithMemberFiles(machines: Machines): void {
-  const block = readBlocks('cluster-layouts.md').find(({ heading }) => heading.includes('files'))
-  runBlock(machines, block?.script ?? 'false')
-}
-
-/** Starts three standalone servers, and makes them a cluster with member files. */
-export function setUp(machines: Machines, installed: string): void {
-  for (const name of NAMES) {
-    machines.add(name, HOSTS[name], installed)
-    machines.do(name, 'systemctl enable --now cairn')
-  }
-  logStep('three fresh hosts, each with a standalone server')
-  register(machines, 'a', 'before', '10.9.0.1')
-  formWithMemberFiles(machines)
 }
 
 /** Registers a persistent instance, retrying until the server accepts it. */

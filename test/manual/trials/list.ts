@@ -1,6 +1,6 @@
 import type { Build } from './build.ts'
 
-export interface TrialInputs {
+interface TrialInputs {
   readonly next: Build
   readonly old: Build
   /** Returns the path of the Debian under test, with these packages installed. */

@@ -279,6 +279,8 @@ function readRecord(path: string, name: 'schedule' | 'history'): unknown {
   throw new Error(`${path} is not the ${name}.json of a run`)
 }
 
+// Every program of every member is killed on exit.
+process.setMaxListeners(0)
 process.on('uncaughtException', (error) => {
   // Ctrl-C also ends the command that the run is waiting for.
   if ('signal' in error && error.signal === 'SIGINT') process.exit(130)

@@ -70,6 +70,8 @@ export const SYS = {
    * Fragment by interface MTU only, because ICMP path MTU reports can be forged (RFC 8085 §3.2).
    */
   PMTUDISC_OMIT: 5,
+  IPPROTO_TCP: 6,
+  TCP_INFO: 11,
   SOL_UDP: 17,
   UDP_SEGMENT: 103,
   MADV_HUGEPAGE: 14,
@@ -99,6 +101,9 @@ export const MMSGHDR = {
   LENGTH: 56,
   SIZE: 64,
 } as const
+
+/** The offset of `tcpi_last_data_recv` in struct tcp_info, and the size up to that field's end. */
+export const TCP_INFO = { LAST_DATA_RECEIVED: 52, SIZE: 56 } as const
 
 /** Field offsets and size of struct iovec. */
 export const IOVEC = { BASE: 0, LENGTH: 8, SIZE: 16 } as const

@@ -8,6 +8,7 @@ import { limitListCache } from '../../core/nacos/list-cache.ts'
 import { createEngine, type Engine, type EngineSettings } from '../../engine/engine.ts'
 import { StallDetector } from '../../engine/time/stall-detector.ts'
 import { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
+import { createDataAgeReader } from '../../adapters/libc/tcp-info.ts'
 import { UdpPushes } from '../../adapters/http/udp-push/pushes.ts'
 import { ContentChecker } from '../../adapters/config-syntax/content-checker.ts'
 import type { ProbeEgressSettings } from '../../adapters/probes/egress-policy.ts'
@@ -267,7 +268,13 @@ function createSubsystems(
   const scheduler = new FairScheduler(() => performance.now(), setImmediate)
   const stallDetector = new StallDetector(clock)
   const onHeartbeatLost = (): void => subsystems.engine?.health.recordDroppedHeartbeat()
-  const admission = new HttpAdmission(settings.http, scheduler, stallDetector, onHeartbeatLost)
+  const admission = new HttpAdmission(
+    settings.http,
+    scheduler,
+    stallDetector,
+    onHeartbeatLost,
+    createDataAgeReader(),
+  )
   const metrics = createServerMetrics(
     { settings, build, log, storage },
     backups,

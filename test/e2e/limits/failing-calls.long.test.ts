@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { connect } from 'node:net'
 import { expect, test } from 'vitest'
 import { hasProgram } from '../../support/databases/process.ts'
 import { DnsClient } from '../../support/dns-client.ts'
@@ -7,7 +8,7 @@ import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 test.runIf(process.platform === 'linux')(
-  'a server without a free descriptor keeps answering and expiring, and recovers',
+  'a server without a free descriptor keeps answering, and later drops the abandoned writes',
   async () => {
     await using server = await TestServer.start({ flags: ['--dns.fail-open=false'] })
     using dns = new DnsClient(server.dns)
@@ -21,6 +22,12 @@ test.runIf(process.platform === 'linux')(
     await register('ip=127.0.0.3')
     expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
     limitDescriptors(3)
+    const abandoned = connect(server.http, '127.0.0.1').resume()
+    const closed = once(abandoned, 'close').catch(() => undefined)
+    abandoned.end(
+      'POST /nacos/v1/ns/instance?serviceName=shop&port=80&ip=127.0.0.9 HTTP/1.1\r\n' +
+        'Host: 127.0.0.1\r\n\r\n',
+    )
     // The lease outlasts the periods of the background jobs, and the delayed start of daily ones.
     await eventually(async () => {
       if (server.log.some(({ event }) => event === 'process_failed')) return
@@ -28,8 +35,9 @@ test.runIf(process.platform === 'linux')(
     })
     expect(server.log.filter(({ event }) => /^process_failed$|_died$/.test(event))).toEqual([])
     limitDescriptors(1_024)
+    await closed
     await register('ip=127.0.0.4')
-    expect(await dns.addresses('_all.shop.nacos')).toContain('127.0.0.4')
+    expect(await dns.addresses('_all.shop.nacos')).toEqual(['127.0.0.4'])
   },
 )
 

@@ -59,6 +59,7 @@ export class HttpAdmission {
   readonly #responses: ResponseBudget
   readonly #rejections = new Map<RejectionCause, number>(CAUSES.map((cause) => [cause, 0]))
   readonly #onHeartbeatLoss: () => void
+  readonly #readDataAgeMs: (socket: Socket) => number
   /** By request, because a write can outlive its connection. */
   readonly #ages = new WeakMap<IncomingMessage, RequestAge>()
   #bodyBytes = 0
@@ -71,7 +72,9 @@ export class HttpAdmission {
     scheduler: FairScheduler,
     stalls: StallDetector,
     onHeartbeatLoss: () => void = () => undefined,
+    readDataAgeMs: (socket: Socket) => number = () => 0,
   ) {
+    this.#readDataAgeMs = readDataAgeMs
     this.limits = limits
     this.#scheduler = scheduler
     this.#stalls = stalls
@@ -99,7 +102,9 @@ export class HttpAdmission {
    * for this connection, pass its result as `madeAfter`.
    */
   admit(socket: Socket, madeAfter: number = this.accept()): void {
-    const limit = this.#connections.add(socket, madeAfter, this.#backlog.waitedMs)
+    // Node hides a failed `accept`, so the backlog looks empty while descriptors are lacking.
+    const waitedMs = Math.max(this.#backlog.waitedMs, this.#readDataAgeMs(socket))
+    const limit = this.#connections.add(socket, madeAfter, waitedMs)
     if (limit !== undefined) this.recordRejection(limit)
     const connection = this.#connections.find(socket)
     if (connection !== undefined) this.#pipeline.attach(connection)

@@ -89,7 +89,14 @@ function whileDead(
         return expectation === undefined || expectation.start + expectation.graceMs > due
       })
       const starts = others.map(({ start }) => start).filter((start) => start > own.start)
-      return isOutlasted ? [] : { ...own, end: Math.min(...starts) }
+      // After a handover, other members may count a crashed HTTP client's silence anew.
+      const isRecounted =
+        state === 'removed' &&
+        registration.client === 'http' &&
+        registration.end?.member === undefined
+      const handovers = isRecounted ? others.map(({ end }) => end?.time ?? Infinity) : []
+      const start = Math.max(own.start, ...handovers.filter((time) => time < due))
+      return isOutlasted ? [] : { ...own, start, end: Math.min(...starts) }
     }),
   )
 }

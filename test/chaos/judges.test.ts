@@ -220,6 +220,23 @@ test.each<[string, readonly string[], Partial<History>]>([
     ['available'],
     { faults: [KILL], counterWrites: [], answers: answers([200, 200], []) },
   ],
+  ...[60, 70].map((end): [string, string[], Partial<History>] => [
+    `a crashed HTTP client is listed ${end - 30} s after the other holder has left`,
+    end === 60 ? [] : ['dead'],
+    {
+      registrations: [client('http', [0, 9], 'crash'), client('grpc', [0, 30], 'leave')],
+      answers: [
+        {
+          member: 'a',
+          service: 'app',
+          via: 'list',
+          ...period([end, end]),
+          addresses: [],
+          unhealthy: [ADDRESS],
+        },
+      ],
+    },
+  ]),
   ['a shared address goes with the paused member of its holder', [], handoverDuringPause('b')],
   ['a shared address goes while another member is paused', ['missing'], handoverDuringPause('c')],
   [

@@ -34,7 +34,7 @@ export const SYSTEM_CALLS: Readonly<Record<string, SystemCall>> = {
   statfs: { errors: ['EIO'], neededBy: [] },
   access: { errors: ['EIO'], neededBy: [] },
   getdents64: { errors: ['EIO'], neededBy: [] },
-  pread64: { errors: ['EIO'], neededBy: [] },
+  pread64: { errors: ['EIO'], neededBy: [], fatal: ['EIO'] },
   pwrite64: { errors: ['ENOSPC', 'EDQUOT'], neededBy: [], fatal: ['EDQUOT'] },
   fsync: { errors: ['EIO'], neededBy: [], fatal: ['EIO'] },
   fdatasync: { errors: ['EIO'], neededBy: [], fatal: ['EIO'] },

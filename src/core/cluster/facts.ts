@@ -1,6 +1,7 @@
 /** The input of `assessCluster`. */
 import { asObject, asString, asStrings } from '../../kernel/json.ts'
 import type { ServiceRef } from '../registry/state.ts'
+import type { Obstacle } from '../roles/following.ts'
 import { parseServerFaults, type ServerFault } from './server-faults.ts'
 import type { Digests } from './differences.ts'
 import type { CertificateValidity, RaftView } from './raft-status.ts'
@@ -60,6 +61,14 @@ export interface ServiceFacts {
   readonly rejectedMonitors: readonly {
     readonly ref: ServiceRef
     readonly addresses: readonly string[]
+  }[]
+  /** The MySQL replicas whose checks see neither a status nor a position. */
+  readonly blindMonitors: ServiceFacts['rejectedMonitors']
+  /** The former primaries that are read-only, but do not follow the primary. */
+  readonly staleReplicas: readonly {
+    readonly ref: ServiceRef
+    readonly address: string
+    readonly obstacle: Obstacle
   }[]
   /** The databases whose role names return SERVFAIL on this member. */
   readonly withoutRoles: readonly ServiceRef[]

@@ -1,9 +1,14 @@
 import type { ServiceRef } from '../registry/state.ts'
+import { OBSTACLE_TEXTS } from '../roles/following.ts'
 import type { FailedHost, ServiceFacts } from './facts.ts'
 import { listNames, type Problem } from './problems.ts'
 
 /** The number of services that one problem lists. */
 export const LISTED_SERVICES_MAX = 100
+
+const MYSQL_GRANTS = ['connection', 'applier']
+  .map((part) => `GRANT SELECT ON performance_schema.replication_${part}_status TO USER`)
+  .join('; ')
 
 export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
   return [
@@ -16,6 +21,27 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
       services: [ref],
       message: `The health check of ${ref.name} cannot log in to ${listNames(addresses)}.`,
       advice: "Correct the check's account on that database server. For the error",
+      command: `cairn primary ${formatServiceArguments(ref)}`,
+    })),
+    ...facts.blindMonitors.map(({ ref, addresses }): Problem => ({
+      code: 'monitor_lacks_grant',
+      severity: 'warning',
+      members: [],
+      subjects: addresses,
+      services: [ref],
+      message: `The health check of ${ref.name} cannot see replication on ${listNames(addresses)}.`,
+      advice: "On the primary, with the check's account as USER, run",
+      command: `mysql -e '${MYSQL_GRANTS}'`,
+    })),
+    ...facts.staleReplicas.map(({ ref, address, obstacle }): Problem => ({
+      code: 'replica_superseded',
+      severity: 'warning',
+      members: [],
+      subjects: [address],
+      services: [ref],
+      detail: obstacle,
+      message: `Server ${address} of ${ref.name} stays superseded: ${OBSTACLE_TEXTS[obstacle]}.`,
+      advice: 'Repair its replication, or rebuild it from the primary. To compare the servers',
       command: `cairn primary ${formatServiceArguments(ref)}`,
     })),
   ]

@@ -185,10 +185,15 @@ function findOutageReason(
   // A withdrawn server of unknown role does not explain why no running server is the primary.
   const isAccountedFor = (instance: Instance): boolean =>
     !route.isByRole || roleOf(instance) === 'primary' || roleOf(instance) === 'replica'
-  if (list.every(isWithdrawn) || (active.length === 0 && selectable.some(isAccountedFor))) {
-    return 'drained'
-  }
+  if (list.every(isWithdrawn)) return 'drained'
   const roles = route.steps.flat().flatMap(([key, value]) => (key === 'role' ? [value] : []))
+  const isPrimaryDrained =
+    roles.includes('primary') &&
+    selectable.some((each) => roleOf(each) === 'primary' && isWithdrawn(each))
+  if (active.length === 0 && selectable.some(isAccountedFor)) {
+    // Whoever drained a replica did not mean to empty the primary's name.
+    return isPrimaryDrained && service.isPromotedDrained === true ? 'primary_drained' : 'drained'
+  }
   if (roles.includes('primary') && isContested(service)) return 'contested'
   if (
     active.length > 0 &&
@@ -199,8 +204,7 @@ function findOutageReason(
     return active.every(({ since }) => since > graceFrom) ? 'starting' : 'never_healthy'
   }
   if (lacksRoles(service, route)) return 'roles_unknown'
-  const isDrained = selectable.some((each) => roleOf(each) === 'primary' && isWithdrawn(each))
-  if (isDrained && roles.includes('primary')) return 'primary_drained'
+  if (isPrimaryDrained) return 'primary_drained'
   if (active.some((instance) => roleOf(instance) === 'superseded')) return 'only_superseded'
   const routed = routedInstances(list, plan)
   if (routed.some((instance) => isHealthy(statusOf(instance)))) return 'no_address'

@@ -1,4 +1,5 @@
 import type { FailedHost, ServiceFacts } from '../../core/cluster/facts.ts'
+import type { ProbeResult } from '../../core/health/check.ts'
 import { isClosed, type Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
@@ -21,7 +22,7 @@ const SLICE = 2_000
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
-  readonly roles: Pick<RoleDriver, 'services'>
+  readonly roles: Pick<RoleDriver, 'services' | 'findObstacles'>
   readonly probes: Pick<ProbeDriver, 'find'>
   readonly clock: Pick<EngineClock, 'after'>
 }
@@ -41,20 +42,38 @@ export class ServiceFactsView {
     this.#scan ??= this.#findFailedHosts().finally(() => (this.#scan = undefined))
     const failedHosts = await this.#scan
     const databases = [...this.#deps.roles.services()]
-    const rejectedMonitors = databases
-      .map((service) => ({ ref: service.ref, addresses: this.#findRejections(service) }))
-      .filter(({ addresses }) => addresses.length > 0)
-      .slice(0, LISTED_MAX)
-    const unknown = databases.filter((service) => rolesOf(service) === undefined)
-    return { failedHosts, rejectedMonitors, withoutRoles: unknown.map(({ ref }) => ref) }
+    const staleReplicas = databases.flatMap((service) =>
+      Array.from(this.#deps.roles.findObstacles(service), (each) => ({
+        ref: service.ref,
+        ...each,
+      })),
+    )
+    return {
+      failedHosts,
+      rejectedMonitors: this.#findServers(databases, ({ denial }) => denial === 'login'),
+      blindMonitors: this.#findServers(databases, ({ lacksGrant }) => lacksGrant === true),
+      staleReplicas: staleReplicas.slice(0, LISTED_MAX),
+      withoutRoles: databases.filter((each) => rolesOf(each) === undefined).map(({ ref }) => ref),
+    }
   }
 
-  #findRejections(service: RegistryService): readonly string[] {
-    return service.instances.list
-      .filter(({ key }) => rolesOf(service)?.get(key) !== 'primary')
-      .filter(({ key }) => this.#deps.probes.find(service.ref, key)?.results[0]?.denial === 'login')
+  /** Lists the servers, other than primaries, whose latest result matches. */
+  #findServers(
+    databases: readonly RegistryService[],
+    matches: (result: ProbeResult) => boolean,
+  ): ServiceFacts['rejectedMonitors'] {
+    const addressesIn = (service: RegistryService): readonly string[] =>
+      service.instances.list
+        .filter(({ key }) => {
+          const result = this.#deps.probes.find(service.ref, key)?.results[0]
+          return result !== undefined && matches(result) && rolesOf(service)?.get(key) !== 'primary'
+        })
+        .slice(0, LISTED_MAX)
+        .map(({ ip, port }) => formatAddress(ip, port))
+    return databases
+      .map((service) => ({ ref: service.ref, addresses: addressesIn(service) }))
+      .filter(({ addresses }) => addresses.length > 0)
       .slice(0, LISTED_MAX)
-      .map(({ ip, port }) => formatAddress(ip, port))
   }
 
   /** Scans the registry only if several services have a failed instance on one host. */

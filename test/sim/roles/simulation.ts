@@ -252,8 +252,10 @@ export class RoleSimulation {
     const isBehind = state === 'replica' && link.current !== 'current'
     const isConnected = state === 'primary' ? undefined : link.current !== 'disconnected'
     const replication = { position: { log: isBehind ? 1 : 2 }, isConnected }
+    // The role search covers the replicas that apply nothing.
+    const isApplying = state === 'replica' || undefined
     const manager = this.isManaged ? ({ isManaged: true } as const) : {}
-    return { afterMs, finding: { ...PASSED, role: state, replication, ...manager } }
+    return { afterMs, finding: { ...PASSED, role: state, replication, isApplying, ...manager } }
   }
 
   /** Writes as an operator would through a member that has no faults. */

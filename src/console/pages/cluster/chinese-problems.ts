@@ -210,4 +210,14 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '故障转移到该服务器后，主库域名将没有地址。',
     '请在该数据库上修正检查账号。查看错误：',
   ],
+  replica_superseded: [
+    '{services} 的 {subjects} 未跟随主库，仍处于被取代状态（{detail}）。',
+    '从库域名不返回该服务器；故障转移到该服务器后，主库域名将没有地址。',
+    '请修复其复制，或从主库重建。比较各服务器：',
+  ],
+  monitor_lacks_grant: [
+    '{services} 的健康检查看不到 {subjects} 的复制状态。',
+    '故障转移后，DNS 可能返回未在复制的旧主库。',
+    '请将 USER 替换为检查账号，在主库上运行：',
+  ],
 } satisfies Record<ProblemCode, ProblemDescription>

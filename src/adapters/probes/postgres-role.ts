@@ -17,7 +17,8 @@ const WRITE_POSITION =
 /** Without a grant, the view hides the receiver's state, but still has a row while it runs. */
 const REPLAY_POSITION =
   'select pg_last_wal_replay_lsn(), pg_last_wal_receive_lsn(), ' +
-  "exists (select 1 from pg_stat_wal_receiver where coalesce(status, 'streaming') = 'streaming'), " +
+  'exists (select 1 from pg_stat_wal_receiver ' +
+  "where coalesce(status, 'streaming') = 'streaming'), " +
   'case when pg_is_in_recovery() then pg_is_wal_replay_paused() end'
 /** The values are null without a grant. */
 const SOURCE = 'select sender_host, sender_port, latest_end_lsn from pg_stat_wal_receiver'

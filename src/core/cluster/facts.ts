@@ -1,7 +1,6 @@
 /** The input of `assessCluster`. */
 import { asObject, asString, asStrings } from '../../kernel/json.ts'
 import type { ServiceRef } from '../registry/state.ts'
-import type { Obstacle } from '../roles/following.ts'
 import { parseServerFaults, type ServerFault } from './server-faults.ts'
 import type { Digests } from './differences.ts'
 import type { CertificateValidity, RaftView } from './raft-status.ts'
@@ -55,8 +54,21 @@ export interface FailedHost {
   readonly degraded: readonly ServiceRef[]
 }
 
+/** Instances of a service that the same members cannot check. */
+export interface MissedInstances {
+  readonly ref: ServiceRef
+  readonly addresses: readonly string[]
+  readonly members: readonly string[]
+  /** Describes the error of one of the checks. */
+  readonly cause: string
+}
+
 export interface ServiceFacts {
   readonly failedHosts: readonly FailedHost[]
+  /** The instances that no member can check. */
+  readonly unchecked: readonly MissedInstances[]
+  /** The instances that pass only on other members, those that most members miss first. */
+  readonly unreached: readonly MissedInstances[]
   /** The database servers, other than primaries, that reject the login of their health check. */
   readonly rejectedMonitors: readonly {
     readonly ref: ServiceRef
@@ -68,7 +80,9 @@ export interface ServiceFacts {
   readonly staleReplicas: readonly {
     readonly ref: ServiceRef
     readonly address: string
-    readonly obstacle: Obstacle
+    /** The reason as a code, and as the end of a sentence. */
+    readonly obstacle: string
+    readonly cause: string
   }[]
   /** The databases whose role names return SERVFAIL on this member. */
   readonly withoutRoles: readonly ServiceRef[]

@@ -23,7 +23,9 @@ export function isReplica(address: string, { candidates, recordSince }: MarkInpu
   return results.some((seen) => seen?.role === 'replica' && seen.startedAt >= recordSince)
 }
 
-/** Returns why a former primary that is read-only gets no role, or undefined for any other server. */
+/**
+ * Returns why a former primary that is read-only gets no role, or undefined for any other server.
+ */
 export function findObstacle(
   server: Candidate,
   { primary, superseded, onTrial = [] }: PrimaryRecord,
@@ -44,7 +46,7 @@ export function findObstacle(
 /**
  * Returns the record after its marks have followed the data, or the same record. A server loses its
  * mark if it follows the primary or the primary follows it. A replica of a marked claimant gets a
- * mark, and so does a server that fails its trial. The oldest marks of absent addresses are dropped.
+ * mark, and so does a server that fails its trial. Old marks of absent addresses are dropped.
  */
 export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): PrimaryRecord {
   const { primary, superseded, onTrial = [] } = record
@@ -88,6 +90,7 @@ function limitAbsent(
   candidates: readonly Candidate[],
 ): readonly string[] {
   const registered = new Set(candidates.map(({ address }) => address))
-  const dropped = addresses.filter((each) => !registered.has(each)).slice(0, -ABSENT_MARKS_MAX)
-  return addresses.filter((each) => !dropped.includes(each))
+  const absent = addresses.filter((each) => !registered.has(each))
+  const dropped = new Set(absent.slice(0, -ABSENT_MARKS_MAX))
+  return addresses.filter((each) => !dropped.has(each))
 }

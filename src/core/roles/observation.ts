@@ -6,7 +6,9 @@ import type { InstanceKey } from '../registry/ids.ts'
 
 /** A role expires unless a check confirms it within this many intervals. See `lifetimeMs`. */
 export const EXPIRY_INTERVALS = 3
-/** Time for the scheduler's delay, and for the early withdrawal of a role that is about to expire. */
+/**
+ * Time for the scheduler's delay, and for the early withdrawal of a role that is about to expire.
+ */
 const SLACK_MS = 300
 
 /** The interval and the timeout of an instance's check. */

@@ -34,7 +34,9 @@ export interface PrimaryRecord {
   readonly term: number
   /** Former primaries and their replicas, until they follow the primary. Oldest first. */
   readonly superseded: readonly string[]
-  /** Servers that have lost their mark only by equal positions. A missed change restores the mark. */
+  /**
+   * Servers that have lost their mark only by equal positions. A missed change restores the mark.
+   */
   readonly onTrial?: readonly string[] | undefined
   /** The primary's address, if it has been drained or disabled since before its promotion. */
   readonly promotedDrained?: string | undefined
@@ -156,7 +158,9 @@ export function withLineage(record: PrimaryRecord, id: string | undefined): Prim
   return isNew ? { ...record, lineage: { term: record.term, id } } : record
 }
 
-/** Updates `promotedDrained`, given whether the primary is withdrawn. May return the same record. */
+/**
+ * Updates `promotedDrained`, given whether the primary is withdrawn. May return the same record.
+ */
 export function withPromotedDrained(
   record: PrimaryRecord,
   before: PrimaryRecord,

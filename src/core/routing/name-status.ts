@@ -28,6 +28,7 @@ export interface StatusContext {
   readonly departed?: readonly Instance[] | undefined
   readonly areChecksLate?: boolean
   readonly areChecksCutOff?: boolean
+  readonly hasUnchecked?: boolean
   /** Returns true if a host can appear in a DNS record. */
   readonly isPublishable: (host: string) => boolean
 }
@@ -45,7 +46,10 @@ const ALL_OK: ServiceStatuses = [OK]
 export function deriveStatuses(service: RegistryService, context: StatusContext): ServiceStatuses {
   const routing = serviceRoutingOf(service)
   const { list } = service.instances
-  const isChecked = context.areChecksLate !== true && context.areChecksCutOff !== true
+  const isChecked =
+    context.areChecksLate !== true &&
+    context.areChecksCutOff !== true &&
+    context.hasUnchecked !== true
   const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && isChecked
   if (isPlain && list.every((instance) => isOrdinary(instance, context))) return ALL_OK
   const extra = Array.from(routing.names, ([extraName, route]) => {
@@ -105,6 +109,7 @@ function judgeName(
   )
   if (answering !== undefined) {
     const reasons = findDegradations(service, plan, answering, extraName === undefined)
+    if (context.hasUnchecked === true) reasons.push('unchecked')
     if (context.areChecksLate === true) reasons.push('checks_late')
     if (context.areChecksCutOff === true) reasons.unshift('checks_cut_off')
     return reasons.length === 0 ? OK : { status: 'degraded', reasons }

@@ -81,7 +81,7 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
   readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly probes: Pick<
     ProbeDriver,
-    'onResult' | 'find' | 'checkNow' | 'recheck' | 'passesOnAnyMember'
+    'onResult' | 'find' | 'checkNow' | 'recheck' | 'outcomeOnPeers'
   >
   readonly stalls: Pick<StallDetector, 'onStall' | 'lastStall'>
   readonly cluster: { readonly queries: ClusterQueries } | undefined
@@ -161,8 +161,11 @@ export class RoleDriver implements Disposable {
       for (const change of changes) this.#onChange(change)
     })
     deps.probes.onResult((event) => this.#onResult(event))
-    deps.probes.passesOnAnyMember = (ref, key) =>
-      this.#resultsOf(ref)?.verdictOn(key, deps.clock.now())?.hasFailed === false
+    deps.probes.outcomeOnPeers = (ref, key) => {
+      const verdict = this.#resultsOf(ref)?.peerVerdictOn(key, deps.clock.now())
+      if (verdict === undefined) return 'untried'
+      return verdict.hasFailed ? 'failed' : 'passed'
+    }
     deps.stalls.onStall(() => this.#onStall())
   }
 
@@ -197,7 +200,9 @@ export class RoleDriver implements Disposable {
     return cluster && results?.findBestChecker(cluster.queries.self, clock.now())
   }
 
-  /** Lists the former primaries that are read-only and in traffic, but do not follow the primary. */
+  /**
+   * Lists the former primaries that are read-only and in traffic, but do not follow the primary.
+   */
   findObstacles(service: RegistryService): readonly { address: string; obstacle: Obstacle }[] {
     const tenure = this.#services.get(serviceId(service.ref))?.tenure
     const record = this.records.find(service.ref)?.record

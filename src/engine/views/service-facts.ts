@@ -1,11 +1,19 @@
-import type { FailedHost, ServiceFacts } from '../../core/cluster/facts.ts'
+import type { FailedHost, MissedInstances, ServiceFacts } from '../../core/cluster/facts.ts'
 import type { ProbeResult } from '../../core/health/check.ts'
+import { describeFailure } from '../../core/registry/check-failures.ts'
 import { isClosed, type Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
-import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import {
+  findService,
+  serviceId,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
+import { OBSTACLE_TEXTS } from '../../core/roles/following.ts'
 import { isWithdrawn } from '../../core/routing/name-status.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
+import type { CheckGap } from '../health/check-gaps.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -23,7 +31,7 @@ interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
   readonly roles: Pick<RoleDriver, 'services' | 'findObstacles'>
-  readonly probes: Pick<ProbeDriver, 'find'>
+  readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'after'>
 }
 
@@ -46,10 +54,14 @@ export class ServiceFactsView {
       Array.from(this.#deps.roles.findObstacles(service), (each) => ({
         ref: service.ref,
         ...each,
+        cause: OBSTACLE_TEXTS[each.obstacle],
       })),
     )
+    const gaps = this.#deps.probes.gaps.all
     return {
       failedHosts,
+      unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
+      unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
       rejectedMonitors: this.#findServers(databases, ({ denial }) => denial === 'login'),
       blindMonitors: this.#findServers(databases, ({ lacksGrant }) => lacksGrant === true),
       staleReplicas: staleReplicas.slice(0, LISTED_MAX),
@@ -120,6 +132,23 @@ export class ServiceFactsView {
     }
     return hosts
   }
+}
+
+/** Returns, for each service, the instances that the largest set of members misses. */
+function groupGaps(gaps: readonly CheckGap[]): readonly MissedInstances[] {
+  const byTarget = [...Map.groupBy(gaps, ({ target }) => target)].toSorted(
+    ([, a], [, b]) => b.length - a.length,
+  )
+  const services = new Map<string, MissedInstances & { readonly addresses: string[] }>()
+  for (const [{ ref, check }, all] of byTarget) {
+    const members = [...new Set(all.map(({ member }) => member))].toSorted()
+    const error = all.find((gap) => gap.error !== '')?.error ?? ''
+    const cause = describeFailure(error) ?? error
+    const group = services.getOrInsert(serviceId(ref), { ref, members, cause, addresses: [] })
+    const isListed = group.members.join() === members.join() && group.addresses.length < LISTED_MAX
+    if (isListed) group.addresses.push(formatAddress(check.ip, check.port))
+  }
+  return services.values().take(LISTED_MAX).toArray()
 }
 
 function hasFailed(instance: Instance): boolean {

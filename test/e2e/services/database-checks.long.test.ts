@@ -175,6 +175,10 @@ test.skipIf(!HAS_GALERA)(
     await names.waitFor(a, b)
     await a.run("set global wsrep_provider_options = 'gmcast.isolate=1'")
     await waitForStatus(names, a, undefined, 'no_quorum')
+    const withoutRoute = (command: string) =>
+      runCheck(a.port, { type: 'MYSQL', ...LOGIN, command }, { host: a.host })
+    await expect.poll(() => withoutRoute('SELECT 1')).toMatchObject({ error: 'no_quorum' })
+    expect(await withoutRoute('select 2')).toMatchObject({ outcome: 'passed' })
     await names.waitFor(undefined, b)
     await b.run('set global read_only = off')
     await names.waitFor(b)

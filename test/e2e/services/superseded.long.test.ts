@@ -47,6 +47,11 @@ async function whileWriting(primary: Database, wait: Promise<unknown>, sql = WRI
   await Promise.all([wait.finally(() => ended.abort()), write()])
 }
 
+function sourceAt({ host, port }: Database): string {
+  return `master_host = '${host}', master_port = ${port},
+    master_user = 'replica', master_password = 'a replica'`
+}
+
 /** Promotes a MySQL or MariaDB replica once it has all the changes of its primary. */
 async function switchOver(from: Database, to: Database, marker: string): Promise<void> {
   await from.run(`create schema ${marker}; set global read_only = on`)
@@ -117,8 +122,6 @@ test.skipIf(!HAS_MARIADB)(
     // By file and offset.
     await switchOver(b, a, 'two')
     await names.waitFor(a)
-    const sourceAt = ({ host, port }: Database): string =>
-      `master_host = '${host}', master_port = ${port}, master_user = 'replica', master_password = 'a replica'`
     const [log] = (await a.run('show master status')) as [{ File: string; Position: number }]
     await b.run(`change master to ${sourceAt(a)}, master_use_gtid = no,
     master_log_file = '${log.File}', master_log_pos = ${log.Position}; start slave io_thread`)

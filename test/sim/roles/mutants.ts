@@ -128,7 +128,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a failed check clears a mark',
     seed: 4,
     file: MARKS,
-    find: '!dropped.includes(each)',
+    find: '!dropped.has(each)',
     put: '!candidates.some((c) => c.address === each && c.seen?.hasFailed)',
   },
   {

@@ -39,7 +39,9 @@ export class MariaDb implements AsyncDisposable {
     this.port = port
   }
 
-  /** Starts a server with the guide's account, and an unprivileged `check` with password `a check`. */
+  /**
+   * Starts a server with the guide's account, and an unprivileged `check` with password `a check`.
+   */
   static async start({ host = '127.0.0.1', port }: ListenAddress = {}): Promise<MariaDb> {
     const server = new MariaDb(host, port ?? (await freePort()))
     chmodSync(server.#dir, 0o755)

@@ -54,7 +54,9 @@ export class Postgres implements AsyncDisposable {
     this.#chown(this.#dir)
   }
 
-  /** Starts a primary with the guide's account, and an unprivileged `check` with password `a check`. */
+  /**
+   * Starts a primary with the guide's account, and an unprivileged `check` with password `a check`.
+   */
   static async start({ host = '127.0.0.1', port }: ListenAddress = {}): Promise<Postgres> {
     const server = new Postgres(host, port ?? (await freePort()))
     await server.#exec('initdb', '--no-sync', '--locale=C', '-U', 'postgres', '-D', server.#data)
@@ -80,7 +82,9 @@ export class Postgres implements AsyncDisposable {
     await this.start()
   }
 
-  /** Restarts this server as a standby without a rewind. The setting says where its WAL comes from. */
+  /**
+   * Restarts this server as a standby without a rewind. The setting says where its WAL comes from.
+   */
   async attach(setting: string): Promise<void> {
     await this.kill()
     writeFileSync(join(this.#data, 'standby.signal'), '')

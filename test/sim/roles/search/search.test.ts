@@ -47,7 +47,7 @@ function play(site: Site, sequence: string, rules: Rules = RULES, servers = 3) {
     findings: steps.flatMap(({ finding }) => finding ?? []),
     // Positions do not decide who is the primary, because any failover may lose writes.
     results: steps.map((each) =>
-      world.servers.map((_server, i) => ({
+      Array.from(world.servers, (_server, i) => ({
         ...checkResultOf(each.world, i),
         replication: undefined,
       })),

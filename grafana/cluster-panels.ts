@@ -30,6 +30,12 @@ const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
   two_members: ['A third member is missing'],
   disk_full: ['The disk is full'],
   disk_low: ['The disk is nearly full'],
+  not_ready: ['A server is not ready'],
+  dns_failing: ['DNS does not respond'],
+  registry_full: ['The registry is full'],
+  requests_failing: ['Requests keep failing'],
+  entries_unreadable: ['Stored entries are unreadable'],
+  credentials_expired: ['A token or key has expired'],
   crash_loop: ['Cairn keeps crashing'],
   forwarding_down: ['No upstream server works'],
   upstream_down: ['An upstream server is down'],
@@ -74,7 +80,8 @@ function problems(matchers: string): string {
 }
 
 const FAILING =
-  ',problem=~"no_quorum|data_lost|etcd_full|floating_address_unheld|disk_full|forwarding_down"'
+  ',problem=~"no_quorum|data_lost|etcd_full|floating_address_unheld|disk_full|forwarding_down' +
+  '|dns_failing|registry_full"'
 
 export const CLUSTER_PROBLEMS: Panel = table({
   title: 'Server and cluster problems',

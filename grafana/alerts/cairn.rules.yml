@@ -45,7 +45,6 @@ groups:
         expr: |
           max by (job, instance) (
             max_over_time(cairn_server_problems{problem="crash_loop"}[5m]) > 0
-              or changes(process_start_time_seconds{job="cairn"}[15m]) >= 5
           )
       - record: cairn:disk_full
         expr: max by (job, instance) (cairn_storage_full == 1 or cairn_server_problems{problem="disk_full"} > 0)
@@ -327,8 +326,29 @@ groups:
         expr: cairn:crash_loop
         labels: { severity: critical }
         annotations:
-          summary: 'Cairn keeps crashing or restarting on {{ $labels.instance }}. Its clients get no answer during each restart.'
+          summary: 'Cairn keeps crashing on {{ $labels.instance }}. Its clients get no answer during each restart.'
           runbook_url: docs/operations/alerts.md#cairncrashloop
+      - alert: CairnNotReady
+        expr: max by (job, instance) (cairn_server_problems{problem="not_ready"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is running, but has not been ready for five minutes.'
+          runbook_url: docs/operations/alerts.md#cairnnotready
+      - alert: CairnDnsFailing
+        expr: max by (job, instance) (cairn_server_problems{problem="dns_failing"}) > 0 unless on (job, instance) cairn_dns_worker_age_seconds > 15
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'DNS queries to {{ $labels.instance }} get no response.'
+          runbook_url: docs/operations/alerts.md#cairndnsfailing
+      - alert: CairnRequestsFailing
+        expr: max by (job, instance) (cairn_server_problems{problem="requests_failing"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Requests to {{ $labels.instance }} keep failing with an internal error.'
+          runbook_url: docs/operations/alerts.md#cairnrequestsfailing
       - alert: CairnStartSlow
         expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
         for: 10m
@@ -716,6 +736,7 @@ groups:
         expr: |
           sum by (job, instance) (rate(cairn_http_requests_total{code=~"5..",code!="501"}[5m]))
             / sum by (job, instance) (rate(cairn_http_requests_total[5m])) > 0.01
+            unless on (job, instance) cairn_server_problems{problem="requests_failing"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -107,7 +107,7 @@ export interface Engine extends Disposable, Views {
   readonly accounts: Accounts
   readonly accountAdmin: AccountAdmin
   readonly sessions: Sessions
-  readonly logins: Pick<Authenticator, 'operatorKey' | 'counts'>
+  readonly logins: Pick<Authenticator, 'operatorKey' | 'expiredClients' | 'counts'>
   readonly anonymousAccess: AnonymousAccess
   readonly naming: Naming
   readonly metadataEdits: MetadataEdits

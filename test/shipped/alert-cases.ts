@@ -520,9 +520,27 @@ const PROBLEMS: readonly AlertCase[] = [
   ),
   simple(
     'CairnCrashLoop',
-    ['process_start_time_seconds', '0+60x6', '0 1 2 3x3'],
-    'Cairn keeps crashing or restarting on a. Its clients get no answer during each restart.',
+    [ownProblem('crash_loop'), 1, '0x6'],
+    'Cairn keeps crashing on a. Its clients get no answer during each restart.',
     { labels: `${CRITICAL},${A}`, minute: 6 },
+  ),
+  simple(
+    'CairnNotReady',
+    [ownProblem('not_ready'), 1, '0x5 1'],
+    'a is running, but has not been ready for five minutes.',
+    { labels: A, minute: 6 },
+  ),
+  simple(
+    'CairnDnsFailing',
+    [ownProblem('dns_failing'), 1, '0x5 1'],
+    'DNS queries to a get no response.',
+    { labels: `${CRITICAL},${A}`, minute: 6 },
+  ),
+  simple(
+    'CairnRequestsFailing',
+    [ownProblem('requests_failing'), 1, '0x5 1'],
+    'Requests to a keep failing with an internal error.',
+    { labels: A, minute: 6 },
   ),
   simple(
     'CairnMemberDuplicated',

@@ -151,6 +151,7 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     [...membersUp(3, 0), `${ownProblem('disk_full')} 1`, `${problem('etcd_down', 'member="a"')} 1`],
     'CairnDiskFull critical',
   ],
+  ['an operator restarts a server every minute', ['process_start_time_seconds 0+60x30']],
   ['a backup hangs', [`${ownProblem('backup_overdue')} 1`], 'CairnBackupFailed warning'],
   ['only Prometheus misses a member', membersUp(2, 1), 'CairnDown critical'],
   ['all members are off', onMembers('up', 0, 0, 0), 'CairnDown critical'],

@@ -13,6 +13,9 @@ const rules = read('grafana/alerts/cairn.rules.yml').toLowerCase()
 const EXPRESSIONS: Readonly<Record<string, string>> = {
   member_cannot_write: 'cairn:cut_off',
   member_outdated: 'disk_full',
+  registry_full: 'cairn_dns_table_full',
+  entries_unreadable: 'cairn_storage_unreadable_entries',
+  credentials_expired: 'cairn_refused_total',
   peer_lost: 'cairn_peer_connections',
   certificate_expiring: 'certificate_expir(ing|ed)',
   certificate_expired: 'certificate_expir(ing|ed)',
@@ -37,6 +40,14 @@ test.each(Object.entries(PROBLEM_EFFECTS))(
     expect(runbook).toMatch(new RegExp(`## ${alert}\n\n[^#]`))
   },
 )
+
+test('every alert has a problem or a stated exception', () => {
+  const alerts = [...rules.matchAll(/alert: (\w+)/g)].map(([, name]) => name)
+  const isListed = (name = ''): boolean =>
+    new RegExp(`#${name}\\)|\`${name}\``, 'i').test(reference)
+  expect(alerts.length).toBeGreaterThan(60)
+  expect(alerts.filter((name) => !isListed(name))).toEqual([])
+})
 
 test('the alert of a name has the sentence of each reason for an outage', () => {
   const [, source = ''] = read('src/core/routing/status-reasons.ts').split(

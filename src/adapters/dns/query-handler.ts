@@ -5,6 +5,7 @@ import type { DnsClient } from '../../core/dns/message/client.ts'
 import { EDE } from '../../core/dns/protocol.ts'
 import type { TableReadGuard } from '../../core/dns/table/memory.ts'
 import { formatClient } from './client-address.ts'
+import { isSelfQuery } from './self-query.ts'
 import type { WorkerForwarding, ResolvedQuestion } from './forward/forwarding.ts'
 import type { AnswerCounters } from './answer-counters.ts'
 
@@ -115,6 +116,7 @@ export class QueryHandler {
       this.#mustHold = !this.#isReleasing && this.#heldCount < HELD_MAX
       if (this.#mustHold) return DEFERRED
     }
+    if (isSelfQuery(packet, base, length)) return result
     if (result > 0) counters.count(responder, proto, length, result, seconds?.())
     else if (result === LIMITED) counters.add('drop_rate', 1)
     else if (result === 0) counters.add('drop_response', 1)

@@ -3,8 +3,9 @@ import { Worker } from 'node:worker_threads'
 import { TOP_NAMES_BYTES } from '../../core/dns/top-names/minute-bucket.ts'
 import { readTopNames, type TopNames } from '../../core/dns/top-names/top-names.ts'
 import type { ForwardedAnswer } from '../../core/dns/explain/forwarded-answer.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { PortError } from '../../kernel/port-error.ts'
+import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
 import { COUNTER_SLOTS, readScalar } from '../../core/dns/counters.ts'
 import { clearReaderSlot, type TableMemory } from '../../core/dns/table/memory.ts'
 import { READERS_MAX } from '../../core/dns/table/layout.ts'
@@ -17,6 +18,7 @@ import type {
   ForwardStatusReply,
   ForwardStatusRequest,
 } from './forward/worker-messages.ts'
+import { querySelf } from './self-query.ts'
 import { QueryLog } from './query-log.ts'
 import { probePort, probeTcpPort } from './port-check.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
@@ -91,6 +93,7 @@ export class DnsWorkerPool {
   #ports: DnsPorts
   readonly #unbound: UnboundAddresses
   readonly #forwardRequests = new ForwardStatusRequests()
+  readonly #deaths = new RepeatedFailures<string>()
   #rescan: NodeJS.Timeout | undefined
   readonly #queryLog: QueryLog | undefined
   /** Each worker's kept sockets, which outlive the worker. */
@@ -214,6 +217,14 @@ export class DnsWorkerPool {
   /** The most queried names across all workers. */
   get topNames(): TopNames {
     return readTopNames(this.#names, wallMs(), this.#openedMs)
+  }
+
+  /** Returns why queries go unanswered, or undefined. Rejects if that cannot be tested now. */
+  async findFailure(): Promise<string | undefined> {
+    const [death] = this.#deaths.list(performance.now())
+    if (death !== undefined) return `its threads keep dying (${death})`
+    const failures = await Promise.all(this.#listen.map((address) => querySelf(address, this.port)))
+    return failures.find((failure) => failure !== undefined)
   }
 
   /** Returns whether every worker has reported liveness within the last `ms`. */
@@ -366,6 +377,7 @@ export class DnsWorkerPool {
   #reportDeath(worker: number, error: unknown): void {
     const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.#options.telemetry.event('error', 'dns_worker_died', { worker, message })
+    this.#deaths.record('', errorMessage(error).slice(0, 200), performance.now())
   }
 
   /**

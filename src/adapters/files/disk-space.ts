@@ -8,8 +8,8 @@ export interface DiskSpace {
 /** Returns the space on the disk of `path`, or undefined if the file system does not tell. */
 export function readDiskSpace(path: string): DiskSpace | undefined {
   try {
-    const { bavail, blocks, bsize } = statfsSync(path)
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+    const { bavail, blocks, frsize } = statfsSync(path)
+    return { freeBytes: bavail * frsize, totalBytes: blocks * frsize }
   } catch {
     return undefined
   }

@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto'
+import type { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import type { ClusterView } from '../../adapters/http/dependencies.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { parseMemberReport, type MemberReport } from '../../core/cluster/facts.ts'
@@ -27,6 +28,7 @@ const REFRESH_MS = millis(10_000)
 const PATIENCE_MS = millis(250)
 
 interface ClusterHealthDeps extends FaultSources {
+  readonly dns: Pick<DnsWorkerPool, 'findFailure'>
   readonly forwarding: Pick<DnsForwarding, 'read'>
   readonly raft: Pick<RaftStatusReader, 'read'>
   readonly sharedSettings: Pick<SharedSettingsSource, 'digests'>
@@ -42,6 +44,8 @@ export class ClusterHealthMonitor {
   #latest: ClusterAssessment | undefined
   #refreshing: Promise<unknown> | undefined
   #caState: MemberReport['ca'] = 'ready'
+  #dnsFailure: string | undefined
+  #testingDns: Promise<void> | undefined
   #upstreamFaults: readonly ServerFault[] = []
 
   constructor(deps: ClusterHealthDeps, view: Pick<ClusterView, 'members'>) {
@@ -77,9 +81,9 @@ export class ClusterHealthMonitor {
     const { raft: reader, clock, settings, engine, storage } = this.#deps
     const [raft, { said }, services] = await Promise.all([
       reader.read(),
-      this.#waitBriefly(this.#readUpstreams().catch(ignoreExpected)).then(() =>
-        this.#reports.collect(),
-      ),
+      this.#waitBriefly(
+        Promise.all([this.#readUpstreams().catch(ignoreExpected), this.#testDns()]),
+      ).then(() => this.#reports.collect()),
       engine.serviceFacts.read(),
     ])
     const servers = this.#view.members().map(({ name: listed, address, state, version }) => {
@@ -112,6 +116,17 @@ export class ClusterHealthMonitor {
     this.#upstreamFaults = findUpstreamFaults(await this.#deps.forwarding.read())
   }
 
+  /** Updates `#dnsFailure`. A test that cannot run leaves the previous result. */
+  async #testDns(): Promise<void> {
+    const { dns, condition } = this.#deps
+    if (condition.phase !== 'serving') return
+    this.#testingDns ??= dns
+      .findFailure()
+      .then((failure) => void (this.#dnsFailure = failure), ignoreExpected)
+      .finally(() => (this.#testingDns = undefined))
+    await this.#testingDns
+  }
+
   #lostPeers(): readonly string[] {
     const { cluster } = this.#deps.engine
     if (cluster === undefined) return []
@@ -132,7 +147,7 @@ export class ClusterHealthMonitor {
       certificates: this.#certificates(),
       ca: this.#caState,
       floating: this.#deps.floating?.report(),
-      faults: [...readLocalFaults(this.#deps), ...this.#upstreamFaults],
+      faults: [...readLocalFaults(this.#deps, this.#dnsFailure), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),
       ...sharedSettings.digests(),
     }

@@ -11,11 +11,11 @@ import type { Grant } from '../../engine/auth/authorizer.ts'
 import type { AdminAction } from '../../engine/auth/actions.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
-import { InvariantError } from '../../kernel/errors.ts'
 import type { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import type { BoundAddresses } from './banner.ts'
 import { startClientBalance } from './client-balance.ts'
 import { PortError } from '../../kernel/port-error.ts'
+import type { RequestErrors } from './request-errors.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 
@@ -26,7 +26,7 @@ export interface GrpcSubsystemOptions {
   readonly clock: EngineClock
   readonly scheduler: FairScheduler
   readonly metrics: Pick<Metrics, 'observeGrpc'>
-  readonly onFatalError: (error: unknown) => void
+  readonly requestErrors: Pick<RequestErrors, 'record'>
 }
 
 /** Nacos clients expect the gRPC port this far above the HTTP port. */
@@ -50,7 +50,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     clock,
     scheduler,
     metrics,
-    onFatalError,
+    requestErrors,
   }: GrpcSubsystemOptions) {
     const { naming, grpc } = settings
     this.#settings = settings
@@ -69,11 +69,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
         metadata: { keysMax: naming.metadataKeysMax, bytesMax: naming.metadataBytesMax },
       },
       observe: metrics.observeGrpc,
-      onError: (error, type) => {
-        const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
-        log.event('error', 'request_failed', { route: type, message })
-        if (error instanceof InvariantError) onFatalError(error)
-      },
+      onError: (error, type) => requestErrors.record(error, type),
     })
     this.#tls = this.#openTls(log)
   }

@@ -28,12 +28,11 @@ import type { UdpPushes } from '../../adapters/http/udp-push/pushes.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { Metrics } from '../../adapters/telemetry/metrics.ts'
 import type { Explainer } from '../../core/dns/explain/explainer.ts'
-import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
 import { switchWarnings } from '../../core/nacos/switches.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { OPEN_TO_NETWORK } from '../../engine/auth/anonymous-access.ts'
-import type { EngineClock, ZonePublisher } from '../../engine/ports.ts'
-import { CairnError, InvariantError } from '../../kernel/errors.ts'
+import type { EngineClock } from '../../engine/ports.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { readConsoleFiles } from './console-files.ts'
@@ -42,6 +41,8 @@ import { ClusterHealthMonitor } from './cluster-health.ts'
 import { createClusterView } from './cluster-view.ts'
 import { createExplainHandler } from './dns/explain.ts'
 import { createDnsStats } from './dns/stats.ts'
+import type { ConditionReader } from './condition.ts'
+import type { RequestErrors } from './request-errors.ts'
 import { createCacheFlush } from './dns/cache-flush.ts'
 import type { DnsForwarding } from './dns/forwarding.ts'
 import { isAbsentLoopback, isLoopbackOnly, withoutCovered } from './listen-addresses.ts'
@@ -69,11 +70,6 @@ const ARCHIVES = {
   },
 }
 
-/**
- * A DNS worker thread counts as stalled if it has not reported that it is alive for this long. The
- * readiness check then fails. Workers report every 250 ms.
- */
-const WORKER_STALL_MS = 5_000
 /** How long in-flight requests may take to finish when the server stops. */
 const SHUTDOWN_GRACE_MS = 2_000
 /**
@@ -94,7 +90,7 @@ export interface HttpListenersOptions {
   readonly pushes: UdpPushes
   readonly dns: DnsWorkerPool
   readonly forwarding: DnsForwarding
-  readonly table: Pick<ZonePublisher, 'isFull'>
+  readonly condition: ConditionReader
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly zones: () => readonly ZoneInfo[]
@@ -111,7 +107,7 @@ export interface HttpListenersOptions {
    * subsystem has not been created yet.
    */
   readonly callers: () => GrpcClientAdmin | undefined
-  readonly onFatalError: (error: unknown) => void
+  readonly requestErrors: RequestErrors
 }
 
 type HttpServer = ReturnType<typeof createHttpServer>['server']
@@ -134,7 +130,6 @@ export class HttpListeners {
   #proxyProtocol: Disposable | undefined
   #tls: TlsFiles | undefined
   #tlsListener: TlsListener | undefined
-  #state: 'starting' | 'ready' | 'draining' = 'starting'
 
   constructor(options: HttpListenersOptions) {
     this.#options = options
@@ -145,7 +140,7 @@ export class HttpListeners {
       options.engine.access.maySeeAllMetrics(account) ? fullPage() : publicPage()
     this.#port = options.settings.http.port
     const { settings, build, clock, peers, engine } = options
-    this.#machines = createHostStats({ ...options, isSettled: () => this.isSettled })
+    this.#machines = createHostStats({ ...options, isSettled: () => options.condition.isSettled })
     this.#dnsStats = createDnsStats(options)
     this.cluster = createClusterView({
       selfAddress: () => this.#selfAddress(),
@@ -172,28 +167,6 @@ export class HttpListeners {
   get isOpenToNetwork(): boolean {
     const { engine, settings } = this.#options
     return engine.accounts.isOpen && !isLoopbackOnly(settings.server.listen)
-  }
-
-  /** Whether this server serves clients, and no instance waits for its client to register again. */
-  get isSettled(): boolean {
-    if (this.#options.storage.shared?.replica.isBlocked === true) return false
-    return this.#state === 'ready' && this.#options.engine.cluster?.distro.isSettled !== false
-  }
-
-  get isReady(): boolean {
-    return this.#readiness().ready
-  }
-
-  setReady(): void {
-    this.#state = 'ready'
-  }
-
-  /**
-   * Reports the server as draining so that load balancers and clients move away. Requests are still
-   * served.
-   */
-  drain(): void {
-    this.#state = 'draining'
   }
 
   /**
@@ -346,7 +319,7 @@ export class HttpListeners {
       livez: () => true,
       readiness: () => this.#readiness(),
       status: () => this.#status(),
-      isDraining: () => this.#state === 'draining',
+      isDraining: () => this.#options.condition.phase === 'stopping',
       counts: () => ({ ...readOperatorCounts(engine), isHttpOnly: settings.grpc.port === 'off' }),
       owned: async () => engine.cluster?.owned.read(),
       ...this.#dnsHandlers(),
@@ -354,11 +327,7 @@ export class HttpListeners {
       readConsole: readConsoleFiles,
       ...this.#backups(),
       observe: metrics.observeHttp,
-      onError: (error, route) => {
-        const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
-        log.event('error', 'request_failed', { route, message })
-        if (error instanceof InvariantError) this.#options.onFatalError(error)
-      },
+      onError: (error, route) => this.#options.requestErrors.record(error, route),
     }
   }
 
@@ -424,21 +393,11 @@ export class HttpListeners {
 
   /** Returns `STARTING` until every port listens: some clients try the gRPC port only once. */
   #status(): 'STARTING' | 'UP' {
-    return this.#state === 'starting' ? 'STARTING' : 'UP'
+    return this.#options.condition.phase === 'starting' ? 'STARTING' : 'UP'
   }
 
   #readiness(): Readiness {
-    const nowMs = performance.timeOrigin + performance.now()
-    const reasons = [
-      ...(this.#state === 'ready' ? [] : ['the server is starting or stopping']),
-      ...(this.#options.dns.isAlive(nowMs, WORKER_STALL_MS)
-        ? []
-        : ['a DNS thread is not responding']),
-      ...(this.#options.engine.naming.isLoading ? ['the saved instances are being loaded'] : []),
-      ...(this.#options.engine.cluster?.distro.isReady === false ? [CATCHING_UP] : []),
-      ...(this.#options.storage.shared?.replica.isBlocked === true ? [OUTDATED] : []),
-      ...(this.#options.table.isFull ? [tableFullError().message] : []),
-    ]
+    const { reasons } = this.#options.condition.read()
     // A full disk is only a warning, because DNS, lookups, heartbeats and ephemeral registrations
     // still work.
     const full = this.#options.storage.read().filter(([, { counts }]) => counts.isFull)
@@ -448,9 +407,6 @@ export class HttpListeners {
     return { ready: reasons.length === 0, reasons: [...reasons, ...warnings, ...switched, ...open] }
   }
 }
-
-const OUTDATED = 'this member cannot follow the cluster until its disk has space'
-const CATCHING_UP = 'this member is loading data from the cluster'
 
 function requestSettings(settings: Settings): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath'> {
   const { proxies, clientHeader, contextPath } = settings.http

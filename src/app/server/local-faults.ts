@@ -14,6 +14,8 @@ import type { EngineClock } from '../../engine/ports.ts'
 import { memberPaths } from '../cluster/member-paths.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { BackupManager } from './backups.ts'
+import type { ConditionReader } from './condition.ts'
+import type { RequestErrors } from './request-errors.ts'
 import type { Storage } from './storage.ts'
 import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 
@@ -22,25 +24,31 @@ export interface FaultSources {
   readonly engine: Engine
   readonly clock: EngineClock
   readonly storage: Pick<Storage, 'shared' | 'read' | 'crashes'>
+  readonly condition: Pick<ConditionReader, 'read' | 'phase'>
+  readonly requestErrors: Pick<RequestErrors, 'lasting'>
   readonly backups: Pick<BackupManager, 'isOverdue'>
   readonly peers: Pick<PeerNetwork, 'duplicates'> | undefined
   readonly zones: () => readonly ZoneState[]
 }
 
 /** Lists this server's faults, except those of upstream servers, which the DNS workers know. */
-export function* readLocalFaults(sources: FaultSources): Iterable<ServerFault> {
+export function* readLocalFaults(
+  sources: FaultSources,
+  dnsFailure: string | undefined,
+): Iterable<ServerFault> {
   const { settings, engine, clock, storage, backups, zones } = sources
   const path = resolve(settings.server.dataDir)
   const hasFailedWrite = storage.read().some(([, { counts }]) => counts.isFull)
   const space = readDiskSpace(path) ?? { freeBytes: 0, totalBytes: 0 }
   yield* findDiskFaults({ path, hasFailedWrite, ...space })
-  if (storage.shared?.replica.isBlocked === true) yield serverFault('member_outdated', path)
+  yield* readFailingJobs(sources, dnsFailure)
   for (const { member, addresses } of sources.peers?.duplicates.list() ?? [])
     yield serverFault('member_duplicated', member, addresses)
   yield* findCrashFaults(storage.crashes, clock.wall())
   if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')
-  if (engine.access.isRefusingMetricsKey) yield serverFault('metrics_key_refused')
+  const scraper = engine.access.refusedScraper
+  if (scraper !== undefined) yield serverFault('metrics_key_refused', '', scraper)
   if (backups.isOverdue) yield serverFault('backup_overdue')
   const { joinKey } = memberPaths(path)
   if (storage.shared === undefined && existsSync(joinKey))
@@ -51,6 +59,24 @@ export function* readLocalFaults(sources: FaultSources): Iterable<ServerFault> {
     // An empty queue means that another member has delivered the notifications.
     if (fault !== undefined && waiting > 0) yield serverFault('webhook_failing', name, fault.text)
   }
+}
+
+/** Lists the work for users that fails, whether or not its cause is known. */
+function* readFailingJobs(
+  { engine, condition, requestErrors }: FaultSources,
+  dnsFailure: string | undefined,
+): Iterable<ServerFault> {
+  const { faults } = condition.read()
+  if (dnsFailure !== undefined) yield serverFault('dns_failing', '', dnsFailure)
+  yield* faults.filter(({ code }) => code !== 'dns_failing' || dnsFailure === undefined)
+  if (engine.registry.snapshot.memory >= engine.limits.memoryMax)
+    yield serverFault('registry_full', 'naming.memory_max')
+  const { lasting } = requestErrors
+  if (lasting !== undefined) yield serverFault('requests_failing', '', lasting)
+  const { unreadable } = engine.durable
+  if (unreadable > 0) yield serverFault('entries_unreadable', '', String(unreadable))
+  for (const [account, address] of engine.logins.expiredClients)
+    yield serverFault('credentials_expired', account, address)
 }
 
 function findBridgeFaults(bridge: BridgeStatus): readonly ServerFault[] {

@@ -30,6 +30,8 @@ import { BackupManager } from './backups.ts'
 import { createCheckResolver } from './check-resolver.ts'
 import { createBridgeLoader } from './bridge-loader.ts'
 import { ClusterSubsystem } from './cluster.ts'
+import { ConditionReader } from './condition.ts'
+import { RequestErrors } from './request-errors.ts'
 import { DnsSubsystem } from './dns.ts'
 import { FloatingAddress } from './floating-address.ts'
 import { GrpcSubsystem } from './grpc.ts'
@@ -92,6 +94,7 @@ export interface RunningServer {
 
 interface Subsystems {
   readonly engine: Engine
+  readonly condition: ConditionReader
   readonly dns: DnsSubsystem
   readonly http: HttpListeners
   readonly grpc: GrpcSubsystem
@@ -121,7 +124,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const secrets = new LastGoodFiles(options.log)
   limitListCache(settings.naming.memoryMax / 8)
   const subsystems = createSubsystems(options, backups, raft)
-  const { engine, dns, http, grpc, cluster, floating } = subsystems
+  const { engine, dns, http, grpc, cluster, floating, condition } = subsystems
   let memberPublisher: Disposable | undefined
   const stop = async (hasStarted: boolean): Promise<void> => {
     backups.stop()
@@ -158,14 +161,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     throw error
   }
   const reloadBridges = createBridgeLoader(engine.bridges, options.log)
-  let isStopping = false
   const loaded = loading.then(async () => {
-    if (!isStopping) await reloadBridges(settings)
-    if (!isStopping) http.setReady()
+    if (condition.phase === 'starting') await reloadBridges(settings)
+    if (condition.phase === 'starting') condition.phase = 'serving'
   })
   cluster?.announce(http.listening)
   cluster?.watchReplica(http.cluster, grpc)
-  grpc.balance(http.cluster, () => http.isSettled)
+  grpc.balance(http.cluster, () => condition.isSettled)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
   const healthRefresh = http.health.start()
@@ -192,8 +194,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       engine.notifier?.setStatic(loadWebhooks(next, options.log, secrets))
     },
     stop: async () => {
-      isStopping = true
-      http.drain()
+      condition.phase = 'stopping'
       dns.drain()
       for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
       await Promise.all([
@@ -332,6 +333,8 @@ function createSubsystems(
     { settings, log, storage },
     subsystems,
   ))
+  const condition = (subsystems.condition = new ConditionReader({ settings, engine, storage, dns }))
+  const requestErrors = new RequestErrors({ log, clock, onFatalError })
   const http = (subsystems.http = new HttpListeners({
     floating,
     sharedSettings,
@@ -339,7 +342,7 @@ function createSubsystems(
     rows,
     build,
     log,
-    onFatalError,
+    requestErrors,
     admission,
     pushes,
     engine,
@@ -347,7 +350,7 @@ function createSubsystems(
     metrics,
     dns: dns.workers,
     forwarding: dns.forwarding,
-    table: dns.publisher,
+    condition,
     explainer: dns.explainer,
     history: dns.history,
     zones: () => dns.zones,
@@ -358,9 +361,21 @@ function createSubsystems(
     certificates: () => certificateExpiries(subsystems, storage),
     callers: () => subsystems.grpc,
   }))
-  const grpcOptions = { settings, log, onFatalError, engine, clock, scheduler, metrics }
+  const grpcOptions = { settings, log, requestErrors, engine, clock, scheduler, metrics }
   const grpc = (subsystems.grpc = new GrpcSubsystem(grpcOptions))
-  return { engine, dns, http, grpc, cluster, checks, passwords, pushes, sharedSettings, floating }
+  return {
+    engine,
+    condition,
+    dns,
+    http,
+    grpc,
+    cluster,
+    checks,
+    passwords,
+    pushes,
+    sharedSettings,
+    floating,
+  }
 }
 
 function createFloatingAddress(
@@ -371,7 +386,7 @@ function createFloatingAddress(
     settings,
     log,
     condition: () => ({
-      isReady: subsystems.http?.isReady === true,
+      isReady: subsystems.condition?.read().reasons.length === 0,
       hasMajority: subsystems.engine?.cluster?.state.may('speak_for_cluster') !== false,
       reachesEtcd: storage.shared?.store.stats().isReachable === true,
     }),

@@ -34,6 +34,12 @@ const CLUSTER_EFFECTS = {
 const SERVER_EFFECTS = {
   disk_full: 'The server cannot store changes. It still answers DNS queries and heartbeats.',
   disk_low: 'The server cannot store changes once the disk is full.',
+  not_ready: 'Load balancers send clients to other servers, if there are any.',
+  dns_failing: 'Some or all DNS queries to the server get no response.',
+  registry_full: 'New services and instances are rejected. Existing ones are not affected.',
+  requests_failing: 'Clients get "internal error" for some requests.',
+  entries_unreadable: 'The services, configs or accounts in those entries are missing.',
+  credentials_expired: 'The application cannot register, and gets no changes.',
   crash_loop: 'Queries and requests to the server fail during each restart.',
   forwarding_down: 'Forwarded names get stale answers from the cache, or SERVFAIL.',
   upstream_down: 'Forwarded names still resolve through the other upstream servers.',

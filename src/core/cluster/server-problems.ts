@@ -21,6 +21,42 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     advice: `Free some space on ${on}, but keep the data files. To find the disk`,
     command: `df -h ${subject}`,
   }),
+  not_ready: ({ on, detail }) => ({
+    severity: 'warning',
+    message: `Cairn is not ready on ${on}: ${detail}.`,
+    advice: `Wait, or follow its progress on ${on}`,
+    command: 'journalctl -u cairn -f',
+  }),
+  dns_failing: ({ on, detail }) => ({
+    severity: 'error',
+    message: `DNS fails on ${on}: ${detail}.`,
+    advice: `Check the firewall of ${on}, and find the cause there`,
+    command: 'journalctl -u cairn -p warning',
+  }),
+  registry_full: ({ on, subject }) => ({
+    severity: 'error',
+    message: `The registry on ${on} has reached ${subject}.`,
+    advice: `Raise ${subject} and restart, or look for a client that registers by mistake`,
+    command: 'cairn service list',
+  }),
+  requests_failing: ({ on, detail }) => ({
+    severity: 'error',
+    message: `Requests to ${on} keep failing. The last error is from ${detail}`,
+    advice: `Find the cause on ${on}`,
+    command: 'journalctl -u cairn -g request_failed',
+  }),
+  entries_unreadable: ({ on, detail }) => ({
+    severity: 'warning',
+    message: `Cairn cannot read ${detail} of the stored entries on ${on}.`,
+    advice: `Upgrade Cairn if a newer version wrote them. To list them on ${on}`,
+    command: 'journalctl -u cairn -g unreadable',
+  }),
+  credentials_expired: ({ subject, detail }) => ({
+    severity: 'warning',
+    message: `A client at ${detail} keeps sending an expired token or key of ${subject}.`,
+    advice: 'Restart the application, with a new key if it uses one. To see the denials',
+    command: 'cairn auth status',
+  }),
   crash_loop: ({ on, detail }) => ({
     severity: 'error',
     message: `Cairn has crashed ${detail} times in ${CRASH_WINDOW_MS / 60_000} minutes on ${on}.`,
@@ -81,9 +117,9 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     advice: `Repeat \`cairn cluster join\`. If ${on} should stay alone, run`,
     command: `rm ${subject}`,
   }),
-  metrics_key_refused: ({ on }) => ({
+  metrics_key_refused: ({ on, detail }) => ({
     severity: 'warning',
-    message: `Metrics are requested from ${on} with a revoked or unknown key.`,
+    message: `${detail || 'A client'} requests metrics from ${on} with a revoked or unknown key.`,
     advice: 'Give Prometheus a job with a new key',
     command: 'cairn prometheus job',
   }),

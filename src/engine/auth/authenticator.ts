@@ -22,6 +22,7 @@ import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import { PasswordQueue, type LoginAttempt } from './password-queue.ts'
 import type { FailedLogins } from './failed-logins.ts'
+import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
 import { TokenCache } from './token-cache.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
 import { LoginThrottle } from './login-throttle.ts'
@@ -71,6 +72,8 @@ export interface CallerIdentity {
   readonly isSessionEnded?: () => boolean
 }
 
+/** A time at which no token or key has expired. */
+const EPOCH = millis(0)
 /** Maximum number of cached password check results. */
 const CACHED_CHECKS_MAX = 20_000
 const FAILED_CHECK_TTL_MS = 600_000
@@ -106,6 +109,7 @@ export interface AuthenticatorDeps {
 export class Authenticator {
   readonly #deps: AuthenticatorDeps
   readonly #checkCache = new Map<string, CachedCheck>()
+  readonly #expired = new RepeatedFailures<readonly [AccountName, address: string]>()
   readonly #tokens = new TokenCache()
   /**
    * Password checks in flight, shared so that many clients with the same credentials need only one.
@@ -137,6 +141,14 @@ export class Authenticator {
     return this.#counts
   }
 
+  /** The accounts whose expired token or key an application keeps sending, with its address. */
+  get expiredClients(): ReadonlyMap<AccountName, string> {
+    const { accounts, clock } = this.#deps
+    // Without authentication, the application is served all the same.
+    const clients = accounts.isOpen ? [] : this.#expired.list(clock.now())
+    return new Map(clients.filter(([name]) => accounts.find(name) !== undefined))
+  }
+
   /**
    * Authenticates a request. Returns a promise only if a password must be verified. The promise
    * rejects with `limited` after too many wrong passwords, or with `overloaded` if too many checks
@@ -146,7 +158,11 @@ export class Authenticator {
     { token, username, password }: Credentials,
     client: string,
   ): MaybePromise<CallerIdentity> {
-    if (token !== '') return this.#verifyToken(token)
+    if (token !== '') {
+      const verified = this.#verifyToken(token)
+      if (verified.fault !== undefined) this.#recordIfExpired(token, client)
+      return verified
+    }
     if (username === '') return anonymousIdentity('none')
     const identity = this.login(username, password, client)
     return identity instanceof Promise ? this.#withTimeout(identity) : identity
@@ -169,6 +185,8 @@ export class Authenticator {
     const account = this.#find(username)
     const key = account && this.#findValidKey(account, password)
     if (account === undefined || key === undefined) {
+      if (account !== undefined && this.#findValidKey(account, password, EPOCH) !== undefined)
+        this.#recordIfExpired(password, client)
       return this.checkPassword(username, password, client)
     }
     this.#count('key')
@@ -200,26 +218,33 @@ export class Authenticator {
     return check
   }
 
-  #verifyToken(token: string): CallerIdentity {
-    const { accounts, clock } = this.#deps
+  /** Records a rejected token or key if only its age is wrong. Ignores console sessions. */
+  #recordIfExpired(token: string, client: string): void {
+    const { account, fault, isSessionEnded } = this.#verifyToken(token, EPOCH)
+    if (fault !== undefined || isSessionEnded !== undefined) return
+    this.#expired.record(`${account} ${client}`, [account, client], this.#deps.clock.now())
+  }
+
+  #verifyToken(token: string, now = this.#deps.clock.wall()): CallerIdentity {
+    const { accounts } = this.#deps
     const key = parseApiKey(token)
     if (key?.id === this.#operator.id) {
-      const isCorrect = isValidKey(this.#operator, key, clock.wall())
+      const isCorrect = isValidKey(this.#operator, key, now)
       return isCorrect
         ? { account: OPERATOR_ACCOUNT, fault: undefined }
         : anonymousIdentity('invalid')
     }
     if (key !== undefined) {
       const owner = accounts.ownerOf(key.id)
-      return owner !== undefined && this.#findValidKey(owner, token) !== undefined
+      return owner !== undefined && this.#findValidKey(owner, token, now) !== undefined
         ? identityOf(owner)
         : anonymousIdentity('invalid')
     }
-    const claims = this.#tokens.read(token, accounts.signingKeys, clock.wall())
+    const claims = this.#tokens.read(token, accounts.signingKeys, now)
     if (typeof claims === 'string') return anonymousIdentity(claims)
     const account = accounts.find(claims.account)
     if (account?.stamp !== claims.stamp) return anonymousIdentity('invalid')
-    if (!this.#hasKey(account, claims.keyId)) return anonymousIdentity('invalid')
+    if (!this.#hasKey(account, claims.keyId, now)) return anonymousIdentity('invalid')
     const { session } = claims
     if (session === undefined) return identityOf(account)
     if (isSessionRevoked(account.signedOut, session)) return anonymousIdentity('invalid')
@@ -232,18 +257,20 @@ export class Authenticator {
   /**
    * Returns false if the token was issued for a machine key that has since expired or been removed.
    */
-  #hasKey({ keys }: Account, keyId: string | undefined): boolean {
+  #hasKey({ keys }: Account, keyId: string | undefined, now: Millis): boolean {
     if (keyId === undefined) return true
     const key = keys.find(({ id }) => id === keyId)
-    return key !== undefined && !isKeyExpired(key, this.#deps.clock.wall())
+    return key !== undefined && !isKeyExpired(key, now)
   }
 
-  #findValidKey({ keys }: Account, text: string): ApiKey | undefined {
+  #findValidKey(
+    { keys }: Account,
+    text: string,
+    now = this.#deps.clock.wall(),
+  ): ApiKey | undefined {
     const key = parseApiKey(text)
     if (key === undefined) return undefined
-    return keys.find(
-      (stored) => stored.id === key.id && isValidKey(stored, key, this.#deps.clock.wall()),
-    )
+    return keys.find((stored) => stored.id === key.id && isValidKey(stored, key, now))
   }
 
   async #check(

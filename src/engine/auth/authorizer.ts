@@ -278,7 +278,7 @@ export class Authorizer {
   readonly #deps: AuthorizerDeps
   readonly #denialCounts = new Map<string, number>(REASONS.map((reason) => [reason, 0]))
   readonly #denialBucket = new TokenBucket(DENIAL_BURST, DENIAL_REFILL_MS, DENIED_CLIENTS_MAX)
-  #metricsKeyRefusedAt = -Infinity
+  #refusedScraper = { address: '', at: -Infinity }
 
   /** Denied requests whose error response is being delayed. */
   readonly delayedDenials: DelayedDenials
@@ -297,9 +297,10 @@ export class Authorizer {
     })
   }
 
-  /** Whether the metrics were recently requested with a revoked or unknown key. */
-  get isRefusingMetricsKey(): boolean {
-    return this.#deps.clock.now() - this.#metricsKeyRefusedAt < SCRAPE_INTERVAL_MAX_MS
+  /** The address that has recently requested the metrics with a revoked or unknown key. */
+  get refusedScraper(): string | undefined {
+    const { address, at } = this.#refusedScraper
+    return this.#deps.clock.now() - at < SCRAPE_INTERVAL_MAX_MS ? address : undefined
   }
 
   /** Returns true if the account itself may read the metrics, which then show it every name. */
@@ -412,7 +413,8 @@ export class Authorizer {
       fault !== undefined &&
       !this.#permissionsOf(ANONYMOUS).isAdmin &&
       hasApiKey(origin.credentials)
-    if (isBadMetricsKey) this.#metricsKeyRefusedAt = this.#deps.clock.now()
+    if (isBadMetricsKey)
+      this.#refusedScraper = { address: origin.address, at: this.#deps.clock.now() }
     const isAllowedNow = (): boolean =>
       !isBadMetricsKey && allows(this.#permissionsOf(account), action, account)
     if (isAllowedNow()) {

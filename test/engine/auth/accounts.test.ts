@@ -200,6 +200,33 @@ test('an API key works as a token and as a password', async () => {
   expect(admit).toThrow('token invalid!')
 })
 
+test.each([
+  ['an expired token', false, false],
+  ['an expired key', true, false],
+  ['a revoked token', false, true],
+])(
+  'a client that keeps sending %s is listed unless it was revoked',
+  async (_, isKey, isRevoked) => {
+    const { member, clock } = build()
+    await enableAuth(member)
+    await withShop(member)
+    const { access, accountAdmin, sessions, logins } = member
+    const token = isKey
+      ? await accountAdmin.addKey(ADMIN, shop, { endsAt: millis(clock.wall() + 60_000), note: '' })
+      : (await sessions.login('shop', RIGHT, 'a')).token
+    if (isRevoked) await accountAdmin.setPassword(ADMIN, shop, 'new secret')
+    clock.stepWall(31 * 24 * 3_600_000)
+    for (let i = 0; i < 2; i++) {
+      expect(logins.expiredClients.size).toBe(0)
+      expect(() => access.authorize(write('prod'), 'a', withToken(token ?? ''))).toThrow('token')
+      clock.pass(10_000)
+    }
+    expect([...logins.expiredClients]).toEqual(isRevoked ? [] : [[shop, 'a']])
+    clock.pass(60_000)
+    expect(logins.expiredClients.size).toBe(0)
+  },
+)
+
 test('a token issued for an API key expires with the key', async () => {
   const { member, clock } = build()
   await enableAuth(member)

@@ -1,6 +1,7 @@
 import type { FastPath } from '../../../core/dns/answer/fast-path.ts'
 import type { DnsClient } from '../../../core/dns/message/client.ts'
 import { QueryHandler, DEFERRED, type SingleQuery } from '../query-handler.ts'
+import { isSelfQuery } from '../self-query.ts'
 import { isReflectionPort, type UdpEngine, type UdpEngineDeps } from '../udp-engine-interface.ts'
 import type { BatchSocket } from '../worker-data.ts'
 import { SYS, type Libc } from '../../libc/libc.ts'
@@ -78,6 +79,8 @@ export class BatchUdpServer implements UdpEngine {
   readonly #v6Address = new Uint8Array(16)
   #open: readonly BatchSocket[] = []
   #immediate: NodeJS.Immediate | undefined
+  /** The number of responses in the current batch that the metrics omit. */
+  #uncounted = 0
   #wokeAt = performance.now()
   /** Total number of datagrams that the kernel dropped on sockets that are now closed. */
   #closedDrops = 0
@@ -245,11 +248,13 @@ export class BatchUdpServer implements UdpEngine {
     const { reader, counters } = this.#deps
     this.#countNames(table, count, started)
     this.#send.begin()
+    this.#uncounted = 0
     reader.enter()
     for (let i = 0; i < count; i++) this.#answer(socket, table, i, started)
     reader.leave()
     this.#flush(socket.fd, table)
-    counters.countBatch(UDP, this.#send.answers, (performance.now() - started) / 1_000)
+    const answers = this.#send.answers - this.#uncounted
+    counters.countBatch(UDP, answers, (performance.now() - started) / 1_000)
     return count
   }
 
@@ -289,6 +294,7 @@ export class BatchUdpServer implements UdpEngine {
     const base = i * STRIDE
     const length = this.#handler.respond(table.slots.view, base, table.lengthOf(i), base)
     if (length > 0) this.#send.add(table, i, length, false)
+    if (length > 0 && isSelfQuery(table.slots.view, base, table.lengthOf(i))) this.#uncounted++
     if (length === DEFERRED) this.#handler.defer(this.#toQuery(socket, table.save(i), started))
   }
 

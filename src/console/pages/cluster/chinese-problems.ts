@@ -130,6 +130,36 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '磁盘写满后将无法保存变更。',
     '请清理磁盘空间，但不要删除数据文件。查看磁盘：',
   ],
+  not_ready: [
+    '{members} 尚未就绪：{detail}',
+    '负载均衡器会把客户端转到其他服务器（如果有）。',
+    '请等待，或在该节点上查看进度：',
+  ],
+  dns_failing: [
+    '{members} 的 DNS 故障：{detail}',
+    '发往该服务器的部分或全部 DNS 查询得不到响应。',
+    '请检查该节点的防火墙，并查找原因：',
+  ],
+  registry_full: [
+    '{members} 的注册表已达到 {subjects}。',
+    '新的服务和实例会被拒绝，已有的不受影响。',
+    '请调高该设置并重启，或查找误注册的客户端：',
+  ],
+  requests_failing: [
+    '发往 {members} 的请求持续失败：{detail}',
+    '客户端的部分请求会收到内部错误。',
+    '请在该节点上查找原因：',
+  ],
+  entries_unreadable: [
+    '{members} 有 {detail} 条存储记录无法读取。',
+    '这些记录中的服务、配置或账号会缺失。',
+    '如果它们由更新的版本写入，请升级。列出这些记录：',
+  ],
+  credentials_expired: [
+    '{detail} 上的客户端持续使用 {subjects} 已过期的令牌或密钥。',
+    '该应用无法注册，也收不到变更。',
+    '请重启该应用；如果它使用密钥，请先更换。查看被拒绝的请求：',
+  ],
   crash_loop: [
     '{members} 上的 Cairn 最近崩溃了 {detail} 次。',
     '每次重启期间，发往该服务器的查询和请求都会失败。',

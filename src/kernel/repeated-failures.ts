@@ -1,0 +1,33 @@
+import { evictOldest } from './evict-oldest.ts'
+
+/** Failures count as lasting once they span this time, so that one retry is no incident. */
+const LASTING_MS = 5_000
+/** A series of failures ends after this time without another. */
+const QUIET_MS = 60_000
+const KEYS_MAX = 1_000
+
+interface Series<T> {
+  readonly firstAt: number
+  readonly lastAt: number
+  readonly last: T
+}
+
+/** Tells which kinds of failure keep occurring. Times are in ms on the caller's clock. */
+export class RepeatedFailures<T> {
+  readonly #series = new Map<string, Series<T>>()
+
+  record(key: string, last: T, now: number): void {
+    const before = this.#series.get(key)
+    const firstAt = before !== undefined && now - before.lastAt < QUIET_MS ? before.firstAt : now
+    this.#series.delete(key)
+    this.#series.set(key, { firstAt, lastAt: now, last })
+    evictOldest(this.#series, KEYS_MAX)
+  }
+
+  /** Returns the last failure of each series that has lasted and not ended, the latest last. */
+  list(now: number): readonly T[] {
+    return [...this.#series.values()]
+      .filter(({ firstAt, lastAt }) => lastAt - firstAt >= LASTING_MS && now - lastAt < QUIET_MS)
+      .map(({ last }) => last)
+  }
+}

@@ -1,6 +1,6 @@
 import type { ForwardingResponse, ForwardRouteJson } from '../../../api/dns.ts'
 import { findMixedListWarning } from '../../../core/dns/forward/mixed-list.ts'
-import { asObjects, asString, asStrings } from '../../../kernel/json.ts'
+import { asObjects, asStrings } from '../../../kernel/json.ts'
 import { warn, type Finding } from './finding.ts'
 import { getJson } from './server-checks.ts'
 
@@ -8,22 +8,13 @@ const ORDER_ADVICE =
   'List the private server first, and set dns.forward_order = "listed". ' +
   'In dns.resolv_conf, remove the option rotate.'
 
-/** Warns of upstream servers that are down or not equivalent. Only administrators can see them. */
+/** Warns of upstream servers that are not equivalent. Only administrators can see them. */
 export async function checkUpstreams(url: string): Promise<readonly Finding[]> {
   const status = await getJson<ForwardingResponse>(url, '/cairn/v1/dns/forwarding').catch(
     () => undefined,
   )
-  return asObjects<ForwardRouteJson>(status?.routes).flatMap(({ suffix, preferred, down }) => {
-    const names = suffix === '.' ? 'outside names' : asString(suffix)
+  return asObjects<ForwardRouteJson>(status?.routes).flatMap(({ preferred }) => {
     const mixed = findMixedListWarning(asStrings(preferred))
-    const findings = asObjects<ForwardRouteJson['down'][number]>(down).map(({ server, failure }) =>
-      warn(
-        'upstream',
-        `${asString(server)} is ${asString(failure)}, so it does not resolve ${names}`,
-        'Repair that server, or replace it in the settings and reload Cairn.',
-      ),
-    )
-    if (mixed !== undefined) findings.push(warn('upstream', mixed, ORDER_ADVICE))
-    return findings
+    return mixed === undefined ? [] : [warn('upstream', mixed, ORDER_ADVICE)]
   })
 }

@@ -38,7 +38,10 @@ export class CheckedHealth {
     const id = `${name} ${instance.ip}`
     const before = this.#seen.get(id)
     const last = before?.boot === boot ? before : undefined
-    const fellAt = last?.isHealthy === true && isHealthy === false ? now : last?.fellAt
+    // A returning member adopts the results of its peers, which may not have noticed the failure.
+    const isAbsent = member?.cluster?.state.unusual.includes('minority') === true
+    const hasFallen = last?.isHealthy === true && isHealthy === false && !isAbsent
+    const fellAt = hasFallen ? now : last?.fellAt
     this.#seen.set(id, { boot, isHealthy, fellAt })
     const hasNoticed = !isWell && fellAt !== undefined && fellAt > since && now - since > IN_FLIGHT
     if (check !== undefined && hasNoticed && last?.isHealthy === false && isHealthy === true) {

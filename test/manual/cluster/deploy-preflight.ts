@@ -50,7 +50,7 @@ const { status, stdout, stderr } = machines.attempt(`${first} deploy ${all.join(
 assert.equal(status, 1)
 assert.equal(stdout, '')
 assert.equal(
-  stderr.replaceAll(/\d+ MB are/g, '… MB are'),
+  stderr.replaceAll(/\d+ MB free/g, '… MB free'),
   [
     ...names.map((name) => `admin@${addressOf(name)}: ${UNFIT[name as keyof typeof UNFIT]}`),
     'admin@10.0.0.99: 10.0.0.99: no route to host',

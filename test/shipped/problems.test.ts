@@ -42,11 +42,10 @@ test.each(Object.entries(PROBLEM_EFFECTS))(
 )
 
 test('every alert has a problem or a stated exception', () => {
-  const alerts = [...rules.matchAll(/alert: (\w+)/g)].map(([, name]) => name)
-  const isListed = (name = ''): boolean =>
-    new RegExp(`#${name}\\)|\`${name}\``, 'i').test(reference)
+  const alerts = [...rules.matchAll(/alert: (\w+)/g)].map(([, name = '']) => name)
+  const listed = new Set(reference.toLowerCase().match(/(?<=[#`])cairn\w+/g))
   expect(alerts.length).toBeGreaterThan(60)
-  expect(alerts.filter((name) => !isListed(name))).toEqual([])
+  expect(alerts.filter((name) => !listed.has(name))).toEqual([])
 })
 
 test('the alert of a name has the sentence of each reason for an outage', () => {

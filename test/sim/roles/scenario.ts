@@ -384,6 +384,6 @@ export class RoleScenario {
   }
 
   #anyHost(): SimHost {
-    return this.#random.pick(this.#sim.hosts as [SimHost, ...SimHost[]])
+    return this.#random.pick(this.#sim.hosts)
   }
 }

@@ -55,7 +55,7 @@ export type ResolutionAction =
   | { readonly kind: 'ask'; readonly query: OutgoingQuery }
   | { readonly kind: 'done'; readonly outcome: ResolutionOutcome }
 
-export interface ResolutionSettings {
+interface ResolutionSettings {
   /** Whether to randomize the letter case of query names (0x20). */
   readonly randomizesCase: boolean
   /** Upper limit for cached TTLs, in seconds. */

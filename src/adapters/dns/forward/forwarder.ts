@@ -3,7 +3,7 @@ import {
   type ForwardLimits,
   type LookupOwner,
 } from '../../../core/dns/forward/admission.ts'
-import type { ForwardCache } from '../../../core/dns/forward/cache.ts'
+import type { ForwardCache, NameFilter } from '../../../core/dns/forward/cache.ts'
 import type { CacheEntry } from '../../../core/dns/forward/cache-entry.ts'
 import type { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
@@ -53,6 +53,7 @@ interface Lookup extends LookupOwner {
   readonly since: number
   readonly driver: ResolutionDriver
   readonly waiting: LookupCallback[]
+  isCacheable: boolean
   /** Timer that serves stale data to the waiting clients. */
   staleTimer: NodeJS.Timeout | undefined
 }
@@ -99,12 +100,16 @@ export class Forwarder {
     })
   }
 
-  /** Makes the waiting queries start over, so that no response to an earlier query is cached. */
-  restart(): void {
+  /**
+   * Makes the queries for matching names start over. Other lookups finish without being cached,
+   * because a CNAME may lead them to a matching name.
+   */
+  restart(matches: NameFilter): void {
     const { cache, failures, now } = this.#deps
     failures.clear()
     for (const lookup of this.#lookups.values()) {
-      this.#end(lookup, () => undefined)
+      lookup.isCacheable = false
+      if (matches(latin1(lookup.question.name))) this.#end(lookup, () => undefined)
       cache.cancelRefresh(lookup.question, now())
     }
   }
@@ -149,6 +154,7 @@ export class Forwarder {
         this.#end(lookup, () => this.#record(lookup, outcome)),
       ),
       waiting: [],
+      isCacheable: true,
       staleTimer: undefined,
     }
     this.#admission.add(lookup)
@@ -179,7 +185,7 @@ export class Forwarder {
       count('forward_failures', 1)
       onFailure(question, route)
     } else if (!this.#isOutranked(question, outcome.entry)) {
-      cache.put(question, outcome.entry, now())
+      if (lookup.isCacheable) cache.put(question, outcome.entry, now())
       failures.delete(question)
       return { key, outcome }
     }

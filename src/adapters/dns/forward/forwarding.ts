@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { DnsClient } from '../../../core/dns/message/client.ts'
 import { AddressSet } from '../../../core/dns/message/address-set.ts'
 import { observeForward, scalarSlot, type Scalar } from '../../../core/dns/counters.ts'
-import { ForwardCache } from '../../../core/dns/forward/cache.ts'
+import { ForwardCache, type NameFilter } from '../../../core/dns/forward/cache.ts'
 import { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import { ForwardedNames, type ResolvedQuestion } from '../../../core/dns/forward/forwarded-names.ts'
 import { LoopProbe } from '../../../core/dns/forward/loop-probe.ts'
@@ -138,16 +138,16 @@ export class WorkerForwarding {
     const suffixes = [...before.keys(), ...after.keys()]
     const moved = new Map(suffixes.map((key) => [key, before.has(key) !== after.has(key)]))
     const changed = new Map(suffixes.map((key) => [key, before.get(key) !== after.get(key)]))
-    this.#cache.flush((name) => findBySuffix(moved, name) === true)
-    this.#cache.expire((name) => findBySuffix(changed, name) === true, performance.now())
-    this.#forwarder.restart()
+    if (moved.values().some(Boolean)) this.#cache.flush(toFilter(moved))
+    this.#cache.expire(toFilter(changed), performance.now())
+    this.#forwarder.restart(toFilter(changed))
   }
 
   /** Drops the cached answers for a domain and the names below it. Returns their number. */
   flush(domain: string): number {
-    const flushed = new Map([[nameKey(parseName(domain)), true]])
-    this.#forwarder.restart()
-    return this.#cache.flush((name) => findBySuffix(flushed, name) === true)
+    const matches = toFilter(new Map([[nameKey(parseName(domain)), true]]))
+    this.#forwarder.restart(matches)
+    return this.#cache.flush(matches)
   }
 
   /** Resets the per-query state before a query is answered. */
@@ -229,10 +229,12 @@ export class WorkerForwarding {
       this.#deps.report({ kind: 'loop', upstream, how: 'is_own' })
     }
     const unused = new Map(this.#monitors)
-    for (const { suffix, upstreams } of routes.all) {
-      for (const upstream of upstreams) {
-        if (unused.delete(upstream)) continue
-        this.#monitors.set(upstream, new UpstreamMonitor(suffix, upstream, this.#monitorDeps))
+    for (const route of routes.all) {
+      for (const upstream of route.upstreams) {
+        const create = (): UpstreamMonitor =>
+          new UpstreamMonitor(route, upstream, this.#monitorDeps)
+        this.#monitors.getOrInsertComputed(upstream, create).route = route
+        unused.delete(upstream)
       }
     }
     for (const [upstream, monitor] of unused) {
@@ -256,6 +258,11 @@ export class WorkerForwarding {
   #set(scalar: Scalar, value: number): void {
     this.#deps.slots[scalarSlot(scalar)] = value
   }
+}
+
+/** Returns a filter that gives each name the value of its longest suffix. */
+function toFilter(bySuffix: ReadonlyMap<string, boolean>): NameFilter {
+  return (name) => findBySuffix(bySuffix, name) === true
 }
 
 /** Maps the `nameKey` of each route's suffix to a text that identifies the route's servers. */

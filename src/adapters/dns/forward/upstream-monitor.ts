@@ -1,6 +1,7 @@
 import type { LoopProbe } from '../../../core/dns/forward/loop-probe.ts'
 import type { ForwardQuestion } from '../../../core/dns/forward/question.ts'
 import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
+import type { RouteRule } from '../../../core/dns/forward/routes.ts'
 import type { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
 import { ResolutionDriver, type ResolutionDriverDeps } from './resolution-driver.ts'
@@ -21,7 +22,8 @@ export interface UpstreamMonitorDeps extends ResolutionDriverDeps {
  * triggers a probe, because the name may be dead and not the server.
  */
 export class UpstreamMonitor {
-  readonly #suffix: Uint8Array
+  /** The upstream's route, which changes when the other servers do. */
+  route: RouteRule
   readonly #upstream: Upstream
   readonly #deps: UpstreamMonitorDeps
   readonly #drivers = new Set<ResolutionDriver>()
@@ -32,8 +34,8 @@ export class UpstreamMonitor {
   #isSuspect = false
   #isClosed = false
 
-  constructor(suffix: Uint8Array, upstream: Upstream, deps: UpstreamMonitorDeps) {
-    this.#suffix = suffix
+  constructor(route: RouteRule, upstream: Upstream, deps: UpstreamMonitorDeps) {
+    this.route = route
     this.#upstream = upstream
     this.#deps = deps
     this.#schedule(0)
@@ -73,9 +75,13 @@ export class UpstreamMonitor {
     const upstream = this.#upstream
     const { successes, errors, lastAnswered, lastMissed } = upstream
     const wasLooping = upstream.failure === 'looping'
-    const known = [lastAnswered, lastMissed].filter((question) => question !== undefined)
+    // No client asks a fallback until it is needed, so it gets a name that another server answered.
+    const borrowed = this.route.upstreams.find((other) => other.lastAnswered)?.lastAnswered
+    const known = [lastAnswered ?? borrowed, lastMissed].filter(
+      (question) => question !== undefined,
+    )
     let repeats: readonly Promise<unknown>[] | undefined
-    const outcome = await this.#ask(probe.questionFor(this.#suffix), () => {
+    const outcome = await this.#ask(probe.questionFor(this.route.suffix), () => {
       // A server that knows only internal names fails the probe's name, but not those of clients.
       if (!wasLooping) repeats ??= known.map((question) => this.#ask(question))
     })
@@ -95,7 +101,11 @@ export class UpstreamMonitor {
 
   #ask(question: ForwardQuestion, onMiss?: () => void): Promise<ResolutionOutcome> {
     const { promise, resolve } = Promise.withResolvers<ResolutionOutcome>()
-    const route = { suffix: this.#suffix, upstreams: [this.#upstream], isInBailiwick: () => true }
+    const route = {
+      suffix: this.route.suffix,
+      upstreams: [this.#upstream],
+      isInBailiwick: () => true,
+    }
     const task = { question, route, isProbe: true, onMiss }
     const driver = new ResolutionDriver(task, this.#deps, (outcome) => {
       this.#drivers.delete(driver)

@@ -5,7 +5,7 @@ import type { Upstream } from './upstream.ts'
  * names, so one lost packet must not send a question there.
  */
 const TIER_PATIENCE_MS = 1_200
-/** How long a server that is down has to respond before an untried server is asked. */
+/** A server that is down gets two round trips, and at least this time, before an untried one. */
 const HEAD_START_MS = 50
 
 interface Attempt {
@@ -44,8 +44,9 @@ export class AttemptSchedule {
     const isBrief = upstream.isDown && this.#tries.values().some((tries) => tries === 0)
     // A slow server gets no more time than a faster one that is still due in this round.
     const due = inUse.filter(([, tries]) => tries === round)
-    const waitMs = isBrief ? HEAD_START_MS : Math.min(...due.map(([each]) => each.timeoutMs(round)))
-    return { upstream, waitMs: Math.min(waitMs, this.#nextTierAt - now) }
+    const waits = [this.#nextTierAt - now, ...due.map(([each]) => each.timeoutMs(round))]
+    if (isBrief) waits.push(Math.max(HEAD_START_MS, 2 * (upstream.measuredRttMs ?? Infinity)))
+    return { upstream, waitMs: Math.min(...waits) }
   }
 
   /** Gives an upstream no further attempt. */
@@ -53,8 +54,13 @@ export class AttemptSchedule {
     this.#tries.delete(upstream)
   }
 
-  /** Returns true if a server of a lower tier may still answer, and is not known to be down. */
+  /**
+   * Returns true if a server of a lower tier can be expected to respond. One that is down cannot,
+   * nor one that ignores the names that it does not know.
+   */
   awaitsTierBelow(tier: number): boolean {
-    return this.#tries.keys().some((upstream) => upstream.tier < tier && !upstream.isDown)
+    return this.#tries
+      .keys()
+      .some((upstream) => upstream.tier < tier && !upstream.isDown && !upstream.rejectsProbeName)
   }
 }

@@ -119,7 +119,7 @@ export class Resolution {
     this.question = question
     this.#deps = deps
     this.#schedule = new AttemptSchedule(order)
-    this.#firstTier = order[0]?.tier ?? 0
+    this.#firstTier = route.upstreams[0]?.tier ?? 0
     this.#deadline = now + RESOLUTION_TIMEOUT_MS
     this.wakeAt = this.#deadline
   }
@@ -260,10 +260,7 @@ export class Resolution {
     if (exchange.via === 'udp' && isTruncated) {
       exchange.upstream.recordResponse(now - exchange.sentAt)
       exchange.isOpen = false
-      // Another attempt over UDP would be truncated too.
-      this.#schedule.exclude(exchange.upstream)
-      const action = this.#retryOverTcp(exchange, now)
-      return action === WAIT ? this.#next(now) : action
+      return this.#retryOverTcp(exchange, now)
     }
     if (answer === undefined) return this.#discard(exchange, now)
     // A response that is truncated even over TCP cannot be completed by this upstream.

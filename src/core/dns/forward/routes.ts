@@ -5,6 +5,7 @@ import type { Upstream, UpstreamAddress } from './upstream.ts'
 export interface ForwardRoute {
   /** The domain suffix in wire format. For the default route, this is the root name. */
   readonly suffix: Uint8Array
+  /** The upstreams, sorted by tier. */
   readonly upstreams: readonly Upstream[]
   /**
    * Returns true if queries for `name` are forwarded through this route. Only records for such

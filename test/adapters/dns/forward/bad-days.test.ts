@@ -242,6 +242,42 @@ test('in listed order, neither speed, loss nor a slow name lets the fallback den
   await expectAnswers(site.stream(1, 8), 3_000)
 })
 
+describe('in listed order', () => {
+  test.each([REFUSED, 'silence' as const])(
+    'a distant server that gives outside names %j keeps the internal ones',
+    async (outside) => {
+      const site = new SimulatedSite(ORDERED)
+      site.first.delayMs = 200
+      site.first.respond = (name) => (name.endsWith('.lan.') ? undefined : outside)
+      site.second.respond = () => NXDOMAIN
+      await settle(site.stream(1, 15))
+      expect(await site.resolve('a.lan')).toBe(FIRST)
+      expect((await settle(site.ask())).ms).toBeLessThanOrEqual(1_240)
+    },
+  )
+
+  test('the fallback does not deny a name whose answer is on its way over TCP', async () => {
+    const site = await SimulatedSite.start(ORDERED)
+    site.first.delayMs = 400
+    site.first.respond = (_, { transport }) => (transport === 'udp' ? { flags: 0x8380 } : undefined)
+    site.second.respond = () => NXDOMAIN
+    expect(await site.resolve()).toBe(FIRST)
+  })
+
+  test('a fallback that refuses is reported before it is needed', async () => {
+    const site = await SimulatedSite.start(ORDERED)
+    site.second.respond = () => REFUSED
+    await pass(60)
+    expect(problemsOf(site)).toEqual([`upstream_down ${SECOND}:53: ${REFUSING}`])
+  })
+})
+
+test('flushes of one name do not delay another', async () => {
+  const site = await SimulatedSite.start()
+  for (const ms of [1_000, 2_000]) setTimeout(() => site.forwarding.flush('shop.org.'), ms)
+  await expectAnswers(site.stream(1, 1, 'a.slow.com'), 3_000)
+})
+
 describe('a reload', () => {
   test('moves waiting queries to the new server, and keeps the cache of other routes', async () => {
     const site = await SimulatedSite.start()

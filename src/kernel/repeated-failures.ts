@@ -1,12 +1,14 @@
 import { evictOldest } from './evict-oldest.ts'
 
-/** Failures count as lasting once they span this time, so that one retry is no incident. */
+/** A series lasts once it has this many failures over this time. One retry is no incident. */
+const LASTING_COUNT = 3
 const LASTING_MS = 5_000
 /** A series of failures ends after this time without another. */
 const QUIET_MS = 60_000
 const KEYS_MAX = 1_000
 
 interface Series<T> {
+  readonly count: number
   readonly firstAt: number
   readonly lastAt: number
   readonly last: T
@@ -18,15 +20,17 @@ export class RepeatedFailures<T> {
 
   record(key: string, last: T, now: number): void {
     const before = this.#series.get(key)
-    const firstAt = before !== undefined && now - before.lastAt < QUIET_MS ? before.firstAt : now
+    const isSameSeries = before !== undefined && now - before.lastAt < QUIET_MS
+    const { count, firstAt } = isSameSeries ? before : { count: 0, firstAt: now }
     this.#series.delete(key)
-    this.#series.set(key, { firstAt, lastAt: now, last })
+    this.#series.set(key, { count: count + 1, firstAt, lastAt: now, last })
     evictOldest(this.#series, KEYS_MAX)
   }
 
   /** Returns the last failure of each series that has lasted and not ended, the latest last. */
   list(now: number): readonly T[] {
     return [...this.#series.values()]
+      .filter(({ count }) => count >= LASTING_COUNT)
       .filter(({ firstAt, lastAt }) => lastAt - firstAt >= LASTING_MS && now - lastAt < QUIET_MS)
       .map(({ last }) => last)
   }

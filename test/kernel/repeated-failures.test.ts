@@ -3,6 +3,7 @@ import { RepeatedFailures } from '../../src/kernel/repeated-failures.ts'
 
 test.each([
   ['a burst', [0, 1, 2], 10, []],
+  ['a pair', [0, 30], 30, []],
   ['a series', [0, 3, 6], 65, [6]],
   ['a series that has ended', [0, 3, 6], 66, []],
   ['rare failures', [0, 60, 120], 120, []],

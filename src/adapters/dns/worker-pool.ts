@@ -93,6 +93,8 @@ export class DnsWorkerPool {
   #ports: DnsPorts
   readonly #unbound: UnboundAddresses
   readonly #forwardRequests = new ForwardStatusRequests()
+  /** The result of the last query to each listen address. */
+  readonly #failures = new Map<string, string | undefined>()
   readonly #deaths = new RepeatedFailures<string>()
   #rescan: NodeJS.Timeout | undefined
   readonly #queryLog: QueryLog | undefined
@@ -219,12 +221,17 @@ export class DnsWorkerPool {
     return readTopNames(this.#names, wallMs(), this.#openedMs)
   }
 
-  /** Returns why queries go unanswered, or undefined. Rejects if that cannot be tested now. */
+  /** Returns why queries go unanswered, or undefined. */
   async findFailure(): Promise<string | undefined> {
     const [death] = this.#deaths.list(performance.now())
     if (death !== undefined) return `its threads keep dying (${death})`
-    const failures = await Promise.all(this.#listen.map((address) => querySelf(address, this.port)))
-    return failures.find((failure) => failure !== undefined)
+    // An address that cannot be tested now keeps its previous result.
+    await Promise.allSettled(
+      this.#listen.map(async (address) =>
+        this.#failures.set(address, await querySelf(address, this.port)),
+      ),
+    )
+    return this.#failures.values().find((failure) => failure !== undefined)
   }
 
   /** Returns whether every worker has reported liveness within the last `ms`. */

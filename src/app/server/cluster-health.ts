@@ -116,13 +116,12 @@ export class ClusterHealthMonitor {
     this.#upstreamFaults = findUpstreamFaults(await this.#deps.forwarding.read())
   }
 
-  /** Updates `#dnsFailure`. A test that cannot run leaves the previous result. */
   async #testDns(): Promise<void> {
     const { dns, condition } = this.#deps
     if (condition.phase !== 'serving') return
     this.#testingDns ??= dns
       .findFailure()
-      .then((failure) => void (this.#dnsFailure = failure), ignoreExpected)
+      .then((failure) => void (this.#dnsFailure = failure))
       .finally(() => (this.#testingDns = undefined))
     await this.#testingDns
   }

@@ -216,7 +216,7 @@ test.each([
       : (await sessions.login('shop', RIGHT, 'a')).token
     if (isRevoked) await accountAdmin.setPassword(ADMIN, shop, 'new secret')
     clock.stepWall(31 * 24 * 3_600_000)
-    for (let i = 0; i < 2; i++) {
+    for (let i = 0; i < 3; i++) {
       expect(logins.expiredClients.size).toBe(0)
       expect(() => access.authorize(write('prod'), 'a', withToken(token ?? ''))).toThrow('token')
       clock.pass(10_000)

@@ -20,6 +20,7 @@ test('services and configs are exported from a backup as its server would export
   }
 
   // `live` is the DNS alias of the namespace prod.
+  expect((await saved('config export cairn.backup -n live')).stderr).toContain('is the backup')
   expect(await saved('config export one.zip app.* -n live')).toMatchObject({
     stdout: 'one.zip: 1 config\n',
   })

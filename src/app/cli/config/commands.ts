@@ -1,3 +1,4 @@
+import { existsSync, realpathSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { diff } from 'node:util'
 import type { ConfigVersions, ConfigVersion, ConfigVersionResponse } from '../../../api/configs.ts'
@@ -144,6 +145,9 @@ async function exportFromBackup(
   const { readSavedConfigs } = await import('../backup-contents.ts')
   const { packConfigs } = await import('../../../adapters/config-archive/pack.ts')
   const configs = await readSavedConfigs(backup, { ...args, pattern: args.positionals[1] })
+  const [file] = args.positionals
+  if (existsSync(file) && realpathSync(file) === realpathSync(backup))
+    throw invalid(`${file} is the backup; name another file for the export`)
   const dataIds = configs.map(({ dataId }) => dataId)
   return saveExport(args, context, await buffer(packConfigs(configs)), dataIds)
 }

@@ -263,8 +263,8 @@ export class HistoryDirectory {
 }
 
 function freeDiskBytes(directory: string): number {
-  const { bavail, bsize } = statfsSync(directory)
-  return bavail * bsize
+  const { bavail, frsize } = statfsSync(directory)
+  return bavail * frsize
 }
 
 /**

@@ -283,7 +283,8 @@ function requireMemberDirectory(settings: Settings): void {
   throw new CairnError(
     'conflict',
     `the settings name a cluster, but ${server.dataDir} is not the data directory of its ` +
-      'member; nothing was restored.\nTo get single services or configs back, run ' +
+      'member; nothing was restored. On a new member, start Cairn once first.\n' +
+      'To get single services or configs back, run ' +
       '`cairn export` or `cairn config export` with --from-backup FILE.',
   )
 }

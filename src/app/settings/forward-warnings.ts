@@ -21,9 +21,13 @@ export function* findForwardWarnings({
       yield [key, `the rule for ${domain} has no effect, because ${zone} is the zone of services`]
     else if (mixed !== undefined) yield [key, `${mixed}; set dns.forward_order = "listed"`]
   }
-  const limit = dns.forwardPerClientMax
-  if (limit < ORDINARY_BURST)
-    yield ['dns.forward_per_client_max', `a burst of more than ${limit} new names gets SERVFAIL`]
+  const limits = {
+    'dns.forward_per_client_max': dns.forwardPerClientMax,
+    'dns.forward_in_flight_max': dns.forwardInFlightMax,
+  }
+  for (const [key, limit] of Object.entries(limits)) {
+    if (limit < ORDINARY_BURST) yield [key, `a burst of more than ${limit} new names gets SERVFAIL`]
+  }
 }
 
 /** Returns a warning for each rule whose whole domain is answered from a zone file. */

@@ -71,7 +71,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly #batcher: SyncBatcher
   readonly #reporter: StatusReporter
   #lateMs = 0
-  /** The last lease time at which a silent peer was alive, and may have got the heartbeats. */
+  /** See `ClusterExpiryFacts.splitAt`. */
   #splitAt = Number.NEGATIVE_INFINITY
   #onLoaded: (() => void) | undefined
 
@@ -203,7 +203,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (times !== DISCONNECTED_TIMES) {
       const hasSuccessor = this.#deps.connections.succession.takeOver(ref, key) !== undefined
       const waitsForOwner = !hasSuccessor && !this.#isAuthority(lease)
-      return { countsFrom: Math.max(countsFrom, this.#splitAt), waitsForOwner }
+      return { countsFrom, splitAt: this.#splitAt, waitsForOwner }
     }
     const { replicas, ages } = this.records
     const replica = replicas.get(asRecordId((lease.recordId ??= recordIdOf(ref, key))))

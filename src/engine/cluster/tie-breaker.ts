@@ -9,7 +9,7 @@ import type { FeatureGate } from './feature-gate.ts'
 
 interface TieBreakerDeps {
   readonly clock: Pick<EngineClock, 'now'>
-  readonly durable: Pick<StoreClient, 'write'>
+  readonly durable: Pick<StoreClient, 'write' | 'size'>
   readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly self: MemberProcess
 }
@@ -64,7 +64,9 @@ export class TieBreaker implements EntryConsumer<Presence | undefined> {
 
   /** Rewrites this member's entry if that is due. */
   update(isTied: boolean): void {
-    const { clock, featureGate, self } = this.#deps
+    const { clock, durable, featureGate, self } = this.#deps
+    // Authentication writes first. It takes a store with any entry for an old one that may be open.
+    if (durable.size === 0) return
     const isAsked = this.#seen
       .keys()
       .some((member) => member !== self.member && this.presenceOf(member)?.isTied === true)

@@ -24,7 +24,6 @@ export interface RolesChange {
   readonly ref: ServiceRef
   readonly roles: ServiceRoles | undefined
   readonly isPrimaryKept?: boolean
-  readonly isPromotedDrained?: boolean
 }
 
 /** The roles that need an operator's attention, most severe first. */

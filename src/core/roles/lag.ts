@@ -80,8 +80,7 @@ export function judgeReplica(
   return { verdict: isLagging ? 'replica_lagging' : 'current' }
 }
 
-/** Returns true if `a` has a change that `b` lacks. */
-export function isBeyond(a: LogPosition, b: LogPosition): boolean {
+function isBeyond(a: LogPosition, b: LogPosition): boolean {
   return Object.entries(a).some(([stream, count]) => count > (b[stream] ?? 0))
 }
 

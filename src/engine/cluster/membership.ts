@@ -11,7 +11,6 @@ import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { EngineClock, Peers, Telemetry } from '../ports.ts'
 import { DEAD_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from './member-state-machine.ts'
-import type { TieBreaker } from './tie-breaker.ts'
 
 /** Number of this member's recent status reports whose send times are kept. */
 const REPORTS_MAX = 64
@@ -21,7 +20,6 @@ export interface MembershipPorts {
   readonly peers: Peers
   readonly telemetry: Telemetry
   readonly state: MemberStateMachine
-  readonly ties: Pick<TieBreaker, 'presenceOf' | 'winsAgainst' | 'update'>
 }
 
 /** Tracks which members are alive and which member owns each service. */
@@ -32,7 +30,8 @@ export class Membership {
   #owners: readonly MemberName[]
   /** The `start` of each member's process that has announced its stop. */
   readonly #leaving = new Map<MemberName, number>()
-  #hasMajority = true
+  /** When each member that owns no services now has left the owners. */
+  readonly #leftAt = new Map<MemberName, number>()
   /**
    * Send times of this member's recent status reports, by sequence number. Key 0 holds the time at
    * which this member started.
@@ -56,11 +55,9 @@ export class Membership {
 
   get contacts(): readonly HeartbeatSource[] {
     const idleByName = new Map(this.members.map(({ name, silentMs }) => [name, silentMs]))
-    // A witness that accepts writes shows that the network works, as a third server would.
-    const hasWitness = this.#ports.ties.presenceOf(this.#ports.peers.self) !== undefined
     return this.#ports.peers.members.map(({ name, host: address, port }) => {
       const silentMs = idleByName.get(name) ?? 0
-      return { address, port, silentMs, isOnTime: silentMs < DEAD_MS || hasWitness }
+      return { address, port, silentMs, isOnTime: silentMs < DEAD_MS }
     })
   }
 
@@ -88,24 +85,10 @@ export class Membership {
     return this.ownerOf(ref) === this.#ports.peers.self
   }
 
-  /**
-   * The milliseconds since this member last heard a majority, itself included. Half may win a tie.
-   */
+  /** The milliseconds since this member last heard a majority, itself included. */
   get majoritySilentMs(): number {
-    const members = this.members.toSorted((a, b) => a.silentMs - b.silentMs)
-    const half = Math.floor(members.length / 2)
-    const rest = members.slice(half).map(({ name }) => name)
-    const winsTie = rest.length === half && this.#ports.ties.winsAgainst(rest)
-    return members[winsTie ? half - 1 : half]?.silentMs ?? 0
-  }
-
-  /** The processes that are silent, but that the store shows to be alive. */
-  get splitOff(): readonly Sighting[] {
-    return this.members.flatMap(({ name: member, state }) => {
-      const presence = state === 'alive' ? undefined : this.#ports.ties.presenceOf(member)
-      if (presence === undefined) return []
-      return { member, start: presence.start, silentMs: this.#ports.clock.now() - presence.at }
-    })
+    const silences = this.members.map(({ silentMs }) => silentMs).toSorted((a, b) => a - b)
+    return silences[Math.floor(silences.length / 2)] ?? 0
   }
 
   /** Records a status report from a member. Returns false if it is a duplicate or outdated. */
@@ -183,18 +166,11 @@ export class Membership {
     const { others } = this.#ports.peers
     this.#members.setPeers(others, now)
     const living = this.members.filter(({ silentMs }) => silentMs < DEAD_MS).map(({ name }) => name)
-    // The first write precedes the peer's death, so that a survivor never loses its majority.
-    this.#ports.ties.update(
-      2 * this.members.filter(({ state }) => state === 'alive').length === this.size,
-    )
-    this.mergeSightings(this.splitOff)
-    const hadMajority = this.#hasMajority
-    const hasMajority = (this.#hasMajority = this.majoritySilentMs < DEAD_MS)
+    const hasMajority = 2 * living.length > others.length + 1
     this.#ports.state.apply({ kind: 'peers_counted', hasMajority })
-    const isChanged = living.join() !== this.#living.join()
-    if (!hadMajority && (isChanged || hasMajority))
-      this.#ports.state.apply({ kind: 'minority_changed' })
-    if (!isChanged) return
+    if (living.join() === this.#living.join()) return
+    const wasMinority = 2 * this.#living.length <= others.length + 1
+    if (wasMinority) this.#ports.state.apply({ kind: 'minority_changed' })
     this.#notifyChanges(living)
     this.#living = living
     this.#assignOwners()
@@ -204,8 +180,10 @@ export class Membership {
     const staying = this.#living.filter((name) => !this.#leaving.has(name))
     const owners = staying.length > 0 ? staying : this.#living
     if (owners.join() === this.#owners.join()) return
+    for (const name of this.#owners) this.#leftAt.set(name, this.#ports.clock.now())
+    for (const name of owners) this.#leftAt.delete(name)
     this.#owners = owners
-    this.#ports.state.apply({ kind: 'owners_changed' })
+    this.#ports.state.apply({ kind: 'owners_changed', leftAt: Math.max(...this.#leftAt.values()) })
   }
 
   #notifyChanges(living: readonly MemberName[]): void {

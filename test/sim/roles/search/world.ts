@@ -9,12 +9,8 @@ import {
   type Contest,
   type PrimaryRecord,
 } from '../../../../src/core/roles/primary-record.ts'
-import { Instances } from '../../../../src/core/registry/instances.ts'
-import type { InstanceRole } from '../../../../src/core/registry/roles.ts'
-import { DEFAULT_SETTINGS, emptyService } from '../../../../src/core/registry/state.ts'
-import { deriveStatuses } from '../../../../src/core/routing/name-status.ts'
 import { isSameFinding } from '../../../../src/engine/roles/service-results.ts'
-import { instance, ref } from '../../../core/registry/build.ts'
+import { instance } from '../../../core/registry/build.ts'
 import { LOST } from '../../prober.ts'
 import * as model from './databases.ts'
 
@@ -22,17 +18,16 @@ export interface Rules {
   readonly decideRoles: typeof decideRoles
   readonly observe: typeof observe
   readonly restoredRecord: typeof restoredRecord
-  readonly deriveStatuses: typeof deriveStatuses
 }
 
-export const RULES: Rules = { decideRoles, observe, restoredRecord, deriveStatuses }
+export const RULES: Rules = { decideRoles, observe, restoredRecord }
 
 const INTERVAL_MS = 1_000
 const KEYS = [0, 1, 2].map((n) => instance(n).key)
 const ROUNDS_MAX = 8
-const SETTINGS = { ...DEFAULT_SETTINGS, metadata: new Map([['dns.route', 'role=primary']]) }
 
-export interface World extends model.Site {
+export interface World {
+  readonly product: model.Product
   readonly servers: readonly model.Server[]
   now: number
   hasQuorum: boolean
@@ -44,9 +39,7 @@ export interface World extends model.Site {
   readonly backup: PrimaryRecord
   knownContest: Contest | undefined
   seen: readonly (Observation | undefined)[]
-  roles: readonly (InstanceRole | undefined)[]
-  /** Whether the recorded primary's drain is older than its role. Only the judge uses it. */
-  isDrainForgotten: boolean
+  roles: readonly (string | undefined)[]
   /** The server that the name returned last, and its history then. Only the judge uses them. */
   named: number
   namedHistory: number | undefined
@@ -55,10 +48,9 @@ export interface World extends model.Site {
 }
 
 /** Returns a working service, whose primary A is recorded and in a backup. */
-export function createWorld(site: model.Site, count: number, rules: Rules): World {
+export function createWorld(product: model.Product, count: number, rules: Rules): World {
   const world: World = {
-    ...site,
-    isDrainForgotten: false,
+    product,
     servers: model.createServers(count),
     now: 1,
     hasQuorum: true,
@@ -79,7 +71,7 @@ export function createWorld(site: model.Site, count: number, rules: Rules): Worl
 
 export function listEvents(world: World): readonly string[] {
   return [
-    ...model.listServerEvents(world, world.servers),
+    ...model.listServerEvents(world.product, world.servers),
     'Cairn restarts',
     world.hasQuorum ? 'Cairn loses its quorum' : 'Cairn regains its quorum',
     world.hasNetwork ? 'Cairn loses its network' : 'Cairn regains its network',
@@ -103,48 +95,22 @@ export function advance(before: World, event: string, rules: Rules, isReversed =
   return world
 }
 
-export function checkResultOf(world: World, i: number): ProbeResult {
-  return world.hasNetwork ? model.reportOf(world, world.servers, i, world.now) : LOST.finding
-}
-
-/** Returns the status of the primary's name. */
-export function nameStatusOf({ servers, roles, record, now }: World, rules: Rules): string {
-  const list = servers.map(({ isUp, drainedAt }, i) => {
-    return instance(i, { healthy: isUp, enabled: drainedAt === undefined })
-  })
-  const service = {
-    ...emptyService(ref('db')),
-    settings: SETTINGS,
-    instances: Instances.of(list),
-    roles: new Map(KEYS.flatMap((key, i) => (roles[i] ? [[key, roles[i]] as const] : []))),
-    isPromotedDrained: record.promotedDrained === record.primary,
-  }
-  return rules.deriveStatuses(service, { now, isPublishable: () => true })[0].status
-}
-
-function writeEverywhere(world: World): void {
-  for (const server of world.servers) {
-    if (server.isUp && server.isWritable) server.position = ++world.now
-  }
-  model.replicate(world.product, world.servers)
+export function checkResultOf(
+  { product, servers, hasNetwork, now }: World,
+  i: number,
+): ProbeResult {
+  return hasNetwork ? model.reportOf(product, servers, i, now) : LOST.finding
 }
 
 /** Checks the servers in turn, and decides when the driver would, until nothing changes. */
-export function settle(world: World, rules: Rules, isReversed: boolean): void {
+function settle(world: World, rules: Rules, isReversed: boolean): void {
   const order = isReversed ? [...world.servers.keys()].toReversed() : [...world.servers.keys()]
   const all = (world.seen = world.servers.map((_server, i) => world.seen[i]))
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const { record } = world
-    // Positions show progress only from one check to the next.
-    let hasNews = round === 0 && world.lacksGrants === true
-    if (world.isBusy === true) writeEverywhere(world)
+    let hasNews = false
     for (const i of order) {
-      const times = {
-        startedAt: ++world.now,
-        now: ++world.now,
-        intervalMs: INTERVAL_MS,
-        timeoutMs: 0,
-      }
+      const times = { startedAt: ++world.now, now: ++world.now, intervalMs: INTERVAL_MS }
       const seen = rules.observe(all[i], checkResultOf(world, i), times)
       const isNews = !isSameFinding(all[i], seen)
       hasNews ||= isNews
@@ -160,11 +126,7 @@ function decide(world: World, rules: Rules): void {
   const { record, recordSince, knownContest, now } = world
   const keys = KEYS.slice(0, world.servers.length)
   const { roles, contest, write } = rules.decideRoles({
-    candidates: keys.map((key, i) => {
-      const drainedAt = world.servers[i]?.drainedAt
-      const isWithdrawn = drainedAt !== undefined
-      return { key, address: model.addressAt(i), drainedAt, isWithdrawn, seen: world.seen[i] }
-    }),
+    candidates: keys.map((key, i) => ({ key, address: model.addressAt(i), seen: world.seen[i] })),
     record,
     recordSince,
     knownContest,
@@ -193,7 +155,6 @@ export function stateKeyOf(world: World): string {
     contest && [
       contest.rivals.map(({ address, evidence }) => [address, rename(evidence?.systemId)]),
       world.product === 'mysql' && servers.map(({ bootAt }) => bootAt >= contest.since),
-      servers.map(({ drainedAt = Infinity }) => drainedAt < contest.since),
     ]
   const ofRecord = ({
     primary,
@@ -209,9 +170,6 @@ export function stateKeyOf(world: World): string {
       return [isUp, isWritable, rejectsMonitor, source, rename(history), loss]
     }),
     [world.hasQuorum, world.hasNetwork],
-    servers.map(({ stuck, drainedAt }) => [stuck, drainedAt === undefined]),
-    world.lacksGrants && servers.map((a) => servers.filter((b) => b.position < a.position).length),
-    [record.onTrial, record.promotedDrained, world.isDrainForgotten],
     [world.named, rename(world.namedHistory), world.unstored],
     [ofRecord(record), rename(backup.lineage?.id)],
     knownContest?.term === record.term + 1 && ofContest(knownContest),

@@ -182,8 +182,7 @@ test.skipIf(!CAN_RUN)(
     expect((await sendRequest(`${c.url}/cairn/v1/cluster/shared-settings?name=a`)).status).toBe(403)
     expect(await sync()).toContain(`dns.forward = ["${upstream.address}"]`)
     c.signal('SIGHUP')
-    await c.logged('setting_needs_restart')
-    expect(await problemsOf(c)).toEqual(['setting_differs'])
+    await expectHealthy([a, b, c])
     await c.stop()
     c = await start('c', c.folder)
     const all = [a, b, c]

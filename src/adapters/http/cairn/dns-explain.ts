@@ -70,6 +70,7 @@ interface ExplainRequest {
 export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
   const costs = new Map<string, number>()
   const charge = (client: string, count: number): void => {
+    if (costs.size === 0) deps.clock.after(SECOND, () => costs.clear())
     costs.set(client, (costs.get(client) ?? 0) + count)
   }
   const respond = (
@@ -107,7 +108,6 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const total = costs.values().reduce((sum, cost) => sum + cost, 0)
     if ((costs.get(client) ?? 0) >= COST_PER_CLIENT_MAX || total >= COST_MAX)
       throw new CairnError('overloaded', 'too many DNS explain requests: try again later')
-    if (costs.size === 0) deps.clock.after(SECOND, () => costs.clear())
     const explanation = deps.explain(request.question, grant)
     // Charge upstream lookups in advance, because many can start before the first one ends.
     if (explanation instanceof Promise) charge(client, HINT_COST)

@@ -1,4 +1,5 @@
 import type { CacheFlushResponse } from '../../../api/dns.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
 import type { CommandContext } from '../command-types.ts'
@@ -11,6 +12,7 @@ export async function flushCache(
   { positionals: [name = '.'], output }: NounArgs,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
+  if (name.trim() === '') throw invalid('NAME is empty; omit it to flush all names')
   const response = asObject<CacheFlushResponse>(
     await callCairnApi(url, 'DELETE', 'dns/cache', { name }),
   )

@@ -228,7 +228,7 @@ function cnameText({ decided, answer }: RawExplanation): string {
 function headline(explanation: RawExplanation): string {
   const { name, type, rcode, service, hint, decided, instances } = explanation
   const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(service)
-  const { by, servers } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
+  const { by, servers, isStale } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
   const upstreams = asStrings(servers).join(' or ')
   const isEmpty = decided !== undefined && asObjects(instances).length === 0
   return [
@@ -236,6 +236,7 @@ function headline(explanation: RawExplanation): string {
     service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
     cnameText(explanation),
     by === undefined ? upstreams && `, forwarded to ${upstreams}` : `, from ${asString(by)}`,
+    isStale === true ? ' (an expired answer from the cache)' : '',
     asString(hint) === '' ? '' : `: ${asString(hint)}`,
     isEmpty
       ? `: the service has no instances. See cairn history ${asString(name).replace(/\.$/, '')}`

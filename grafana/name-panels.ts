@@ -23,6 +23,7 @@ const REASONS: Partial<Record<StatusReason, readonly [string]>> = {
   superseded_running: ['A former primary takes writes'],
   monitor_login: ["The check's login is rejected"],
   checks_late: ['Health checks run late'],
+  unchecked: ['Some instances cannot be checked'],
   checks_cut_off: ['No checked host responds'],
   all_unhealthy: ['All instances are unhealthy'],
   never_healthy: ['No check has ever passed'],

@@ -160,6 +160,50 @@ groups:
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
             cannot log in to {{ $labels.subject }}. A failover to that server would fail.
           runbook_url: docs/operations/alerts.md#cairnmonitorrejected
+      - alert: CairnReplicaSuperseded
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A former primary of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            is read-only, but does not follow the primary.
+          runbook_url: docs/operations/alerts.md#cairnreplicasuperseded
+      - alert: CairnMonitorLacksGrant
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="monitor_lacks_grant"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            lacks a grant to see replication.
+          runbook_url: docs/operations/alerts.md#cairnmonitorlacksgrant
+      - alert: CairnCheckOverruled
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_overruled"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            passes only on some members.
+          runbook_url: docs/operations/alerts.md#cairncheckoverruled
+      - alert: CairnInstancesUnchecked
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_unchecked"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            cannot run for some instances.
+          runbook_url: docs/operations/alerts.md#cairninstancesunchecked
       - alert: CairnHostDown
         # If a name is down, the alert of that name has the host in its summary.
         expr: |

@@ -57,6 +57,7 @@ import { ServiceSubscriptions } from './push/subscriptions.ts'
 import { syncRegistryFromStore } from './registry/registry-entries.ts'
 import type { NamingLimits } from './naming/quota.ts'
 import { StallFencing } from './cluster/stall-fencing.ts'
+import { TieBreaker } from './cluster/tie-breaker.ts'
 import { SwitchStore } from './health/switches.ts'
 import { RegistryCounts } from './registry/registry-counts.ts'
 import { BridgeStatuses } from './views/bridge-statuses.ts'
@@ -248,12 +249,22 @@ export function createEngine(
   const isCheckedByAll = (ref: ServiceRef): boolean => roles.isShared(ref)
   const cluster = joinCluster(
     ports,
-    { registry, durable, health, connections, bridges, stalls, featureGate, isCheckedByAll },
+    {
+      registry,
+      durable,
+      health,
+      connections,
+      bridges,
+      stalls,
+      probes,
+      featureGate,
+      isCheckedByAll,
+    },
     settings,
   )
   const distro = cluster?.distro
   connections.cluster = distro
-  if (cluster !== undefined) probes.joinCluster(cluster.queries)
+  if (cluster !== undefined) probes.joinCluster(cluster.queries, () => cluster.membership.owners)
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })
@@ -488,7 +499,7 @@ function createAuth(
 
 function joinCluster(
   ports: EnginePorts,
-  deps: Pick<Engine, 'registry' | 'health' | 'connections' | 'bridges' | 'stalls'> & {
+  deps: Pick<Engine, 'registry' | 'health' | 'connections' | 'bridges' | 'stalls' | 'probes'> & {
     readonly durable: StoreClient
     readonly featureGate: FeatureGate | undefined
     readonly isCheckedByAll: (ref: ServiceRef) => boolean
@@ -498,8 +509,10 @@ function joinCluster(
   const { peers, clock, telemetry } = ports
   if (peers === undefined) return undefined
   const state = new MemberStateMachine({ clock, telemetry, stalls: deps.stalls })
-  const membership = new Membership({ peers, clock, telemetry, state })
   const self = { member: peers.self, start: Math.floor(clock.wall()) }
+  const ties = new TieBreaker({ ...deps, clock, self })
+  deps.durable.addConsumer(ties)
+  const membership = new Membership({ peers, clock, telemetry, state, ties })
   deps.durable.setFencing(new StallFencing({ ...deps, membership, clock, self }))
   const queries = new ClusterQueries(peers, ports)
   const distro = new Distro({ ...deps, ...ports, peers: queries, membership, state, limits, self })

@@ -489,6 +489,30 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: 'subject="10.0.0.7"', minute: 6 },
   ),
   simple(
+    'CairnReplicaSuperseded',
+    [`cairn_service_problems{${PAY},problem="replica_superseded",subject="x"}`, 1, '_ _ 1x5'],
+    'A former primary of pay in Production is read-only, but does not follow the primary.',
+    { labels: PAY, also: [PROD], minute: 6 },
+  ),
+  simple(
+    'CairnMonitorLacksGrant',
+    [`cairn_service_problems{${PAY},problem="monitor_lacks_grant",subject="x"}`, 1, '_ _ 1x5'],
+    'The health check of pay in Production lacks a grant to see replication.',
+    { labels: PAY, also: [PROD], minute: 6 },
+  ),
+  simple(
+    'CairnCheckOverruled',
+    [`cairn_service_problems{${PAY},problem="check_overruled",subject="x"}`, 1, '_ _ 1x5'],
+    'The health check of pay in Production passes only on some members.',
+    { labels: PAY, also: [PROD], minute: 6 },
+  ),
+  simple(
+    'CairnInstancesUnchecked',
+    [`cairn_service_problems{${PAY},problem="instances_unchecked",subject="x"}`, 1, '_ _ 1x5'],
+    'The health check of pay in Production cannot run for some instances.',
+    { labels: PAY, also: [PROD], minute: 6 },
+  ),
+  simple(
     'CairnMonitorRejected',
     [`cairn_service_problems{${PAY},problem="monitor_rejected",subject="x"}`, 1, '_ _ 1 1'],
     'The health check of pay in Production cannot log in to x. A failover to that server would fail.',

@@ -15,7 +15,7 @@ const OPTIONAL_MS = 500
 /** What a check has read from a database. */
 export type Findings = Pick<
   ProbeResult,
-  'role' | 'isManaged' | 'detachedUptimeMs' | 'replication' | keyof Ancestry
+  'role' | 'isManaged' | 'detachedUptimeMs' | 'replication' | 'lacksGrant' | keyof Ancestry
 > & {
   /** The unvalidated fields of `Evidence`. */
   readonly evidence?: { readonly [Field in keyof Evidence]: unknown }
@@ -106,10 +106,11 @@ export class ProbeConnection implements ProbeAttempt {
     Object.assign(this.#findings, findings, evidence && { evidence })
   }
 
-  /** Fixes the result, so that optional queries cannot fail the check by an error or a timeout. */
+  /** Sets the result, so that optional queries cannot fail the check by an error or a timeout. */
   settle(result: ProbeResult): void {
-    if (this.#settled !== undefined || this.#state === 'done') return
+    const isFirst = this.#settled === undefined
     this.#settled = result
+    if (!isFirst || this.#state === 'done') return
     const timer = setTimeout(() => this.finish(result), OPTIONAL_MS)
     this.#socket.once('close', () => clearTimeout(timer))
   }

@@ -1,5 +1,6 @@
 import { BlockList, isIPv6 } from 'node:net'
 import { parseIPv6 } from '../../kernel/ip.ts'
+import { FORBIDDEN } from '../../core/health/opinions.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 
@@ -46,7 +47,7 @@ export class ProbeEgressPolicy {
   denialReason(literal: string): string | undefined {
     const address = canonicalHost(literal)
     // The zone ID of a link-local address names a local interface, which no network list covers.
-    if (address.includes('%') || !this.#isAllowed(address)) return 'network_not_allowed'
+    if (address.includes('%') || !this.#isAllowed(address)) return FORBIDDEN
     const second = Math.floor(this.#clock.now() / 1_000)
     if (second !== this.#second) this.#counts.clear()
     this.#second = second

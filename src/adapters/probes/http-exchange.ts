@@ -90,6 +90,7 @@ function encodeRequest({ version, path, host, headers }: HttpRequest): string {
   const all = [
     ['Host', host],
     ['User-Agent', 'cairn-check'],
+    ['Accept', '*/*'],
     ['Connection', 'close'],
     ...headers,
   ] as const

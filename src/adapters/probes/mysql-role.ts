@@ -1,7 +1,7 @@
 import { NO_QUORUM, PASSED, type ProbeResult } from '../../core/health/check.ts'
 import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
-import type { ProbeConnection } from './connection.ts'
+import type { Findings, ProbeConnection } from './connection.ts'
 import { parseGtidPosition, parseGtidSet, singleStream } from './log-positions.ts'
 import { readSourceAddress } from './source-address.ts'
 
@@ -29,14 +29,17 @@ const GALERA_STATUS = show('status', [
   'wsrep_cluster_state_uuid',
   'wsrep_last_committed',
 ])
-/** MariaDB shows `Slave_running` without a grant. MySQL 8 lacks it. */
-const REPLICA_STATUS = show('status', ['uptime', 'slave_running'])
+/** MariaDB shows the last two without a grant. MySQL 8 lacks them. */
+const REPLICA_STATUS = show('status', ['uptime', 'slave_running', 'slaves_running'])
 const GROUP_MEMBERS =
   'select member_id, member_state from performance_schema.replication_group_members'
 /** SHOW would cut a long set. */
 const GTID_SET = 'select @@global.gtid_executed as gtids'
 const MYSQL_CHANNELS =
-  'select service_state, source_uuid from performance_schema.replication_connection_status'
+  'select channel_name, service_state, source_uuid ' +
+  'from performance_schema.replication_connection_status'
+const MYSQL_APPLIERS =
+  'select channel_name, service_state from performance_schema.replication_applier_status'
 const MARIADB_CHANNELS = 'show all slaves status'
 
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
@@ -55,10 +58,22 @@ export interface MysqlSession {
 /** The global variables of a server, and its Galera status if it has one. */
 export type ServerState = ReadonlyMap<string, string>
 
-export async function readState(session: MysqlSession): Promise<ServerState> {
+export async function readState(session: Pick<MysqlSession, 'query'>): Promise<ServerState> {
   const variables = toEntries(await session.query(VARIABLES))
   const isGalera = new Map(variables).get('wsrep_on') === 'ON'
   return new Map([...variables, ...(isGalera ? toEntries(await session.query(GALERA_STATUS)) : [])])
+}
+
+/** Returns a failure if the server says that it has no quorum or is still loading. */
+export async function findUnfitness(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<ProbeResult | undefined> {
+  if ((state.get('wsrep_cluster_status') ?? 'Primary') !== 'Primary') return NO_QUORUM
+  if (state.get('wsrep_ready') === 'OFF') return { outcome: 'failed', error: 'loading' }
+  if (!state.get('group_replication_group_name')) return undefined
+  const members = await session.queryIfAllowed(GROUP_MEMBERS)
+  return members && lacksQuorum(members, state.get('server_uuid')) ? NO_QUORUM : undefined
 }
 
 /** Returns a passed result with the server's role, or the reason why the server has no role. */
@@ -67,12 +82,8 @@ export async function checkRole(
   state: ServerState,
 ): Promise<ProbeResult> {
   if (!state.has('read_only')) return PASSED
-  if ((state.get('wsrep_cluster_status') ?? 'Primary') !== 'Primary') return NO_QUORUM
-  if (state.get('wsrep_ready') === 'OFF') return { outcome: 'failed', error: 'loading' }
-  if (state.get('group_replication_group_name')) {
-    const members = await session.queryIfAllowed(GROUP_MEMBERS)
-    if (members !== undefined && lacksQuorum(members, state.get('server_uuid'))) return NO_QUORUM
-  }
+  const unfitness = await findUnfitness(session, state)
+  if (unfitness !== undefined) return unfitness
   if (isReadOnly(state)) return { ...PASSED, role: 'replica' }
   // A primary that was fenced in this way has stale data, so it is no replica either.
   return isAnyOn(state, DEFAULT_VARIABLES) ? READ_ONLY : { ...PASSED, role: 'primary' }
@@ -83,45 +94,78 @@ export function isReadOnly(state: ServerState): boolean {
 }
 
 /** Returns what a read-only server replicates, and its uptime unless it is known to replicate. */
-export async function readSource(
-  session: MysqlSession,
-  state: ServerState,
-): Promise<Pick<ProbeResult, 'detachedUptimeMs' | 'isReplicating' | 'source'>> {
-  if (state.get('innodb_read_only') === 'ON') return {}
+export async function readReplica(session: MysqlSession, state: ServerState): Promise<Findings> {
+  const progress = await readProgress(session, state)
+  if (state.get('innodb_read_only') === 'ON') return progress
   const status = new Map(toEntries((await session.queryIfAllowed(REPLICA_STATUS)) ?? []))
   const channels = await readConnectedChannels(session, state.has('gtid_current_pos'))
-  if (status.get('slave_running') === 'ON' || (channels?.length ?? 0) > 0) {
-    const row = channels?.length === 1 ? channels[0] : undefined
-    const address = readSourceAddress(row?.['master_host'], row?.['master_port'])
-    return { isReplicating: true, source: address ?? readLineage(row?.['source_uuid']) }
-  }
-  const seconds = Number(status.get('uptime'))
-  // Galera replicates without a channel.
-  const isVisible =
-    (channels !== undefined || status.has('slave_running')) && state.get('wsrep_on') !== 'ON'
-  return {
-    ...(isVisible && { isReplicating: false }),
+  const isConnected = channels && channels.length > 0
+  const isRunning = isRunningByStatus(status)
+  const isReplicating = isConnected ?? isRunning
+  const row = channels?.length === 1 ? channels[0] : undefined
+  const address = readSourceAddress(row?.['master_host'], row?.['master_port'])
+  const seconds = isReplicating === true ? Number.NaN : Number(status.get('uptime'))
+  const common = {
+    ...progress,
+    source: address ?? readLineage(row?.['source_uuid']),
     ...(Number.isFinite(seconds) && { detachedUptimeMs: seconds * 1_000 }),
+  }
+  // Galera replicates without a channel, and a node that is ready applies its cluster's changes.
+  if (state.get('wsrep_on') === 'ON') {
+    return { ...common, isReplicating: isReplicating === true || undefined, isApplying: true }
+  }
+  const isApplying = (channels && (await hasRunningApplier(session, channels))) ?? isRunning
+  const position = progress.replication?.position
+  return {
+    ...common,
+    isReplicating,
+    isApplying,
+    replication: { position, isConnected },
+    ...((isApplying ?? position) === undefined && { lacksGrant: true }),
   }
 }
 
-/** Records the evidence and the replication state of a server that has passed its check. */
-export async function readProgress(session: MysqlSession, state: ServerState): Promise<void> {
-  const { connection, checker } = session
-  const needsLag = isReadOnly(state) && checker.maxLagMs !== undefined
-  if (!needsLag) connection.settle(PASSED)
+/**
+ * Returns whether a replica receives and applies changes, or undefined if the status does not tell.
+ * `Slave_running` covers only the unnamed connection, and `Slaves_running` counts only appliers.
+ */
+function isRunningByStatus(status: ReadonlyMap<string, string>): boolean | undefined {
+  if (status.get('slave_running') === 'ON') return true
+  return !status.has('slave_running') || Number(status.get('slaves_running')) > 0
+    ? undefined
+    : false
+}
+
+/** Returns whether any of the channels applies changes, or undefined without the grant. */
+async function hasRunningApplier(
+  session: MysqlSession,
+  channels: readonly Row[],
+): Promise<boolean | undefined> {
+  if (channels.every((row) => 'slave_sql_running' in row)) {
+    return channels.some((row) => row['slave_sql_running'] === 'Yes')
+  }
+  const names = new Set(channels.map((row) => row['channel_name']))
+  const appliers = await session.queryIfAllowed(MYSQL_APPLIERS)
+  return appliers?.some((row) => row['service_state'] === 'ON' && names.has(row['channel_name']))
+}
+
+/** Returns a server's evidence and its position. */
+export async function readProgress(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<Findings> {
   const committed = state.get('wsrep_last_committed')
   if (committed !== undefined) {
     const evidence = { systemId: state.get('wsrep_cluster_state_uuid'), position: committed }
-    return connection.record({
+    return {
       evidence,
       lineage: readLineage(evidence.systemId),
       replication: { position: singleStream(Number(committed)) },
-    })
+    }
   }
   const systemId = state.get('server_uuid')
   // Such a server shares the writer's storage, and applies no log.
-  if (state.get('innodb_read_only') === 'ON') return connection.record({ evidence: { systemId } })
+  if (state.get('innodb_read_only') === 'ON') return { evidence: { systemId } }
   const ofMariaDb = state.get('gtid_current_pos')
   const rows = state.get('gtid_mode') === 'ON' ? await session.queryIfAllowed(GTID_SET) : undefined
   const gtids = (ofMariaDb ?? rows?.[0]?.['gtids'])?.replaceAll(/\s/g, '')
@@ -129,16 +173,10 @@ export async function readProgress(session: MysqlSession, state: ServerState): P
   // applied as a replica.
   const sent = isReadOnly(state) ? undefined : state.get('gtid_binlog_pos')?.replaceAll(/\s/g, '')
   const parse = ofMariaDb === undefined ? parseGtidSet : parseGtidPosition
-  const channels = needsLag
-    ? await readConnectedChannels(session, ofMariaDb !== undefined)
-    : undefined
-  connection.record({
+  return {
     evidence: { systemId, position: gtids },
-    replication: {
-      position: gtids === undefined ? undefined : parse(sent ?? gtids),
-      isConnected: channels && channels.length > 0,
-    },
-  })
+    replication: { position: gtids === undefined ? undefined : parse(sent ?? gtids) },
+  }
 }
 
 /** Returns the replication channels that are connected, or undefined without the grant. */

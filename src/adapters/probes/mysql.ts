@@ -9,9 +9,10 @@ import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import {
   checkRole,
+  findUnfitness,
   isReadOnlyQuery,
   isReadOnly,
-  readSource,
+  readReplica,
   readProgress,
   readState,
   type MysqlSession,
@@ -21,6 +22,7 @@ import { socketErrorResult } from './socket-errors.ts'
 
 /** Maximum bytes read from a database during a check. A longer response fails the check. */
 const RESPONSE_BYTES_MAX = 1_048_576
+const DEFAULT_QUERY = /^\s*select\s+1[\s;]*$/i
 
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 const UNSUPPORTED_LOGIN: ProbeResult = { outcome: 'failed', error: 'login_method', denial: 'login' }
@@ -152,19 +154,35 @@ function offersTls(greeting: Buffer): boolean {
 async function runQueries(session: MysqlSession, needsRole: boolean): Promise<ProbeResult> {
   const { connection, checker } = session
   const needsWritable = isReadOnlyQuery(checker.command)
-  if (!needsRole && !needsWritable) return session.query(checker.command).then(() => PASSED)
+  if (!needsRole && !needsWritable) return checkWithoutRole(session)
   const state = await readState(session)
   const result = await checkRole(session, state)
-  // The source comes first, so that no result has the role without it.
+  // The status and position come first, so that no result has the role without them.
   if (needsRole && result.role === 'replica') {
-    connection.record(await readSource(session, state))
+    connection.record(await readReplica(session, state))
   }
   if (needsWritable && isReadOnly(state)) return { ...result, ...READ_ONLY }
   if (result.outcome !== 'passed') return result
   if (result.role !== undefined) connection.record({ role: result.role })
   if (!needsWritable) await session.query(checker.command)
-  if (needsRole) await readProgress(session, state)
+  if (needsRole && result.role !== 'replica') {
+    connection.settle(PASSED)
+    connection.record(await readProgress(session, state))
+  }
   return PASSED
+}
+
+/** A custom query decides alone. The default query also succeeds on a node without a quorum. */
+async function checkWithoutRole(session: MysqlSession): Promise<ProbeResult> {
+  const { connection, checker } = session
+  await session.query(checker.command)
+  if (!DEFAULT_QUERY.test(checker.command)) return PASSED
+  // A proxy, or another product with MySQL's protocol, may reject or ignore further queries.
+  connection.settle(PASSED)
+  const state = await readState({ query: async (sql) => (await session.queryIfAllowed(sql)) ?? [] })
+  const result = (await findUnfitness(session, state)) ?? PASSED
+  connection.settle(result)
+  return result
 }
 
 function createSession(

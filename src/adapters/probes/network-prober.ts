@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
+import { NAME_NOT_FOUND } from '../../core/health/opinions.ts'
 import { checkTypeOf } from '../../core/registry/checkers/check-types.ts'
 import type { ProbeAttempt, EngineClock, Prober } from '../../engine/ports.ts'
 import { HostResolver } from '../resolver/host-resolver.ts'
@@ -13,6 +14,8 @@ import { canonicalHost } from '../../kernel/address.ts'
 /** A check is not started if name resolution has left it less than this share of its timeout. */
 const TIME_LEFT_MIN = 0.2
 
+export type CheckResolver = Pick<HostResolver, 'resolve' | 'isDenied'>
+
 /**
  * Runs health checks, subject to the egress policy. Each check reports at most one result, and
  * never synchronously.
@@ -20,7 +23,7 @@ const TIME_LEFT_MIN = 0.2
 export class NetworkProber implements Prober {
   readonly #policy: ProbeEgressPolicy
   readonly #clock: Pick<EngineClock, 'now'>
-  readonly #resolver: Pick<HostResolver, 'resolve'>
+  readonly #resolver: CheckResolver
   /** Databases have their own thread, so that many HTTPS checks cannot make roles expire. */
   readonly #databaseThread = new ProbeThread('databases')
   readonly #webThread = new ProbeThread('web-checks')
@@ -28,7 +31,7 @@ export class NetworkProber implements Prober {
   constructor(
     settings: ProbeEgressSettings,
     clock: Pick<EngineClock, 'now'>,
-    resolver: Pick<HostResolver, 'resolve'> = new HostResolver(clock),
+    resolver: CheckResolver = new HostResolver(clock),
   ) {
     this.#policy = new ProbeEgressPolicy(settings, clock)
     this.#clock = clock
@@ -55,12 +58,14 @@ export class NetworkProber implements Prober {
     const endsAt = this.#clock.now() + timeoutMs
     let attempt: ProbeAttempt | undefined
     let isAborted = false
-    const onResolved = (addresses: readonly string[]): void => {
+    const onResolved = async (addresses: readonly string[]): Promise<void> => {
+      const isDenied =
+        addresses.length === 0 && !isAborted && (await this.#resolver.isDenied(check.ip))
       if (isAborted) return
       const leftMs = endsAt - this.#clock.now()
       attempt =
         addresses.length === 0 || leftMs < timeoutMs * TIME_LEFT_MIN
-          ? untriedAttempt('unknown_name', onResult)
+          ? untriedAttempt(isDenied ? NAME_NOT_FOUND : 'unknown_name', onResult)
           : this.#start(check, addresses, leftMs, onResult)
     }
     void this.#resolver.resolve(check.ip).then(onResolved)

@@ -60,6 +60,7 @@ function readProgress(node: JsonObject): Findings {
     location,
     replayed_location: replayed,
     received_location: received,
+    paused,
   } = asObject(node['xlog'])
   const { timeline, database_system_identifier: systemId, replication_state: state } = node
   const lsn = Number(location ?? replayed ?? Number.NaN)
@@ -68,6 +69,8 @@ function readProgress(node: JsonObject): Findings {
   return {
     evidence: { timeline, systemId, position: formatLsn(lsn) },
     lineage: readLineage(systemId),
+    // A replica that does not stream may restore from an archive, which its positions show.
+    isApplying: paused === true ? false : isConnected === true || undefined,
     replication: { position: replayPosition(lsn, Number(received)), isConnected },
   }
 }

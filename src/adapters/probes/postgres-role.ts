@@ -17,9 +17,11 @@ const WRITE_POSITION =
 /** Without a grant, the view hides the receiver's state, but still has a row while it runs. */
 const REPLAY_POSITION =
   'select pg_last_wal_replay_lsn(), pg_last_wal_receive_lsn(), ' +
-  "exists (select 1 from pg_stat_wal_receiver where coalesce(status, 'streaming') = 'streaming')"
-/** Both values are null without a grant. */
-const SOURCE = 'select sender_host, sender_port from pg_stat_wal_receiver'
+  'exists (select 1 from pg_stat_wal_receiver ' +
+  "where coalesce(status, 'streaming') = 'streaming'), " +
+  'case when pg_is_in_recovery() then pg_is_wal_replay_paused() end'
+/** The values are null without a grant. */
+const SOURCE = 'select sender_host, sender_port, latest_end_lsn from pg_stat_wal_receiver'
 const IDENTITY =
   'select system_identifier, timeline_id from pg_control_system(), pg_control_checkpoint()'
 /** The sources of a setting that apply to all accounts. A monitor account is often read-only. */
@@ -78,8 +80,8 @@ async function readPrimary(session: PostgresSession): Promise<void> {
 async function readReplica(session: PostgresSession): Promise<void> {
   const { connection } = session
   // A check that ends early must not look like one that may not see replication.
-  connection.record({ isReplicating: false })
-  const [replayed, received, isConnected] = await queryIfAllowed(session, REPLAY_POSITION)
+  connection.record({ isReplicating: false, isApplying: false })
+  const [replayed, received, isConnected, isPaused] = await queryIfAllowed(session, REPLAY_POSITION)
   if (typeof isConnected === 'boolean') {
     const position = replayPosition(parseLsn(replayed), parseLsn(received))
     connection.record({ replication: { position, isConnected } })
@@ -90,9 +92,12 @@ async function readReplica(session: PostgresSession): Promise<void> {
     evidence: { timeline, systemId, position: replayed },
     lineage: readLineage(systemId),
   })
-  const [host, port] = isConnected === true ? await queryIfAllowed(session, SOURCE) : []
+  const [host, port, sent] = isConnected === true ? await queryIfAllowed(session, SOURCE) : []
   const isReplicating = typeof isConnected === 'boolean' ? isConnected : undefined
-  connection.record({ isReplicating, source: readSourceAddress(host, port) })
+  // A diverged server also streams for a moment at each attempt, but is beyond its source's log.
+  // A server that does not stream may restore from an archive, which its positions show.
+  const isApplying = isPaused === true ? false : parseLsn(sent) >= parseLsn(replayed) || undefined
+  connection.record({ isReplicating, isApplying, source: readSourceAddress(host, port) })
 }
 
 async function queryRow(client: Client, text: string): Promise<readonly unknown[]> {

@@ -127,7 +127,7 @@ function evaluateRole({ connection, checker, needsRole }: RedisCheck, reply: Rep
       const source = isConnected
         ? readSourceAddress(offsetOrHost, String(port).slice(1))
         : undefined
-      connection.record({ isReplicating: isConnected, source })
+      connection.record({ isReplicating: isConnected, isApplying: isConnected, source })
     }
   }
   if (role === 'master') return { ...PASSED, role: 'primary' }

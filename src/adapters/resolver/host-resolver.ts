@@ -1,4 +1,4 @@
-import { NOTIMP, REFUSED, Resolver, SERVFAIL, TIMEOUT } from 'node:dns/promises'
+import { NOTFOUND, NOTIMP, REFUSED, Resolver, SERVFAIL, TIMEOUT } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { isIP, type LookupFunction } from 'node:net'
 import { hostname } from 'node:os'
@@ -35,6 +35,8 @@ interface ResolverConfig {
   readonly search: SearchRules
   /** A resolver for all name servers, one for all but the first, and so on. */
   readonly dns: readonly Resolver[]
+  /** A resolver for the first name server alone. */
+  readonly preferred: Resolver
 }
 
 /**
@@ -74,6 +76,18 @@ export class HostResolver {
     return (await lookup) ?? []
   }
 
+  /**
+   * Returns true if the first name server answers NXDOMAIN for every name of the search list. A
+   * later server may be a public fallback, which denies all internal names.
+   */
+  async isDenied(host: string): Promise<boolean> {
+    const { search, preferred } = await this.#currentConfig()
+    if (this.#lookups.size >= LOOKUPS_MAX) return false
+    const names = expandName(host.toLowerCase(), search)
+    const answers = await Promise.all(names.map((name) => preferred.resolve4(name).catch(codeOf)))
+    return answers.every((answer) => answer === NOTFOUND)
+  }
+
   #currentConfig(): Promise<ResolverConfig> {
     if (this.#config === undefined || this.#clock.now() >= this.#reloadAt) {
       this.#reloadAt = Number.POSITIVE_INFINITY
@@ -94,7 +108,9 @@ export class HostResolver {
     if (hostsText === previous?.hostsText && resolvText === previous.resolvText) return previous
     const dns = createResolvers(servers)
     const search = parseSearchRules(resolvText, hostname())
-    return { hostsText, resolvText, hosts: parseHosts(hostsText), search, dns }
+    const preferred = new Resolver(QUERY_OPTIONS)
+    preferred.setServers(dns[0]?.getServers().slice(0, 1) ?? [])
+    return { hostsText, resolvText, hosts: parseHosts(hostsText), search, dns, preferred }
   }
 }
 
@@ -140,10 +156,14 @@ async function queryAddresses(
   try {
     return (await dns?.[method](name)) ?? []
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined
+    const code = codeOf(error)
     if (SERVER_ERRORS.has(code)) return queryAddresses(remaining, name, method)
     return code === TIMEOUT ? undefined : []
   }
+}
+
+function codeOf(error: unknown): unknown {
+  return error instanceof Error && 'code' in error ? error.code : undefined
 }
 
 function limitAddresses(addresses: readonly string[]): readonly string[] {

@@ -54,12 +54,35 @@ export interface FailedHost {
   readonly degraded: readonly ServiceRef[]
 }
 
+/** Instances of a service that the same members cannot check. */
+export interface MissedInstances {
+  readonly ref: ServiceRef
+  readonly addresses: readonly string[]
+  readonly members: readonly string[]
+  /** Describes the error of one of the checks. */
+  readonly cause: string
+}
+
 export interface ServiceFacts {
   readonly failedHosts: readonly FailedHost[]
+  /** The instances that no member can check. */
+  readonly unchecked: readonly MissedInstances[]
+  /** The instances that pass only on other members, those that most members miss first. */
+  readonly unreached: readonly MissedInstances[]
   /** The database servers, other than primaries, that reject the login of their health check. */
   readonly rejectedMonitors: readonly {
     readonly ref: ServiceRef
     readonly addresses: readonly string[]
+  }[]
+  /** The MySQL replicas whose checks see neither a status nor a position. */
+  readonly blindMonitors: ServiceFacts['rejectedMonitors']
+  /** The former primaries that are read-only, but do not follow the primary. */
+  readonly staleReplicas: readonly {
+    readonly ref: ServiceRef
+    readonly address: string
+    /** The reason as a code, and as the end of a sentence. */
+    readonly obstacle: string
+    readonly cause: string
   }[]
   /** The databases whose role names return SERVFAIL on this member. */
   readonly withoutRoles: readonly ServiceRef[]

@@ -18,7 +18,7 @@ export interface ClusterHealth {
   readonly status: 'healthy' | 'degraded' | 'failing'
   /** One sentence, such as "Healthy: tolerates the loss of 1 member". */
   readonly verdict: string
-  /** The number of further members that may fail before writes or all servers stop. */
+  /** The number of further members that may fail before writes, checks or all servers stop. */
   readonly toleratedFailures: number
   /** The problems, the most severe first. */
   readonly problems: readonly ListedProblem[]
@@ -131,11 +131,14 @@ function* findLostPeers(servers: readonly ServerFacts[]): Iterable<Problem> {
   }
 }
 
-function countToleratedFailures({ raft, servers }: ClusterFacts): number {
+function countToleratedFailures({ raft, servers, services }: ClusterFacts): number {
   const voters = raft.members.filter(({ isLearner }) => !isLearner)
   const active = voters.filter(({ role }) => role === 'leader' || role === 'follower')
   const spareVoters = active.length - (Math.floor(voters.length / 2) + 1)
-  const spareServers = servers.filter(({ state }) => state === 'UP').length - 1
+  // One of the servers that reach an instance must remain.
+  const blind = services?.unreached[0]?.members ?? []
+  const spareServers =
+    servers.filter(({ name, state }) => state === 'UP' && !blind.includes(name)).length - 1
   return Math.max(0, Math.min(spareVoters, spareServers))
 }
 

@@ -1,10 +1,10 @@
 // What a cluster member may do after a start, a stall or a partition. `nextState` applies every
 // event, and `PERMISSIONS` answers every question. Times are monotonic milliseconds.
 import {
-  CHECKED_MS,
   CUT_OFF_MAX_MS,
   CUT_OFF_MS,
   LEAVING_MS,
+  OWNERS_SETTLE_MS,
   QUEUED_REPORTS_MS,
   RELOAD_STALL_MS,
   STABLE_MS,
@@ -24,7 +24,7 @@ export type MemberPhase = 'loading' | 'partial' | 'complete'
 /**
  * Whether the member hears a majority of the cluster, itself included.
  * - `unknown`: it does not count its peers while it loads.
- * - `minority`: half of the members or more have been silent for `DEAD_MS`.
+ * - `minority`: half of the members or more have been silent for `DEAD_MS`, but see `TieBreaker`.
  * - `regaining`: it has heard a majority for less than `STABLE_MS`.
  * - `stable`: it has heard a majority for longer.
  */
@@ -49,8 +49,6 @@ export interface MemberState {
   readonly unreachableAt: number
   /** Since when no stall or partition may have distorted its health checks. */
   readonly undisturbedSince: number
-  /** When it last took over services that it still owns. */
-  readonly gainedServicesAt: number
   /** When the set of members that own services last changed. */
   readonly ownersSince: number
 }
@@ -71,12 +69,12 @@ export type MemberEvent =
   | ({ readonly kind: 'loaded'; readonly leaseNow: number } & LoadResult)
   /** The member counts its living peers when a load ends, and then every second. */
   | { readonly kind: 'peers_counted'; readonly hasMajority: boolean }
-  /** A peer has died or returned while the member was in a minority. */
+  /** A peer has died or returned while the member was in a minority, or the minority has ended. */
   | { readonly kind: 'minority_changed' }
   /** Every second outside a load, the member measures for how long it has heard no majority. */
   | { readonly kind: 'silence_measured'; readonly silentMs: number }
-  /** An owner has died, begun to stop or returned. `leftAt` is when the last absent owner left. */
-  | { readonly kind: 'owners_changed'; readonly leftAt: number }
+  /** An owner has died, begun to stop or returned. */
+  | { readonly kind: 'owners_changed' }
 
 const NEVER = Number.NEGATIVE_INFINITY
 
@@ -90,7 +88,6 @@ export function initialState(now: number): MemberState {
     resumedAt: NEVER,
     unreachableAt: NEVER,
     undisturbedSince: now,
-    gainedServicesAt: NEVER,
     ownersSince: now,
   }
 }
@@ -124,7 +121,7 @@ export function nextState(state: MemberState, event: MemberEvent, now: number): 
       return isNewlyCutOff ? { ...state, unreachableAt: now } : state
     }
     case 'owners_changed':
-      return { ...state, ownersSince: now, gainedServicesAt: event.leftAt }
+      return { ...state, ownersSince: now }
     default:
       return unreachable(event)
   }
@@ -165,8 +162,6 @@ export type MemberAction =
   | 'vouch_for_records'
   /** Believe status reports, which may have been queued during a stall. */
   | 'trust_reports'
-  /** List all unhealthy instances of its services, which implies that the others are healthy. */
-  | 'list_check_results'
   /** Assume that the peers agree with it on who owns each service. */
   | 'trust_owners'
   /** Assume that the peers still have the tombstones of the instances that it holds. */
@@ -179,9 +174,7 @@ export const PERMISSIONS: Readonly<
   speak_for_cluster: (state, now) => contactOf(state, now) === 'stable',
   vouch_for_records: hasAllRecords,
   trust_reports: (state, now) => now - state.resumedAt >= QUEUED_REPORTS_MS,
-  list_check_results: (state, now) =>
-    now - Math.max(state.undisturbedSince, state.gainedServicesAt) >= CHECKED_MS,
-  trust_owners: (state, now) => now - state.ownersSince >= CHECKED_MS,
+  trust_owners: (state, now) => now - state.ownersSince >= OWNERS_SETTLE_MS,
   trust_tombstones: (state, now) => now - state.majorityAt <= STALE_RECORD_MS,
 }
 

@@ -60,6 +60,12 @@ const SERVER_EFFECTS = {
 const SERVICE_EFFECTS = {
   host_down: 'Services without a healthy instance on another host are down.',
   monitor_rejected: 'After a failover to this server, the name of the primary would be empty.',
+  instances_unchecked: 'The instances keep their last health, so DNS may return a failed one.',
+  check_overruled: 'The instances leave DNS if the members that reach them fail.',
+  monitor_lacks_grant:
+    'After a failover, DNS could return a former primary that replicates nothing.',
+  replica_superseded:
+    "The replicas' name omits the server, and a failover to it would give no primary.",
 } as const
 
 export const PROBLEM_EFFECTS: Readonly<Record<ProblemCode, string>> = {

@@ -1,13 +1,19 @@
 import type { ServiceRef } from '../registry/state.ts'
-import type { FailedHost, ServiceFacts } from './facts.ts'
+import type { FailedHost, MissedInstances, ServiceFacts } from './facts.ts'
 import { listNames, type Problem } from './problems.ts'
 
 /** The number of services that one problem lists. */
 export const LISTED_SERVICES_MAX = 100
 
+const MYSQL_GRANTS = ['connection', 'applier']
+  .map((part) => `GRANT SELECT ON performance_schema.replication_${part}_status TO USER`)
+  .join('; ')
+
 export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
   return [
     ...facts.failedHosts.flatMap(describeFailedHost),
+    ...facts.unchecked.map(describeUnchecked),
+    ...facts.unreached.map(describeUnreached),
     ...facts.rejectedMonitors.map(({ ref, addresses }): Problem => ({
       code: 'monitor_rejected',
       severity: 'warning',
@@ -18,7 +24,57 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
       advice: "Correct the check's account on that database server. For the error",
       command: `cairn primary ${formatServiceArguments(ref)}`,
     })),
+    ...facts.blindMonitors.map(({ ref, addresses }): Problem => ({
+      code: 'monitor_lacks_grant',
+      severity: 'warning',
+      members: [],
+      subjects: addresses,
+      services: [ref],
+      message: `The health check of ${ref.name} cannot see replication on ${listNames(addresses)}.`,
+      advice: "On the primary, with the check's account as USER, run",
+      command: `mysql -e '${MYSQL_GRANTS}'`,
+    })),
+    ...facts.staleReplicas.map(({ ref, address, obstacle, cause }): Problem => ({
+      code: 'replica_superseded',
+      severity: 'warning',
+      members: [],
+      subjects: [address],
+      services: [ref],
+      detail: obstacle,
+      message: `Server ${address} of ${ref.name} stays superseded: ${cause}.`,
+      advice: 'Repair its replication, or rebuild it from the primary. To compare the servers',
+      command: `cairn primary ${formatServiceArguments(ref)}`,
+    })),
   ]
+}
+
+function describeUnchecked({ ref, addresses, cause }: MissedInstances): Problem {
+  return {
+    code: 'instances_unchecked',
+    severity: 'warning',
+    members: [],
+    subjects: addresses,
+    services: [ref],
+    detail: cause,
+    message: `The health check of ${ref.name} cannot run for ${listNames(addresses)}: ${cause}.`,
+    advice: "Repair the name, or the resolver and the routes of Cairn's hosts. For the results",
+    command: `cairn service show ${formatServiceArguments(ref)}`,
+  }
+}
+
+function describeUnreached({ ref, addresses, members, cause }: MissedInstances): Problem {
+  const [from, to] = [listNames(members), listNames(addresses)]
+  return {
+    code: 'check_overruled',
+    severity: 'warning',
+    members,
+    subjects: addresses,
+    services: [ref],
+    detail: cause,
+    message: `The health check of ${ref.name} passes for ${to}, but not from ${from}: ${cause}.`,
+    advice: `Admit ${from} in the firewalls and access rules. For the results`,
+    command: `cairn service show ${formatServiceArguments(ref)}`,
+  }
 }
 
 function describeFailedHost({ host, down, degraded }: FailedHost): readonly Problem[] {

@@ -23,11 +23,8 @@ export const STABLE_MS = 10_000
 export const CUT_OFF_MS = 4_000
 /** By this time, the connections that a cut has broken have timed out. */
 export const CUT_OFF_MAX_MS = 60_000
-/**
- * Time needed to health-check each instance three times. A member that takes over a service has
- * reliable results only after this time.
- */
-export const CHECKED_MS = 25_000
+/** After a change of owners, the members may disagree for this long on who owns a service. */
+export const OWNERS_SETTLE_MS = 25_000
 
 // Stalls
 

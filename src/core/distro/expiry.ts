@@ -7,6 +7,8 @@ import { minGraceMs } from './heartbeat-grace.ts'
 export interface ClusterExpiryFacts {
   /** See `MemberState.countsFrom`. */
   readonly countsFrom: number
+  /** The last time at which a silent peer was alive, and may have got the heartbeats. */
+  readonly splitAt?: number
   /** True if this member leaves missed heartbeats to the service's owner for now. */
   readonly waitsForOwner?: boolean
   /** Set if no member has declared the instance's connection closed. */
@@ -45,11 +47,16 @@ export function expiryOf(
   })
   const ownRule = isDisconnectedLease(times) ? 'connection_ended' : 'no_heartbeat'
   if (cluster === undefined) return after(0, ownRule)
-  const { countsFrom, waitsForOwner, connection } = cluster
+  const { countsFrom, splitAt = -Infinity, waitsForOwner, connection } = cluster
   const restartMs = Math.max(0, countsFrom - renewedAt)
   if (ownRule === 'no_heartbeat') {
     const graceMs = restartMs + minGraceMs(times)
-    if (waitsForOwner === true) return after(graceMs + NON_OWNER_DELAY_MS, 'waits_for_owner')
+    const waitMs = waitsForOwner === true ? NON_OWNER_DELAY_MS : 0
+    // The wait does not restart after a split, because the owner's decision may never apply: the
+    // owner may have announced it during the split, or hold an older version of the record.
+    const splitMs = splitAt - renewedAt
+    if (splitMs > restartMs + waitMs) return after(splitMs + minGraceMs(times), 'count_restarted')
+    if (waitMs > 0) return after(graceMs + waitMs, 'waits_for_owner')
     if (restartMs > 0) return after(graceMs, 'count_restarted')
     return after(graceMs, graceMs > 0 ? 'report_delay' : ownRule)
   }

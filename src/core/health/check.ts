@@ -60,6 +60,8 @@ export interface Ancestry {
   readonly isReplicating?: boolean | undefined
   /** That source, as `host:port` or as MySQL's server UUID. */
   readonly source?: string | undefined
+  /** Whether a replica's status says that it applies the changes of that source. */
+  readonly isApplying?: boolean | undefined
   /** Whether a PostgreSQL primary sends its log to any server. */
   readonly hasReplicas?: boolean | undefined
 }
@@ -89,6 +91,8 @@ export interface ProbeResult extends Ancestry {
    * replicates. A primary is in that state after a restart. Present only under a role route.
    */
   readonly detachedUptimeMs?: number
+  /** True for a MySQL replica that shows no position, and whose status needs a missing grant. */
+  readonly lacksGrant?: true
   /** Present only under a role route, and only as far as the check's account may read it. */
   readonly evidence?: Evidence
   /** Present only under a role route, and only as far as the check's account may read it. */

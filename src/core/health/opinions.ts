@@ -1,8 +1,14 @@
 import { asObjects, asString } from '../../kernel/json.ts'
 import type { ProbeResult } from './check.ts'
 
-/** The outcomes of a check. Among members, an earlier entry counts more. */
 const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent', 'untried']
+
+/** The failures that a firewall or a broken path can cause, without a word from the application. */
+const PATH_ERRORS: ReadonlySet<string> = new Set(['refused', 'reset', 'no_answer', 'tls_handshake'])
+/** The error of a check that a setting forbids. */
+export const FORBIDDEN = 'network_not_allowed'
+/** The error of a check whose host name the preferred name server denies. */
+export const NAME_NOT_FOUND = 'name_not_found'
 
 export type Finding = Pick<ProbeResult, 'outcome' | 'error'>
 
@@ -11,14 +17,31 @@ export interface Opinion extends Finding {
   readonly member: string
 }
 
-/** Returns the finding that counts. Any pass wins, and any response outweighs silence. */
+/**
+ * Returns true if a check got no response from the application, so that another member may fare
+ * better. A response is not repeated, or flaky instances would look healthier. Neither is a check
+ * that the settings forbid or limit.
+ */
+export function needsOpinions({ outcome, error }: Finding): boolean {
+  if (outcome === 'failed') return PATH_ERRORS.has(error)
+  return outcome !== 'passed' && error !== FORBIDDEN && error !== 'too_many_on_host'
+}
+
+/** Returns the finding that counts, which is that of the check that got furthest. */
 export function weighOpinions(own: Finding, opinions: readonly Finding[]): Finding {
-  const { outcome, error } = opinions.reduce((best, next) => {
-    return OUTCOMES.indexOf(next.outcome) < OUTCOMES.indexOf(best.outcome) ? next : best
-  }, own)
+  const { outcome, error } = opinions.reduce(
+    (best, next) => (rankOf(next) < rankOf(best) ? next : best),
+    own,
+  )
   return { outcome, error }
 }
 
+function rankOf({ outcome, error }: Finding): number {
+  const isVague = outcome === 'untried' ? error !== NAME_NOT_FOUND : PATH_ERRORS.has(error)
+  return 2 * OUTCOMES.indexOf(outcome) + Number(isVague)
+}
+
+/** Returns true if the host has responded, even if only by refusing the connection. */
 export function hasResponded({ outcome }: Finding): boolean {
   return outcome === 'passed' || outcome === 'failed'
 }

@@ -39,8 +39,8 @@ export function firstCheckDelay(check: HealthCheck, isChanged: boolean, rng: Rng
 
 /**
  * Returns the delay after the `count`th check that this member ran. The initial checks use the
- * default period if it is shorter than the interval. A new owner thus has reliable results as soon
- * as its peers expect them, and checks that started together drift apart.
+ * default period if it is shorter than the interval. A new owner thus has reliable results soon,
+ * and checks that started together drift apart.
  */
 export function nextCheckDelay(check: HealthCheck, count: number, rng: Rng): number {
   const { intervalMs, reportsRole } = check

@@ -50,10 +50,15 @@ export function applyChanges(before: Snapshot, changes: readonly RegistryChange[
 /** Returns the next snapshot, with new roles for those of the services that exist. */
 export function applyRoles(before: Snapshot, changes: readonly RolesChange[]): Snapshot {
   let snapshot = before
-  for (const { ref, roles, isPrimaryKept } of changes) {
+  for (const { ref, roles, isPrimaryKept, isPromotedDrained } of changes) {
     const service = findService(snapshot, ref)
     if (service === undefined) continue
-    snapshot = putService(snapshot, service, { ...service, roles, isPrimaryKept })
+    snapshot = putService(snapshot, service, {
+      ...service,
+      roles,
+      isPrimaryKept,
+      isPromotedDrained,
+    })
   }
   return { ...snapshot, revision: before.revision + 1 }
 }

@@ -11,6 +11,7 @@ export const FAILURE_TEXTS = {
   too_long: 'response too large',
   read_only: 'database is read-only',
   unknown_name: 'host name not resolved',
+  name_not_found: 'host name does not exist',
   protocol: 'invalid response',
   tls_handshake: 'TLS handshake failed',
   tls_unavailable: 'server does not offer TLS',

@@ -9,10 +9,12 @@ export const LEVELS = {
   V0_4: 2,
   /** Members keep an address for their own connections, and answer queries for its holders. */
   V0_5: 3,
+  /** Members keep the mark of a database that applies nothing, and show their presence in etcd. */
+  V0_6: 4,
 } as const
 
 export type Release = keyof typeof LEVELS
 export type FeatureLevel = (typeof LEVELS)[Release]
 
 /** The level that this version announces. */
-export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_5
+export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_6

@@ -24,6 +24,7 @@ export interface RolesChange {
   readonly ref: ServiceRef
   readonly roles: ServiceRoles | undefined
   readonly isPrimaryKept?: boolean
+  readonly isPromotedDrained?: boolean
 }
 
 /** The roles that need an operator's attention, most severe first. */

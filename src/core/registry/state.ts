@@ -75,6 +75,8 @@ export interface RegistryService {
    * keeps its role and health by the login rule. A failover would go unseen.
    */
   readonly isPrimaryKept?: boolean | undefined
+  /** True if the primary has been drained or disabled since before its promotion. */
+  readonly isPromotedDrained?: boolean | undefined
 }
 
 /**

@@ -4,6 +4,7 @@
 import { DEFAULT_CLUSTER, instanceKey, parseHost, parsePort } from '../registry/ids.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 import type { InstanceRole } from '../registry/roles.ts'
+import { findObstacle, isReplica, withUpdatedMarks, type MarkInput } from './marks.ts'
 import {
   claimantsAmong,
   claimsOverlap,
@@ -17,6 +18,7 @@ import {
   splitRecordedAddress,
   withLineage,
   withPrimary,
+  withPromotedDrained,
   withRivals,
   type Contest,
   type PrimaryRecord,
@@ -24,8 +26,6 @@ import {
 } from './primary-record.ts'
 import { findOrigin, isStranger } from './replication.ts'
 
-/** Maximum number of superseded marks for addresses that are no longer registered. */
-const ABSENT_MARKS_MAX = 32
 /** A shorter lockout is not stored, so that a busy database does not cause a write per check. */
 const STORED_LOCKOUT_MS = 2_000
 
@@ -39,16 +39,11 @@ export interface LoginRuleInput {
   readonly keepMs: number
 }
 
-export interface RoleInput extends LoginRuleInput {
-  readonly candidates: readonly Candidate[]
-  /** When this member applied `record`. Earlier results must not change the record. */
-  readonly recordSince: number
+export interface RoleInput extends LoginRuleInput, MarkInput {
   /** The shortest interval of the service's checks. */
   readonly intervalMs: number
   /** The `contest` of the previous decision. It counts until the store has it or a later term. */
   readonly knownContest: Contest | undefined
-  /** False while a member may run 0.4.0, which would clear the mark of a replica again. */
-  readonly isUpgraded: boolean
 }
 
 interface TimedRole {
@@ -341,7 +336,7 @@ function rolesOfOthers(input: RoleInput, rivals: readonly Rival[]): Map<Instance
     if (seen?.role === undefined || seen.expiresAt <= now) continue
     const [until, isMarked] = [seen.expiresAt, record.superseded.includes(address)]
     if (seen.role === 'primary' && isMarked) roles.set(key, { role: 'superseded', until })
-    if (seen.role === 'replica' && (!isMarked || mayFollow(candidate, record.primary, input))) {
+    if (seen.role === 'replica' && findObstacle(candidate, record, candidates) === undefined) {
       roles.set(key, { role: 'replica', until })
     }
   }
@@ -370,13 +365,6 @@ function keysCheckedBefore(candidates: readonly Candidate[], time: number): read
   return candidates.filter(({ seen }) => !seen || seen.startedAt < time).map(({ key }) => key)
 }
 
-/** Returns true if a check since the record was applied found a replica, and none a primary. */
-function isReplica(address: string, { candidates, recordSince }: RoleInput): boolean {
-  const results = candidates.filter((other) => other.address === address).map(({ seen }) => seen)
-  if (results.some((seen) => seen?.role === 'primary')) return false
-  return results.some((seen) => seen?.role === 'replica' && seen.startedAt >= recordSince)
-}
-
 function isSameRivals(a: readonly Rival[], b: readonly Rival[]): boolean {
   return a.length === b.length && a.every(({ address }, i) => address === b[i]?.address)
 }
@@ -397,41 +385,11 @@ function withLockout(input: RoleInput, since: number | undefined): PrimaryRecord
   return { ...record, keptSince: Math.floor(wall - (now - since)) }
 }
 
-/** Returns true unless the checks show that a replica gets no data from the given address. */
-function mayFollow(replica: Candidate, address: string, { candidates }: RoleInput): boolean {
-  return (findOrigin(replica, candidates)?.address ?? address) === address
-}
-
-/**
- * Returns the superseded marks after they have followed the data. A server loses its mark if it
- * follows the primary or the primary follows it. A replica of a marked claimant gets a mark.
- */
-function updateMarks({ primary, superseded }: PrimaryRecord, input: RoleInput): readonly string[] {
-  const { candidates, recordSince, isUpgraded } = input
-  const marks = new Set(superseded)
-  for (const replica of superseded.length > 0 ? candidates : []) {
-    const { address, seen } = replica
-    if (seen?.role !== 'replica' || seen.startedAt < recordSince) continue
-    const isCleared = marks.has(address) && isReplica(address, input)
-    if (isCleared && mayFollow(replica, primary, input)) marks.delete(address)
-    const origin = findOrigin(replica, candidates)
-    if (origin?.seen?.role !== 'primary' || !superseded.includes(origin.address)) continue
-    if (seen.startedAt < origin.seen.since || origin.seen.startedAt < seen.since) continue
-    if (address === primary) marks.delete(origin.address)
-    else if (isUpgraded && origin.address !== primary) marks.add(address)
-  }
-  return [...marks]
-}
-
-/**
- * Returns the record with updated marks, and without the oldest marks of absent addresses.
- * Returns undefined if that is the stored record.
- */
+/** Returns the record with updated marks, or undefined if that is the stored record. */
 function writeOf(record: PrimaryRecord, input: RoleInput): PrimaryRecord | undefined {
-  const registered = new Set(input.candidates.map(({ address }) => address))
-  const absent = record.superseded.filter((address) => !registered.has(address))
-  const dropped = new Set(absent.slice(0, -ABSENT_MARKS_MAX))
-  const superseded = updateMarks(record, input).filter((address) => !dropped.has(address))
-  const isSame = record === input.record && superseded.join() === record.superseded.join()
-  return isSame ? undefined : { ...record, superseded }
+  const isWithdrawn = input.candidates.some(
+    (each) => each.address === record.primary && each.isWithdrawn === true,
+  )
+  const next = withUpdatedMarks(withPromotedDrained(record, input.record, isWithdrawn), input)
+  return next === input.record ? undefined : next
 }

@@ -80,7 +80,8 @@ export function judgeReplica(
   return { verdict: isLagging ? 'replica_lagging' : 'current' }
 }
 
-function isBeyond(a: LogPosition, b: LogPosition): boolean {
+/** Returns true if `a` has a change that `b` lacks. */
+export function isBeyond(a: LogPosition, b: LogPosition): boolean {
   return Object.entries(a).some(([stream, count]) => count > (b[stream] ?? 0))
 }
 

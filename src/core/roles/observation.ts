@@ -1,11 +1,21 @@
 // What a member knows of one instance from checks. All times are monotonic.
 
-import type { Ancestry, ProbeResult } from '../health/check.ts'
+import type { Ancestry, LogPosition, ProbeResult } from '../health/check.ts'
 import type { Evidence } from '../health/evidence.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 
-/** A role expires unless a check confirms it within this many intervals. */
+/** A role expires unless a check confirms it within this many intervals. See `lifetimeMs`. */
 export const EXPIRY_INTERVALS = 3
+/**
+ * Time for the scheduler's delay, and for the early withdrawal of a role that is about to expire.
+ */
+const SLACK_MS = 300
+
+/** The interval and the timeout of an instance's check. */
+export interface CheckPace {
+  readonly intervalMs: number
+  readonly timeoutMs: number
+}
 
 /** The latest check result of an instance. */
 export interface Observation extends Ancestry {
@@ -24,6 +34,9 @@ export interface Observation extends Ancestry {
   /** When a replica that is not known to replicate was started. See `detachedUptimeMs`. */
   readonly detachedBootAt?: number | undefined
   readonly evidence?: Evidence | undefined
+  readonly position?: LogPosition | undefined
+  /** The position in the same member's preceding result, if that had the same role. */
+  readonly previousPosition?: LogPosition | undefined
   readonly lockout?: Lockout | undefined
   /** Set if the check could not run. Holds the result of the last check that did, if any. */
   readonly untried?: { readonly last: Observation | undefined } | undefined
@@ -46,6 +59,8 @@ export interface Candidate {
   readonly address: string
   /** The wall-clock time at which a drain takes the instance out of DNS. */
   readonly drainedAt?: number | undefined
+  /** True if the instance is drained or disabled. */
+  readonly isWithdrawn?: boolean
   /** Undefined if this member has no result yet. */
   readonly seen: Observation | undefined
 }
@@ -58,9 +73,9 @@ export interface Claimant extends Candidate {
 export function observe(
   before: Observation | undefined,
   result: ProbeResult,
-  times: { readonly startedAt: number; readonly now: number; readonly intervalMs: number },
+  times: CheckPace & { readonly startedAt: number; readonly now: number },
 ): Observation {
-  const { startedAt, now, intervalMs } = times
+  const { startedAt, now } = times
   const isCurrent = before !== undefined && before.expiresAt > now
   const isInformative = (before?.role ?? before?.lockout) !== undefined
   // A check that could not run implies nothing about the instance, so its role stands.
@@ -73,13 +88,16 @@ export function observe(
     error: result.error || undefined,
     startedAt,
     since: isCurrent && before.role === role ? before.since : now,
-    expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs,
+    expiresAt: startedAt + lifetimeMs(times, (role ?? denial) === undefined ? 0 : now - startedAt),
     isManaged,
     detachedBootAt: detachedUptimeMs === undefined ? undefined : now - detachedUptimeMs,
     evidence,
     lineage: result.lineage,
     isReplicating: result.isReplicating,
     source: result.source,
+    isApplying: result.isApplying,
+    position: result.replication?.position,
+    previousPosition: before?.role === role ? before?.position : undefined,
     hasReplicas: result.hasReplicas,
     lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
     untried: result.outcome === 'untried' ? { last } : undefined,
@@ -104,9 +122,18 @@ function resultKindOf(seen: Observation | undefined): Lockout['after'] {
   return seen.role === 'primary' && !seen.hasFailed ? 'primary' : 'failure'
 }
 
-/** Applies the current interval to a result of a check that may have had a longer one. */
-export function limitExpiry(seen: Observation, intervalMs: number): Observation {
-  const expiresAt = seen.startedAt + EXPIRY_INTERVALS * intervalMs
+/**
+ * Returns for how long a result counts, from the start of its check. Checks never overlap, so a
+ * result must last until a check that starts after it has had its whole timeout.
+ */
+function lifetimeMs({ intervalMs, timeoutMs }: CheckPace, tookMs: number): number {
+  const untilNextMs = Math.min(tookMs, timeoutMs) + intervalMs + timeoutMs + SLACK_MS
+  return Math.max(EXPIRY_INTERVALS * intervalMs, untilNextMs)
+}
+
+/** Applies the current pace to a result of a check that may have had a slower one. */
+export function limitExpiry(seen: Observation, pace: CheckPace): Observation {
+  const expiresAt = seen.startedAt + lifetimeMs(pace, pace.timeoutMs)
   return expiresAt < seen.expiresAt ? { ...seen, expiresAt } : seen
 }
 

@@ -34,6 +34,12 @@ export interface PrimaryRecord {
   readonly term: number
   /** Former primaries and their replicas, until they follow the primary. Oldest first. */
   readonly superseded: readonly string[]
+  /**
+   * Servers that have lost their mark only by equal positions. A missed change restores the mark.
+   */
+  readonly onTrial?: readonly string[] | undefined
+  /** The primary's address, if it has been drained or disabled since before its promotion. */
+  readonly promotedDrained?: string | undefined
   /** The primary's `Ancestry.lineage` when a check last confirmed the primary. */
   readonly lineage?: { readonly term: number; readonly id: string } | undefined
   /** While a contest is stored, there is no primary. */
@@ -124,6 +130,8 @@ export function readPrimaryRecord(value: string): PrimaryRecord {
     superseded: asStrings(json['superseded'])
       .map(readAddress)
       .filter((address) => address !== ''),
+    onTrial: json['onTrial'] === undefined ? undefined : asStrings(json['onTrial']),
+    promotedDrained: asString(json['promotedDrained']) || undefined,
     contest: contest.term === term ? readContest(contest) : undefined,
     restored: asObject(json['restored'])['term'] === term ? { term } : undefined,
     named: named.term === term ? { term, by: asString(named.by) } : undefined,
@@ -148,6 +156,21 @@ export function readContest(json: unknown): Contest {
 export function withLineage(record: PrimaryRecord, id: string | undefined): PrimaryRecord {
   const isNew = id !== undefined && id !== record.lineage?.id
   return isNew ? { ...record, lineage: { term: record.term, id } } : record
+}
+
+/**
+ * Updates `promotedDrained`, given whether the primary is withdrawn. May return the same record.
+ */
+export function withPromotedDrained(
+  record: PrimaryRecord,
+  before: PrimaryRecord,
+  isWithdrawn: boolean,
+): PrimaryRecord {
+  const { primary } = record
+  const isPromoted = before.primary !== '' && before.primary !== primary
+  const promotedDrained =
+    isWithdrawn && (isPromoted || record.promotedDrained === primary) ? primary : undefined
+  return promotedDrained === record.promotedDrained ? record : { ...record, promotedDrained }
 }
 
 /** Returns the next record, in which `winner` supersedes the former primary and `losers`. */

@@ -17,6 +17,7 @@ export function findOrigin(
   let current: Candidate | undefined = replica
   for (let length = 0; length < CHAIN_MAX; length++) {
     if (current?.seen?.role !== 'replica' || current.seen.isReplicating === false) return current
+    if (current.seen.isApplying === false) return current
     current = findSource(current.seen, candidates)
   }
   return replica

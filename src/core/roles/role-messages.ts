@@ -8,6 +8,7 @@ import {
   requireNumber,
   type JsonObject,
 } from '../../kernel/json.ts'
+import type { LogPosition } from '../health/check.ts'
 import { readEvidence, readLineage } from '../health/evidence.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { parseInstanceKey, type InstanceKey } from '../registry/ids.ts'
@@ -95,7 +96,7 @@ export function decodeRoleMessage(text: string, now: number): RoleMessage {
 
 /** A check counts as started early and a claim as begun late, so that no order is invented. */
 function readResult(json: JsonObject, { earliest, latest }: TimeBounds): ReceivedResult {
-  const { role, error, since, detachedBootAt, isReplicating, unstored } = json
+  const { role, error, since, detachedBootAt, isReplicating, isApplying, unstored } = json
   const lockout = asObject(json['lockout'])
   const after = BEFORE_LOCKOUT.find((kind) => kind === lockout['after'])
   const seen: Observation = {
@@ -111,6 +112,9 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     lineage: readLineage(json['lineage']),
     isReplicating: typeof isReplicating === 'boolean' ? isReplicating : undefined,
     source: asString(json['source']) || undefined,
+    isApplying: typeof isApplying === 'boolean' ? isApplying : undefined,
+    position: readPosition(json['position']),
+    previousPosition: readPosition(json['previousPosition']),
     hasReplicas: json['hasReplicas'] === true || undefined,
     lockout: after && { after, since: earliest(lockout['since']) },
   }
@@ -122,4 +126,10 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     unstored: unstored === undefined ? undefined : readContest(unstored),
     streak: requireNumber(since),
   }
+}
+
+function readPosition(json: unknown): LogPosition | undefined {
+  if (json === undefined) return undefined
+  const streams = Object.entries(asObject(json))
+  return Object.fromEntries(streams.map(([name, count]) => [name, requireNumber(count)]))
 }

@@ -28,6 +28,7 @@ export interface StatusContext {
   readonly departed?: readonly Instance[] | undefined
   readonly areChecksLate?: boolean
   readonly areChecksCutOff?: boolean
+  readonly hasUnchecked?: boolean
   /** Returns true if a host can appear in a DNS record. */
   readonly isPublishable: (host: string) => boolean
 }
@@ -45,7 +46,10 @@ const ALL_OK: ServiceStatuses = [OK]
 export function deriveStatuses(service: RegistryService, context: StatusContext): ServiceStatuses {
   const routing = serviceRoutingOf(service)
   const { list } = service.instances
-  const isChecked = context.areChecksLate !== true && context.areChecksCutOff !== true
+  const isChecked =
+    context.areChecksLate !== true &&
+    context.areChecksCutOff !== true &&
+    context.hasUnchecked !== true
   const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && isChecked
   if (isPlain && list.every((instance) => isOrdinary(instance, context))) return ALL_OK
   const extra = Array.from(routing.names, ([extraName, route]) => {
@@ -105,6 +109,7 @@ function judgeName(
   )
   if (answering !== undefined) {
     const reasons = findDegradations(service, plan, answering, extraName === undefined)
+    if (context.hasUnchecked === true) reasons.push('unchecked')
     if (context.areChecksLate === true) reasons.push('checks_late')
     if (context.areChecksCutOff === true) reasons.unshift('checks_cut_off')
     return reasons.length === 0 ? OK : { status: 'degraded', reasons }
@@ -185,10 +190,15 @@ function findOutageReason(
   // A withdrawn server of unknown role does not explain why no running server is the primary.
   const isAccountedFor = (instance: Instance): boolean =>
     !route.isByRole || roleOf(instance) === 'primary' || roleOf(instance) === 'replica'
-  if (list.every(isWithdrawn) || (active.length === 0 && selectable.some(isAccountedFor))) {
-    return 'drained'
-  }
+  if (list.every(isWithdrawn)) return 'drained'
   const roles = route.steps.flat().flatMap(([key, value]) => (key === 'role' ? [value] : []))
+  const isPrimaryDrained =
+    roles.includes('primary') &&
+    selectable.some((each) => roleOf(each) === 'primary' && isWithdrawn(each))
+  if (active.length === 0 && selectable.some(isAccountedFor)) {
+    // Whoever drained a replica did not mean to empty the primary's name.
+    return isPrimaryDrained && service.isPromotedDrained === true ? 'primary_drained' : 'drained'
+  }
   if (roles.includes('primary') && isContested(service)) return 'contested'
   if (
     active.length > 0 &&
@@ -199,8 +209,7 @@ function findOutageReason(
     return active.every(({ since }) => since > graceFrom) ? 'starting' : 'never_healthy'
   }
   if (lacksRoles(service, route)) return 'roles_unknown'
-  const isDrained = selectable.some((each) => roleOf(each) === 'primary' && isWithdrawn(each))
-  if (isDrained && roles.includes('primary')) return 'primary_drained'
+  if (isPrimaryDrained) return 'primary_drained'
   if (active.some((instance) => roleOf(instance) === 'superseded')) return 'only_superseded'
   const routed = routedInstances(list, plan)
   if (routed.some((instance) => isHealthy(statusOf(instance)))) return 'no_address'

@@ -13,6 +13,7 @@ const STATUS_REASON_TEXT = {
   remote: 'only instances of another data centre answer',
   some_unhealthy: 'some instances are unhealthy',
   checks_late: 'health checks run late',
+  unchecked: 'some instances cannot be checked, and keep their last health',
   checks_cut_off: 'no checked host responds, so the instances keep their last health',
   // down
   all_unhealthy: 'all instances are unhealthy',

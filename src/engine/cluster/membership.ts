@@ -11,6 +11,7 @@ import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { EngineClock, Peers, Telemetry } from '../ports.ts'
 import { DEAD_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from './member-state-machine.ts'
+import type { TieBreaker } from './tie-breaker.ts'
 
 /** Number of this member's recent status reports whose send times are kept. */
 const REPORTS_MAX = 64
@@ -20,6 +21,7 @@ export interface MembershipPorts {
   readonly peers: Peers
   readonly telemetry: Telemetry
   readonly state: MemberStateMachine
+  readonly ties: Pick<TieBreaker, 'presenceOf' | 'winsAgainst' | 'update'>
 }
 
 /** Tracks which members are alive and which member owns each service. */
@@ -30,8 +32,7 @@ export class Membership {
   #owners: readonly MemberName[]
   /** The `start` of each member's process that has announced its stop. */
   readonly #leaving = new Map<MemberName, number>()
-  /** When each member that owns no services now has left the owners. */
-  readonly #leftAt = new Map<MemberName, number>()
+  #hasMajority = true
   /**
    * Send times of this member's recent status reports, by sequence number. Key 0 holds the time at
    * which this member started.
@@ -55,9 +56,11 @@ export class Membership {
 
   get contacts(): readonly HeartbeatSource[] {
     const idleByName = new Map(this.members.map(({ name, silentMs }) => [name, silentMs]))
+    // A witness that accepts writes shows that the network works, as a third server would.
+    const hasWitness = this.#ports.ties.presenceOf(this.#ports.peers.self) !== undefined
     return this.#ports.peers.members.map(({ name, host: address, port }) => {
       const silentMs = idleByName.get(name) ?? 0
-      return { address, port, silentMs, isOnTime: silentMs < DEAD_MS }
+      return { address, port, silentMs, isOnTime: silentMs < DEAD_MS || hasWitness }
     })
   }
 
@@ -85,10 +88,24 @@ export class Membership {
     return this.ownerOf(ref) === this.#ports.peers.self
   }
 
-  /** The milliseconds since this member last heard a majority, itself included. */
+  /**
+   * The milliseconds since this member last heard a majority, itself included. One of two servers
+   * is a majority if it wins the tie.
+   */
   get majoritySilentMs(): number {
+    const { peers, ties } = this.#ports
+    if (this.size === 2 && ties.winsAgainst(peers.others)) return 0
     const silences = this.members.map(({ silentMs }) => silentMs).toSorted((a, b) => a - b)
     return silences[Math.floor(silences.length / 2)] ?? 0
+  }
+
+  /** The processes that are silent, but that the store shows to be alive. */
+  get splitOff(): readonly Sighting[] {
+    return this.members.flatMap(({ name: member, state }) => {
+      const presence = state === 'alive' ? undefined : this.#ports.ties.presenceOf(member)
+      if (presence === undefined) return []
+      return { member, start: presence.start, silentMs: this.#ports.clock.now() - presence.at }
+    })
   }
 
   /** Records a status report from a member. Returns false if it is a duplicate or outdated. */
@@ -166,11 +183,16 @@ export class Membership {
     const { others } = this.#ports.peers
     this.#members.setPeers(others, now)
     const living = this.members.filter(({ silentMs }) => silentMs < DEAD_MS).map(({ name }) => name)
-    const hasMajority = 2 * living.length > others.length + 1
+    // The first write precedes the peer's death, so that a survivor never loses its majority.
+    this.#ports.ties.update(this.size === 2 && this.members.some(({ state }) => state !== 'alive'))
+    this.mergeSightings(this.splitOff)
+    const hadMajority = this.#hasMajority
+    const hasMajority = (this.#hasMajority = this.majoritySilentMs < DEAD_MS)
     this.#ports.state.apply({ kind: 'peers_counted', hasMajority })
-    if (living.join() === this.#living.join()) return
-    const wasMinority = 2 * this.#living.length <= others.length + 1
-    if (wasMinority) this.#ports.state.apply({ kind: 'minority_changed' })
+    const isChanged = living.join() !== this.#living.join()
+    if (!hadMajority && (isChanged || hasMajority))
+      this.#ports.state.apply({ kind: 'minority_changed' })
+    if (!isChanged) return
     this.#notifyChanges(living)
     this.#living = living
     this.#assignOwners()
@@ -180,10 +202,8 @@ export class Membership {
     const staying = this.#living.filter((name) => !this.#leaving.has(name))
     const owners = staying.length > 0 ? staying : this.#living
     if (owners.join() === this.#owners.join()) return
-    for (const name of this.#owners) this.#leftAt.set(name, this.#ports.clock.now())
-    for (const name of owners) this.#leftAt.delete(name)
     this.#owners = owners
-    this.#ports.state.apply({ kind: 'owners_changed', leftAt: Math.max(...this.#leftAt.values()) })
+    this.#ports.state.apply({ kind: 'owners_changed' })
   }
 
   #notifyChanges(living: readonly MemberName[]): void {

@@ -8,13 +8,22 @@ import {
   type DistroMessage,
 } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
+import { STABLE_MS } from '../../core/cluster/timing.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { ProbeDriver } from '../health/probe-driver.ts'
+import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
+
+export interface CheckResultDeps extends DistroDeps {
+  readonly probes: Pick<ProbeDriver, 'undecided' | 'isUndecided' | 'restart'>
+  readonly durable: Pick<StoreClient, 'afterSync'>
+}
 
 interface InstanceRef {
   readonly ref: ServiceRef
@@ -38,6 +47,10 @@ const REPLICATION_LAG_MS = 3_000
 const LOAD_MESSAGE_LENGTH = 12_000
 /** Leaves room in the send queue. Further failures arrive with their owners' reports. */
 const LOAD_MESSAGES_MAX = 100
+/**
+ * A member with more undecided instances lists only failures, which implies nothing of the rest.
+ */
+const UNDECIDED_MAX = 1_000
 
 type CheckResultMessage = Extract<DistroMessage, { readonly kind: 'found' }>
 
@@ -46,11 +59,11 @@ type DeferredResult = ReportedCheck & Pick<CheckResultMessage, 'origin' | 'at'>
 /**
  * Replicates health check results between cluster members. The member that owns a service checks
  * its instances and sends each change immediately. It also periodically sends the full list of
- * unhealthy instances, which makes up for lost messages. A starting member gets the known failures
- * from its peers, because its own copy of the results is missing or outdated.
+ * unhealthy instances, which makes up for lost messages. A starting or returning member gets the
+ * known failures from its peers, because its own results are missing or outdated.
  */
 export class CheckResultSync {
-  readonly #deps: DistroDeps
+  readonly #deps: CheckResultDeps
   readonly #records: DistroRecords
   /**
    * Instances that failed their checks, and persistent instances that have not been checked yet.
@@ -69,10 +82,54 @@ export class CheckResultSync {
     MemberName,
     { readonly at: number; readonly parts: Set<number> }
   >()
+  /** The `undisturbedSince` for which the checks have been restarted. */
+  #returnedAt: number
+  /** When the last successful read barrier started. */
+  #syncedAt = Number.NEGATIVE_INFINITY
+  #isSyncing = false
+  /**
+   * Until when the lists of each peer that was dead are ignored. A peer that knows of its absence
+   * sends none that early, but one whose clocks were frozen must first hear of the failures.
+   */
+  readonly #ignoredUntil = new Map<MemberName, number>()
+  /** Whether this member owns a service, for each list of owners. */
+  readonly #owned = new WeakMap<readonly MemberName[], WeakMap<ServiceRef, boolean>>()
 
-  constructor(deps: DistroDeps, records: DistroRecords) {
+  constructor(deps: CheckResultDeps, records: DistroRecords) {
     this.#deps = deps
     this.#records = records
+    this.#returnedAt = deps.state.current.undisturbedSince
+    deps.membership.onLivenessChange((peer, isAlive) => {
+      const hasReturned = isAlive && deps.state.may('speak_for_cluster')
+      if (hasReturned) this.#ignoredUntil.set(peer, deps.clock.now() + STABLE_MS)
+    })
+  }
+
+  /** Treats a return from a stall or a minority like a start. Call it after counting the peers. */
+  review(): void {
+    const { state, probes } = this.#deps
+    if (this.#returnedAt !== state.current.undisturbedSince) {
+      this.#returnedAt = state.current.undisturbedSince
+      this.#changed.clear()
+      probes.restart()
+    }
+    if (this.#syncedAt < this.#returnedAt && !this.#isSyncing) void this.#sync()
+  }
+
+  /**
+   * Waits for the instances that were stored in this member's absence, which a list must not omit.
+   */
+  async #sync(): Promise<void> {
+    const startedAt = this.#deps.clock.now()
+    this.#isSyncing = true
+    try {
+      await this.#deps.durable.afterSync(INTERNAL_WRITE, () => true)
+      this.#syncedAt = startedAt
+    } catch (error) {
+      if (!(error instanceof CairnError)) throw error
+    } finally {
+      this.#isSyncing = false
+    }
   }
 
   /** Tracks a committed change. Returns true if it is a check result that must be sent to peers. */
@@ -111,26 +168,44 @@ export class CheckResultSync {
 
   /**
    * Yields messages that together list all unhealthy instances of the services that this member
-   * owns. Yields nothing until this member has had time to check the instances itself. After a
-   * change of owners, a peer may attribute other services to this member, and would take an
-   * omitted instance for healthy. Their instances are listed as unknown, because this member has
-   * not checked them.
+   * owns. An omitted instance counts as healthy, so those that its checks have not decided are
+   * listed as unknown. After a change of owners, the list has the failures of all services: a peer
+   * may attribute other services to this member, and a returning owner adopts the failures.
    */
   *fullReport(): Iterable<CheckResultMessage> {
-    const { membership, state } = this.#deps
-    if (!state.may('list_check_results')) return
+    const { state, probes } = this.#deps
+    if (!state.may('speak_for_cluster')) return
     const hasNewOwners = !state.may('trust_owners')
-    const parts = countMessages(this.#down.keys())
-    const found = Array.from({ length: parts }, (): ReportedCheck[] => [])
-    for (const [path, target] of this.#down) {
-      const batch = found[target.name % parts]
-      if (membership.isOwner(target.ref)) batch?.push(...this.#resultsFor(path, target))
-      else if (hasNewOwners) batch?.push({ path, stamp: 0, state: UNKNOWN, failure: undefined })
+    const undecided = Iterator.from(probes.undecided())
+      .filter(({ ref }) => this.#isOwner(ref))
+      .take(UNDECIDED_MAX + 1)
+      .toArray()
+    const isComplete = undecided.length <= UNDECIDED_MAX && this.#syncedAt >= this.#returnedAt
+    const listed = new Map<string, readonly [name: RecordId, result: ReportedCheck]>()
+    for (const { ref, key } of isComplete ? undecided : []) {
+      const path = instanceRecordKey(ref, key)
+      listed.set(path, [recordIdOf(ref, key), unknownResult(path)])
     }
+    for (const [path, target] of this.#down) {
+      if (!hasNewOwners && !this.#isOwner(target.ref)) continue
+      const [result = unknownResult(path)] = this.#isCurrent(target)
+        ? this.#resultsFor(path, target)
+        : []
+      listed.set(path, [target.name, result])
+    }
+    const parts = countMessages(listed.keys())
+    const found = Array.from({ length: parts }, (): ReportedCheck[] => [])
+    for (const [name, result] of listed.values()) found[name % parts]?.push(result)
     const stamp = this.#stamp()
     for (const [part, batch] of found.entries()) {
-      yield { kind: 'found', ...stamp, part, parts, found: batch }
+      yield { kind: 'found', ...stamp, part, parts: isComplete ? parts : 0, found: batch }
     }
+  }
+
+  #isOwner(ref: ServiceRef): boolean {
+    const { membership } = this.#deps
+    const owned = this.#owned.getOrInsertComputed(membership.owners, () => new WeakMap())
+    return owned.getOrInsertComputed(ref, () => membership.isOwner(ref))
   }
 
   /**
@@ -165,10 +240,10 @@ export class CheckResultSync {
   }
 
   /** Returns false if the instance may have recovered while this member was down or cut off. */
-  #isCurrent({ ref, reportedAt = -Infinity }: DownInstance): boolean {
-    const { state, membership } = this.#deps
+  #isCurrent({ ref, key, reportedAt = -Infinity }: DownInstance): boolean {
+    const { state, probes } = this.#deps
     if (reportedAt >= state.current.undisturbedSince) return true
-    return membership.isOwner(ref) && state.may('list_check_results')
+    return this.#isOwner(ref) && !probes.isUndecided(ref, key)
   }
 
   /**
@@ -211,21 +286,27 @@ export class CheckResultSync {
   }
 
   /**
-   * Applies health check results received from a peer. Results count only for services that the
+   * Applies health check results received from a peer. Results count for the services that the
    * peer owns, according to this member. Returns false for a duplicate or outdated message.
    */
   apply(message: CheckResultMessage): boolean {
     if (!this.#acceptIfNew(message)) return false
     const { origin, found, part, parts } = message
+    if (parts > 0 && this.#deps.clock.now() < (this.#ignoredUntil.get(origin) ?? 0)) return true
     const changes: RegistryChange[] = []
     const reported = new Set<string>()
     for (const { path, stamp, state, failure } of found) {
       const { ref, key } = readInstanceKey(path)
       reported.add(path)
-      if (!this.#isDecidedBy(origin, ref) || this.#versionOf({ ref, key }) > stamp) continue
+      if (state === UNKNOWN || this.#versionOf({ ref, key }) > stamp) continue
+      if (!this.#isDecidedBy(origin, ref)) {
+        const isNews = state === DOWN && !this.#down.has(path)
+        if (isNews) changes.push(...this.#onForeignFailure({ ref, key }, failure))
+        continue
+      }
       const known = state === DOWN ? this.#down.get(path) : undefined
       if (known !== undefined) known.reportedAt = this.#deps.clock.now()
-      if (state !== UNKNOWN) changes.push(...this.#changeTo(state, { ref, key }, failure))
+      changes.push(...this.#changeTo(state, { ref, key }, failure))
     }
     for (const [path, target] of parts > 0 ? this.#down : []) {
       const isOmitted = target.name % parts === part && !reported.has(path)
@@ -234,6 +315,20 @@ export class CheckResultSync {
     }
     this.#deps.registry.commit(changes)
     return true
+  }
+
+  /**
+   * Handles a peer's failure in a service that this member owns. A returning member adopts the
+   * failure. Any other checks again, because its peers may have taken it for dead.
+   */
+  #onForeignFailure(target: InstanceRef, failure: string | undefined): readonly RegistryChange[] {
+    const { state, probes, isCheckedByAll } = this.#deps
+    if (!this.#isOwner(target.ref) || isCheckedByAll(target.ref)) return []
+    if (probes.isUndecided(target.ref, target.key)) {
+      return state.may('speak_for_cluster') ? [] : this.#changeTo(DOWN, target, failure)
+    }
+    probes.restart(target)
+    return []
   }
 
   #isDecidedBy(member: MemberName, ref: ServiceRef): boolean {
@@ -287,6 +382,10 @@ export class CheckResultSync {
     const change = this.#deps.health.changeForCheck(ref, before, state === UP, failure)
     return [{ ...change, origin: 'member' }]
   }
+}
+
+function unknownResult(path: string): ReportedCheck {
+  return { path, stamp: 0, state: UNKNOWN, failure: undefined }
 }
 
 /**

@@ -20,10 +20,9 @@ import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { SyncBatcher } from './sync-batcher.ts'
 import { AntiEntropy } from './anti-entropy.ts'
-import { CheckResultSync } from './check-result-sync.ts'
+import { CheckResultSync, type CheckResultDeps } from './check-result-sync.ts'
 import { SnapshotLoader } from './snapshot-loader.ts'
 import { isSyncRequest, SyncRequestThrottle, type SyncRequest } from './request-throttle.ts'
-import type { DistroDeps } from './record-ages.ts'
 import { DistroRecords } from './records.ts'
 import { StatusReporter } from './status-reporter.ts'
 import { ExpiryDecisions } from './expiry-decisions.ts'
@@ -49,7 +48,7 @@ import {
   type LoadResult,
 } from '../../core/cluster/member-state.ts'
 
-export interface DistroDriverDeps extends DistroDeps {
+export interface DistroDriverDeps extends CheckResultDeps {
   readonly peers: ClusterQueries
   readonly stalls: StallDetector
 }
@@ -72,6 +71,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly #batcher: SyncBatcher
   readonly #reporter: StatusReporter
   #lateMs = 0
+  /** See `ClusterExpiryFacts.splitAt`. */
+  #splitAt = Number.NEGATIVE_INFINITY
   #onLoaded: (() => void) | undefined
 
   constructor(deps: DistroDriverDeps) {
@@ -201,7 +202,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { countsFrom } = this.#deps.state
     if (times !== DISCONNECTED_TIMES) {
       const hasSuccessor = this.#deps.connections.succession.takeOver(ref, key) !== undefined
-      return { countsFrom, waitsForOwner: !hasSuccessor && !this.#isAuthority(lease) }
+      const waitsForOwner = !hasSuccessor && !this.#isAuthority(lease)
+      return { countsFrom, splitAt: this.#splitAt, waitsForOwner }
     }
     const { replicas, ages } = this.records
     const replica = replicas.get(asRecordId((lease.recordId ??= recordIdOf(ref, key))))
@@ -249,6 +251,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#checkResults.applyDeferred()
     this.#deps.state.apply({ kind: 'loaded', ...result, leaseNow: this.#deps.health.now })
     this.#deps.membership.refresh()
+    this.#checkResults.review()
     const records = this.records.replicas.size
     const fields = { isFull: result.isComplete, records }
     this.#deps.telemetry.event('info', 'instances_loaded_from_members', fields)
@@ -337,6 +340,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { state, membership } = this.#deps
     if (!this.isReady) return
     membership.refresh()
+    this.#checkResults.review()
+    if (membership.splitOff.length > 0) this.#splitAt = this.#deps.health.now
     state.apply({ kind: 'silence_measured', silentMs: membership.majoritySilentMs })
     // A member that has just returned has missed results, and may have found false failures.
     if (!state.may('trust_owners')) this.#sendCheckReport()

@@ -30,13 +30,21 @@ export interface ProbeTarget extends ScheduledProbe {
   readonly log: CheckLog
   /** Number of checks that this member has started since it became responsible for the target. */
   started: number
+  /** Number of results that have counted in that time. */
+  counted: number
+  /** Whether those results have changed or confirmed the instance's health. */
+  isDecided: boolean
+  /** Whether a member is known to have resolved the instance's host name. */
+  hasResolved: boolean
+  /** Whether this member's latest check got no response from the application. */
+  isUnreached: boolean
   /** When the latest check started. */
   startedAt: number
   /** When the latest check started whose result has been counted. */
   countedAt: number
   /** Whether the latest check that ran took at least half of its timeout. */
   wasSlow: boolean
-  /** Number of consecutive checks that the prober skipped because of overload. */
+  /** Number of consecutive checks that no member could run. */
   skipped: number
   /** Number of consecutive checks that failed while those of another member passed. */
   overruled: number
@@ -51,7 +59,7 @@ export interface ProbeTarget extends ScheduledProbe {
   wasReached: boolean
 }
 
-type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'wasReached'>
+type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'wasReached' | 'hasResolved'>
 
 /** Why a target is updated: a restart, changed service settings, or anything else. */
 type SyncCause = 'restored' | 'settings' | 'other'
@@ -144,11 +152,22 @@ export class CheckTargets {
   /** Discards this member's findings about a target that a peer checks. */
   leaveToPeer(target: ProbeTarget, now: number): void {
     this.#certificates.delete(target)
-    target.streak.passed = target.streak.failed = target.started = 0
+    target.streak.passed = target.streak.failed = target.started = target.counted = 0
+    target.skipped = target.overruled = 0
+    target.isDecided = false
     target.unresponsiveSince = undefined
     target.countedAt = now
     // The peer has either reached the target or will mark it unhealthy.
     target.wasReached = true
+  }
+
+  /** Begins a target's first checks again, and discards those that are running. */
+  restart(before: ProbeTarget): void {
+    const fresh = { streak: { passed: 0, failed: 0 }, started: 0, counted: 0, isDecided: false }
+    const target = { ...before, ...fresh }
+    this.#remove(before.ref, before.key)
+    this.#targets.set(idOf(before.ref, before.key), target)
+    this.#onAdded(target, false)
   }
 
   #onChange(change: AppliedChange): void {
@@ -159,6 +178,9 @@ export class CheckTargets {
     } else if (change.kind === 'instance_removed') this.#remove(ref, change.key)
     else if (change.kind === 'instance_put') {
       this.#syncInstance(ref, change.after, change.reason === 'restored' ? 'restored' : 'other')
+      const passed =
+        change.reason === 'checks_passed' ? this.find(ref, change.after.key) : undefined
+      if (passed !== undefined) passed.hasResolved = true
     }
   }
 
@@ -194,7 +216,7 @@ export class CheckTargets {
       const wasReached = existing?.wasReached ?? cause === 'restored'
       this.#remove(ref, key)
       const isImported = instance.copiedFrom !== undefined
-      const status = { isHealthy, wasReached }
+      const status = { isHealthy, wasReached, hasResolved: existing?.hasResolved ?? false }
       const target = this.#add({ ref, key, check, isImported }, status)
       this.#onAdded(target, existing !== undefined || cause === 'settings')
     }
@@ -212,6 +234,9 @@ export class CheckTargets {
       streak: { passed: 0, failed: 0 },
       log: new CheckLog(),
       started: 0,
+      counted: 0,
+      isDecided: false,
+      isUnreached: false,
       startedAt: Number.NEGATIVE_INFINITY,
       wasSlow: false,
       skipped: 0,

@@ -29,10 +29,9 @@ export class LagTracker {
   }
 
   /** Records a check's result, and returns it with the verdict on the instance's lag. */
-  judge(target: ProbeTarget, found: ProbeResult, startedAt: number, now: number): ProbeResult {
-    if (target.check.reportsRole !== true || found.outcome === 'untried') return found
-    const { replication, ...result } = found
-    const reading = { ...replication, startedAt, now }
+  judge(target: ProbeTarget, result: ProbeResult, startedAt: number, now: number): ProbeResult {
+    if (target.check.reportsRole !== true || result.outcome === 'untried') return result
+    const reading = { ...result.replication, startedAt, now }
     const { checker } = target.check
     if (result.role === 'primary') {
       this.#replicas.delete(target)

@@ -1,4 +1,5 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import { CheckQueue, type CheckPath } from '../../core/health/check-queue.ts'
 import {
@@ -13,14 +14,25 @@ import {
   takeoverPollMs,
   ProbeSchedule,
 } from '../../core/health/probe-schedule.ts'
-import { hasResponded, weighOpinions } from '../../core/health/opinions.ts'
-import { updateStreak, hasNewFailure, healthChangeOf } from '../../core/health/check-streak.ts'
+import {
+  FORBIDDEN,
+  hasResponded,
+  NAME_NOT_FOUND,
+  needsOpinions,
+  weighOpinions,
+} from '../../core/health/opinions.ts'
+import {
+  confirmsHealth,
+  updateStreak,
+  hasNewFailure,
+  healthChangeOf,
+} from '../../core/health/check-streak.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { groupedName, serviceId, type ServiceRef } from '../../core/registry/state.ts'
-import { addressOf } from '../../core/roles/primary-record.ts'
+import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { CheckGaps } from './check-gaps.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
@@ -37,12 +49,6 @@ import type { SwitchStore } from './switches.ts'
 const SWEEP_MS = 50
 /** Minimum interval between two runs of the check scheduler. */
 const MIN_INTERVAL_MS = 10
-/** The errors of checks that the prober skips because it, or the instance's host, is overloaded. */
-const OVERLOAD_ERRORS: ReadonlySet<string> = new Set(['busy', 'too_many_on_host'])
-/** A service is late once this many consecutive checks of an instance were skipped for overload. */
-const SKIPS_MAX = 3
-/** Consecutive failures of an instance that passes elsewhere, after which a warning is logged. */
-const OVERRULED_MAX = 5
 /** Maximum delay before a check that could not start is tried again. */
 const RETRY_MS = 1_000
 /** How often a due check asks whether the prober has started. */
@@ -126,6 +132,7 @@ export interface ProbeStats {
 export class ProbeDriver implements Disposable {
   readonly lateness: CheckLateness
   readonly cutOff: CutOffDetector
+  readonly gaps: CheckGaps
   readonly #deps: ProbeDriverDeps
   readonly #options: ProbeOptions
   readonly #schedule: ProbeSchedule<ProbeTarget>
@@ -152,8 +159,11 @@ export class ProbeDriver implements Disposable {
    * reported.
    */
   imports: { isUnverified: UnverifiedPredicate } | undefined
-  /** Tells whether a database under a role route passes. `RoleDriver` decides its health. */
-  passesOnAnyMember: (ref: ServiceRef, key: InstanceKey) => boolean = () => false
+  /**
+   * Returns the peers' outcome for a database under a role route, whose health `RoleDriver`
+   * decides.
+   */
+  outcomeOnPeers: (ref: ServiceRef, key: InstanceKey) => ProbeResult['outcome'] = () => 'untried'
 
   /** With `keepWhenIsolated`, a cluster keeps its results while no checked host responds. */
   constructor(
@@ -187,12 +197,19 @@ export class ProbeDriver implements Disposable {
         this.#opinions?.request(targets)
       },
     })
+    this.gaps = new CheckGaps({
+      ...deps,
+      lateness: this.lateness,
+      isChecking: (target) => deps.switches.current.healthCheckEnabled && this.#isOwned(target),
+      share: (gaps) => this.#opinions?.share(gaps),
+    })
     registry.onCommit(() => this.#arm())
   }
 
   /** Starts to exchange second opinions with the other members. */
-  joinCluster(queries: OpinionQueries): void {
-    const deps = { ...this.#deps, queries, targets: this.#targets, cutOff: this.cutOff }
+  joinCluster(queries: OpinionQueries, awaited: () => readonly MemberName[]): void {
+    const { cutOff, gaps } = this
+    const deps = { ...this.#deps, queries, awaited, targets: this.#targets, cutOff, gaps }
     this.#opinions = new SecondOpinions({ ...deps, repeat: (target) => this.#repeat(target) })
   }
 
@@ -230,6 +247,27 @@ export class ProbeDriver implements Disposable {
    */
   refresh(ref: ServiceRef): void {
     this.#targets.refresh(ref)
+    this.#arm()
+  }
+
+  /**
+   * Yields the instances with one checking member whose health this member's checks have not
+   * decided.
+   */
+  undecided(): Iterable<Pick<ProbeTarget, 'ref' | 'key'>> {
+    return this.#targets.all().filter((target) => !target.isDecided && followsOwner(target))
+  }
+
+  isUndecided(ref: ServiceRef, key: InstanceKey): boolean {
+    return this.#targets.find(ref, key)?.isDecided === false
+  }
+
+  /**
+   * Discards what the checks have decided of one instance or of all, and repeats the first checks.
+   */
+  restart(only?: Pick<ProbeTarget, 'ref' | 'key'>): void {
+    const targets = only ? [this.#targets.find(only.ref, only.key)] : [...this.#targets.all()]
+    for (const target of targets) if (target && followsOwner(target)) this.#targets.restart(target)
     this.#arm()
   }
 
@@ -284,6 +322,7 @@ export class ProbeDriver implements Disposable {
     for (const run of this.#tests) run.abort()
     this.lateness[Symbol.dispose]()
     this.cutOff[Symbol.dispose]()
+    this.gaps[Symbol.dispose]()
     this.#opinions?.[Symbol.dispose]()
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
@@ -388,15 +427,14 @@ export class ProbeDriver implements Disposable {
    * target soon, so that this member can take over if the responsible peer dies.
    */
   #claim(target: ProbeTarget, now: Millis): boolean {
-    // Only this member can tell which imported instances are unverified.
-    const isOwned =
-      target.isImported ||
-      target.check.reportsRole === true ||
-      !this.#deps.isOwnedByPeer(target.ref)
-    if (isOwned) return true
+    if (this.#isOwned(target)) return true
     this.#targets.leaveToPeer(target, now)
     this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
+  }
+
+  #isOwned(target: ProbeTarget): boolean {
+    return !followsOwner(target) || !this.#deps.isOwnedByPeer(target.ref)
   }
 
   #release(target: ProbeTarget): void {
@@ -462,33 +500,52 @@ export class ProbeDriver implements Disposable {
       target.wasReached = true
       this.cutOff.recordResponse(now)
     }
+    target.isUnreached = needsOpinions(result)
+    target.hasResolved ||= result.outcome !== 'untried'
     this.#opinions?.reply(target, result)
     if (target.isCancelled || isRepeat) return
-    const logged = { ...result, at, tookMs: Math.round(now - startedAt) }
-    const peers = result.outcome === 'silent' && !target.check.reportsRole && this.#opinions
+    const { ref, key, check } = target
+    const own = this.#judgeName(target, result)
+    const logged = { ...own, at, tookMs: Math.round(now - startedAt) }
+    const peers = target.isUnreached && !check.reportsRole && this.#opinions
     if (!peers) target.log.add(logged)
     this.#targets.recordCertificate(target, result)
-    const { ref, key, check } = target
     if (result.outcome !== 'untried') target.wasSlow = now - startedAt >= checkTimeoutMs(check) / 2
-    target.skipped = OVERLOAD_ERRORS.has(result.error) ? target.skipped + 1 : 0
-    if (target.skipped >= SKIPS_MAX) this.lateness.report(ref)
-    for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
+    for (const listener of this.#listeners)
+      listener({ ref, key, check, result: own, startedAt, at })
     if (check.reportsRole === true) {
-      this.#trackOverruling(target, result, this.passesOnAnyMember(ref, key))
+      // A failure that comes with a role outweighs the passed checks of peers.
+      const ofPeers = own.role ? [] : [{ outcome: this.outcomeOnPeers(ref, key), error: '' }]
+      this.gaps.record(target, own, weighOpinions(own, ofPeers).outcome)
     } else if (peers) {
-      peers.ask(target, result, (opinions) => {
-        const verdict = weighOpinions(result, opinions)
-        if (startedAt >= target.countedAt) target.log.add({ ...logged, ...verdict, opinions })
+      peers.ask(target, result, (all) => {
+        const verdict = this.#judgeName(target, weighOpinions(result, all))
+        const tried = all.filter(({ outcome }) => outcome !== 'untried')
+        const entry = { ...logged, ...verdict, ...(tried.length > 0 && { opinions: tried }) }
+        if (startedAt >= target.countedAt) target.log.add(entry)
         this.#count(target, result, verdict, startedAt)
       })
-    } else this.#count(target, result, result, startedAt)
+    } else this.#count(target, own, own, startedAt)
+  }
+
+  /**
+   * Makes the denial of a host name a failure, unless only clients may ever have resolved the name.
+   */
+  #judgeName({ ref, key, hasResolved }: ProbeTarget, result: ProbeResult): ProbeResult {
+    if (result.error !== NAME_NOT_FOUND) return result
+    const isGone = hasResolved || this.#deps.registry.find(ref, key)?.failure !== undefined
+    return isGone ? { ...result, outcome: 'failed' } : result
   }
 
   /** Counts the members' verdict on a check, unless that of a later check came first. */
   #count(target: ProbeTarget, own: ProbeResult, verdict: ProbeResult, startedAt: Millis): void {
-    if (target.isCancelled || verdict.outcome === 'untried' || startedAt < target.countedAt) return
+    if (target.isCancelled || startedAt < target.countedAt) return
+    this.gaps.record(target, own, verdict.outcome)
+    // An instance that may not be checked is like one without a check.
+    target.isDecided ||= verdict.error === FORBIDDEN
+    if (verdict.outcome === 'untried') return
     target.countedAt = startedAt
-    this.#trackOverruling(target, own, verdict.outcome === 'passed')
+    target.hasResolved = true
     const isSilent = !hasResponded(verdict)
     if (isSilent) target.unresponsiveSince ??= this.#deps.clock.now()
     else target.unresponsiveSince = undefined
@@ -502,20 +559,15 @@ export class ProbeDriver implements Disposable {
     else update()
   }
 
-  #trackOverruling(target: ProbeTarget, own: ProbeResult, hasPassed: boolean): void {
-    target.overruled = hasPassed && own.outcome !== 'passed' ? target.overruled + 1 : 0
-    if (target.overruled !== OVERRULED_MAX) return
-    const names = { namespace: target.ref.namespace, service: groupedName(target.ref) }
-    const fields = { ...names, instance: addressOf(target.check), error: own.error }
-    this.#deps.telemetry.event('warn', 'check_overruled', fields)
-  }
-
   #updateHealth(target: ProbeTarget, result: ProbeResult): void {
     const { ref, key, check } = target
     updateStreak(target.streak, result)
     const instance = this.#deps.registry.find(ref, key)
     if (instance === undefined) return
-    const decision = healthChangeOf(target.streak, instance, thresholdsOf(check))
+    const thresholds = thresholdsOf(check)
+    const decision = healthChangeOf(target.streak, instance, thresholds)
+    target.isDecided ||=
+      decision !== undefined || confirmsHealth(instance, result, ++target.counted, thresholds)
     if (decision === 'up') this.#commitResult(ref, instance, true)
     else if (decision === 'down' || hasNewFailure(instance, result)) {
       this.#commitResult(ref, instance, false, readFailure(result.error))
@@ -525,6 +577,14 @@ export class ProbeDriver implements Disposable {
   #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): void {
     this.#deps.registry.commit([this.#deps.health.changeForCheck(ref, before, hasPassed, failure)])
   }
+}
+
+/**
+ * Returns false for a database, which all members check, and for an import, which only this one
+ * can.
+ */
+function followsOwner({ isImported, check }: ProbeTarget): boolean {
+  return !isImported && check.reportsRole !== true
 }
 
 function pathOf({ ref, check, isHealthy, wasSlow }: ProbeTarget): CheckPath {

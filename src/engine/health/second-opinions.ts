@@ -5,6 +5,7 @@ import { checkTimeoutMs } from '../../core/health/check.ts'
 import { readFinding, type Finding, type Opinion } from '../../core/health/opinions.ts'
 import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
 import type { EnginePorts } from '../ports.ts'
+import { GAP_KINDS, type CheckGap, type CheckGaps } from './check-gaps.ts'
 import type { CheckTargets, ProbeTarget } from './check-targets.ts'
 import type { CutOffDetector } from './cut-off-detector.ts'
 import { afterRunning, ROUND_TRIP_MS } from './running-timer.ts'
@@ -12,7 +13,7 @@ import { afterRunning, ROUND_TRIP_MS } from './running-timer.ts'
 const TOPIC = 'second-opinions'
 /** How long requests and findings are collected before they are sent together. */
 const BATCH_MS = millis(10)
-/** Maximum number of requests, and of findings, in one message. */
+/** Maximum number of requests, of findings and of gaps in one message. */
 const BATCH_MAX = 100
 export const NO_OPINION: Finding = { outcome: 'untried', error: 'busy' }
 
@@ -28,6 +29,9 @@ interface Deps extends Pick<EnginePorts, 'clock'> {
   readonly queries: OpinionQueries
   readonly targets: Pick<CheckTargets, 'find'>
   readonly cutOff: Pick<CutOffDetector, 'report' | 'mergeReport'>
+  readonly gaps: Pick<CheckGaps, 'receive'>
+  /** Returns the members whose opinions are awaited, because they are neither dead nor stopping. */
+  readonly awaited: () => readonly MemberName[]
   /** Runs a check for a peer, and passes its finding to `reply`. */
   readonly repeat: (target: ProbeTarget) => void
 }
@@ -66,11 +70,12 @@ export class SecondOpinions implements Disposable {
 
   /**
    * Asks the peers to repeat a check. Calls `onDone` with the opinions, this member's first, once a
-   * peer's check has passed, all peers have replied, or the check's timeout has passed again.
+   * peer's check has passed, the awaited peers have replied, or the timeout has passed again.
    */
   ask(target: ProbeTarget, { outcome, error }: Finding, onDone: Question['onDone']): void {
     const { clock, queries } = this.#deps
-    const waitMs = queries.others.length === 0 ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
+    const isAlone = this.#deps.awaited().every((member) => member === queries.self)
+    const waitMs = isAlone ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
     const question: Question = {
       opinions: new Map([[queries.self, { member: queries.self, outcome, error }]]),
       timer: afterRunning(clock, waitMs, () => this.#close(target, question)),
@@ -95,6 +100,15 @@ export class SecondOpinions implements Disposable {
     for (const peer of askers) this.#outboxOf(peer).findings.push({ path, outcome, error })
   }
 
+  /** Tells the peers what this member cannot check. */
+  share(own: readonly CheckGap[]): void {
+    const { queries } = this.#deps
+    const gaps = own.slice(0, BATCH_MAX).map(({ kind, target: { ref, key }, error }) => {
+      return { kind, path: instanceRecordKey(ref, key), error }
+    })
+    for (const peer of queries.others) queries.notify(peer, TOPIC, JSON.stringify({ gaps }))
+  }
+
   [Symbol.dispose](): void {
     this.#isDisposed = true
     this.#timer?.[Symbol.dispose]()
@@ -103,7 +117,8 @@ export class SecondOpinions implements Disposable {
 
   #receive(text: string, from: MemberName): undefined {
     if (this.#isDisposed) return
-    const { requests, findings, silentMs, isKeeping } = asObject(parseJson(text))
+    const { requests, findings, gaps, silentMs, isKeeping } = asObject(parseJson(text))
+    if (gaps !== undefined) this.#deps.gaps.receive(from, this.#readGaps(gaps, from))
     this.#deps.cutOff.mergeReport({
       silentMs: typeof silentMs === 'number' ? silentMs : Infinity,
       isKeeping: isKeeping === true,
@@ -122,6 +137,14 @@ export class SecondOpinions implements Disposable {
     }
   }
 
+  #readGaps(json: unknown, member: MemberName): readonly CheckGap[] {
+    return asObjects(json).flatMap((gap) => {
+      const kind = GAP_KINDS.find((name) => name === gap['kind'])
+      const target = this.#find(asString(gap['path']))
+      return kind && target ? { kind, member, target, error: asString(gap['error']) } : []
+    })
+  }
+
   #find(path: string): ProbeTarget | undefined {
     const { ref, key } = readInstanceKey(path)
     return this.#deps.targets.find(ref, key)
@@ -130,7 +153,7 @@ export class SecondOpinions implements Disposable {
   #addOpinion(target: ProbeTarget, member: MemberName, finding: Finding): void {
     for (const question of this.#questions.get(target) ?? []) {
       question.opinions.set(member, { member, ...finding })
-      const isComplete = question.opinions.size > this.#deps.queries.others.length
+      const isComplete = this.#deps.awaited().every((name) => question.opinions.has(name))
       if (isComplete || finding.outcome === 'passed') this.#close(target, question)
     }
   }
@@ -140,7 +163,7 @@ export class SecondOpinions implements Disposable {
     open?.delete(question)
     if (open?.size === 0) this.#questions.delete(target)
     question.timer[Symbol.dispose]()
-    question.onDone([...question.opinions.values()].filter(({ outcome }) => outcome !== 'untried'))
+    question.onDone([...question.opinions.values()])
   }
 
   #outboxOf(peer: MemberName): Outbox {

@@ -25,9 +25,11 @@ import {
   serviceKeyOf,
   NO_RECORD,
   PRIMARY_PREFIX,
+  withPromotedDrained,
   type PrimaryChange,
   type PrimaryRecord,
 } from '../../core/roles/primary-record.ts'
+import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
@@ -164,7 +166,10 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
       const next = nameWinner(record, request)
       if (typeof next === 'string') throw refusalError(next, address, record)
       if (next === record) return { changes: [], outcome: 'unchanged' }
-      const value = JSON.stringify(next)
+      const isDrained = service.instances.list.some(
+        (each) => addressOf(each) === address && isWithdrawn(each),
+      )
+      const value = JSON.stringify(withPromotedDrained(next, record, isDrained))
       return { changes: [{ key: primaryRecordKey(ref), value }], outcome: 'named' }
     })
   }

@@ -2,6 +2,7 @@ import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { CheckStreak } from '../../core/health/check-streak.ts'
 import {
+  checkTimeoutMs,
   ROLE_INTERVAL_MS,
   thresholdsOf,
   type HealthCheck,
@@ -27,7 +28,14 @@ import {
   type LoginRuleInput,
   type RoleDecision,
 } from '../../core/roles/decide-roles.ts'
-import { observe, EXPIRY_INTERVALS, type Candidate } from '../../core/roles/observation.ts'
+import type { Obstacle } from '../../core/roles/following.ts'
+import { findObstacle } from '../../core/roles/marks.ts'
+import {
+  observe,
+  EXPIRY_INTERVALS,
+  type Candidate,
+  type CheckPace,
+} from '../../core/roles/observation.ts'
 import {
   addressOf,
   distinctRivals,
@@ -35,6 +43,7 @@ import {
   type Contest,
 } from '../../core/roles/primary-record.ts'
 import type { ReceivedResult, SharedResult } from '../../core/roles/role-messages.ts'
+import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
@@ -72,7 +81,7 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
   readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly probes: Pick<
     ProbeDriver,
-    'onResult' | 'find' | 'checkNow' | 'recheck' | 'passesOnAnyMember'
+    'onResult' | 'find' | 'checkNow' | 'recheck' | 'outcomeOnPeers'
   >
   readonly stalls: Pick<StallDetector, 'onStall' | 'lastStall'>
   readonly cluster: { readonly queries: ClusterQueries } | undefined
@@ -152,8 +161,11 @@ export class RoleDriver implements Disposable {
       for (const change of changes) this.#onChange(change)
     })
     deps.probes.onResult((event) => this.#onResult(event))
-    deps.probes.passesOnAnyMember = (ref, key) =>
-      this.#resultsOf(ref)?.verdictOn(key, deps.clock.now())?.hasFailed === false
+    deps.probes.outcomeOnPeers = (ref, key) => {
+      const verdict = this.#resultsOf(ref)?.peerVerdictOn(key, deps.clock.now())
+      if (verdict === undefined) return 'untried'
+      return verdict.hasFailed ? 'failed' : 'passed'
+    }
     deps.stalls.onStall(() => this.#onStall())
   }
 
@@ -186,6 +198,22 @@ export class RoleDriver implements Disposable {
     const results = this.#resultsOf(ref)
     const { clock, cluster } = this.#deps
     return cluster && results?.findBestChecker(cluster.queries.self, clock.now())
+  }
+
+  /**
+   * Lists the former primaries that are read-only and in traffic, but do not follow the primary.
+   */
+  findObstacles(service: RegistryService): readonly { address: string; obstacle: Obstacle }[] {
+    const tenure = this.#services.get(serviceId(service.ref))?.tenure
+    const record = this.records.find(service.ref)?.record
+    if (tenure === undefined || record === undefined) return []
+    const { candidates } = this.#candidatesOf(service, tenure)
+    return candidates.flatMap((each) => {
+      const obstacle = findObstacle(each, record, candidates)
+      return obstacle === undefined || each.isWithdrawn === true
+        ? []
+        : { address: each.address, obstacle }
+    })
   }
 
   [Symbol.dispose](): void {
@@ -244,9 +272,12 @@ export class RoleDriver implements Disposable {
     this.#deps.stalls.lastStall()
     const { tenure } = state
     if (startedAt < tenure.startedAt) return
-    const { intervalMs = ROLE_INTERVAL_MS } = check
     const before = tenure.results.own.get(key)
-    const after = observe(before, result, { startedAt, now: this.#deps.clock.now(), intervalMs })
+    const after = observe(before, result, {
+      startedAt,
+      now: this.#deps.clock.now(),
+      ...paceOf(check),
+    })
     tenure.results.own.set(key, after)
     tenure.unsent.add(key)
     if (this.#isRunning && (tenure.isWaiting || !isSameFinding(before, after))) this.#onNews(state)
@@ -326,7 +357,7 @@ export class RoleDriver implements Disposable {
     const check = probes.find(ref, key)?.check
     if (check === undefined) return
     const [now, input] = [clock.now(), this.#ruleInputOf(ref)]
-    const seen = results.merge(key, input.now, Number.POSITIVE_INFINITY)
+    const seen = results.merge(key, input.now)
     const { streak, change } = decideHealth({
       instance,
       streak: this.#streaks.get(check) ?? { passed: 0, failed: 0 },
@@ -407,8 +438,14 @@ export class RoleDriver implements Disposable {
     if (view !== undefined) state.expiresAt = Math.min(state.expiresAt, view.until)
     state.dueAt = Math.min(state.dueAt, state.expiresAt - MARGIN_MS)
     const isPrimaryKept = view?.isPrimaryKept === true && new Set(roles?.values()).has('primary')
-    const isSameRule = isPrimaryKept === (service.isPrimaryKept === true)
-    return isSameRule && isSameRoles(service.roles, roles) ? [] : [{ ref, roles, isPrimaryKept }]
+    const { primary, promotedDrained } = this.records.find(ref)?.record ?? NO_RECORD
+    const isPromotedDrained = promotedDrained === primary
+    const isSameRule =
+      isPrimaryKept === (service.isPrimaryKept === true) &&
+      isPromotedDrained === (service.isPromotedDrained === true)
+    return isSameRule && isSameRoles(service.roles, roles)
+      ? []
+      : [{ ref, roles, isPrimaryKept, isPromotedDrained }]
   }
 
   #decide(state: RoleService, tenure: Tenure, service: RegistryService): void {
@@ -465,7 +502,7 @@ export class RoleDriver implements Disposable {
       ...checked,
       recordSince,
       knownContest,
-      isUpgraded: this.#deps.featureGate?.supports(LEVELS.V0_5) ?? true,
+      isUpgraded: this.#deps.featureGate?.supports(LEVELS.V0_6) ?? true,
     })
     state.contest = decision.contest
     return decision
@@ -492,13 +529,23 @@ export class RoleDriver implements Disposable {
         results.delete(key)
         continue
       }
-      const { intervalMs = ROLE_INTERVAL_MS } = check
-      shortestMs = Math.min(shortestMs ?? Infinity, intervalMs)
-      const seen = results.merge(key, now, intervalMs)
-      candidates.push({ key, address: addressOf(instance), drainedAt: instance.drain?.outAt, seen })
+      const pace = paceOf(check)
+      shortestMs = Math.min(shortestMs ?? Infinity, pace.intervalMs)
+      const seen = results.merge(key, now, pace)
+      candidates.push({
+        key,
+        address: addressOf(instance),
+        drainedAt: instance.drain?.outAt,
+        isWithdrawn: isWithdrawn(instance),
+        seen,
+      })
     }
     return { candidates, intervalMs: shortestMs ?? ROLE_INTERVAL_MS }
   }
+}
+
+function paceOf(check: HealthCheck): CheckPace {
+  return { intervalMs: check.intervalMs ?? ROLE_INTERVAL_MS, timeoutMs: checkTimeoutMs(check) }
 }
 
 function isSameRoles(a: ServiceRoles | undefined, b: ServiceRoles | undefined): boolean {

@@ -1,7 +1,12 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { findHealthVerdict, mergeObservations } from '../../core/roles/merge-observations.ts'
-import { limitExpiry, restartLockout, type Observation } from '../../core/roles/observation.ts'
+import {
+  limitExpiry,
+  restartLockout,
+  type CheckPace,
+  type Observation,
+} from '../../core/roles/observation.ts'
 import type { ReceivedResult } from '../../core/roles/role-messages.ts'
 import { isNewer, type MessageOrigin } from './role-exchange.ts'
 
@@ -53,8 +58,8 @@ export class ServiceResults {
   }
 
   /** Returns what the members together know of an instance. */
-  merge(key: InstanceKey, now: number, intervalMs: number): Observation | undefined {
-    const all = this.#all(key, now).map((seen) => limitExpiry(seen, intervalMs))
+  merge(key: InstanceKey, now: number, pace?: CheckPace): Observation | undefined {
+    const all = this.#all(key, now).map((seen) => (pace ? limitExpiry(seen, pace) : seen))
     const [merged, own] = [mergeObservations(all, now), this.own.get(key)]
     if (own !== undefined && merged !== undefined) this.own.set(key, restartLockout(own, merged))
     return merged

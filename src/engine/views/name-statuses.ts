@@ -30,6 +30,7 @@ import {
 } from '../../core/routing/status-record.ts'
 import { isOutage, SAME_LOSS_MS, type Vacancy } from '../../core/routing/vacancy.ts'
 import { millis } from '../../kernel/brand.ts'
+import type { CheckGaps } from '../health/check-gaps.ts'
 import type { CheckLateness } from '../health/check-lateness.ts'
 import type { CutOffDetector } from '../health/cut-off-detector.ts'
 import type { EngineClock } from '../ports.ts'
@@ -69,6 +70,7 @@ interface Deps extends VacanciesDeps {
   /** Knows only the services that this member checks. */
   readonly lateness: Pick<CheckLateness, 'isLate' | 'onChange'>
   readonly cutOff: Pick<CutOffDetector, 'isKept' | 'onChange'>
+  readonly gaps: Pick<CheckGaps, 'hasUnchecked' | 'onChange'>
 }
 
 /**
@@ -111,6 +113,7 @@ export class NameStatuses implements Disposable {
     deps.registry.onRoles(({ ref }) => this.#mark(ref))
     deps.lateness.onChange((ref) => this.#mark(ref))
     deps.cutOff.onChange((ref) => this.#mark(ref))
+    deps.gaps.onChange((ref) => this.#mark(ref))
   }
 
   get #isSettled(): boolean {
@@ -266,7 +269,7 @@ export class NameStatuses implements Disposable {
   }
 
   #derive(ref: ServiceRef, before: StatusContext['before']): ServiceStatuses {
-    const { registry, clock, lateness, cutOff } = this.#deps
+    const { registry, clock, lateness, cutOff, gaps } = this.#deps
     return deriveStatuses(findService(registry.snapshot, ref) ?? emptyService(ref), {
       now: clock.wall(),
       vacancy: this.#vacancies.find(ref),
@@ -274,6 +277,7 @@ export class NameStatuses implements Disposable {
       departed: this.#departed.get(serviceId(ref)),
       areChecksLate: lateness.isLate(ref),
       areChecksCutOff: cutOff.isKept(ref),
+      hasUnchecked: gaps.hasUnchecked(ref),
       isPublishable: isPublishableHost,
     })
   }

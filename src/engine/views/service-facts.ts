@@ -1,10 +1,19 @@
-import type { FailedHost, ServiceFacts } from '../../core/cluster/facts.ts'
+import type { FailedHost, MissedInstances, ServiceFacts } from '../../core/cluster/facts.ts'
+import type { ProbeResult } from '../../core/health/check.ts'
+import { describeFailure } from '../../core/registry/check-failures.ts'
 import { isClosed, type Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
-import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import {
+  findService,
+  serviceId,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
+import { OBSTACLE_TEXTS } from '../../core/roles/following.ts'
 import { isWithdrawn } from '../../core/routing/name-status.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
+import type { CheckGap } from '../health/check-gaps.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -21,8 +30,8 @@ const SLICE = 2_000
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
-  readonly roles: Pick<RoleDriver, 'services'>
-  readonly probes: Pick<ProbeDriver, 'find'>
+  readonly roles: Pick<RoleDriver, 'services' | 'findObstacles'>
+  readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'after'>
 }
 
@@ -41,20 +50,42 @@ export class ServiceFactsView {
     this.#scan ??= this.#findFailedHosts().finally(() => (this.#scan = undefined))
     const failedHosts = await this.#scan
     const databases = [...this.#deps.roles.services()]
-    const rejectedMonitors = databases
-      .map((service) => ({ ref: service.ref, addresses: this.#findRejections(service) }))
-      .filter(({ addresses }) => addresses.length > 0)
-      .slice(0, LISTED_MAX)
-    const unknown = databases.filter((service) => rolesOf(service) === undefined)
-    return { failedHosts, rejectedMonitors, withoutRoles: unknown.map(({ ref }) => ref) }
+    const staleReplicas = databases.flatMap((service) =>
+      Array.from(this.#deps.roles.findObstacles(service), (each) => ({
+        ref: service.ref,
+        ...each,
+        cause: OBSTACLE_TEXTS[each.obstacle],
+      })),
+    )
+    const gaps = this.#deps.probes.gaps.all
+    return {
+      failedHosts,
+      unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
+      unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
+      rejectedMonitors: this.#findServers(databases, ({ denial }) => denial === 'login'),
+      blindMonitors: this.#findServers(databases, ({ lacksGrant }) => lacksGrant === true),
+      staleReplicas: staleReplicas.slice(0, LISTED_MAX),
+      withoutRoles: databases.filter((each) => rolesOf(each) === undefined).map(({ ref }) => ref),
+    }
   }
 
-  #findRejections(service: RegistryService): readonly string[] {
-    return service.instances.list
-      .filter(({ key }) => rolesOf(service)?.get(key) !== 'primary')
-      .filter(({ key }) => this.#deps.probes.find(service.ref, key)?.results[0]?.denial === 'login')
+  /** Lists the servers, other than primaries, whose latest result matches. */
+  #findServers(
+    databases: readonly RegistryService[],
+    matches: (result: ProbeResult) => boolean,
+  ): ServiceFacts['rejectedMonitors'] {
+    const addressesIn = (service: RegistryService): readonly string[] =>
+      service.instances.list
+        .filter(({ key }) => {
+          const result = this.#deps.probes.find(service.ref, key)?.results[0]
+          return result !== undefined && matches(result) && rolesOf(service)?.get(key) !== 'primary'
+        })
+        .slice(0, LISTED_MAX)
+        .map(({ ip, port }) => formatAddress(ip, port))
+    return databases
+      .map((service) => ({ ref: service.ref, addresses: addressesIn(service) }))
+      .filter(({ addresses }) => addresses.length > 0)
       .slice(0, LISTED_MAX)
-      .map(({ ip, port }) => formatAddress(ip, port))
   }
 
   /** Scans the registry only if several services have a failed instance on one host. */
@@ -101,6 +132,23 @@ export class ServiceFactsView {
     }
     return hosts
   }
+}
+
+/** Returns, for each service, the instances that the largest set of members misses. */
+function groupGaps(gaps: readonly CheckGap[]): readonly MissedInstances[] {
+  const byTarget = [...Map.groupBy(gaps, ({ target }) => target)].toSorted(
+    ([, a], [, b]) => b.length - a.length,
+  )
+  const services = new Map<string, MissedInstances & { readonly addresses: string[] }>()
+  for (const [{ ref, check }, all] of byTarget) {
+    const members = [...new Set(all.map(({ member }) => member))].toSorted()
+    const error = all.find((gap) => gap.error !== '')?.error ?? ''
+    const cause = describeFailure(error) ?? error
+    const group = services.getOrInsert(serviceId(ref), { ref, members, cause, addresses: [] })
+    const isListed = group.members.join() === members.join() && group.addresses.length < LISTED_MAX
+    if (isListed) group.addresses.push(formatAddress(check.ip, check.port))
+  }
+  return services.values().take(LISTED_MAX).toArray()
 }
 
 function hasFailed(instance: Instance): boolean {

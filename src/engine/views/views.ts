@@ -100,8 +100,8 @@ export function createViews(
   const writerDeps = { ...ports, ...sources, now, failOpen }
   const historyWriter = history && new HistoryWriter({ ...writerDeps, history })
   const queries = sources.cluster?.queries
-  const { lateness, cutOff } = sources.probes
-  const nameStatuses = new NameStatuses({ ...ports, ...sources, queries, lateness, cutOff })
+  const { lateness, cutOff, gaps } = sources.probes
+  const nameStatuses = new NameStatuses({ ...ports, ...sources, queries, lateness, cutOff, gaps })
   sources.naming.statuses = nameStatuses
   const notifier = webhooks && new WebhookNotifier({ ...ports, ...sources, nameStatuses, webhooks })
   const hookAdmin =

@@ -70,7 +70,9 @@ function endless({ socket }: ServerResponse): void {
 test('uses the path, headers and expected status of the checker', async () => {
   const seen: string[] = []
   const handler: Handler = ({ method, url, headers }, response) => {
-    seen.push(`${method} ${url} ${String(headers['x-key'])} ${headers.connection}`)
+    seen.push(
+      `${method} ${url} ${String(headers['x-key'])} ${headers.connection} ${headers.accept}`,
+    )
     response.writeHead(204).end()
   }
   expect(await runCheck(handler, { ...CHECKER, expected: 204 })).toEqual({
@@ -78,7 +80,7 @@ test('uses the path, headers and expected status of the checker', async () => {
     error: '',
   })
   expect(await runCheck(handler)).toEqual({ outcome: 'failed', error: 'status_204' })
-  expect(seen[0]).toBe('GET /up a close')
+  expect(seen[0]).toBe('GET /up a close */*')
 })
 
 test.each(['Trailer', 'Transfer-Encoding', 'Content-Length', 'Upgrade', 'Expect', '__proto__'])(

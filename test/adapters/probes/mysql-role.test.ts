@@ -20,13 +20,9 @@ test.each([
   ['OFF', { 0: 3 }],
   ['ON', { 0: 3, 7: 500 }],
 ])('with read_only=%s, the position of a former MariaDB replica is %j', async (flag, position) => {
-  const connection = { record: vi.fn<MysqlSession['connection']['record']>(), settle: () => {} }
   const query = vi.fn<MysqlSession['query']>().mockResolvedValue([])
-  const checker = { type: 'MYSQL', user: '', password: '', command: '' } as const
   const state = { read_only: flag, gtid_current_pos: '0-1-3,7-99-500', gtid_binlog_pos: '0-1-3' }
-  const session = { connection, checker, query, queryIfAllowed: query }
-  await readProgress(session, new Map(Object.entries(state)))
-  expect(connection.record).toHaveBeenCalledWith({
+  expect(await readProgress({ queryIfAllowed: query }, new Map(Object.entries(state)))).toEqual({
     evidence: { position: '0-1-3,7-99-500' },
     replication: { position },
   })

@@ -62,9 +62,13 @@ test.each([
   ['only allowed addresses', ['127.0.0.2', '127.0.0.1'], ['127.0.0.1'], 'failed', 'refused'],
   ['no denied address', ['127.0.0.1'], ['127.0.0.1'], 'untried', 'network_not_allowed'],
   ['nothing if it has no address', [], [], 'untried', 'unknown_name'],
+  ['nothing if it does not exist', [], [], 'untried', 'name_not_found'],
 ])('a check of a host name uses %s', async (_, addresses, exceptNetworks, outcome, error) => {
   const settings = { networks: ['127.0.0.0/8'], exceptNetworks, perHostMax: 100 }
-  const resolver = { resolve: () => Promise.resolve(addresses) }
+  const resolver = {
+    resolve: () => Promise.resolve(addresses),
+    isDenied: () => Promise.resolve(error === 'name_not_found'),
+  }
   const prober = new NetworkProber(settings, new SimClock(), resolver)
   const check = tcp(await listen(), 'db.test')
   expect(await new Promise((resolve) => void prober.probe(check, resolve))).toEqual({
@@ -80,7 +84,10 @@ test('slow name resolution is not counted as a failure of the instance', async (
     return Promise.resolve(['127.0.0.1'])
   }
   const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }
-  const prober = new NetworkProber(settings, clock, { resolve })
+  const prober = new NetworkProber(settings, clock, {
+    resolve,
+    isDenied: () => Promise.resolve(true),
+  })
   const check = tcp(await listen(), 'db.test')
   const result = await new Promise((onResult) => void prober.probe(check, onResult))
   expect(result).toEqual({ outcome: 'untried', error: 'unknown_name' })

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { expandName, parseSearchRules } from '../../../src/adapters/resolver/host-files.ts'
 import { HostResolver } from '../../../src/adapters/resolver/host-resolver.ts'
 import { SimClock } from '../../sim/clock.ts'
+import { freePort } from '../../support/free-port.ts'
 
 const [SERVFAIL, NXDOMAIN, REFUSED] = [2, 3, 5]
 
@@ -96,4 +97,12 @@ test.each([SERVFAIL, REFUSED])('the next name server is asked after the code %i'
   const first = `127.0.0.1:${broken.address().port}`
   const resolver = new HostResolver(clock, { ...files, servers: [first, ...servers] })
   expect(await resolver.resolve('db.test')).toEqual(['127.0.0.2'])
+})
+
+test('a name is denied only if the first name server denies the whole search list', async () => {
+  const { resolver, clock, servers, ...files } = await setUp({ 'db.b.test': ['::1'] })
+  expect([await resolver.isDenied('gone'), await resolver.isDenied('db')]).toEqual([true, false])
+  const first = `127.0.0.1:${await freePort()}`
+  const fallback = new HostResolver(clock, { ...files, servers: [first, ...servers] })
+  expect(await fallback.isDenied('gone')).toBe(false)
 })

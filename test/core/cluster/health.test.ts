@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   parseMemberReport,
+  type ClusterFacts,
   type MemberReport,
   type ServerFacts,
 } from '../../../src/core/cluster/facts.ts'
@@ -10,6 +11,7 @@ import {
   type EtcdMemberStatus,
   type EtcdStatus,
 } from '../../../src/core/cluster/raft-status.ts'
+import { ref } from '../registry/build.ts'
 
 const DAY = 86_400_000
 const STATUS: EtcdStatus = {
@@ -33,7 +35,7 @@ interface Change {
 }
 type Changes = Readonly<Record<string, Change>>
 
-function assess(changes: Changes, names = 'abc') {
+function assess(changes: Changes, names = 'abc', facts: Partial<ClusterFacts> = {}) {
   const all = Array.from(names, (name) => ({ name, host: `${name}.test`, ...changes[name] }))
   const servers = all.flatMap(({ name, host, server, report }): ServerFacts[] => {
     const said = { ...parseMemberReport({ name }), ...report }
@@ -44,7 +46,7 @@ function assess(changes: Changes, names = 'abc') {
   const members = Array.from(all, ({ name, host, etcd, status }) => {
     return { id: name, name, host, isLearner: false, status: { ...STATUS, ...status }, ...etcd }
   })
-  return assessCluster({ now: 0, raft: buildRaftView(members), servers })
+  return assessCluster({ now: 0, raft: buildRaftView(members), servers, ...facts })
 }
 
 const everyone = (change: Change): Changes => ({ a: change, b: change, c: change })
@@ -285,4 +287,17 @@ test('two members without contact are one problem', () => {
     c: { report: { lostPeers: ['b'] } },
   })
   expect(problems).toMatchObject([{ message: 'Member b has lost contact with c.' }])
+})
+
+test.each([
+  [['b'], 1],
+  [['b', 'c'], 0],
+])('if %j cannot reach an instance, %i members may fail', (members, toleratedFailures) => {
+  const unreached = [{ ref: ref('db'), addresses: ['10.0.0.1:1'], members, cause: 'timed out' }]
+  const databases = { rejectedMonitors: [], blindMonitors: [], staleReplicas: [], withoutRoles: [] }
+  const services = { ...databases, failedHosts: [], unchecked: [], unreached }
+  expect(assess({}, 'abc', { services })).toMatchObject({
+    toleratedFailures,
+    problems: [{ code: 'check_overruled', members }],
+  })
 })

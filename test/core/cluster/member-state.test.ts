@@ -131,19 +131,18 @@ test('after 30 minutes in a minority, a member loads again and keeps its records
   expect(member.loadsFrom('starting peers').is).toBe('complete, regaining')
 })
 
-test('a member lists check results 25 s after a stall or a return from a minority', () => {
-  const resumed = running().stalls(4).loadsFrom('running peers')
-  for (const member of [resumed, running().on({ kind: 'minority_changed' })]) {
-    expect(member.waits(24).may('list_check_results')).toBe(false)
-    expect(member.waits(1).may('list_check_results')).toBe(true)
+test('a stall and a return from a minority both outdate the results of checks', () => {
+  const before = initialState(0)
+  for (const event of [
+    { kind: 'stalled', stallMs: 4_000 },
+    { kind: 'minority_changed' },
+  ] as const) {
+    expect(nextState(before, event, 9_000).undisturbedSince).toBe(9_000)
   }
 })
 
-test('gaining services suspends the list of check results, and losing them resumes it', () => {
-  const member = running()
-  member.on({ kind: 'owners_changed', leftAt: member.now })
-  expect(member.waits(5).may('list_check_results')).toBe(false)
-  member.on({ kind: 'owners_changed', leftAt: -Infinity })
-  expect([member.may('list_check_results'), member.may('trust_owners')]).toEqual([true, false])
-  expect(member.waits(25).may('trust_owners')).toBe(true)
+test('a member trusts the owners 25 s after they have changed', () => {
+  const member = running().on({ kind: 'owners_changed' })
+  expect(member.waits(24).may('trust_owners')).toBe(false)
+  expect(member.waits(1).may('trust_owners')).toBe(true)
 })

@@ -10,7 +10,7 @@ test('a database that a peer has seen recover is healthy at once, and its failur
     streak: { passed: 0, failed: 5 },
     thresholds: { rise: 3, fall: 3 },
     own: undefined,
-    verdict: observe(undefined, PASSED, { startedAt: 0, now: 0, intervalMs: 1_000 }),
+    verdict: observe(undefined, PASSED, { startedAt: 0, now: 0, timeoutMs: 0, intervalMs: 1_000 }),
     isKept: false,
   }
   expect(decideHealth({ ...input, isHealthyOnPeer: false })).toEqual({ streak: input.streak })

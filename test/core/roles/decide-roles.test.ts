@@ -41,7 +41,7 @@ function decide(record: PrimaryRecord, ...candidates: Candidate[]): RoleDecision
 }
 
 function at(now: number): Parameters<typeof observe>[2] {
-  return { startedAt: now, now, intervalMs: 1_000 }
+  return { startedAt: now, now, timeoutMs: 0, intervalMs: 1_000 }
 }
 
 function rolesIn({ roles }: RoleDecision): readonly string[] {

@@ -41,8 +41,6 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
     await using first = await Redis.start()
     await using second = await first.startReplica({ host: '127.0.0.2' })
     await using prohibited = await Redis.start({ host: '127.0.0.3' })
-    const account = ['monitor', 'on', '>secret', '+ping', '+role']
-    for (const redis of [first, second]) await redis.run('ACL', 'SETUSER', ...account)
     using dns = new DnsClient(server.dns)
     const resolves = (...ips: readonly string[]): Promise<void> =>
       eventually(async () => expect(await dns.addresses('db.nacos')).toEqual(ips))
@@ -95,7 +93,7 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await second.promote()
       await row(second).getByText('primary', { exact: true }).waitFor()
       await resolves(second.host)
-      await first.start('--user', ...account)
+      await first.start()
       await button(page, `Details of ${first.host}:${first.port}`).click()
       await page.getByText('another instance has replaced it').waitFor()
       expect(await auditPage(page, 'superseded')).toEqual([])

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { GUIDE_LOGIN } from '../../support/databases/guide-account.ts'
 import { runCheck, summarize } from '../../adapters/probes/fixture.ts'
 import { HAS_GALERA, HAS_MARIADB, MariaDb } from '../../support/databases/mariadb.ts'
 import { HAS_MYSQL, MysqlGroupNode } from '../../support/databases/mysql-group.ts'
@@ -146,8 +147,6 @@ test.skipIf(!HAS_MARIADB)(
   async () => {
     await using a = await MariaDb.start(A)
     await using b = await a.startReplica(B)
-    await a.run(`create user granted identified by 'a check';
-      grant replica monitor on *.* to granted`)
     await using names = await RoleNames.start()
     await names.apply([a, b], { type: 'mysql', ...LOGIN, ...MAX_LAG })
     await names.waitFor(a, b)
@@ -156,7 +155,7 @@ test.skipIf(!HAS_MARIADB)(
     await waitForStatus(names, b, 'replica', 'replica_lagging')
     await names.waitFor(a)
 
-    await names.apply([a, b], { type: 'mysql', ...LOGIN, user: 'granted', ...MAX_LAG })
+    await names.apply([a, b], { type: 'mysql', ...GUIDE_LOGIN, ...MAX_LAG })
     await waitForStatus(names, b, 'replica', 'replica_disconnected')
     await b.run('start slave')
     await names.waitFor(a, b)
@@ -176,6 +175,10 @@ test.skipIf(!HAS_GALERA)(
     await names.waitFor(a, b)
     await a.run("set global wsrep_provider_options = 'gmcast.isolate=1'")
     await waitForStatus(names, a, undefined, 'no_quorum')
+    const withoutRoute = (command: string) =>
+      runCheck(a.port, { type: 'MYSQL', ...LOGIN, command }, { host: a.host })
+    await expect.poll(() => withoutRoute('SELECT 1')).toMatchObject({ error: 'no_quorum' })
+    expect(await withoutRoute('select 2')).toMatchObject({ outcome: 'passed' })
     await names.waitFor(undefined, b)
     await b.run('set global read_only = off')
     await names.waitFor(b)
@@ -190,7 +193,7 @@ test.skipIf(!HAS_MYSQL)(
     await a.join(a)
     await b.join(a)
     await using names = await RoleNames.start()
-    await names.apply([a, b], { type: 'mysql', ...LOGIN, user: 'granted', ...MAX_LAG })
+    await names.apply([a, b], { type: 'mysql', ...GUIDE_LOGIN, ...MAX_LAG })
     await names.waitFor(a, b)
     await b.blockWrites()
     await a.run('create database one')

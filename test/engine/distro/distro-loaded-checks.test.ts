@@ -107,9 +107,9 @@ test("after a change of owners, a peer's failure from disk is listed as unknown"
   const fixture = await startClustered()
   const { clock, sent } = fixture
   using member = fixture.member
-  becomeStable(fixture, 'list_check_results')
+  becomeStable(fixture, 'trust_owners')
   put(member, [{ ...HOST, ...DEAD }], 'restored')
-  member.cluster?.state.apply({ kind: 'owners_changed', leftAt: -Infinity })
+  member.cluster?.state.apply({ kind: 'owners_changed' })
   sent.length = 0
   clock.pass(1_000)
   const listed = ofKind(sent, 'found').findLast(({ parts }) => parts > 0)?.found ?? []

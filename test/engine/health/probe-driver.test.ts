@@ -266,12 +266,15 @@ test("a peer's requests for second opinions do not displace a member's own check
   const [self, peer] = ['a', 'b'] as [MemberName, MemberName]
   const request = JSON.stringify({ requests: [instanceRecordKey(ORDERS, ONE.key)] })
   built.prober.targets.set(AT, LOST)
-  built.member.probes.joinCluster({
-    self,
-    others: [peer],
-    handle: (_topic, receive) => void built.clock.every(millis(10), () => receive(request, peer)),
-    notify: () => {},
-  })
+  built.member.probes.joinCluster(
+    {
+      self,
+      others: [peer],
+      handle: (_topic, receive) => void built.clock.every(millis(10), () => receive(request, peer)),
+      notify: () => {},
+    },
+    () => [self, peer],
+  )
   built.clock.pass(25_000)
   expect(isHealthy(built)).toBe(false)
 })

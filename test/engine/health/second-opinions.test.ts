@@ -26,9 +26,9 @@ async function startCluster() {
   }
 }
 
-test('peers repeat no check that gets a response', async () => {
+test('peers repeat no check that gets a response from the application', async () => {
   const { sim, peers, health } = await startCluster()
-  sim.setState(sim.databases[0], 'stopped')
+  sim.setState(sim.databases[0], 'no_quorum')
   await sim.pass(5_000)
   expect(health()).toEqual([false, true, true])
   const results = peers.flatMap(({ member }) => Array.from(member?.probes.read().results ?? []))

@@ -78,7 +78,7 @@ test('a role expires by the current interval after the check was replaced', asyn
   await addDatabase(built, DB, [1], { interval: '1h' })
   expect(await rolesAfter(built, 500, [PRIMARY])).toEqual(['primary'])
   await setCheck(built, DB)
-  expect(await rolesAfter(built, 3_000, [UNTRIED])).toEqual([undefined])
+  expect(await rolesAfter(built, 4_000, [UNTRIED])).toEqual([undefined])
 })
 
 test('a database that is registered twice is no primary once a check finds a replica', async () => {

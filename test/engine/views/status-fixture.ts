@@ -45,6 +45,7 @@ export class StatusFixture {
       },
       subscriptions: { hasClients: ({ name }) => this.subscribed.has(name) },
       cutOff: { isKept: () => false, onChange: () => {} },
+      gaps: { hasUnchecked: () => false, onChange: () => {} },
       lateness: {
         isLate: ({ name }) => this.late.has(name),
         onChange: (listener) => void (this.onLateness = listener),

@@ -4,6 +4,7 @@ import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, copyFileSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { guideAccount } from '../../support/databases/guide-account.ts'
 import { java } from '../nacos/clients/list.ts'
 import { BootedMachines } from './booted.ts'
 import { readBlocks, readRecipe } from './page-blocks.ts'
@@ -108,7 +109,7 @@ export class Site implements AsyncDisposable {
       this.do(name, PG_ACCESS)
     }
     await this.waitFor('db1', `systemctl start ${PG_UNIT}`)
-    this.sql('db1', "CREATE ROLE monitor LOGIN PASSWORD 'secret'")
+    this.sql('db1', guideAccount('PostgreSQL'))
     await this.makeReplica('db2', 'db1')
     writeFileSync(this.#pathOn('a', 'root/db.toml'), DB_FILE)
     this.do('a', '(umask 077; echo secret >monitor.password); cairn apply db.toml')

@@ -43,6 +43,8 @@ const FOUND_LATER = [
   4_954,
   // Loading time did not count toward heartbeat age, which resurrected removed instances.
   4_653,
+  // After a tie, a member restarted its wait for an owner's decision that never applied.
+  10_124, 10_143,
 ]
 
 describe('a simulated cluster', () => {

@@ -67,6 +67,8 @@ test.each([1, 4, 8])(
     await sim.runUntil(31 * MINUTE)
     const [one, other] = [...sim.hosts.values()]
     if (one === undefined || other === undefined) throw new Error('two members')
+    // Two servers that both reach the store would keep each other's instances.
+    sim.store.setUp(false)
     sim.network.cut(one.name, other.name, 90_000)
     sim.network.cut(other.name, one.name, 90_000)
     await sim.runUntil(sim.clock.now() + 89_000)
@@ -74,6 +76,7 @@ test.each([1, 4, 8])(
     const both = shown.filter(({ ref, key }) => instanceAt(one, ref, key) !== undefined)
     expect(both.length).toBeLessThan(shown.length)
     other.kill(false)
+    sim.store.setUp(true)
     await sim.runUntil(sim.clock.now() + 2_000)
 
     sim.start(other)

@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutants/list.ts'
 
 const RULES = 'src/core/roles/decide-roles.ts'
+const MARKS = 'src/core/roles/marks.ts'
 const OBSERVATION = 'src/core/roles/observation.ts'
 const RECORD = 'src/core/roles/primary-record.ts'
 const OPERATOR = 'src/core/roles/operator-decisions.ts'
@@ -119,23 +120,23 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   {
     name: 'a mark stays after the instance has become a replica',
     seed: 16,
-    file: RULES,
-    find: 'marks.has(address) && isReplica(address, input)',
-    put: 'false',
+    file: MARKS,
+    find: '&& isReplica(address, input)',
+    put: '&& false',
   },
   {
     name: 'a failed check clears a mark',
     seed: 4,
-    file: RULES,
-    find: '!dropped.has(address)',
-    put: '!input.candidates.some((c) => c.address === address && c.seen?.hasFailed)',
+    file: MARKS,
+    find: '!dropped.has(each)',
+    put: '!candidates.some((c) => c.address === each && c.seen?.hasFailed)',
   },
   {
     name: 'deregistering an instance clears its mark',
     seed: 20,
-    file: RULES,
-    find: 'absent.slice(0, -ABSENT_MARKS_MAX)',
-    put: 'absent',
+    file: MARKS,
+    find: '.slice(0, -ABSENT_MARKS_MAX)',
+    put: '',
   },
   {
     name: 'an isolated member trusts its stale record',

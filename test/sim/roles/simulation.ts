@@ -3,7 +3,7 @@ import { CairnError } from '../../../src/kernel/errors.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { NO_QUORUM, PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import { LEVELS } from '../../../src/core/registry/features.ts'
+import { FEATURE_LEVEL, LEVELS } from '../../../src/core/registry/features.ts'
 import { parseHost } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import {
@@ -140,7 +140,7 @@ export class RoleSimulation {
         keepsHistory: false,
         keepPrimaryMs: KEEP_MS,
         peerLevelAt: (member) => {
-          return this.clock.now() < (this.mixedUntil.get(member) ?? 0) ? LEVELS.V0_3 : LEVELS.V0_4
+          return this.clock.now() < (this.mixedUntil.get(member) ?? 0) ? LEVELS.V0_3 : FEATURE_LEVEL
         },
         onStart: (_host, { registry }) => {
           registry.onCommit((changes) => {
@@ -158,11 +158,12 @@ export class RoleSimulation {
   /** Declares the service, registers the databases and starts the members. */
   async start(
     metadata: Map<string, string> = new Map([['dns.route', 'role=primary']]),
+    interval = '1s',
   ): Promise<void> {
     const { checker: check } = parseCheck({
       type: this.isManaged ? 'patroni' : 'postgres',
       port: this.databases[0].instance.port,
-      interval: '1s',
+      interval,
       max_lag: `${MAX_LAG_MS}ms`,
     })
     const value = encodeServiceSettings({ ...DEFAULT_SETTINGS, metadata, check })
@@ -252,8 +253,10 @@ export class RoleSimulation {
     const isBehind = state === 'replica' && link.current !== 'current'
     const isConnected = state === 'primary' ? undefined : link.current !== 'disconnected'
     const replication = { position: { log: isBehind ? 1 : 2 }, isConnected }
+    // The role search covers the replicas that apply nothing.
+    const isApplying = state === 'replica' || undefined
     const manager = this.isManaged ? ({ isManaged: true } as const) : {}
-    return { afterMs, finding: { ...PASSED, role: state, replication, ...manager } }
+    return { afterMs, finding: { ...PASSED, role: state, replication, isApplying, ...manager } }
   }
 
   /** Writes as an operator would through a member that has no faults. */

@@ -8,6 +8,7 @@ import { createConnection } from 'mysql2/promise'
 import { makeCertificate } from '../certificate.ts'
 import { eventually } from '../eventually.ts'
 import { freePort } from '../free-port.ts'
+import { guideAccount } from './guide-account.ts'
 import { hasProgram, ServerProcess, type ListenAddress } from './process.ts'
 
 /** Whether the Debian package mariadb-server is installed. */
@@ -20,6 +21,7 @@ export const HAS_GALERA: boolean = HAS_MARIADB && existsSync(GALERA)
 /** Every server creates these accounts itself, so they are not written to the binary log. */
 const ACCOUNTS = `set sql_log_bin = 0;
 create user 'check'@'%' identified by 'a check';
+${guideAccount('MariaDB')};
 create user 'replica'@'%' identified by 'a replica';
 grant replication slave on *.* to 'replica'@'%'`
 
@@ -37,7 +39,9 @@ export class MariaDb implements AsyncDisposable {
     this.port = port
   }
 
-  /** Starts a server with an unprivileged user `check`, whose password is `a check`. */
+  /**
+   * Starts a server with the guide's account, and an unprivileged `check` with password `a check`.
+   */
   static async start({ host = '127.0.0.1', port }: ListenAddress = {}): Promise<MariaDb> {
     const server = new MariaDb(host, port ?? (await freePort()))
     chmodSync(server.#dir, 0o755)

@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { createConnection, type Connection } from 'mysql2/promise'
 import { makeCertificate } from '../certificate.ts'
 import { freePort } from '../free-port.ts'
+import { guideAccount } from './guide-account.ts'
 import { ServerProcess } from './process.ts'
 
 /** Debian has no MySQL, so `.ci/run` installs the conda-forge package mysql-server. */
@@ -22,16 +23,15 @@ export const HAS_MYSQL: boolean = existsSync(PROGRAM)
 
 /** Every server creates these accounts itself, so they are not written to the binary log. */
 const ACCOUNTS = `set sql_log_bin = 0;
-create user 'check' identified by 'a check', granted identified by 'a check';
+create user 'check' identified by 'a check';
 create user copy identified by 'a';
-grant select on performance_schema.replication_group_members to granted;
-grant select on performance_schema.replication_connection_status to granted;
+${guideAccount('MySQL')};
 grant replication slave on *.* to copy;
 set sql_log_bin = 1`
 
 /**
  * A real MySQL server without TLS that can join a Group Replication group. The user `check` has no
- * grants, and `granted` has those of the manual. Both have the password `a check`.
+ * grants, and the password `a check`. The guide's account exists too.
  */
 export class MysqlGroupNode implements AsyncDisposable {
   readonly host: string
@@ -79,6 +79,19 @@ export class MysqlGroupNode implements AsyncDisposable {
     await this.run(`set global group_replication_group_seeds = '${seed.#groupAddress}';
       set global group_replication_bootstrap_group = ${seed === this};
       start group_replication user = 'copy', password = 'a'`)
+  }
+
+  /** Makes this server a read-only replica of `primary`, outside any group. */
+  async follow({ host, port }: MysqlGroupNode, channel = ''): Promise<void> {
+    await this.run(`set global read_only = on; stop replica;
+      change replication source to source_host = '${host}', source_port = ${port}, source_ssl = 0,
+        source_user = 'copy', source_password = 'a', source_auto_position = 1,
+        get_source_public_key = 1 for channel '${channel}';
+      start replica for channel '${channel}'`)
+  }
+
+  async promote(): Promise<void> {
+    await this.run('stop replica; reset replica all; set global read_only = off')
   }
 
   /** Offers TLS with a self-signed certificate from now on. */

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { Client } from 'pg'
 import { makeCertificate } from '../certificate.ts'
 import { freePort } from '../free-port.ts'
+import { guideAccount } from './guide-account.ts'
 import { ServerProcess, type ListenAddress } from './process.ts'
 
 export const POSTGRES_BIN: string | undefined = globSync('/usr/lib/postgresql/*/bin')
@@ -53,13 +54,15 @@ export class Postgres implements AsyncDisposable {
     this.#chown(this.#dir)
   }
 
-  /** Starts a primary with an unprivileged user `check`, whose password is `a check`. */
+  /**
+   * Starts a primary with the guide's account, and an unprivileged `check` with password `a check`.
+   */
   static async start({ host = '127.0.0.1', port }: ListenAddress = {}): Promise<Postgres> {
     const server = new Postgres(host, port ?? (await freePort()))
     await server.#exec('initdb', '--no-sync', '--locale=C', '-U', 'postgres', '-D', server.#data)
     writeFileSync(join(server.#data, 'pg_hba.conf'), HBA)
     await server.start()
-    await server.run(`create user "check" password 'a check'`)
+    await server.run(`create user "check" password 'a check'; ${guideAccount('PostgreSQL')}`)
     return server
   }
 
@@ -77,6 +80,21 @@ export class Postgres implements AsyncDisposable {
     const source = ['-h', primary.host, '-p', `${primary.port}`, '-U', 'postgres']
     await this.#exec('pg_basebackup', ...source, '-R', '--no-sync', '-c', 'fast', '-D', this.#data)
     await this.start()
+  }
+
+  /**
+   * Restarts this server as a standby without a rewind. The setting says where its WAL comes from.
+   */
+  async attach(setting: string): Promise<void> {
+    await this.kill()
+    writeFileSync(join(this.#data, 'standby.signal'), '')
+    this.#chown(join(this.#data, 'standby.signal'))
+    await this.start('primary_conninfo=', 'wal_retrieve_retry_interval=200', setting)
+  }
+
+  /** The setting with which a standby streams from this server. */
+  get asSource(): string {
+    return `primary_conninfo=host=${this.host} port=${this.port} user=postgres`
   }
 
   get log(): string {

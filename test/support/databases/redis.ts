@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { makeCertificate } from '../certificate.ts'
 import { eventually } from '../eventually.ts'
 import { freePort } from '../free-port.ts'
+import { guideAccount } from './guide-account.ts'
 import { hasProgram, ServerProcess, type ListenAddress } from './process.ts'
 
 /** Whether the Debian package redis-server is installed. */
@@ -48,7 +49,8 @@ export class Redis implements AsyncDisposable {
   async start(...flags: readonly string[]): Promise<void> {
     const listen = ['--bind', this.host, '--port', `${this.port}`, '--protected-mode', 'no']
     const replication = ['--repl-diskless-sync-delay', '0', '--replica-announce-ip', this.host]
-    const argv = ['redis-server', ...listen, ...replication, '--save', '', ...flags]
+    const account = `--${guideAccount('Redis')}`.split(' ')
+    const argv = ['redis-server', ...listen, ...replication, ...account, '--save', '', ...flags]
     await this.#process.start(argv, /Ready to accept/, { cwd: this.#dir })
   }
 

@@ -60,6 +60,16 @@ export class RoleNames implements AsyncDisposable {
     return { role: role ?? undefined, errors: checks?.results.map(({ error }) => error) ?? [] }
   }
 
+  /** Waits until Cairn lists a problem whose JSON matches. */
+  async waitForProblem(pattern: RegExp): Promise<void> {
+    await eventually(async () => {
+      const text = await new NacosApi(this.#server.url).call('GET', '/cairn/v1/cluster')
+      if (pattern.test(text)) return
+      await sleep(100)
+      throw new Error(`no problem matches ${pattern}: ${text}`)
+    })
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#dns[Symbol.dispose]()
     await this.#server[Symbol.asyncDispose]()

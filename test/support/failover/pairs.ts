@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { Socket } from 'node:net'
 import { createConnection } from 'mysql2/promise'
 import { Client } from 'pg'
+import { GUIDE_LOGIN } from '../databases/guide-account.ts'
 import { MariaDb } from '../databases/mariadb.ts'
 import { Postgres } from '../databases/postgres.ts'
 import { Redis } from '../databases/redis.ts'
@@ -16,7 +17,6 @@ export type DatabaseName = 'postgres' | 'mariadb' | 'redis'
 export const HOSTS: readonly [string, string] = ['127.0.1.1', '127.0.1.2']
 export const PORT = 7_000
 const PASSWORD = 'a password'
-const MONITOR = { user: 'monitor', password: PASSWORD }
 /** Time limit of a write, including the connection and the login. */
 const WRITE_TIMEOUT_MS = 2_000
 
@@ -49,13 +49,12 @@ export function startPair(name: DatabaseName): Promise<DatabasePair> {
 
 async function startPostgres(): Promise<DatabasePair> {
   const first = await Postgres.start({ host: HOSTS[0], port: PORT })
-  await first.run(`create role monitor login password '${PASSWORD}';
-    create role app login password '${PASSWORD}';
+  await first.run(`create role app login password '${PASSWORD}';
     create table writes (n int); grant insert on writes to app`)
   const second = await first.startReplica({ host: HOSTS[1], port: PORT })
   return {
     nodes: [createPostgresNode(first, second), createPostgresNode(second, first)],
-    check: { type: 'postgres', ...MONITOR },
+    check: { type: 'postgres', ...GUIDE_LOGIN },
     write: (host) =>
       withSocket('25006', async (socket) => {
         const login = { user: 'app', password: PASSWORD, database: 'postgres' }
@@ -97,13 +96,12 @@ async function startMariaDb(): Promise<DatabasePair> {
     MariaDb.start({ host: HOSTS[1], port: PORT }),
   ])
   await second.follow(first)
-  await first.run(`create user monitor identified by '${PASSWORD}';
-    create user app identified by '${PASSWORD}';
+  await first.run(`create user app identified by '${PASSWORD}';
     create database app; create table app.writes (n int); grant insert on app.writes to app`)
   await waitForMariaDb(second, first)
   return {
     nodes: [createMariaDbNode(first, second), createMariaDbNode(second, first)],
-    check: { type: 'mysql', ...MONITOR },
+    check: { type: 'mysql', ...GUIDE_LOGIN },
     write: (host) =>
       withSocket('ER_OPTION_PREVENTS_STATEMENT', async (socket) => {
         const stream = socket.connect(PORT, host)
@@ -153,18 +151,16 @@ async function waitForMariaDb(replica: MariaDb, primary: MariaDb): Promise<void>
 }
 
 async function startRedis(): Promise<DatabasePair> {
-  const account = ['--user', 'monitor', 'on', `>${PASSWORD}`, '+ping', '+role']
   const first = await Redis.start({ host: HOSTS[0], port: PORT })
   const second = await first.startReplica({ host: HOSTS[1], port: PORT })
-  for (const server of [first, second]) await server.run('ACL', 'SETUSER', ...account.slice(1))
   const sentinel = await Sentinel.start(first)
   await sentinel.waitForReplica(second)
   const createNode = (server: Redis, other: Redis): DatabaseNode => ({
     host: server.host,
     kill: () => server.kill(),
-    restart: () => server.start(...account),
+    restart: () => server.start(),
     rejoin: async () => {
-      await server.start(...account, '--replicaof', other.host, `${PORT}`)
+      await server.start('--replicaof', other.host, `${PORT}`)
       await sentinel.waitForReplica(server)
     },
     promote: () => waitForRedisPromotion(server),
@@ -178,7 +174,7 @@ async function startRedis(): Promise<DatabasePair> {
   })
   return {
     nodes: [createNode(first, second), createNode(second, first)],
-    check: { type: 'redis', ...MONITOR },
+    check: { type: 'redis', ...GUIDE_LOGIN },
     write: (host) =>
       withSocket('-READONLY', async (socket) => {
         socket.connect(PORT, host).write('INCR writes\r\n')

@@ -82,7 +82,7 @@ export async function updateCheck(
 
 /**
  * Returns lines that name the members that check a service, what they found about silent
- * instances, and the causes that keep the checks of pending instances from running.
+ * instances, and the causes that keep checks from running.
  */
 export async function describeChecking(url: string, service: Form): Promise<readonly string[]> {
   const { instances, owner } = asObject<ServiceChecksResponse>(
@@ -97,9 +97,9 @@ export async function describeChecking(url: string, service: Form): Promise<read
 }
 
 function findingLines(instances: readonly RawInstance[]): readonly string[] {
-  const findings = instances.flatMap(({ ip, pending, checks }) => {
+  const findings = instances.flatMap(({ ip, checks }) => {
     const [last] = asObjects<RawResult>(asObject<ChecksResponse>(checks).results)
-    const isUntried = pending === true && last?.result === 'untried'
+    const isUntried = last?.result === 'untried'
     const cause = isUntried ? describeResult(last) : describeMembers(last ?? {})
     return cause === '' ? [] : [{ host: asString(ip), cause }]
   })

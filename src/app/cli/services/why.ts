@@ -91,7 +91,7 @@ function addressWarningLines({ instances }: RawExplanation): readonly string[] {
   return [...hosts].flatMap((host) => addressWarning(host) ?? []).map((text) => `Warning: ${text}`)
 }
 
-/** Says which members check the instances, and why pending instances are not checked. */
+/** Says which members check the instances, and why some are not checked. */
 async function checkLines(url: string, explanation: RawExplanation): Promise<readonly string[]> {
   const instances = asObjects<ExplainedInstance>(explanation.instances)
   if (instances.length === 0) return []

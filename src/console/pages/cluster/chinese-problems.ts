@@ -240,4 +240,24 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '故障转移到该服务器后，主库域名将没有地址。',
     '请在该数据库上修正检查账号。查看错误：',
   ],
+  replica_superseded: [
+    '{services} 的 {subjects} 未跟随主库，仍处于被取代状态（{detail}）。',
+    '从库域名不返回该服务器；故障转移到该服务器后，主库域名将没有地址。',
+    '请修复其复制，或从主库重建。比较各服务器：',
+  ],
+  monitor_lacks_grant: [
+    '{services} 的健康检查看不到 {subjects} 的复制状态。',
+    '故障转移后，DNS 可能返回未在复制的旧主库。',
+    '请将 USER 替换为检查账号，在主库上运行：',
+  ],
+  check_overruled: [
+    '{services} 对 {subjects} 的健康检查在 {members} 上失败，在其他节点上通过：{detail}',
+    '能访问这些实例的节点故障后，这些实例将从 DNS 中移除。',
+    '请在防火墙和访问规则中放行 {members}。查看检查结果：',
+  ],
+  instances_unchecked: [
+    '{services} 对 {subjects} 的健康检查无法执行：{detail}',
+    '这些实例保留原有健康状态，DNS 可能返回已故障的实例。',
+    '请修复主机名，或 Cairn 主机的解析器和路由。查看检查结果：',
+  ],
 } satisfies Record<ProblemCode, ProblemDescription>

@@ -6,6 +6,18 @@ import type { ProbeResult } from '../../../../src/core/health/check.ts'
 export const PRODUCTS = ['postgres', 'mysql', 'redis'] as const
 export type Product = (typeof PRODUCTS)[number]
 
+/** The conditions under which a site runs its databases. */
+export interface Site {
+  readonly product: Product
+  /** True if the monitor's account can only log in. */
+  readonly lacksGrants?: boolean
+  /** True if every writable server takes writes between any two checks. */
+  readonly isBusy?: boolean
+  /** True if appliers stop, and former primaries are attached without a rewind. */
+  readonly hasStuckReplicas?: boolean
+  readonly hasDrains?: boolean
+}
+
 /**
  * Why a server has none of the writes that the latest primary took through the name. A `deposed`
  * server was the primary before, and a `misled` one was seen to replicate from such a server.
@@ -22,6 +34,11 @@ export interface Server {
   history: number
   loss: Loss | undefined
   bootAt: number
+  /** Identifies the server's last write. Later writes have higher numbers. */
+  position: number
+  /** Why the server applies nothing, even while it is connected to its source. */
+  stuck: 'diverged' | 'paused' | undefined
+  drainedAt: number | undefined
 }
 
 const NAMES = 'ABC'
@@ -42,12 +59,16 @@ export function createServers(count: number): Server[] {
     history: 1,
     loss: undefined,
     bootAt: 0,
+    position: 1,
+    stuck: undefined,
+    drainedAt: undefined,
   }))
 }
 
 /** Lists what can happen next, such as `A stops` or `B follows A`. */
-export function listServerEvents(product: Product, servers: readonly Server[]): readonly string[] {
-  return servers.flatMap(({ isUp, isWritable, rejectsMonitor, source }, i) => {
+export function listServerEvents(site: Site, servers: readonly Server[]): readonly string[] {
+  const { product, hasStuckReplicas = false, hasDrains = false } = site
+  return servers.flatMap(({ isUp, isWritable, rejectsMonitor, source, loss, drainedAt }, i) => {
     const others = NAMES.slice(0, servers.length).split('').toSpliced(i, 1)
     return [
       isUp ? 'stops' : 'starts',
@@ -57,6 +78,9 @@ export function listServerEvents(product: Product, servers: readonly Server[]): 
       isUp && !isWritable && product === 'mysql' && source !== undefined && 'unlocks',
       isUp && isWritable && product !== 'redis' && 'demotes',
       others.flatMap((other) => [`follows ${other}`, `copies ${other}`]),
+      hasStuckReplicas && loss === 'deposed' && others.map((other) => `attaches ${other}`),
+      hasStuckReplicas && isUp && source !== undefined && 'pauses',
+      hasDrains && (drainedAt === undefined ? 'drains' : 'undrains'),
     ]
       .flat()
       .flatMap((action) => (action === false ? [] : `${NAMES[i]} ${action}`))
@@ -78,6 +102,12 @@ export function applyServerEvent(
   const rebuilt = (history: number, loss: Loss | undefined): Partial<Server> => {
     return { isUp: true, isWritable: true, source: undefined, bootAt: now, history, loss }
   }
+  const attached = {
+    isUp: true,
+    isWritable: false,
+    source,
+    bootAt: server.isUp ? server.bootAt : now,
+  }
   const changes: Record<string, Partial<Server>> = {
     stops: { isUp: false },
     // MySQL has `read_only=ON` in its configuration, as the manual says.
@@ -87,14 +117,20 @@ export function applyServerEvent(
     promotes: { isWritable: true, source: undefined },
     unlocks: { isWritable: true },
     demotes: { isWritable: false },
-    follows: { isUp: true, isWritable: false, source, bootAt: server.isUp ? server.bootAt : now },
-    empties: rebuilt(fresh, lost),
-    copies: rebuilt(other.history, other.loss && lost),
+    follows: { ...attached, stuck: undefined },
+    // The server has writes that its source lacks, and is not rewound.
+    attaches: { ...attached, stuck: 'diverged' },
+    pauses: { stuck: server.stuck ?? 'paused' },
+    drains: { drainedAt: now },
+    undrains: { drainedAt: undefined },
+    empties: { ...rebuilt(fresh, lost), position: now },
+    copies: { ...rebuilt(other.history, other.loss && lost), position: other.position },
     // A dump and reload, or `pg_upgrade`. Only the twins of limits use it.
     upgrades: rebuilt(fresh, server.loss),
   }
   if (changes[action] === undefined) throw new Error(`unknown event: ${event}`)
   Object.assign(server, changes[action])
+  if (server.source === undefined) server.stuck = undefined
   // A server is rewound or cloned before it follows a running source.
   if (action === 'follows' && other.isUp) server.history = other.history
   replicate(product, servers)
@@ -102,15 +138,24 @@ export function applyServerEvent(
 
 export function replicate(product: Product, servers: readonly Server[]): void {
   for (const server of [...servers, ...servers]) {
-    const source = connectedSource(product, servers, server)
+    const source = appliedSource(product, servers, server)
     if (source === undefined) continue
+    if (!server.isWritable) server.position = source.position
     if (source.loss === undefined) server.loss = undefined
     else if (!server.isWritable) server.loss ??= 'missed writes'
   }
 }
 
-/** Returns the server from which a server receives changes. */
-export function connectedSource(
+/** Returns the server whose changes a server applies. */
+export function appliedSource(
+  product: Product,
+  servers: readonly Server[],
+  server: Server,
+): Server | undefined {
+  return server.stuck === undefined ? connectedSource(product, servers, server) : undefined
+}
+
+function connectedSource(
   product: Product,
   servers: readonly Server[],
   server: Server,
@@ -123,20 +168,19 @@ export function connectedSource(
   return root?.isUp === true && root.isWritable ? source : undefined
 }
 
-/** Returns the result of a check whose account has the grants that the manual lists. */
+/** Returns the result of a check. */
 export function reportOf(
-  product: Product,
+  site: Site,
   servers: readonly Server[],
   index: number,
   now: number,
 ): ProbeResult {
+  const { product } = site
   const server = servers[index] as Server
   if (!server.isUp) return { outcome: 'failed', error: 'refused' }
   if (server.rejectsMonitor) return { outcome: 'failed', error: 'authentication', denial: 'login' }
   const lineage = product === 'postgres' ? `${server.history}` : undefined
-  const isReplicating = server.isWritable
-    ? undefined
-    : connectedSource(product, servers, server) !== undefined
+  const { isReplicating, isApplying } = server.isWritable ? {} : statusOf(site, servers, server)
   const hasFailed = product === 'redis' && isReplicating === false
   const result: ProbeResult = {
     outcome: hasFailed ? 'failed' : 'passed',
@@ -145,8 +189,30 @@ export function reportOf(
     lineage,
     evidence: lineage === undefined ? {} : { systemId: lineage },
     isReplicating,
-    source: isReplicating === true ? addressAt(server.source ?? 0) : undefined,
+    isApplying,
+    source: isReplicating === true && !site.lacksGrants ? addressAt(server.source ?? 0) : undefined,
+    hasReplicas:
+      product === 'postgres' &&
+      servers.some((each) => connectedSource(product, servers, each) === server),
+    replication: { position: { log: server.position } },
   }
-  const hasUptime = product === 'mysql' && isReplicating === false
+  const hasUptime = product === 'mysql' && !server.isWritable && isReplicating !== true
   return hasUptime ? Object.assign(result, { detachedUptimeMs: now - server.bootAt }) : result
+}
+
+/** Returns what the monitor's account sees of a replica's receiver and applier. */
+function statusOf(
+  { product, lacksGrants = false }: Site,
+  servers: readonly Server[],
+  server: Server,
+): Pick<ProbeResult, 'isReplicating' | 'isApplying'> {
+  const isConnected = connectedSource(product, servers, server) !== undefined
+  if (product !== 'postgres') {
+    const isApplying = isConnected && server.stuck === undefined
+    return lacksGrants ? {} : { isReplicating: isConnected, isApplying }
+  }
+  // The receiver of a diverged server keeps running, and only the grant shows that it waits.
+  const isReplicating = isConnected && (lacksGrants || server.stuck !== 'diverged')
+  if (server.stuck === 'paused') return { isReplicating, isApplying: false }
+  return { isReplicating, isApplying: (isReplicating && !lacksGrants) || undefined }
 }

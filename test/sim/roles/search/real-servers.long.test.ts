@@ -1,19 +1,24 @@
 import { expect, test } from 'vitest'
 import type { HealthCheck, ProbeResult } from '../../../../src/core/health/check.ts'
 import { runCheck } from '../../../adapters/probes/fixture.ts'
+import { GUIDE_LOGIN } from '../../../support/databases/guide-account.ts'
 import { HAS_MARIADB, MariaDb } from '../../../support/databases/mariadb.ts'
+import { HAS_MYSQL, MysqlGroupNode } from '../../../support/databases/mysql-group.ts'
 import { HAS_POSTGRES, Postgres } from '../../../support/databases/postgres.ts'
 import { notice } from '../../../support/databases/process.ts'
 import { HAS_REDIS, Redis } from '../../../support/databases/redis.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { addressAt, applyServerEvent, createServers, reportOf, type Product } from './databases.ts'
+import { addressAt, applyServerEvent, createServers, reportOf, type Site } from './databases.ts'
 
-const LOGIN = { user: 'check', password: 'a check' }
+const ACCOUNTS = [
+  { lacksGrants: false, login: GUIDE_LOGIN },
+  { lacksGrants: true, login: { user: 'check', password: 'a check' } },
+]
 
 /** Keeps what the rules read, with sources as indexes and lineages in the order of appearance. */
 function normalize(
   result: ProbeResult,
-  addresses: readonly string[],
+  addresses: readonly (readonly unknown[])[],
   lineages: Map<string, number>,
 ): unknown {
   const { outcome, error, role, isReplicating, source, lineage, detachedUptimeMs } = result
@@ -22,23 +27,30 @@ function normalize(
     error,
     role,
     isReplicating,
-    source: source && addresses.indexOf(source),
+    isApplying: result.isApplying,
+    hasPosition: outcome === 'passed' && result.replication?.position !== undefined,
+    source: source && addresses.findIndex((names) => names.includes(source)),
     lineage: lineage && lineages.getOrInsert(lineage, lineages.size),
     hasUptime: detachedUptimeMs !== undefined,
   }
 }
 
 /** Returns a function that applies an event to the model, and expects real servers to agree. */
-function compareWithModel(product: Product, checker: HealthCheck['checker']) {
+function compareWithModel(site: Site, checker: HealthCheck['checker']) {
   const servers = createServers(2)
   const [realLineages, modelLineages] = [new Map<string, number>(), new Map<string, number>()]
   return async (event: string, ...real: readonly { readonly port: number }[]): Promise<void> => {
-    applyServerEvent(product, servers, event, { now: 0, newHistory: 2 })
-    const addresses = real.map(({ port }) => `127.0.0.1:${port}`)
+    applyServerEvent(site.product, servers, event, { now: 0, newHistory: 2 })
+    const addresses = await Promise.all(
+      real.map(async ({ port }) => {
+        const { evidence } = await runCheck(port, checker, { reportsRole: true })
+        return [`127.0.0.1:${port}`, evidence?.systemId]
+      }),
+    )
     for (const [i, { port }] of real.entries()) {
       const expected = normalize(
-        reportOf(product, servers, i, 0),
-        [0, 1].map(addressAt),
+        reportOf(site, servers, i, 0),
+        [0, 1].map((n) => [addressAt(n)]),
         modelLineages,
       )
       await eventually(async () => {
@@ -49,26 +61,26 @@ function compareWithModel(product: Product, checker: HealthCheck['checker']) {
   }
 }
 
-test.skipIf(!HAS_POSTGRES)(
-  `PostgreSQL reports what the model does ${notice(HAS_POSTGRES, 'postgresql')}`,
-  async () => {
-    const checker = { type: 'POSTGRES', ...LOGIN, database: '' } as const
-    const expectAfter = compareWithModel('postgres', checker)
+test.skipIf(!HAS_POSTGRES).each(ACCOUNTS)(
+  `PostgreSQL reports to $login.user what the model does ${notice(HAS_POSTGRES, 'postgresql')}`,
+  async ({ lacksGrants, login }) => {
+    const checker = { type: 'POSTGRES', ...login, database: '' } as const
+    const expectAfter = compareWithModel({ product: 'postgres', lacksGrants }, checker)
     await using a = await Postgres.start()
     await using b = await a.startReplica()
-    await eventually(async () => {
-      const results = [a, b].map(({ port }) => runCheck(port, checker, { reportsRole: true }))
-      const withoutGrant = [{ hasReplicas: true }, { isReplicating: true, source: undefined }]
-      expect(await Promise.all(results)).toMatchObject(withoutGrant)
-    })
-    await a.run('grant pg_read_all_stats to "check"')
+    await a.run('create table early ()')
     await expectAfter('B follows A', a, b)
+    await b.run('select pg_wal_replay_pause()')
+    await expectAfter('B pauses', a, b)
     await a.stop()
     await expectAfter('A stops', a, b)
     await b.promote()
     await expectAfter('B promotes', a, b)
     await a.start()
     await expectAfter('A starts', a, b)
+    await a.run('create table lost ()')
+    await a.attach(b.asSource)
+    await expectAfter('A attaches B', a, b)
     await a.follow(b)
     await a.promote()
     await expectAfter('A copies B', a, b)
@@ -80,13 +92,17 @@ test.skipIf(!HAS_POSTGRES)(
 test.skipIf(!HAS_MARIADB)(
   `MariaDB reports what the model does ${notice(HAS_MARIADB, 'mariadb-server')}`,
   async () => {
-    const expectAfter = compareWithModel('mysql', { type: 'MYSQL', ...LOGIN, command: 'select 1' })
+    const expectAfter = compareWithModel(
+      { product: 'mysql' },
+      { type: 'MYSQL', ...GUIDE_LOGIN, command: 'select 1' },
+    )
     await using a = await MariaDb.start()
     await using b = await MariaDb.start()
     await expectAfter('B empties', a, b)
     await b.follow(a)
-    await b.run("set sql_log_bin = 0; grant replica monitor on *.* to 'check'")
     await expectAfter('B follows A', a, b)
+    await b.run('stop slave sql_thread')
+    await expectAfter('B pauses', a, b)
     await b.promote()
     await expectAfter('B copies A', a, b)
     await b.follow(a)
@@ -100,10 +116,38 @@ test.skipIf(!HAS_MARIADB)(
   },
 )
 
+test.skipIf(!HAS_MYSQL)(
+  `MySQL reports what the model does ${notice(HAS_MYSQL, 'mysql-server')}`,
+  async () => {
+    await using a = await MysqlGroupNode.start('127.0.0.1')
+    await using b = await MysqlGroupNode.start('127.0.0.1')
+    const comparisons = ACCOUNTS.map(({ lacksGrants, login }) => {
+      return compareWithModel(
+        { product: 'mysql', lacksGrants },
+        { type: 'MYSQL', ...login, command: 'select 1' },
+      )
+    })
+    const expectAfter = (event: string) => Promise.all(comparisons.map((each) => each(event, a, b)))
+    await b.follow(a)
+    await expectAfter('B follows A')
+    await b.run('stop replica sql_thread')
+    await expectAfter('B pauses')
+    await b.promote()
+    await expectAfter('B promotes')
+    await a.run('create database twice; set global read_only = on')
+    await expectAfter('A demotes')
+    await b.run('create database twice')
+    await a.follow(b)
+    await expectAfter('A attaches B')
+    await b.kill()
+    await expectAfter('B stops')
+  },
+)
+
 test.skipIf(!HAS_REDIS)(
   `Redis reports what the model does ${notice(HAS_REDIS, 'redis-server')}`,
   async () => {
-    const expectAfter = compareWithModel('redis', { type: 'REDIS', user: '', password: '' })
+    const expectAfter = compareWithModel({ product: 'redis' }, { type: 'REDIS', ...GUIDE_LOGIN })
     await using a = await Redis.start()
     await using b = await Redis.start()
     await expectAfter('B empties', a, b)

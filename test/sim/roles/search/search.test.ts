@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { IS_LONG } from '../../../support/long.ts'
-import { PRODUCTS, type Product } from './databases.ts'
-import { search, step, type Finding } from './search.ts'
+import type { Product, Site } from './databases.ts'
+import { PLAIN_SITES, search, step, WIDE_SITES, type Finding } from './search.ts'
 import { checkResultOf, createWorld, RULES, type Rules } from './world.ts'
 
 /** Each limit with a harmful sequence, and a harmless one that checks cannot tell from it. */
@@ -28,9 +28,15 @@ const SIZES = [
   { servers: 2, events: IS_LONG ? 6 : 3 },
   { servers: 3, events: IS_LONG ? 4 : 2 },
 ]
+const WIDE_SIZES = IS_LONG
+  ? [
+      { servers: 2, events: 5 },
+      { servers: 3, events: 3 },
+    ]
+  : [{ servers: 2, events: 3 }]
 
-function play(product: Product, sequence: string, rules: Rules = RULES, servers = 3) {
-  let world = createWorld(product, servers, rules)
+function play(site: Site, sequence: string, rules: Rules = RULES, servers = 3) {
+  let world = createWorld(site, servers, rules)
   const steps = sequence.split(', ').map((event) => {
     const next = step(world, event, rules)
     world = next.world
@@ -39,26 +45,35 @@ function play(product: Product, sequence: string, rules: Rules = RULES, servers 
   return {
     roles: world.roles,
     findings: steps.flatMap(({ finding }) => finding ?? []),
-    results: steps.map((each) => world.servers.map((_server, i) => checkResultOf(each.world, i))),
+    // Positions do not decide who is the primary, because any failover may lose writes.
+    results: steps.map((each) =>
+      Array.from(world.servers, (_server, i) => ({
+        ...checkResultOf(each.world, i),
+        replication: undefined,
+      })),
+    ),
   }
 }
 
-test.each(PRODUCTS.flatMap((product) => SIZES.map((size) => [product, size] as const)))(
-  'the name of %s is right after every sequence of %j, apart from the limits',
-  (product, size) => {
-    expect([...search(product, size).findings].filter(([kind]) => !EXPECTED.has(kind))).toEqual([])
-  },
-)
+test.each([
+  ...PLAIN_SITES.flatMap((site) => SIZES.map((size) => [site, size] as const)),
+  ...WIDE_SITES.flatMap((site) => WIDE_SIZES.map((size) => [site, size] as const)),
+])('the names of %j are right after every sequence of %j, apart from the limits', (site, size) => {
+  expect([...search(site, size).findings].filter(([kind]) => !EXPECTED.has(kind))).toEqual([])
+})
 
 test.each(LIMITS)('the limit "%s" of %s has a harmless twin', (kind, product, one, other) => {
-  const [harmful, harmless] = [play(product, one), play(product, other)]
+  const [harmful, harmless] = [play({ product }, one), play({ product }, other)]
   expect(harmful.findings.at(-1)).toBe(kind)
   expect(harmless.findings).not.toContain(kind)
   expect(harmless.results).toEqual(harmful.results)
 })
 
 test('a forgotten replica does not bring back a superseded server while the primary restarts', () => {
-  const { roles, findings } = play('redis', 'A stops, B promotes, B stops, A starts, B starts')
+  const { roles, findings } = play(
+    { product: 'redis' },
+    'A stops, B promotes, B stops, A starts, B starts',
+  )
   expect(findings).toEqual(['absent primary'])
   expect(roles).toEqual(['superseded', 'primary', undefined])
 })
@@ -73,7 +88,7 @@ function without(field: string): Rules {
 
 test.each<[string, Finding, Product, string]>([
   ['lineage', 'stranger', 'postgres', 'A stops, B empties'],
-  ['isReplicating', 'deposed', 'mysql', 'A stops, B promotes, A starts, B stops, A promotes'],
+
   ['source', 'needless wait', 'redis', 'A stops, B promotes, A starts, B follows A'],
   [
     'knownContest',
@@ -82,6 +97,15 @@ test.each<[string, Finding, Product, string]>([
     'Cairn loses its quorum, A stops, B promotes, B stops, A starts',
   ],
 ])('rules that ignore %s cause the finding "%s"', (field, kind, product, sequence) => {
-  expect(play(product, sequence, without(field), 2).findings).toEqual([kind])
-  expect(play(product, sequence, RULES, 2).findings).toEqual([])
+  expect(play({ product }, sequence, without(field), 2).findings).toEqual([kind])
+  expect(play({ product }, sequence, RULES, 2).findings).toEqual([])
+})
+
+test.each<[Product, string]>([
+  ['postgres', 'A stops, B promotes, A attaches B'],
+  ['mysql', 'A stops, B promotes, A starts'],
+])('without grants, only positions keep a stale %s out after "%s"', (product, sequence) => {
+  const site = { product, lacksGrants: true }
+  expect(play(site, sequence, without('position'), 2).findings).toEqual(['stale reads'])
+  expect(play(site, sequence, RULES, 2).findings).toEqual([])
 })

@@ -2,9 +2,17 @@
 // databases really hold. Usage: node search.ts SERVERS EVENTS [CHECKOUT whose rules to use]
 
 import { resolve } from 'node:path'
-import { addressAt, connectedSource, PRODUCTS, replicate } from './databases.ts'
-import type { Loss, Product, Server } from './databases.ts'
-import { advance, createWorld, listEvents, RULES, stateKeyOf } from './world.ts'
+import { addressAt, appliedSource, PRODUCTS, replicate } from './databases.ts'
+import type { Loss, Server, Site } from './databases.ts'
+import {
+  advance,
+  createWorld,
+  listEvents,
+  nameStatusOf,
+  RULES,
+  settle,
+  stateKeyOf,
+} from './world.ts'
 import type { Rules, World } from './world.ts'
 
 /** A `Loss` means that the name returned a server with that loss. */
@@ -16,20 +24,34 @@ export type Finding =
   | 'order of responses'
   | 'needless wait'
   | 'absent primary'
+  | 'stale reads'
+  | 'withheld replica'
+  | 'outage as intended'
+
+/** The sites with more kinds of events, or with a monitor that sees less. */
+export const WIDE_SITES: readonly Site[] = [
+  ...(['postgres', 'mysql'] as const).flatMap((product) => [
+    { product, hasStuckReplicas: true },
+    { product, hasStuckReplicas: true, lacksGrants: true },
+    { product, hasStuckReplicas: true, lacksGrants: true, isBusy: true },
+  ]),
+  { product: 'redis', hasDrains: true },
+]
+export const PLAIN_SITES: readonly Site[] = PRODUCTS.map((product) => ({ product }))
 
 interface SearchResult {
   readonly states: number
-  /** A shortest sequence for each kind of finding. */
+  /** A shortest sequence for each kind of finding, and the number of states visited before. */
   readonly findings: ReadonlyMap<Finding, string>
 }
 
 /** Searches breadth first, so each state is expanded once, with the most events left. */
 export function search(
-  product: Product,
+  site: Site,
   size: { readonly servers: number; readonly events: number },
   rules: Rules = RULES,
 ): SearchResult {
-  let frontier = [{ world: createWorld(product, size.servers, rules), path: '' }]
+  let frontier = [{ world: createWorld(site, size.servers, rules), path: '' }]
   const visited = new Set(frontier.map(({ world }) => stateKeyOf(world)))
   const findings = new Map<Finding, string>()
   for (let left = size.events; left > 0; left--) {
@@ -37,7 +59,7 @@ export function search(
       listEvents(from.world).flatMap((event) => {
         const { world, finding } = step(from.world, event, rules)
         const path = from.path === '' ? event : `${from.path}, ${event}`
-        if (finding !== undefined) findings.getOrInsert(finding, path)
+        if (finding !== undefined) findings.getOrInsert(finding, `${path} (state ${visited.size})`)
         const isNew = visited.size < visited.add(stateKeyOf(world)).size
         return isNew && left > 1 ? { world, path } : []
       }),
@@ -59,10 +81,13 @@ export function step(
     world.namedHistory = undefined
   }
   trackKnowledge(world, event)
+  trackDrain(world, before, event)
   const isRace = event === 'Cairn regains its network'
   const isUnstable = isRace && namedIn(advance(before, event, rules, true)) !== namedIn(world)
-  const finding = isUnstable ? 'order of responses' : judge(world)
-  writeThroughName(world)
+  const finding = isUnstable
+    ? 'order of responses'
+    : (judge(world) ?? judgeReplicas(world) ?? judgeStatus(world, rules))
+  if (writeThroughName(world)) settle(world, rules, false)
   return { world, finding }
 }
 
@@ -75,7 +100,7 @@ function isVisible({ hasNetwork }: World, server: Server): boolean {
 }
 
 function sourceIn({ product, servers }: World, server: Server | undefined): Server | undefined {
-  return server?.isWritable === false ? connectedSource(product, servers, server) : undefined
+  return server?.isWritable === false ? appliedSource(product, servers, server) : undefined
 }
 
 /** Notes what a DBA who has only Cairn's observations and data knows about the servers. */
@@ -83,6 +108,7 @@ function trackKnowledge(world: World, event: string): void {
   const { servers, hasQuorum, roles } = world
   if (event.includes('restored')) {
     for (const server of servers) server.loss &&= 'restored backup'
+    world.isNamedForgotten ||= event.endsWith('start') && world.named !== 0
     world.namedHistory = undefined
   }
   if (event.includes('restored') || event === 'Cairn restarts') world.unstored = undefined
@@ -101,6 +127,38 @@ function trackKnowledge(world: World, event: string): void {
     const isPending = server.isWritable && roles[i] === undefined && i !== world.named
     if (isPending && !hasQuorum && world.namedHistory !== undefined) world.unstored = i
   }
+}
+
+function trackDrain(world: World, before: World, event: string): void {
+  const { primary } = world.record
+  const isDrained = world.servers.some(
+    (each, i) => addressAt(i) === primary && each.drainedAt !== undefined,
+  )
+  const isForgotten = before.isDrainForgotten || primary !== before.record.primary
+  world.isDrainForgotten = isDrained && isForgotten && !event.includes('restored')
+}
+
+/** A name that a failover has emptied is not stopped on purpose. */
+function judgeStatus(world: World, rules: Rules): Finding | undefined {
+  const isWanted = world.servers.some(({ drainedAt }) => drainedAt === undefined)
+  const isHidden = world.isDrainForgotten && isWanted && nameStatusOf(world, rules) === 'stopped'
+  return isHidden ? 'outage as intended' : undefined
+}
+
+/** The replicas' name has the replicas of an only primary, and no deposed server. */
+function judgeReplicas(world: World): Finding | undefined {
+  const { servers, roles } = world
+  const primary = servers[namedIn(world)]
+  if (primary === undefined || !isVisible(world, primary)) return undefined
+  const isStale = servers.some(({ loss, position }, i) => {
+    return roles[i] === 'replica' && loss === 'deposed' && position !== primary.position
+  })
+  if (isStale) return 'stale reads'
+  if (primary !== findEvidentPrimary(world)) return undefined
+  const isWithheld = servers.some(
+    (each, i) => sourceIn(world, each) === primary && roles[i] !== 'replica',
+  )
+  return isWithheld ? 'withheld replica' : undefined
 }
 
 function judge(world: World): Finding | undefined {
@@ -126,8 +184,20 @@ function findEvidentPrimary(world: World): Server | undefined {
   return isAgreed && isFollowed ? writable : undefined
 }
 
+/**
+ * Returns true if only MySQL's status could show that a restarted rival or the recorded primary has
+ * taken sides. The manual asks for the grants, or for an operator.
+ */
+function needsGrant({ product, lacksGrants, servers, roles }: World, evident: Server): boolean {
+  if (product !== 'mysql' || lacksGrants !== true) return false
+  return servers.some((each, i) =>
+    each === evident ? roles[i] === 'superseded' : each.bootAt > 0 && roles[i] === 'contested',
+  )
+}
+
 /** The name may wait only for a rival that is down, or for the recorded primary. */
 function judgeWait(world: World, evident: Server): Finding | undefined {
+  if (needsGrant(world, evident)) return undefined
   const absent = world.servers.flatMap((server, i) => {
     if (server === evident || sourceIn(world, server) === evident) return []
     return { isUp: server.isUp, isRival: world.roles[i] === 'contested', address: addressAt(i) }
@@ -138,25 +208,34 @@ function judgeWait(world: World, evident: Server): Finding | undefined {
   return isAwaited && hasAlert ? 'absent primary' : 'needless wait'
 }
 
-/** Only the first writes of a primary count, since asynchronous replication may lose the last. */
-function writeThroughName(world: World): void {
+/**
+ * Only the first writes of a primary count, since asynchronous replication may lose the last.
+ * Returns true if there were such writes.
+ */
+function writeThroughName(world: World): boolean {
   const index = namedIn(world)
   const named = world.servers[index]
-  if (named?.isWritable !== true) return
-  if (index !== world.named || named.loss !== undefined) {
+  if (named?.isWritable !== true) return false
+  const isFirst = index !== world.named || named.loss !== undefined
+  if (isFirst) {
+    named.position = ++world.now
+    const lossOfFormer = world.isNamedForgotten ? 'restored backup' : 'deposed'
     for (const [i, server] of world.servers.entries()) {
-      server.loss = i === world.named ? 'deposed' : (server.loss ?? 'missed writes')
+      server.loss = i === world.named ? lossOfFormer : (server.loss ?? 'missed writes')
     }
   }
   named.loss = world.unstored = undefined
   world.named = index
+  world.isNamedForgotten = false
   if (!named.rejectsMonitor && world.hasQuorum) world.namedHistory = named.history
   replicate(world.product, world.servers)
+  return isFirst
 }
 
 async function loadRules(checkout: string): Promise<Rules> {
-  const modules = ['decide-roles', 'observation', 'operator-decisions'].map((name) => {
-    return import(resolve(checkout, `src/core/roles/${name}.ts`)) as Promise<object>
+  const roles = ['decide-roles', 'observation', 'operator-decisions'].map((name) => `roles/${name}`)
+  const modules = [...roles, 'routing/name-status'].map((name) => {
+    return import(resolve(checkout, `src/core/${name}.ts`)) as Promise<object>
   })
   return Object.assign({}, ...(await Promise.all(modules))) as Rules
 }
@@ -164,10 +243,10 @@ async function loadRules(checkout: string): Promise<Rules> {
 if (import.meta.main) {
   const [servers = '2', events = '6', checkout] = process.argv.slice(2)
   const rules = checkout === undefined ? RULES : await loadRules(checkout)
-  for (const product of PRODUCTS) {
+  for (const site of [...PLAIN_SITES, ...WIDE_SITES]) {
     const size = { servers: Number(servers), events: Number(events) }
-    const { states, findings } = search(product, size, rules)
-    console.log(`${product}: ${states} states`)
+    const { states, findings } = search(site, size, rules)
+    console.log(`${JSON.stringify(site)}: ${states} states`)
     for (const [finding, path] of findings) console.log(`  ${finding}: ${path}`)
   }
 }

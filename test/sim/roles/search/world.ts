@@ -9,8 +9,12 @@ import {
   type Contest,
   type PrimaryRecord,
 } from '../../../../src/core/roles/primary-record.ts'
+import { Instances } from '../../../../src/core/registry/instances.ts'
+import type { InstanceRole } from '../../../../src/core/registry/roles.ts'
+import { DEFAULT_SETTINGS, emptyService } from '../../../../src/core/registry/state.ts'
+import { deriveStatuses } from '../../../../src/core/routing/name-status.ts'
 import { isSameFinding } from '../../../../src/engine/roles/service-results.ts'
-import { instance } from '../../../core/registry/build.ts'
+import { instance, ref } from '../../../core/registry/build.ts'
 import { LOST } from '../../prober.ts'
 import * as model from './databases.ts'
 
@@ -18,16 +22,17 @@ export interface Rules {
   readonly decideRoles: typeof decideRoles
   readonly observe: typeof observe
   readonly restoredRecord: typeof restoredRecord
+  readonly deriveStatuses: typeof deriveStatuses
 }
 
-export const RULES: Rules = { decideRoles, observe, restoredRecord }
+export const RULES: Rules = { decideRoles, observe, restoredRecord, deriveStatuses }
 
 const INTERVAL_MS = 1_000
 const KEYS = [0, 1, 2].map((n) => instance(n).key)
 const ROUNDS_MAX = 8
+const SETTINGS = { ...DEFAULT_SETTINGS, metadata: new Map([['dns.route', 'role=primary']]) }
 
-export interface World {
-  readonly product: model.Product
+export interface World extends model.Site {
   readonly servers: readonly model.Server[]
   now: number
   hasQuorum: boolean
@@ -39,18 +44,23 @@ export interface World {
   readonly backup: PrimaryRecord
   knownContest: Contest | undefined
   seen: readonly (Observation | undefined)[]
-  roles: readonly (string | undefined)[]
+  roles: readonly (InstanceRole | undefined)[]
+  /** Whether the recorded primary's drain is older than its role. Only the judge uses it. */
+  isDrainForgotten: boolean
   /** The server that the name returned last, and its history then. Only the judge uses them. */
   named: number
   namedHistory: number | undefined
+  /** Whether a restore has erased that `named` was the primary. Only the judge uses it. */
+  isNamedForgotten: boolean
   /** A successor that this process of Cairn saw without a quorum. Only the judge uses it. */
   unstored: number | undefined
 }
 
 /** Returns a working service, whose primary A is recorded and in a backup. */
-export function createWorld(product: model.Product, count: number, rules: Rules): World {
+export function createWorld(site: model.Site, count: number, rules: Rules): World {
   const world: World = {
-    product,
+    ...site,
+    isDrainForgotten: false,
     servers: model.createServers(count),
     now: 1,
     hasQuorum: true,
@@ -63,6 +73,7 @@ export function createWorld(product: model.Product, count: number, rules: Rules)
     roles: [],
     named: 0,
     namedHistory: 1,
+    isNamedForgotten: false,
     unstored: undefined,
   }
   settle(world, rules, false)
@@ -71,7 +82,7 @@ export function createWorld(product: model.Product, count: number, rules: Rules)
 
 export function listEvents(world: World): readonly string[] {
   return [
-    ...model.listServerEvents(world.product, world.servers),
+    ...model.listServerEvents(world, world.servers),
     'Cairn restarts',
     world.hasQuorum ? 'Cairn loses its quorum' : 'Cairn regains its quorum',
     world.hasNetwork ? 'Cairn loses its network' : 'Cairn regains its network',
@@ -95,22 +106,48 @@ export function advance(before: World, event: string, rules: Rules, isReversed =
   return world
 }
 
-export function checkResultOf(
-  { product, servers, hasNetwork, now }: World,
-  i: number,
-): ProbeResult {
-  return hasNetwork ? model.reportOf(product, servers, i, now) : LOST.finding
+export function checkResultOf(world: World, i: number): ProbeResult {
+  return world.hasNetwork ? model.reportOf(world, world.servers, i, world.now) : LOST.finding
+}
+
+/** Returns the status of the primary's name. */
+export function nameStatusOf({ servers, roles, record, now }: World, rules: Rules): string {
+  const list = servers.map(({ isUp, drainedAt }, i) => {
+    return instance(i, { healthy: isUp, enabled: drainedAt === undefined })
+  })
+  const service = {
+    ...emptyService(ref('db')),
+    settings: SETTINGS,
+    instances: Instances.of(list),
+    roles: new Map(KEYS.flatMap((key, i) => (roles[i] ? [[key, roles[i]] as const] : []))),
+    isPromotedDrained: record.promotedDrained === record.primary,
+  }
+  return rules.deriveStatuses(service, { now, isPublishable: () => true })[0].status
+}
+
+function writeEverywhere(world: World): void {
+  for (const server of world.servers) {
+    if (server.isUp && server.isWritable) server.position = ++world.now
+  }
+  model.replicate(world.product, world.servers)
 }
 
 /** Checks the servers in turn, and decides when the driver would, until nothing changes. */
-function settle(world: World, rules: Rules, isReversed: boolean): void {
+export function settle(world: World, rules: Rules, isReversed: boolean): void {
   const order = isReversed ? [...world.servers.keys()].toReversed() : [...world.servers.keys()]
   const all = (world.seen = world.servers.map((_server, i) => world.seen[i]))
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const { record } = world
-    let hasNews = false
+    // Positions show progress only from one check to the next.
+    let hasNews = round === 0 && world.lacksGrants === true
+    if (world.isBusy === true) writeEverywhere(world)
     for (const i of order) {
-      const times = { startedAt: ++world.now, now: ++world.now, intervalMs: INTERVAL_MS }
+      const times = {
+        startedAt: ++world.now,
+        now: ++world.now,
+        intervalMs: INTERVAL_MS,
+        timeoutMs: 0,
+      }
       const seen = rules.observe(all[i], checkResultOf(world, i), times)
       const isNews = !isSameFinding(all[i], seen)
       hasNews ||= isNews
@@ -126,7 +163,11 @@ function decide(world: World, rules: Rules): void {
   const { record, recordSince, knownContest, now } = world
   const keys = KEYS.slice(0, world.servers.length)
   const { roles, contest, write } = rules.decideRoles({
-    candidates: keys.map((key, i) => ({ key, address: model.addressAt(i), seen: world.seen[i] })),
+    candidates: keys.map((key, i) => {
+      const drainedAt = world.servers[i]?.drainedAt
+      const isWithdrawn = drainedAt !== undefined
+      return { key, address: model.addressAt(i), drainedAt, isWithdrawn, seen: world.seen[i] }
+    }),
     record,
     recordSince,
     knownContest,
@@ -155,6 +196,7 @@ export function stateKeyOf(world: World): string {
     contest && [
       contest.rivals.map(({ address, evidence }) => [address, rename(evidence?.systemId)]),
       world.product === 'mysql' && servers.map(({ bootAt }) => bootAt >= contest.since),
+      servers.map(({ drainedAt = Infinity }) => drainedAt < contest.since),
     ]
   const ofRecord = ({
     primary,
@@ -170,7 +212,10 @@ export function stateKeyOf(world: World): string {
       return [isUp, isWritable, rejectsMonitor, source, rename(history), loss]
     }),
     [world.hasQuorum, world.hasNetwork],
-    [world.named, rename(world.namedHistory), world.unstored],
+    servers.map(({ stuck, drainedAt }) => [stuck, drainedAt === undefined]),
+    world.lacksGrants && servers.map((a) => servers.filter((b) => b.position < a.position).length),
+    [record.onTrial, record.promotedDrained, world.isDrainForgotten],
+    [world.named, rename(world.namedHistory), world.unstored, world.isNamedForgotten],
     [ofRecord(record), rename(backup.lineage?.id)],
     knownContest?.term === record.term + 1 && ofContest(knownContest),
     world.seen.map((seen) => seen?.lockout?.after),

@@ -3,8 +3,7 @@ import { CHECK_TYPES, COMMON_OPTIONS } from '../../src/core/registry/checkers/ch
 import { POLICY_KEYS, type ValueForm } from '../../src/core/registry/policy-keys.ts'
 import { toSentence } from './service-file-schema.ts'
 import { FORMER_SPELLINGS } from '../../src/app/cli/aliases.ts'
-import { COMMAND_NAMES, COMMAND_SPECS } from '../../src/app/cli/command-table.ts'
-import { LOCAL_COMMANDS } from '../../src/app/cli/local-command-help.ts'
+import { COMMAND_NAMES, COMMANDS } from '../../src/app/cli/command-table.ts'
 
 // A table in the manual that follows the line `<!-- generated:NAME -->` has one row for each row of
 // a table in the code. Its first columns are generated. The page keeps its header and any further
@@ -43,8 +42,8 @@ function optionRows(isCommon: boolean): readonly (readonly string[])[] {
 }
 
 function commandRows(name: string): readonly (readonly string[])[] {
-  const spec = COMMAND_SPECS.get(name)
-  const pages = [...(spec?.verbHelp?.values() ?? [spec ?? LOCAL_COMMANDS.get(name)])]
+  const spec = COMMANDS.get(name)
+  const pages = [...(spec?.verbHelp?.values() ?? [spec])]
   return pages.flatMap((page) => (page ? [[code(page.usage), toSentence(page.summary)]] : []))
 }
 

@@ -6,7 +6,7 @@ import { build, type Plugin } from 'esbuild'
 import { bundleConsole } from '../adapters/bundler/bundle-console.ts'
 import about from '../../package.json' with { type: 'json' }
 import { completionScript } from '../app/cli/completion.ts'
-import { COMMAND_SPECS } from '../app/cli/command-table.ts'
+import { COMMANDS } from '../app/cli/command-table.ts'
 import { listDocumentation } from './documentation.ts'
 import { readGitCommit } from '../app/build.ts'
 import { leanBuiltins, omitUnused } from './lean-bundle.ts'
@@ -158,7 +158,7 @@ for (const [name, content] of pages.files) emit(join('console', name), content)
 chmodSync(join(OUT_DIR, 'cairn'), 0o755)
 emit('LICENCES.txt', licencesOf(ROOT, [...Object.keys(metafile.inputs), ...pages.inputs]))
 emit('cairn.1', renderManPage(version))
-emit('completion.bash', completionScript('bash', COMMAND_SPECS))
+emit('completion.bash', completionScript('bash', COMMANDS))
 // The commit is not hashed, so `cairn deploy` skips a host that already has identical files.
 const packaged = {
   ...PACKAGE,

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { PLURALS, resolveCommand, resolveFlag, resolveSubcommand } from './aliases.ts'
-import { COMMAND_SPECS, verbsOf } from './command-table.ts'
+import { COMMANDS, verbsOf } from './command-table.ts'
 import { hasInvalidUtf8 } from '../settings/utf8-check.ts'
 import { envAndFlagOf, type SettingInfo } from '../settings/list.ts'
 import type { SettingFlag } from '../settings/read.ts'
@@ -8,11 +8,10 @@ import { DEPRECATED_SETTINGS } from '../settings/deprecated.ts'
 import { didYouMean } from '../settings/suggest.ts'
 import { normalizeFlags } from './flags.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
-import { LOCAL_COMMANDS } from './local-command-help.ts'
-import { SHORT_FLAGS } from './nouns.ts'
+import { SHORT_FLAGS } from './define-command.ts'
 import { suggestCommand, suggestCommandFlag } from './suggestions.ts'
 
-const SWITCHES = ['help', 'version', 'check-config', 'print-config', 'with-settings'] as const
+const SWITCHES = ['help', 'version', 'check-config', 'print-config'] as const
 type Switch = (typeof SWITCHES)[number]
 
 /** The parsed structure of the command line, before any values are validated. */
@@ -23,16 +22,9 @@ export interface CommandLine {
    * help topic.
    */
   readonly topics: readonly string[]
-  /** The file argument of `backup` and `restore`. Undefined for other commands. */
-  readonly file: string | undefined
   /** The value of `--server`, the URL of a running server. */
   readonly server: string | undefined
-  /** The value of `--settings-to`, a flag of `restore`. */
-  readonly settingsTo: string | undefined
-  /**
-   * The positional arguments after the command name, for the commands in `COMMAND_SPECS`. For
-   * `cairn config get app.yaml`, these are `get` and `app.yaml`.
-   */
+  /** The positional arguments after the command name, such as `get` and `app.yaml`. */
   readonly args: readonly string[]
   readonly options: ReadonlyMap<string, string>
   readonly switches: ReadonlySet<Switch>
@@ -46,32 +38,35 @@ const BARE_SWITCHES: ReadonlyMap<string, Switch> = new Map([
   ['help', 'help'],
   ['version', 'version'],
 ])
-/** Commands that take a file argument. */
-const WITH_FILE: ReadonlySet<string> = new Set(['backup', 'restore'])
-/** The flags that commands outside `COMMAND_SPECS` share with commands in that table. */
-const LOCAL_FLAGS: ReadonlySet<string> = new Set(['settings output', 'restore yes'])
+/** The commands that read only settings. A word after one of them is taken for another command. */
+const SETTINGS_COMMANDS: ReadonlySet<string> = new Set(['server', 'settings'])
+
 /**
  * Returns the names of the flags that take no value for the command in `argv`. The set differs by
  * command, because the same flag may require a value in another command.
  */
-function switchFlagsOf(argv: readonly string[]): ReadonlySet<string> {
+function switchFlagsOf(
+  argv: readonly string[],
+  settings: ReadonlyMap<string, Known>,
+): ReadonlySet<string> {
   const command = argv
     .map(resolveCommand)
-    .find((word, i) => COMMAND_SPECS.has(word) && !takesValue(argv[i - 1] ?? ''))
+    .find((word, i) => COMMANDS.has(word) && !takesValue(argv[i - 1] ?? '', settings))
   const names = new Set<string>()
-  for (const [name, { flags }] of COMMAND_SPECS) {
+  for (const [name, { allFlags: flags }] of COMMANDS) {
     if (command !== undefined && name !== command) continue
-    for (const [flag, values] of Object.entries(flags))
+    for (const [flag, { choices: values }] of Object.entries(flags))
       if (values?.includes('true')) names.add(flag)
   }
   return names
 }
 
 /** Returns true if an argument is a flag whose value is the next argument in every command. */
-function takesValue(word: string): boolean {
+function takesValue(word: string, settings: ReadonlyMap<string, Known>): boolean {
   if (['-c', '-n', '--config', '--server'].includes(word)) return true
   const flag = word.startsWith('--') ? word.slice(2) : ''
-  const choices = commandsWith(flag).map((name) => COMMAND_SPECS.get(name)?.flags[flag])
+  if (settings.has(flag)) return settings.get(flag)?.arity !== 'switch'
+  const choices = commandsWith(flag).map((name) => COMMANDS.get(name)?.allFlags[flag]?.choices)
   return choices.length > 0 && !choices.some((values) => values?.includes('true'))
 }
 
@@ -80,7 +75,7 @@ const REMOVABLE: ReadonlySet<string> = new Set(['alias', 'description', 'app', '
 
 /** Returns the commands that accept a flag. */
 function commandsWith(flag: string): readonly string[] {
-  return [...COMMAND_SPECS].flatMap(([name, { flags }]) =>
+  return [...COMMANDS].flatMap(([name, { allFlags: flags }]) =>
     Object.hasOwn(flags, flag) ? [name] : [],
   )
 }
@@ -139,9 +134,7 @@ class CommandLineParser {
   #config: string | undefined
   #command: CommandLine['command'] | undefined
   readonly #topics: string[] = []
-  #file: string | undefined
   #server: string | undefined
-  #settingsTo: string | undefined
   readonly #args: string[] = []
   readonly #options = new Map<string, string>()
 
@@ -151,7 +144,7 @@ class CommandLineParser {
         if (name !== undefined) this.#settings.set(name, row)
       }
     }
-    this.#switchFlags = switchFlagsOf(argv)
+    this.#switchFlags = switchFlagsOf(argv, this.#settings)
     this.#tokens = tokenize(argv, this.#settings, this.#switchFlags)
     this.#errors.push(...argv.filter(hasInvalidUtf8).map((word) => `${word}: not valid UTF-8`))
   }
@@ -167,17 +160,12 @@ class CommandLineParser {
       this.#errors.unshift(`unknown command ${unknown}${suggestCommand(unknown, rest)}`)
     const command = this.#command ?? 'server'
     if (unknown === undefined) this.#checkFlags(command)
-    if (WITH_FILE.has(command) && this.#file === undefined) {
-      this.#errors.push(`${command} needs a file: cairn ${command} FILE`)
-    }
     return {
       command,
       topics: this.#topics,
-      file: this.#file,
       server: this.#server,
-      settingsTo: this.#settingsTo,
       args: this.#args,
-      options: normalizeFlags(COMMAND_SPECS.get(command)?.flags ?? {}, this.#options),
+      options: normalizeFlags(COMMANDS.get(command)?.allFlags ?? {}, this.#options),
       switches: this.#switches,
       config: this.#config,
       flags: this.#flags,
@@ -202,18 +190,11 @@ class CommandLineParser {
   }
 
   #checkFlags(command: string): void {
-    if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
+    if (this.#server !== undefined && (SETTINGS_COMMANDS.has(command) || command === 'restore')) {
       this.#errors.push(`--server does not apply to ${command}`)
     }
-    if (this.#switches.has('with-settings') && !WITH_FILE.has(command)) {
-      this.#errors.push('--with-settings applies only to the commands backup and restore')
-    }
-    if (this.#settingsTo !== undefined && command !== 'restore') {
-      this.#errors.push('--settings-to applies only to the command restore')
-    }
     for (const option of this.#options.keys()) {
-      if (commandsWith(option).includes(command) || LOCAL_FLAGS.has(`${command} ${option}`))
-        continue
+      if (commandsWith(option).includes(command)) continue
       const advice = suggestCommandFlag(command, this.#args[0] ?? '', option)
       this.#errors.push(`--${option} does not apply to ${command}${advice}`)
     }
@@ -221,10 +202,7 @@ class CommandLineParser {
 
   #option(token: OptionToken, next: Token | undefined): void {
     const switchName = SWITCHES.find((name) => name === token.name)
-    if (switchName === 'with-settings' && token.value !== undefined) {
-      this.#errors.push('--with-settings takes no value')
-    } else if (switchName !== undefined) this.#switches.add(switchName)
-    else if (token.name === 'settings-to') this.#settingsTo = this.#valueOf(token, 'a directory')
+    if (switchName !== undefined) this.#switches.add(switchName)
     else if (token.name === 'config') this.#config = this.#valueOf(token, 'a file')
     else if (token.name === 'server') this.#server = this.#valueOf(token, 'a URL')
     else if (commandsWith(token.name).length > 0) {
@@ -268,7 +246,9 @@ class CommandLineParser {
     const names = [...this.#settings.values()].flatMap(({ flag, isHidden }) => {
       return isHidden === true ? [] : [flag]
     })
-    const guess = didYouMean(name, [...SWITCHES, 'config', 'server', 'listen', ...names])
+    const declared = Object.keys(COMMANDS.get(this.#command ?? '')?.allFlags ?? {})
+    const known = new Set([...SWITCHES, ...declared, 'config', 'server', 'listen', ...names])
+    const guess = didYouMean(name, [...known])
     return guess.replace('did you mean ', 'did you mean --').replaceAll(' or ', ' or --')
   }
 
@@ -281,7 +261,7 @@ class CommandLineParser {
       return
     }
     this.#topics.push(this.#topics.length === 0 ? resolveCommand(value) : value)
-    if (this.#command !== undefined && COMMAND_SPECS.has(this.#command)) {
+    if (this.#command !== undefined && !SETTINGS_COMMANDS.has(this.#command)) {
       this.#args.push(
         this.#args.length === 0
           ? resolveSubcommand(this.#command, value, verbsOf(this.#command))
@@ -289,12 +269,8 @@ class CommandLineParser {
       )
       return
     }
-    if (WITH_FILE.has(this.#command ?? '') && this.#file === undefined) {
-      this.#file = value
-      return
-    }
     const command = resolveCommand(value)
-    const isKnown = COMMAND_SPECS.has(command) || LOCAL_COMMANDS.has(command)
+    const isKnown = COMMANDS.has(command)
     // The words after an unknown command are its arguments, not further commands.
     if (!isKnown || this.#unknownWords.length > 0) {
       this.#unknownWords.push(value)
@@ -312,7 +288,7 @@ class CommandLineParser {
    */
   #bareSwitch(value: string): Switch | undefined {
     if (this.#command === undefined) return BARE_SWITCHES.get(value)
-    const hasVerbs = COMMAND_SPECS.get(this.#command)?.verbs !== undefined
+    const hasVerbs = COMMANDS.get(this.#command)?.verbs !== undefined
     return hasVerbs && this.#args.length === 0 && value === 'help' ? 'help' : undefined
   }
 
@@ -350,9 +326,8 @@ class CommandLineParser {
 
   #takesArgument(): boolean {
     const command = this.#command ?? 'server'
-    const spec = COMMAND_SPECS.get(command)
-    const usage = (spec?.verbHelp?.get(this.#args[0] ?? '') ?? spec)?.usage
-    if (usage === undefined) return WITH_FILE.has(command) && this.#file === undefined
+    const spec = COMMANDS.get(command)
+    const usage = (spec?.verbHelp?.get(this.#args[0] ?? '') ?? spec)?.usage ?? ''
     return usage.includes('...') || this.#args.length < usage.split(' ').length - 1
   }
 }
@@ -369,10 +344,8 @@ function tokenize(
     'print-config': { type: 'boolean' },
     config: { type: 'string', short: 'c' },
     server: { type: 'string' },
-    'with-settings': { type: 'boolean' },
-    'settings-to': { type: 'string' },
   }
-  for (const { flags } of COMMAND_SPECS.values()) {
+  for (const { allFlags: flags } of COMMANDS.values()) {
     for (const name of Object.keys(flags)) {
       const short = SHORT_FLAGS[name]
       options[name] ??= {

@@ -1,8 +1,7 @@
-import type { CommandHelp } from './local-command-help.ts'
-import type { Flags } from './flags.ts'
 import type { ServerList } from '../remote/server-list.ts'
 import type { EffectiveSetting, Env } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
+import type { FlagSpecs, FlagValues } from './flags.ts'
 
 /** The settings loaded on the host where the command runs. */
 export interface LocalSettings {
@@ -53,14 +52,6 @@ export interface CommandContext extends ClientCommandContext {
 /** Runs a parsed command and resolves to its exit code. */
 export type CommandJob = (context: CommandContext) => Promise<number>
 
-export interface FlagSpec {
-  /** The placeholder of the value in the help. Empty for a switch. */
-  readonly value: string
-  readonly text: string
-  readonly choices?: readonly string[]
-}
-export type FlagSpecs = Readonly<Record<string, FlagSpec>>
-
 export interface Subcommand {
   /** The positional arguments. Those in brackets are optional, and `...` repeats the last. */
   readonly synopsis: string
@@ -71,23 +62,47 @@ export interface Subcommand {
   readonly needsOneOf?: readonly string[]
 }
 
-/** The definition of a CLI command that calls a running server. */
-export interface CommandSpec extends CommandHelp {
-  /** The allowed subcommands, if the first argument is one of a fixed set. */
-  readonly verbs?: readonly string[]
-  readonly flags: Flags
-  /** `defineNoun` sets this property and the next two. */
+/** The input of `defineCommand`. A command has either a synopsis or subcommands. */
+export interface CommandDeclaration extends Partial<Subcommand> {
+  readonly name: string
+  /** Each subcommand also takes the command's `flags`. */
   readonly subcommands?: Readonly<Record<string, Subcommand>>
-  readonly commonFlags?: FlagSpecs
+  /** The subcommand that runs if none is named. */
+  readonly defaultVerb?: string
+  /** The end of the help, already indented. */
+  readonly notes?: string
+  /** The verbs in which a release ignored the flags of other verbs. Such a flag gives a warning. */
+  readonly lenientVerbs?: readonly string[]
+}
+
+/** The help page of a command or subcommand. */
+export interface CommandHelp {
+  /** The command's syntax, as typed after `cairn`. */
+  readonly usage: string
+  /** One-line summary for the list of all commands. */
+  readonly summary: string
+  /** The rest of the command's help, already indented. */
+  readonly details: string
+}
+
+/** A declaration, with what `defineCommand` derives for parsing, help and completion. */
+export interface CommandUsage<Verb extends string = string, Flag extends string = never>
+  extends Omit<CommandDeclaration, 'summary' | 'subcommands'>, CommandHelp {
+  readonly subcommands?: Readonly<Record<Verb, Subcommand>>
+  /** The subcommands that help and completion list. */
+  readonly verbs?: readonly string[]
   readonly verbHelp?: ReadonlyMap<string, CommandHelp>
+  /** The flags of the command and of all its subcommands. */
+  readonly allFlags: FlagSpecs & FlagSpecs<Flag>
   /** True for a former spelling, which help and completion omit. */
-  readonly isFormer?: boolean
+  readonly isFormer: boolean
+}
+
+/** A command that runs as a job, normally against a running server. */
+export interface CommandSpec extends CommandUsage {
   /**
    * Parses the arguments after the command name. Returns a function that runs the command, or an
    * error message if the arguments are invalid.
    */
-  parse(args: readonly string[], flags: ReadonlyMap<string, string>, env: Env): CommandJob | string
+  parse(args: readonly string[], flags: FlagValues<string>, env: Env): CommandJob | string
 }
-
-/** The parts of a command's definition that help and shell completion use. */
-export type CommandUsage = Omit<CommandSpec, 'parse'>

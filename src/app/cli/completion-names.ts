@@ -1,6 +1,8 @@
 import { asObject, asObjects, asString } from '../../kernel/json.ts'
 import { callCairnApi } from '../remote/api-client.ts'
 import { resolveNamespace } from './namespace/lookup.ts'
+import type { FlagValues } from './flags.ts'
+import type { ScopeFlag } from './define-command.ts'
 
 /** The shell is blocked meanwhile. */
 const TIMEOUT_MS = 3_000
@@ -23,7 +25,7 @@ const SOURCES: ReadonlyMap<string, readonly [route: string, list: string, field:
 export async function fetchCompletions(
   url: string,
   [kind = '', prefix = '']: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ScopeFlag>,
 ): Promise<readonly string[]> {
   const source = SOURCES.get(kind)
   if (source === undefined) return []

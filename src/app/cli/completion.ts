@@ -1,7 +1,6 @@
-import { LOCAL_COMMANDS } from './local-command-help.ts'
-import type { CommandSpec } from './command-types.ts'
+import type { CommandUsage } from './command-types.ts'
 import { listSettings } from '../settings/list.ts'
-import { SHORT_FLAGS } from './nouns.ts'
+import { SHORT_FLAGS } from './define-command.ts'
 
 /**
  * Dummy host name and core count, needed to list the settings. They affect only default values,
@@ -16,12 +15,12 @@ const NAME_KINDS = /^\[?(SERVICE|NAMESPACE|DATAID|HOST|USER|ROLE)\]?$/
  * Generates the bash completion script, which zsh also loads through bashcompinit. The shell
  * completes file names wherever the script has no candidates.
  */
-export function completionScript(shell: string, specs: ReadonlyMap<string, CommandSpec>): string {
+export function completionScript(shell: string, specs: ReadonlyMap<string, CommandUsage>): string {
   const settings = listSettings(ANY_HOST).map(({ flag }) => `--${flag}`)
   const serverFlags = [...COMMON_FLAGS, '--check-config', '--print-config', ...settings].join(' ')
   const current = [...specs].filter(([, { isFormer }]) => !isFormer).map(([name]) => name)
-  const commands = [...LOCAL_COMMANDS.keys(), ...current, 'help', 'version'].join(' ')
-  const cases = (list: (name: string, spec: CommandSpec) => readonly string[]): string =>
+  const commands = [...current, 'help', 'version'].join(' ')
+  const cases = (list: (name: string, spec: CommandUsage) => readonly string[]): string =>
     [...specs].flatMap(([name, spec]) => list(name, spec).map((row) => `    ${row} ;;`)).join('\n')
   return `${shell === 'zsh' ? 'autoload -U +X bashcompinit && bashcompinit\n' : ''}_cairn() {
   local offer= kind= word= flag= noun= verb= part= last= count=0 i
@@ -38,7 +37,7 @@ export function completionScript(shell: string, specs: ReadonlyMap<string, Comma
     case "$noun:$last" in
     *:--server=*|*:--config=*|*:--namespace=*|*:--group=*) scope+=("$last") ;;
 ${cases(switchCases)}
-    *:-*=*|*:--check-config|*:--with-settings) ;;
+    *:-*=*|*:--check-config) ;;
     *:-*) flag=$last ;;
     *) count=$((count + 1)); case $count in 1) noun=$last ;; 2) verb=$last ;; esac ;;
     esac
@@ -72,33 +71,35 @@ function patternOf(command: string, flag: string): string {
   return `${command}:--${flag}${short === undefined ? '' : `|${command}:-${short}`}`
 }
 
-function switchCases(name: string, { flags }: CommandSpec): readonly string[] {
-  const switches = Object.keys(flags).filter((flag) => flags[flag]?.includes('true'))
+function switchCases(name: string, { allFlags: flags }: CommandUsage): readonly string[] {
+  const switches = Object.keys(flags).filter((flag) => flags[flag]?.choices?.includes('true'))
   return switches.length === 0
     ? []
     : [`${switches.map((flag) => patternOf(name, flag)).join('|')})`]
 }
 
-function valueCases(name: string, { flags }: CommandSpec): readonly string[] {
-  return Object.entries(flags).flatMap(([flag, choices]) => {
+function valueCases(name: string, { allFlags: flags }: CommandUsage): readonly string[] {
+  return Object.entries(flags).flatMap(([flag, { choices }]) => {
     if (choices === undefined || choices.includes('true')) return []
     return `${patternOf(name, flag)}) offer='${choices.join(' ')}'`
   })
 }
 
-function flagCases(name: string, spec: CommandSpec): readonly string[] {
+function flagCases(name: string, spec: CommandUsage): readonly string[] {
+  // These commands fall through to the flags of the settings.
+  if (name === 'server' || name === 'settings') return []
   const row = (verb: string, flags: object): string => {
     const words = [...Object.keys(flags).map((flag) => `--${flag}`), ...COMMON_FLAGS]
     return `*:${name}:${verb}:-*) offer='${words.join(' ')}'`
   }
   const verbs = Object.entries(spec.subcommands ?? {})
   return [
-    ...verbs.map(([verb, { flags }]) => row(verb, { ...flags, ...spec.commonFlags })),
-    row('*', spec.commonFlags ?? spec.flags),
+    ...verbs.map(([verb, { flags }]) => row(verb, { ...flags, ...spec.flags })),
+    row('*', spec.flags ?? {}),
   ]
 }
 
-function argumentCases(name: string, { usage, verbs, verbHelp }: CommandSpec): readonly string[] {
+function argumentCases(name: string, { usage, verbs, verbHelp }: CommandUsage): readonly string[] {
   // The hosts of `deploy` are not in the registry.
   if (name === 'deploy') return []
   const own = usage.replace(/^(why|doctor) \S+/, '$1 SERVICE')

@@ -1,19 +1,35 @@
 import { suggestForGuess, suggestSpelling } from './guesses.ts'
 import { parseBoolean, parseChoice } from '../../kernel/keywords.ts'
 
-/** The flags of a command, each with its allowed values, or undefined if any value is allowed. */
-export type Flags = Readonly<Record<string, readonly string[] | undefined>>
+export interface FlagSpec {
+  /** The placeholder of the value in the help. Empty for a switch. */
+  readonly value: string
+  readonly text: string
+  readonly choices?: readonly string[]
+}
+export type FlagSpecs<Flag extends string = string> = Readonly<Record<Flag, FlagSpec>>
+
+/** The flags that were typed. Asking for a name outside `Flag` does not compile. */
+export interface FlagValues<Flag extends string> extends Iterable<[string, string]> {
+  readonly get: (name: Flag) => string | undefined
+  readonly has: (name: Flag) => boolean
+}
+
+/** Returns the typed flags as an object, for destructuring. */
+export function flagsToObject<Flag extends string>(
+  flags: FlagValues<Flag>,
+): Partial<Record<Flag, string>>
+export function flagsToObject(flags: FlagValues<never>): Record<string, string> {
+  return Object.fromEntries(flags)
+}
 
 /**
  * Returns an error message for the first flag whose value is not allowed, or undefined if all are
  * valid.
  */
-export function checkFlagValues(
-  allowed: Flags,
-  flags: ReadonlyMap<string, string>,
-): string | undefined {
+export function checkFlagValues(allowed: FlagSpecs, flags: FlagValues<never>): string | undefined {
   for (const [flag, value] of flags) {
-    const choices = allowed[flag]
+    const choices = allowed[flag]?.choices
     if (choices?.includes(value) === false) return `--${flag} must be one of ${choices.join(', ')}`
   }
   return undefined
@@ -24,12 +40,12 @@ export function checkFlagValues(
  * `YML` and `false` for `no`. Invalid values are left for `checkFlagValues` to report.
  */
 export function normalizeFlags(
-  allowed: Flags,
+  allowed: FlagSpecs,
   flags: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
   return new Map(
     flags.entries().map(([flag, text]) => {
-      const choices = allowed[flag] ?? []
+      const choices = allowed[flag]?.choices ?? []
       const value = choices.includes('true') ? parseBoolean(text) : parseChoice(text, choices)
       return [flag, String(value ?? text)]
     }),
@@ -40,7 +56,7 @@ export function normalizeFlags(
 export const FORMATS = ['table', 'json', 'yaml'] as const
 export type Format = (typeof FORMATS)[number]
 
-export function formatIn(flags: ReadonlyMap<string, string>): Format {
+export function formatIn(flags: FlagValues<'output'>): Format {
   return FORMATS.find((format) => format === flags.get('output')) ?? 'table'
 }
 
@@ -59,24 +75,10 @@ export function unknownVerbMessage(
 }
 
 /**
- * Validates a command's argument count and flag values. Returns an error message, or undefined if
- * both are valid.
- */
-export function checkArguments(
-  command: string,
-  synopsis: string,
-  positionals: readonly string[],
-  allowed: Flags,
-  flags: ReadonlyMap<string, string>,
-): string | undefined {
-  return checkArgumentCount(command, synopsis, positionals) ?? checkFlagValues(allowed, flags)
-}
-
-/**
  * Returns a usage message if there are too few or too many positional arguments. Bracketed names in
  * `synopsis` are optional.
  */
-function checkArgumentCount(
+export function checkArgumentCount(
   command: string,
   synopsis: string,
   positionals: readonly string[],

@@ -1,13 +1,13 @@
 import { FORMER_SPELLINGS, resolveCommand, resolveSubcommand } from './aliases.ts'
-import { LOCAL_COMMANDS, type CommandHelp } from './local-command-help.ts'
 import type { SettingInfo } from '../settings/list.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
 import { formatSettingsHelp } from '../settings/show.ts'
 import { didYouMean } from '../settings/suggest.ts'
-import { COMMAND_NAMES, COMMAND_SPECS, verbsOf } from './command-table.ts'
+import { COMMAND_NAMES, COMMANDS, verbsOf } from './command-table.ts'
 import { suggestCommand } from './suggestions.ts'
 import { wrapText } from './terminal.ts'
 import { MEMBER_FILES_HELP } from './cluster/usage.ts'
+import type { CommandHelp } from './command-types.ts'
 
 /**
  * The most commonly used settings, which `cairn help settings` lists. A test checks that these keys
@@ -67,10 +67,10 @@ export function helpText(topics: readonly string[], table: readonly SettingInfo[
   if (topic === undefined) return generalHelp()
   if (topic === 'all') return formatSettingsHelp(table)
   if (topic === 'member-files') return commandHelp(MEMBER_FILES_HELP)
-  const spec = COMMAND_SPECS.get(topic)
+  const spec = COMMANDS.get(topic)
   if (spec?.isFormer) return formerHelp(topic, table)
   const verb = resolveSubcommand(topic, section ?? '', verbsOf(topic))
-  const about = LOCAL_COMMANDS.get(topic) ?? spec?.verbHelp?.get(verb) ?? spec
+  const about = spec?.verbHelp?.get(verb) ?? spec
   if (about === undefined) return sectionHelp(topic, table)
   if (topic !== 'settings') return `${commandHelp(about)}${settingsHint(topic, table)}`
   if (section !== undefined) return sectionHelp(section, table)
@@ -132,7 +132,7 @@ export function checkTopics(
     ...NAMED_SECTIONS,
   ]
   if (topic === undefined || known.includes(topic)) return undefined
-  if (!isSection && COMMAND_SPECS.has(topic)) return undefined
+  if (!isSection && COMMANDS.has(topic)) return undefined
   const command = isSection ? '' : suggestCommand(topic, topics.slice(1))
   return `unknown help topic ${topic}${command || didYouMean(topic, known)}`
 }
@@ -142,7 +142,7 @@ function sectionsOf(table: readonly SettingInfo[]): readonly string[] {
 }
 
 function summaryOf(name: string): string {
-  const about = LOCAL_COMMANDS.get(name) ?? COMMAND_SPECS.get(name)
+  const about = COMMANDS.get(name)
   return about?.summary ?? OTHER_SUMMARIES.get(name) ?? ''
 }
 

@@ -25,8 +25,10 @@ import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
 import { parseServerList } from '../settings/urls.ts'
 import type { Build } from '../build.ts'
-import { checkFlagValues, formatIn, FORMATS, normalizeFlags } from './flags.ts'
+import { checkFlagValues, formatIn, normalizeFlags } from './flags.ts'
 import { formatRows } from './format-output.ts'
+import { BACKUP_USAGE, RESTORE_USAGE } from './local-commands.ts'
+import { OUTPUT_FLAG, parseArguments } from './define-command.ts'
 
 /** The process inputs needed to parse the command line, injected by the caller. */
 export interface CliContext extends SettingsFileSystem {
@@ -89,13 +91,17 @@ export function readCommand(context: CliContext): Command {
   if (parsed.switches.has('help')) return helpCommand(parsed.topics, table)
   if (parsed.switches.has('version')) return { kind: 'print', text: versionLine(context.build) }
   if (parsed.errors.length > 0) return usageError(parsed.errors, parsed.command)
-  const target = resolvePath(context, parsed.file) ?? ''
-  const directory = resolvePath(context, parsed.settingsTo)
+  const { command, args, options } = parsed
+  const backup = command === 'backup' ? parseArguments(BACKUP_USAGE, args, options) : undefined
+  if (typeof backup === 'string') return usageError([backup], command)
+  const restore = command === 'restore' ? parseArguments(RESTORE_USAGE, args, options) : undefined
+  if (typeof restore === 'string') return usageError([restore], command)
+  const target = resolvePath(context, args[0]) ?? ''
+  const directory = resolvePath(context, restore?.flags.get('settings-to'))
   const path = resolvePath(context, parsed.config ?? (context.env['CAIRN_CONFIG'] || undefined))
   const { mistakes, ...loaded } = loadSettings(context, path, parsed.flags)
   const { settings, rows, warnings, file } = loaded
   if (directory !== undefined) return { kind: 'extract', ...loaded, target, directory }
-  const { command } = parsed
   const lostFiles = isRecovery(parsed) ? findLostCopies(mistakes, settings) : []
   const errors = mistakes.filter(({ missingFile = '' }) => !lostFiles.includes(missingFile))
   const spec = COMMAND_SPECS.get(command)
@@ -107,27 +113,27 @@ export function readCommand(context: CliContext): Command {
     return printSettings(loaded, parsed.options)
   }
   const runnable = { settings, rows, warnings, file }
-  if (command === 'restore') {
+  if (restore !== undefined) {
     return {
-      kind: command,
+      kind: 'restore',
       ...runnable,
       target,
       lostFiles,
-      mayAsk: parsed.options.get('yes') !== 'true',
-      withSettings: parsed.switches.has('with-settings'),
+      mayAsk: restore.mayAsk,
+      withSettings: restore.flags.get('with-settings') === 'true',
     }
   }
   const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
   const urls = server === undefined ? [] : parseServerList(server)
   if (typeof urls === 'string') return usageError([`--server (CAIRN_SERVER) ${urls}`])
-  if (command === 'backup') {
+  if (backup !== undefined) {
     return backupCommand(
-      { kind: command, ...runnable, target, urls },
-      parsed.switches.has('with-settings'),
+      { kind: 'backup', ...runnable, target, urls },
+      backup.flags.get('with-settings') === 'true',
     )
   }
   if (spec !== undefined) {
-    const job = spec.parse(parsed.args, parsed.options, context.env)
+    const job = spec.parse(args, options, context.env)
     return typeof job === 'string'
       ? usageError([job], command)
       : { kind: 'job', ...runnable, job, urls, mistakes: errors }
@@ -156,8 +162,8 @@ function printSettings(
   { rows, warnings }: Omit<Runnable<'serve'>, 'kind'>,
   options: ReadonlyMap<string, string>,
 ): Command {
-  const flags = normalizeFlags({ output: FORMATS }, options)
-  const error = checkFlagValues({ output: FORMATS }, flags)
+  const flags = normalizeFlags(OUTPUT_FLAG, options)
+  const error = checkFlagValues(OUTPUT_FLAG, flags)
   if (error !== undefined) return usageError([error], 'settings')
   const list = rows.map(({ key, formatted, isSecret, origin }) => {
     return { name: key, value: isSecret ? '' : formatted, isSecret, from: origin }

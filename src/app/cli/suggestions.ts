@@ -1,5 +1,5 @@
 import { FORMER_SPELLINGS, resolveCommand, resolveSubcommand } from './aliases.ts'
-import { COMMAND_NAMES, COMMAND_SPECS } from './command-table.ts'
+import { COMMAND_NAMES, COMMANDS, COMMAND_SPECS } from './command-table.ts'
 import { guessNoun, suggestForGuess, suggestSpelling } from './guesses.ts'
 
 /** Returns the end of the message about an unknown command, given the words after that command. */
@@ -25,12 +25,12 @@ export function suggestCommand(word: string, [next = '', ...rest]: readonly stri
 function suggestSubcommand(noun: string, word: string): string {
   const verb = findVerb(noun, word)
   if (verb === undefined) return suggestForGuess(`${noun} ${word}`)
-  const synopsis = COMMAND_SPECS.get(noun)?.subcommands?.[verb]?.synopsis
+  const synopsis = COMMANDS.get(noun)?.subcommands?.[verb]?.synopsis
   return `, did you mean cairn ${noun} ${verb}${synopsis ? ` ${synopsis}` : ''}?`
 }
 
 function findVerb(noun: string, word: string): string | undefined {
-  const verbs = COMMAND_SPECS.get(noun)?.verbs ?? []
+  const verbs = COMMANDS.get(noun)?.verbs ?? []
   const verb = resolveSubcommand(noun, word, verbs)
   return verbs.includes(verb) ? verb : undefined
 }
@@ -39,9 +39,9 @@ function findVerb(noun: string, word: string): string | undefined {
 export function suggestCommandFlag(command: string, verb: string, flag: string): string {
   const spec = COMMAND_SPECS.get(command)
   if (spec === undefined || flag.includes('.')) return ''
-  if (flag === 'json' && 'output' in spec.flags) return ', did you mean -o json?'
+  if (flag === 'json' && 'output' in spec.allFlags) return ', did you mean -o json?'
   const subcommand = spec.subcommands?.[verb]
-  const own = subcommand ? { ...subcommand.flags, ...spec.commonFlags } : spec.flags
+  const own = subcommand ? { ...subcommand.flags, ...spec.flags } : spec.allFlags
   if ('status' in own && ['unhealthy', 'failing', 'broken'].includes(flag)) {
     return ', did you mean --status down,degraded?'
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../../src/app/cli/argv.ts'
-import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
+import { COMMANDS } from '../../../src/app/cli/command-table.ts'
 import { completionScript } from '../../../src/app/cli/completion.ts'
 import { helpText } from '../../../src/app/cli/help.ts'
 import { listSettings } from '../../../src/app/settings/list.ts'
@@ -64,7 +64,7 @@ test('help accepts a former command name, and still finds the settings of that n
 
 test('help, the man page and completion list only the current names', () => {
   const man = renderManPage('1.0.0').replaceAll('\\-', '-')
-  for (const text of [man, completionScript('bash', COMMAND_SPECS)]) {
+  for (const text of [man, completionScript('bash', COMMANDS)]) {
     expect(text).toContain('revoke-tokens')
     expect(text).toContain('--rollback')
     expect(text).not.toMatch(/renew-keys|--back\b|\bforbid\b|cairn access|:access:/)

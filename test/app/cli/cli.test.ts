@@ -4,7 +4,7 @@ import { completionScript } from '../../../src/app/cli/completion.ts'
 import { COMMON_SETTINGS } from '../../../src/app/cli/help.ts'
 import { parseCommandLine } from '../../../src/app/cli/argv.ts'
 import { listSettings } from '../../../src/app/settings/list.ts'
-import { COMMAND_NAMES, COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
+import { COMMAND_NAMES, COMMANDS } from '../../../src/app/cli/command-table.ts'
 import { readCommand, type CliContext, type Command } from '../../../src/app/cli/parse-command.ts'
 
 const BUILD = { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' }
@@ -285,13 +285,9 @@ test.each([
 ])('a shell completes %j', (line, at, completed) => {
   // This stand-in for the command offers its own arguments.
   const script = `cairn() { shift; echo "$*" | sed 's/-- //'; }; COMP_WORDS=(${line}); COMP_CWORD=${at}; _cairn; echo "\${COMPREPLY[*]}"`
-  const { stdout } = spawnSync(
-    'bash',
-    ['-c', `${completionScript('bash', COMMAND_SPECS)}\n${script}`],
-    {
-      encoding: 'utf8',
-    },
-  )
+  const { stdout } = spawnSync('bash', ['-c', `${completionScript('bash', COMMANDS)}\n${script}`], {
+    encoding: 'utf8',
+  })
   expect(stdout.trim()).toBe(completed)
 })
 

@@ -80,7 +80,7 @@ test('failures are reported in one line, with a specific exit code', async () =>
     expect(stdout).toBe('')
     return [code, stderr]
   }
-  expect(await run('backup')).toEqual([2, expect.stringContaining('needs a file')])
+  expect(await run('backup')).toEqual([2, expect.stringContaining('cairn backup FILE')])
   expect(await run('restore', 'none')).toEqual([4, expect.stringContaining('none does not exist')])
   expect(await run('backup', 'b', port)).toEqual([4, expect.stringContaining('cannot connect')])
   await using empty = await TestServer.start()

@@ -1,12 +1,14 @@
 import {
-  defineNoun,
-  parseNoun,
+  defineCommand,
+  parseArguments,
   switchFlag,
   valueFlag,
   YES_FLAG,
-  type Noun,
-  type NounArgs,
-} from '../nouns.ts'
+  type CommandArgs,
+  OUTPUT_FLAG,
+} from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
+import type { FlagValues } from '../flags.ts'
 
 export const ACCESS_COMMAND_NAMES = ['user', 'role', 'key', 'auth'] as const
 type AccessCommand = (typeof ACCESS_COMMAND_NAMES)[number]
@@ -20,9 +22,10 @@ const CREDENTIALS = `  On the server's host, run cairn as root or as the server'
   no credentials and ignores CAIRN_KEY. Otherwise, set CAIRN_KEY to an API key.
 `
 
-const USER = defineNoun({
+const USER = defineCommand({
   name: 'user',
   summary: 'users and their passwords',
+  flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '', summary: 'list all users' },
     show: { synopsis: 'USER', summary: 'show a user and its API keys' },
@@ -62,9 +65,10 @@ const USER = defineNoun({
 ${CREDENTIALS}`,
 })
 
-const ROLE = defineNoun({
+const ROLE = defineCommand({
   name: 'role',
   summary: 'roles with their permissions and users',
+  flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '', summary: 'list roles with their permissions and users' },
     show: { synopsis: 'ROLE', summary: 'show the permissions and users of a role' },
@@ -95,9 +99,10 @@ const ROLE = defineNoun({
 `,
 })
 
-const KEY = defineNoun({
+const KEY = defineCommand({
   name: 'key',
   summary: 'API keys for scripts and applications',
+  flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '[USER]', summary: 'list API keys, without their secrets' },
     add: { synopsis: 'USER', summary: 'create an API key and print it once', flags: KEY_FLAGS },
@@ -109,9 +114,10 @@ const KEY = defineNoun({
 ${CREDENTIALS}`,
 })
 
-const AUTH = defineNoun({
+const AUTH = defineCommand({
   name: 'auth',
   summary: 'turn authentication on or off, and read the audit log',
+  flags: OUTPUT_FLAG,
   subcommands: {
     status: {
       synopsis: '',
@@ -138,17 +144,30 @@ const AUTH = defineNoun({
       summary: 'revoke all login tokens; passwords and API keys remain valid',
     },
   },
+  defaultVerb: 'status',
   lenientVerbs: ['status', 'enable', 'disable', 'log', 'revoke-tokens'],
 })
 
-export const ACCESS_NOUNS: Readonly<Record<AccessCommand, Noun>> = {
+export const ACCESS_NOUNS: Readonly<Record<AccessCommand, CommandUsage>> = {
   user: USER,
   role: ROLE,
   key: KEY,
   auth: AUTH,
 }
 
-export interface AccessArgs extends Omit<NounArgs, 'verb'> {
+type AccessFlag =
+  | 'admin'
+  | 'role'
+  | 'generate'
+  | 'password'
+  | 'without-password'
+  | 'days'
+  | 'note'
+  | 'remove-key'
+  | 'limit'
+  | 'yes'
+
+export interface AccessArgs extends Omit<CommandArgs<string, AccessFlag>, 'verb'> {
   /** The command and subcommand, such as `user add`. */
   readonly action: string
 }
@@ -156,8 +175,8 @@ export interface AccessArgs extends Omit<NounArgs, 'verb'> {
 /** Parses the arguments of a command that controls access, or returns an error message. */
 export function parseAccessCommand(
   command: AccessCommand,
-  [name = command === 'auth' ? 'status' : '', ...positionals]: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  [name = ACCESS_NOUNS[command].defaultVerb ?? '', ...positionals]: readonly string[],
+  flags: FlagValues<AccessFlag>,
 ): AccessArgs | string {
   const action = `${command} ${name}`
   if (flags.has('password') && positionals.length > 1) {
@@ -166,6 +185,6 @@ export function parseAccessCommand(
   if (action === 'user set' && (flags.has('role') || flags.has('admin'))) {
     return 'to change roles, use cairn role grant USER ROLE or cairn role revoke USER ROLE'
   }
-  const args = parseNoun(ACCESS_NOUNS[command], [name, ...positionals], flags)
-  return typeof args === 'string' ? args : { ...args, action }
+  const args = parseArguments(ACCESS_NOUNS[command], [name, ...positionals], flags)
+  return typeof args === 'string' ? args : { ...args, flags, action }
 }

@@ -1,42 +1,37 @@
 import type { GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
-import { GRPC_FLAGS, parseGrpcFlags } from './grpc-flags.ts'
-import type { CommandHelp } from '../local-command-help.ts'
-import {
-  FORMATS,
-  formatIn,
-  checkArguments,
-  unknownVerbMessage,
-  type Flags,
-  type Format,
-} from '../flags.ts'
+import { GRPC_FLAGS, parseGrpcFlags, type GrpcFlag } from './grpc-flags.ts'
+import type { Format, FlagValues } from '../flags.ts'
 import { hasInvalidUtf8 } from '../../settings/utf8-check.ts'
 import type { Env } from '../../settings/read.ts'
+import type { CommandUsage } from '../command-types.ts'
+import { OUTPUT_FLAG, defineCommand, parseArguments, valueFlag } from '../define-command.ts'
 
-export const BRIDGE_SUBCOMMANDS = ['status', 'check'] as const
+type BridgeFlag = GrpcFlag | 'username' | 'password'
 
-export const BRIDGE_FLAGS: Flags = {
-  username: undefined,
-  password: undefined,
-  ...GRPC_FLAGS,
-  output: FORMATS,
-}
-
-export const BRIDGE_HELP: CommandHelp = {
-  usage: 'bridge SUBCOMMAND ...',
+export const BRIDGE_USAGE: CommandUsage<'status' | 'check', BridgeFlag> = defineCommand({
+  name: 'bridge',
   summary: 'inspect bridges to running Nacos servers: status, check',
-  details: `  status        show each bridge's connection state, its imported and exported totals,
-                and the clients that still subscribe to the remote registry
-  check [URL]   test the connection to a Nacos server, without changing any data.
-                Without URL, test the bridges in this host's settings file
-                  --username NAME    Nacos user; set NACOS_PASSWORD or --password too
-                  --grpc-port PORT   gRPC port, if not the HTTP port plus 1000
-                  --grpc-tls on|off  whether gRPC uses TLS, if it differs from the URL
-
-  -o, --output table|json|yaml
-
-  To configure a bridge, add a section [bridge.NAME] with url = "http://HOST:8848".
+  subcommands: {
+    status: {
+      synopsis: '',
+      summary: "show each bridge's state and totals, and the remote registry's subscribers",
+    },
+    check: {
+      synopsis: '[URL]',
+      summary: 'test the connection to a Nacos server, without changing any data',
+      flags: {
+        username: valueFlag('NAME', 'Nacos user'),
+        password: valueFlag('PASSWORD', 'default: NACOS_PASSWORD'),
+        ...GRPC_FLAGS,
+      },
+    },
+  },
+  flags: OUTPUT_FLAG,
+  lenientVerbs: ['status'],
+  notes: `  Without URL, check tests the bridges in this host's settings file. To
+  configure a bridge, add a section [bridge.NAME] with url = "http://HOST:8848".
 `,
-}
+})
 
 /** The parsed arguments of `cairn bridge`. */
 export type BridgeArgs =
@@ -53,16 +48,14 @@ export type BridgeArgs =
 
 /** Parses the arguments of `cairn bridge`. Returns an error message if they are invalid. */
 export function parseBridgeCommand(
-  [name = '', ...positionals]: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  words: readonly string[],
+  flags: FlagValues<BridgeFlag>,
   env: Env,
 ): BridgeArgs | string {
-  const verb = BRIDGE_SUBCOMMANDS.find((candidate) => candidate === name)
-  if (verb === undefined) return unknownVerbMessage('bridge', name, BRIDGE_SUBCOMMANDS)
-  const synopsis = verb === 'status' ? '' : '[URL]'
-  const error = checkArguments(`bridge ${verb}`, synopsis, positionals, BRIDGE_FLAGS, flags)
-  if (error !== undefined) return error
-  if (verb === 'status') return { verb, output: formatIn(flags) }
+  const args = parseArguments(BRIDGE_USAGE, words, flags)
+  if (typeof args === 'string') return args
+  const { verb, positionals, output } = args
+  if (verb === 'status') return { verb, output }
   // The environment variable is offered because other users of the host can read command-line
   // flags.
   const password = flags.get('password') ?? env['NACOS_PASSWORD'] ?? ''
@@ -75,6 +68,6 @@ export function parseBridgeCommand(
     username: flags.get('username') ?? '',
     password,
     grpc,
-    output: formatIn(flags),
+    output,
   }
 }

@@ -5,11 +5,11 @@ import { callCairnApi } from '../../remote/api-client.ts'
 import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows } from '../format-output.ts'
-import type { NounArgs } from '../nouns.ts'
+import type { CommandArgs } from '../define-command.ts'
 
 /** Runs `cairn cache flush` and returns the exit code. */
 export async function flushCache(
-  { positionals: [name = '.'], output }: NounArgs,
+  { positionals: [name = '.'], output }: CommandArgs,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
   if (name.trim() === '') throw invalid('NAME is empty; omit it to flush all names')

@@ -1,8 +1,10 @@
-import { defineNoun, type Noun } from '../nouns.ts'
+import { defineCommand, OUTPUT_FLAG } from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
 
-export const CACHE_NOUN: Noun = defineNoun({
+export const CACHE_NOUN: CommandUsage = defineCommand({
   name: 'cache',
   summary: 'flush the cache of forwarded DNS answers',
+  flags: OUTPUT_FLAG,
   subcommands: {
     flush: {
       synopsis: '[NAME]',

@@ -1,23 +1,24 @@
-import {
-  formatIn,
-  FORMATS,
-  BOOLEAN_VALUES,
-  unknownVerbMessage,
-  checkFlagValues,
-  type Format,
-} from '../flags.ts'
+import type { Format, FlagValues } from '../flags.ts'
 import { parseIpAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
 import { parseMemberName } from '../../../core/cluster/ids.ts'
-import type { CommandUsage } from '../command-types.ts'
 import {
   formatMemberSetting,
   parseFloatingAddress,
   parseMemberSetting,
   type MemberSetting,
 } from '../../settings/sections/cluster.ts'
-import type { CommandHelp } from '../local-command-help.ts'
+import type { CommandHelp, CommandUsage } from '../command-types.ts'
+import {
+  OUTPUT_FLAG,
+  SCOPE_FLAGS,
+  type ScopeFlag,
+  defineCommand,
+  parseArguments,
+  switchFlag,
+  valueFlag,
+} from '../define-command.ts'
 
 const VERBS = [
   'init',
@@ -38,60 +39,103 @@ const VERBS = [
 
 const [TOKEN_LIFETIME_MS, TOKEN_LIFETIME_MAX_MS] = [3_600_000, 7 * 86_400_000]
 
-export const CLUSTER_USAGE: CommandUsage = {
-  usage: 'cluster SUBCOMMAND ...',
-  summary: 'create and manage a cluster: init, token, join, status and more',
-  verbs: VERBS,
-  flags: {
-    witness: undefined,
-    token: undefined,
-    'token-file': undefined,
-    address: undefined,
-    expires: undefined,
-    finish: BOOLEAN_VALUES,
-    discard: BOOLEAN_VALUES,
-    strict: BOOLEAN_VALUES,
-    wait: BOOLEAN_VALUES,
-    output: FORMATS,
-    namespace: undefined,
-    group: undefined,
-  },
-  details: `  init [NAME=ADDRESS]
-            make this server a cluster of one; it keeps its data and keeps serving
-  token NAME ...
-            print a join command for each new member
-              --expires DURATION     default 1h, at most 7d
-              --witness NAME         admit a host that runs only etcd, or renew its certificate
-  join ADDRESS --token TOKEN
-            make this host a member through the member at ADDRESS, and start it
-              --token-file FILE      read the token from FILE, or from standard input with -
-              --address ADDRESS      this host's address, if it has several
-              --discard              back up and replace this host's existing data
-  remove NAME
-            remove a member, dead or alive, or revoke its token
-  status    show the cluster's health, its problems and the state of each member
-              --strict               exit with 1 if degraded or failing
-              --wait                 first wait until the cluster has settled after a restart
-              -o table|json|yaml
-  sync MEMBER
-            copy the shared settings and zone files of that member to this host
-  float ADDRESS|off
-            let this member hold a floating address for DNS; restarts the server
-  keepalived DIRECTORY
-            run keepalived for that address, as cairn-keepalived.service does
-  owner SERVICE
-            show which member runs the heartbeat and health checks of a service
-              --namespace ID, --group NAME, -o table|json|yaml
-  share-ca  pass the CA key to all members, once after an upgrade from 0.3.0 or older
-  replace-ca [FILE]
-            trust a new CA too: the one in FILE, or one that is created as new-ca.pem
-              --finish               stop trusting the old CA
-  rescue    after permanent loss of quorum, show how recent this member's data is
-              --discard              form a new cluster from this member's data
+type ClusterFlag =
+  | ScopeFlag
+  | 'witness'
+  | 'token'
+  | 'token-file'
+  | 'address'
+  | 'expires'
+  | 'finish'
+  | 'discard'
+  | 'strict'
+  | 'wait'
 
-  To use member files instead of tokens, see cairn help member-files.
+export const CLUSTER_USAGE: CommandUsage<(typeof VERBS)[number], ClusterFlag> = defineCommand({
+  name: 'cluster',
+  summary: 'create and manage a cluster: init, token, join, status and more',
+  subcommands: {
+    init: {
+      synopsis: '[NAME=ADDRESS...]',
+      summary: 'make this server a cluster of one; it keeps its data and keeps serving',
+      flags: {
+        witness: valueFlag('NAME=ADDRESS', 'with member files: a host that runs only etcd'),
+      },
+    },
+    token: {
+      synopsis: '[NAME...]',
+      summary: 'print a join command for each new member',
+      flags: {
+        expires: valueFlag('DURATION', 'default 1h, at most 7d'),
+        witness: valueFlag('NAME', 'admit a host that runs only etcd, or renew its certificate'),
+      },
+    },
+    join: {
+      synopsis: 'ADDRESS|FILE',
+      summary: 'make this host a member through the member at ADDRESS, and start it',
+      flags: {
+        token: valueFlag('TOKEN', 'required with ADDRESS'),
+        'token-file': valueFlag('FILE', 'read the token from FILE, or from standard input with -'),
+        address: valueFlag('ADDRESS', "this host's address, if it has several"),
+        discard: switchFlag("back up and replace this host's existing data"),
+      },
+    },
+    remove: { synopsis: 'NAME', summary: 'remove a member, dead or alive, or revoke its token' },
+    status: {
+      synopsis: '',
+      summary: "show the cluster's health, its problems and the state of each member",
+      flags: {
+        strict: switchFlag('exit with 1 if degraded or failing'),
+        wait: switchFlag('first wait until the cluster has settled after a restart'),
+        ...OUTPUT_FLAG,
+      },
+    },
+    sync: {
+      synopsis: 'MEMBER',
+      summary: 'copy the shared settings and zone files of that member to this host',
+    },
+    float: {
+      synopsis: 'ADDRESS|off',
+      summary: 'let this member hold a floating address for DNS; restarts the server',
+    },
+    keepalived: {
+      synopsis: 'DIRECTORY',
+      summary: 'run keepalived for the floating address, as cairn-keepalived.service does',
+    },
+    owner: {
+      synopsis: 'SERVICE',
+      summary: 'show which member runs the heartbeat and health checks of a service',
+      flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
+    },
+    'share-ca': {
+      synopsis: '',
+      summary: 'pass the CA key to all members, once after an upgrade from 0.3.0 or older',
+    },
+    'replace-ca': {
+      synopsis: '[FILE]',
+      summary: 'trust a new CA too: the one in FILE, or one that is created as new-ca.pem',
+      flags: { finish: switchFlag('stop trusting the old CA') },
+    },
+    rescue: {
+      synopsis: '',
+      summary: "after permanent loss of quorum, show how recent this member's data is",
+      flags: { discard: switchFlag("form a new cluster from this member's data") },
+    },
+    add: {
+      synopsis: '[NAME=ADDRESS]',
+      summary: 'add a member with member files',
+      flags: { witness: valueFlag('NAME=ADDRESS', 'add a witness instead') },
+    },
+    renew: {
+      synopsis: '[NAME=ADDRESS...]',
+      summary: 'write member files with new certificates',
+      flags: { witness: valueFlag('NAME=ADDRESS', 'write only the file of that witness') },
+    },
+  },
+  lenientVerbs: VERBS,
+  notes: `  To use member files instead of tokens, see cairn help member-files.
 `,
-}
+})
 
 export const MEMBER_FILES_HELP: CommandHelp = {
   usage: 'cluster SUBCOMMAND ...',
@@ -176,13 +220,15 @@ export interface InitialMembers {
 
 /** Parses the arguments of `cairn cluster`. Returns an error message if they are invalid. */
 export function parseClusterCommand(
-  [name = '', ...positionals]: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  words: readonly string[],
+  flags: FlagValues<ClusterFlag>,
 ): ClusterArgs | string {
-  const verb = VERBS.find((candidate) => candidate === name)
-  if (verb === undefined) return unknownVerbMessage('cluster', name, VERBS)
-  const error = checkFlagValues(CLUSTER_USAGE.flags, flags)
-  if (error !== undefined) return error
+  if (words[0] === 'join' && words.length !== 2) {
+    return 'usage: cairn cluster join ADDRESS --token TOKEN, or cairn cluster join FILE'
+  }
+  const args = parseArguments(CLUSTER_USAGE, words, flags)
+  if (typeof args === 'string') return args
+  const { verb, positionals, output } = args
   if (verb === 'init' || verb === 'add' || verb === 'renew') {
     const members = parseMembers(positionals)
     if (typeof members === 'string') return members
@@ -193,39 +239,26 @@ export function parseClusterCommand(
     return verb === 'init' ? parseInit(members, witness) : parseAdd(members, witness)
   }
   if (verb === 'token') return parseTokenRequest(positionals, flags)
-  const [first, ...more] = positionals
   const discard = flags.get('discard') === 'true'
-  if (verb === 'status' || verb === 'rescue' || verb === 'share-ca') {
-    if (first !== undefined) return `usage: cairn cluster ${verb}`
-    if (verb === 'share-ca') return { verb }
-    if (verb === 'rescue') return { verb, discard }
+  if (verb === 'share-ca') return { verb }
+  if (verb === 'rescue') return { verb, discard }
+  if (verb === 'status') {
     const [strict, wait] = [flags.get('strict') === 'true', flags.get('wait') === 'true']
-    return { verb, output: formatIn(flags), strict, wait }
+    return { verb, output, strict, wait }
   }
-  const usage = `usage: cairn cluster ${verb} ${SYNOPSES[verb]}`
-  if (more.length > 0) return usage
   if (verb === 'replace-ca') {
-    const finish = flags.get('finish') === 'true'
-    return finish && first !== undefined ? usage : { verb, file: first, finish }
+    const [file, finish] = [positionals[0], flags.get('finish') === 'true']
+    if (finish && file !== undefined) return 'usage: cairn cluster replace-ca [FILE | --finish]'
+    return { verb, file, finish }
   }
-  if (first === undefined) return usage
+  const [first = ''] = positionals
   if (verb === 'join') return parseJoin(first, flags, discard)
   if (verb === 'float') return parseFloatCommand(first)
   if (verb === 'keepalived') return { verb, directory: first }
   if (verb === 'remove' || verb === 'sync') return { verb, name: first }
   const [namespace = '', group = ''] = [flags.get('namespace'), flags.get('group')]
-  return { verb, service: first, namespace, group, output: formatIn(flags) }
+  return { verb, service: first, namespace, group, output }
 }
-
-const SYNOPSES = {
-  join: 'ADDRESS --token TOKEN, or cairn cluster join FILE',
-  owner: 'SERVICE',
-  remove: 'NAME',
-  sync: 'MEMBER',
-  float: 'ADDRESS|off',
-  keepalived: 'DIRECTORY',
-  'replace-ca': '[FILE | --finish]',
-} as const
 
 function parseFloatCommand(text: string): ClusterArgs | string {
   const address = text === 'off' ? '' : parseFloatingAddress(text)
@@ -235,7 +268,7 @@ function parseFloatCommand(text: string): ClusterArgs | string {
 
 function parseTokenRequest(
   servers: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ClusterFlag>,
 ): ClusterArgs | string {
   const [witness, expires] = [flags.get('witness'), flags.get('expires')]
   const names = servers.concat(witness ?? [])
@@ -251,7 +284,7 @@ function parseTokenRequest(
 
 function parseJoin(
   target: string,
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ClusterFlag>,
   discard: boolean,
 ): ClusterArgs | string {
   const [token, tokenFile] = [flags.get('token'), flags.get('token-file')]

@@ -1,5 +1,5 @@
 import { parseIpAddress } from '../../../kernel/address.ts'
-import { checkArguments, unknownVerbMessage, type Flags } from '../flags.ts'
+import { unknownVerbMessage, type FlagValues, checkArgumentCount } from '../flags.ts'
 
 /** The positional arguments of each subcommand of `cairn config gray`. */
 const ARGUMENTS = {
@@ -12,7 +12,8 @@ const ARGUMENTS = {
 type Action = keyof typeof ARGUMENTS
 
 /** The flags that apply only to `cairn config gray`. */
-export const GRAY_FLAGS: readonly string[] = ['tag', 'ips', 'beta', 'force']
+export const GRAY_FLAGS = ['tag', 'ips', 'beta', 'force'] as const
+export type GrayFlag = (typeof GRAY_FLAGS)[number]
 
 /** Selects a tagged release, or the beta release if `tag` is undefined. */
 export interface GraySelector {
@@ -34,12 +35,11 @@ export interface GrayArgs {
 /** Parses the arguments of `cairn config gray`. Returns an error message if they are invalid. */
 export function parseGrayCommand(
   [action = '', ...positionals]: readonly string[],
-  allowed: Flags,
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<GrayFlag>,
 ): GrayArgs | string {
   if (!isAction(action)) return unknownVerbMessage('config gray', action, Object.keys(ARGUMENTS))
   const command = `config gray ${action}`
-  const error = checkArguments(command, ARGUMENTS[action], positionals, allowed, flags)
+  const error = checkArgumentCount(command, ARGUMENTS[action], positionals)
   if (error !== undefined) return error
   const selector = parseSelector(action, flags)
   if (typeof selector === 'string') return selector
@@ -51,7 +51,7 @@ export function parseGrayCommand(
 
 function parseSelector(
   action: Action,
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<GrayFlag>,
 ): GraySelector | string | undefined {
   const [tag, ips] = [flags.get('tag')?.trim(), flags.get('ips')]
   const isBeta = ips !== undefined || flags.get('beta') === 'true'

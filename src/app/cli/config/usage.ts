@@ -1,17 +1,19 @@
-import type { Format } from '../flags.ts'
+import { type Format, type FlagValues, flagsToObject } from '../flags.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import {
   choiceFlag,
-  defineNoun,
-  parseNoun,
+  defineCommand,
+  parseArguments,
   SCOPE_FLAGS,
   switchFlag,
   valueFlag,
   YES_FLAG,
-  type Noun,
-} from '../nouns.ts'
-import { GRAY_FLAGS, parseGrayCommand, type GrayArgs } from './gray-usage.ts'
+  OUTPUT_FLAG,
+  type ScopeFlag,
+} from '../define-command.ts'
+import { GRAY_FLAGS, parseGrayCommand, type GrayArgs, type GrayFlag } from './gray-usage.ts'
+import type { CommandUsage } from '../command-types.ts'
 
 const RELEASED_VERBS = [
   'get',
@@ -34,7 +36,16 @@ const ATTRIBUTES = {
   labels: valueFlag('TAG,...', "Nacos' config tags"),
 }
 
-export const CONFIG_USAGE: Noun<Verb> = defineNoun({
+const SYNC_FLAGS = ['to', 'run', 'check', 'once', 'timeout'] as const
+type ConfigFlag =
+  | ScopeFlag
+  | GrayFlag
+  | (typeof SYNC_FLAGS)[number]
+  | 'type'
+  | 'policy'
+  | 'from-backup'
+
+export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
   name: 'config',
   summary: 'configs of applications, with versions and gray releases',
   subcommands: {
@@ -83,6 +94,7 @@ export const CONFIG_USAGE: Noun<Verb> = defineNoun({
       summary:
         'publish a file to some clients only, show or stop that release, or publish it to all',
       flags: {
+        ...TYPE,
         tag: valueFlag('TAG', 'clients with the label Vipserver-Tag=TAG'),
         ips: valueFlag('ADDRESS,...', 'start: clients at these addresses (beta release)'),
         beta: switchFlag('the release that --ips started'),
@@ -90,7 +102,7 @@ export const CONFIG_USAGE: Noun<Verb> = defineNoun({
       },
     },
   },
-  commonFlags: SCOPE_FLAGS,
+  flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
   lenientVerbs: RELEASED_VERBS,
   notes: `  The FILE - is standard input. In PATTERN, * matches any text. For watch and
   import, --namespace takes only an ID.
@@ -134,10 +146,9 @@ export interface ConfigArgs {
 /** Parses the arguments of `cairn config`. Returns an error message if they are invalid. */
 export function parseConfigCommand(
   [name = '', ...positionals]: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ConfigFlag>,
 ): ConfigArgs | string {
-  const gray =
-    name === 'gray' ? parseGrayCommand(positionals, CONFIG_USAGE.flags, flags) : undefined
+  const gray = name === 'gray' ? parseGrayCommand(positionals, flags) : undefined
   if (typeof gray === 'string') return gray
   // Ignoring such a flag would publish to all clients what was meant for a few.
   const grayFlag = GRAY_FLAGS.find((flag) => gray === undefined && flags.has(flag))
@@ -147,7 +158,7 @@ export function parseConfigCommand(
   if (name === 'rollback' && positionals.length === 1) {
     return 'usage: cairn config rollback DATAID VERSION; see cairn config history DATAID'
   }
-  const args = parseNoun(CONFIG_USAGE, [name, ...positionals], flags)
+  const args = parseArguments(CONFIG_USAGE, [name, ...positionals], flags)
   if (typeof args === 'string') return args
   const attributes = [...flags].filter(([flag]) => flag in ATTRIBUTES)
   if (name === 'set' && positionals.length < 2 && (attributes.length === 0 || flags.has('type'))) {
@@ -174,10 +185,10 @@ export function parseConfigCommand(
 
 function parseSyncOptions(
   verb: Verb,
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ConfigFlag>,
 ): SyncOptions | string | undefined {
-  const { to: file, check, run: command, timeout, once } = Object.fromEntries(flags)
-  const flag = ['to', 'run', 'check', 'once', 'timeout'].find((name) => flags.has(name))
+  const { to: file, check, run: command, timeout, once } = flagsToObject(flags)
+  const flag = SYNC_FLAGS.find((name) => flags.has(name))
   if (flag === undefined) return undefined
   if (verb !== 'watch') {
     return '--to, --check, --run, --once and --timeout apply only to config watch'

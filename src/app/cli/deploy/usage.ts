@@ -1,43 +1,57 @@
-import { BOOLEAN_VALUES, checkFlagValues } from '../flags.ts'
 import { parseFloatingAddress } from '../../settings/sections/cluster.ts'
 import type { CommandUsage } from '../command-types.ts'
+import type { FlagValues } from '../flags.ts'
+import {
+  JSON_FLAG,
+  defineCommand,
+  parseArguments,
+  switchFlag,
+  valueFlag,
+} from '../define-command.ts'
 
-export const DEPLOY_USAGE: CommandUsage = {
-  usage: 'deploy HOST ...',
+type DeployFlag =
+  | 'dry-run'
+  | 'yes'
+  | 'rollback'
+  | 'cluster'
+  | 'replace-ca'
+  | 'floating-address'
+  | 'openssh'
+  | 'settings'
+  | 'node'
+
+export const DEPLOY_USAGE: CommandUsage<string, DeployFlag> = defineCommand({
+  name: 'deploy',
+  synopsis: 'HOST...',
   summary: 'install or update Cairn on other hosts over SSH',
   flags: {
-    'dry-run': BOOLEAN_VALUES,
-    yes: BOOLEAN_VALUES,
-    rollback: BOOLEAN_VALUES,
-    cluster: BOOLEAN_VALUES,
-    'replace-ca': BOOLEAN_VALUES,
-    'floating-address': undefined,
-    openssh: BOOLEAN_VALUES,
-    settings: undefined,
-    node: undefined,
-    output: ['table', 'json'],
+    'dry-run': switchFlag('show the plan without changing anything'),
+    yes: switchFlag('skip the confirmation; required without a terminal'),
+    cluster: switchFlag('make the hosts a cluster of three or five, or add the new ones to it'),
+    'floating-address': valueFlag(
+      'ADDRESS|off',
+      'give the cluster a floating address for DNS; name all its members',
+    ),
+    'replace-ca': switchFlag('replace the CA of the cluster; name all its members'),
+    settings: valueFlag('FILE', 'cairn.toml for new servers; existing servers keep their settings'),
+    rollback: switchFlag('restore the previously installed version'),
+    openssh: switchFlag(
+      'always use the ssh program, not only for ProxyCommand, a FIDO key or the like',
+    ),
+    node: valueFlag(
+      'FILE',
+      'Node.js binary for Linux hosts, if this host is a Mac or has another CPU',
+    ),
+    ...JSON_FLAG,
   },
-  details: `  cairn deploy admin@10.0.0.1
-  HOST is an SSH destination on which you are root or can use sudo. The host needs Linux
-  with systemd and glibc, but no internet access. It receives this Cairn version.
+  notes: `  HOST is an SSH destination, such as admin@10.0.0.1, on which you are root or
+  can use sudo. The host needs Linux with systemd and glibc, but no internet
+  access. It receives this Cairn version.
 
-  Hosts are updated one at a time. If a server does not become ready after its update, it
-  is rolled back and the remaining hosts are skipped.
-
-  --dry-run          show the plan without changing anything
-  --yes              skip the confirmation; required without a terminal
-  --cluster          make the hosts a cluster of three or five, or add the new ones to it
-  --floating-address ADDRESS|off
-                     give the cluster a floating address for DNS; name all its members
-  --replace-ca       replace the CA of the cluster; name all its members
-  --settings FILE    cairn.toml for new servers; existing servers keep their settings
-  --rollback         restore the previously installed version
-  --openssh          always connect with the ssh program. By default it is used only when
-                     needed, such as for ProxyCommand or a hardware security key (FIDO)
-  --node FILE        Node.js binary for Linux hosts, if this host is a Mac or has another CPU
-  -o, --output table|json
+  Hosts are updated one at a time. If a server does not become ready after its
+  update, it is rolled back and the remaining hosts are skipped.
 `,
-}
+})
 
 /** The parsed arguments of `cairn deploy`. */
 export interface DeployArgs {
@@ -60,14 +74,14 @@ const USAGE = 'usage: cairn deploy admin@10.0.0.1'
 /** Parses the arguments of `cairn deploy`. Returns an error message if they are invalid. */
 export function parseDeployCommand(
   hosts: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<DeployFlag>,
 ): DeployArgs | string {
-  const error = checkFlagValues(DEPLOY_USAGE.flags, flags)
-  if (error !== undefined) return error
   if (hosts.length === 0) return USAGE
+  const args = parseArguments(DEPLOY_USAGE, hosts, flags)
+  if (typeof args === 'string') return args
   const duplicate = hosts.find((host, index) => hosts.indexOf(host) !== index)
   if (duplicate !== undefined) return `${duplicate} is listed twice`
-  const isOn = (name: string): boolean => flags.get(name) === 'true'
+  const isOn = (name: DeployFlag): boolean => flags.get(name) === 'true'
   const isCluster = isOn('cluster')
   if (isCluster && (hosts.length < 3 || hosts.length % 2 === 0)) {
     return 'a cluster needs three or five servers: cairn deploy --cluster HOST HOST HOST'
@@ -96,6 +110,6 @@ export function parseDeployCommand(
     isOpenSsh: isOn('openssh'),
     settings: flags.get('settings'),
     node: flags.get('node'),
-    isJson: flags.get('output') === 'json',
+    isJson: args.output === 'json',
   }
 }

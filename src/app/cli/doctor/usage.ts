@@ -1,23 +1,31 @@
 import { splitHostAndPort, type HostAndPort } from '../../../kernel/address.ts'
 import type { Env } from '../../settings/read.ts'
+import type { Format, FlagValues } from '../flags.ts'
 import type { CommandUsage } from '../command-types.ts'
-import { checkArguments, formatIn, FORMATS, type Format } from '../flags.ts'
+import { OUTPUT_FLAG, defineCommand, parseArguments, valueFlag } from '../define-command.ts'
 
-export const DOCTOR_USAGE: CommandUsage = {
-  usage: 'doctor [NAME]',
+type DoctorFlag = 'dns-server' | 'outside' | 'username'
+
+export const DOCTOR_USAGE: CommandUsage<string, DoctorFlag> = defineCommand({
+  name: 'doctor',
+  synopsis: '[NAME]',
   summary: 'find out why a name does not resolve or a client cannot connect',
-  details: `  Checks the ports, credentials, certificate, clock and members, and then DNS:
-  directly, through each of this host's resolvers, and as programs look names up. NAME
-  is the name that your programs use, such as orders.nacos. Exits with code 1 if a check
-  fails. Without --server, it checks the local server, the servers in
-  /etc/cairn/register.env, or the members that the resolvers name.
-  --dns-server HOST[:PORT]   the server's DNS address, if a proxy or port mapping changes it
-  --outside NAME             an outside name that must resolve (default: example.com), or off
-  --username NAME            also log in as this Nacos user; set NACOS_PASSWORD too
-  -o table|json|yaml
+  flags: {
+    'dns-server': valueFlag(
+      'HOST[:PORT]',
+      "the server's DNS address, if a proxy or port mapping changes it",
+    ),
+    outside: valueFlag('NAME', 'an outside name that must resolve (default: example.com), or off'),
+    username: valueFlag('NAME', 'also log in as this Nacos user; set NACOS_PASSWORD too'),
+    ...OUTPUT_FLAG,
+  },
+  notes: `  Checks the ports, credentials, certificate, clock and members, and then DNS:
+  directly, through each of this host's resolvers, and as programs look names
+  up. NAME is the name that your programs use, such as orders.nacos. Exits with
+  code 1 if a check fails. Without --server, it checks the local server, the
+  servers in /etc/cairn/register.env, or the members that the resolvers name.
 `,
-  flags: { 'dns-server': undefined, outside: undefined, username: undefined, output: FORMATS },
-}
+})
 
 /** The parsed arguments of `cairn doctor`. */
 export interface DoctorArgs {
@@ -35,11 +43,11 @@ const DNS_NAME = /^(?=.{1,253}$)[\w-]{1,63}(?:\.[\w-]{1,63})*$/
 /** Parses the arguments of `cairn doctor`. Returns an error message if they are invalid. */
 export function parseDoctorCommand(
   positionals: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<DoctorFlag>,
   env: Env,
 ): DoctorArgs | string {
-  const error = checkArguments('doctor', '[NAME]', positionals, DOCTOR_USAGE.flags, flags)
-  if (error !== undefined) return error
+  const args = parseArguments(DOCTOR_USAGE, positionals, flags)
+  if (typeof args === 'string') return args
   const [name, outside] = [positionals[0], flags.get('outside')].map((text) => {
     return text?.toLowerCase().replace(/\.$/, '')
   })
@@ -53,5 +61,5 @@ export function parseDoctorCommand(
   const [username, password] = [flags.get('username'), env['NACOS_PASSWORD']]
   if (username !== undefined && !password) return '--username requires NACOS_PASSWORD'
   const login = username === undefined || !password ? undefined : { username, password }
-  return { name, dnsServer, outside, login, output: formatIn(flags) }
+  return { name, dnsServer, outside, login, output: args.output }
 }

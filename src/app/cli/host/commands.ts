@@ -12,10 +12,9 @@ import { describeCommandFailure } from '../exit-codes.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { fetchNamespaceLabels } from '../namespace/lookup.ts'
-import type { NounArgs } from '../nouns.ts'
 import { confirmOutages } from '../services/impact.ts'
 import { describeState, removeMetadata } from '../services/instance-state.ts'
-import type { HostVerb } from './usage.ts'
+import type { HostArgs } from './usage.ts'
 
 /** The label of the drains, and the metadata key of an instance that cannot keep that label. */
 const LABEL = 'host-drain'
@@ -27,12 +26,12 @@ const CONCURRENCY = 4
 type HostInstance = Unvalidated<HostInstanceJson>
 
 /** Runs `cairn host`, and returns the exit code. */
-export function runHost(args: NounArgs<HostVerb>, context: ClientCommandContext): Promise<number> {
+export function runHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
   return { list, show, drain: drainHost, undrain: undrainHost }[args.verb](args, context)
 }
 
 async function list(
-  { positionals: [search = ''], output }: NounArgs,
+  { positionals: [search = ''], output }: HostArgs,
   context: ClientCommandContext,
 ): Promise<number> {
   const { count, hosts } = asObject<HostListResponse>(
@@ -64,7 +63,7 @@ async function list(
   return 0
 }
 
-async function show(args: NounArgs, { url, write }: ClientCommandContext): Promise<number> {
+async function show(args: HostArgs, { url, write }: ClientCommandContext): Promise<number> {
   const instances = await fetchInstances(args, url)
   const labelOf = await fetchNamespaceLabels(url)
   const rows = instances.map((instance) => ({
@@ -85,7 +84,7 @@ async function show(args: NounArgs, { url, write }: ClientCommandContext): Promi
   return 0
 }
 
-async function drainHost(args: NounArgs, context: ClientCommandContext): Promise<number> {
+async function drainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
   const { url } = context
   const all = await fetchInstances(args, url)
   await confirmOutages(args, context, all.flatMap(namesAtRiskOf))
@@ -127,7 +126,7 @@ async function drainHost(args: NounArgs, context: ClientCommandContext): Promise
 
 /** Waits for the drains of a host. Throws if an instance has returned to DNS meanwhile. */
 async function waitForCaches(
-  args: NounArgs,
+  args: HostArgs,
   context: ClientCommandContext,
   clearInMs: number,
 ): Promise<void> {
@@ -140,7 +139,7 @@ async function waitForCaches(
   context.writeStderr('the host has expired from DNS caches\n')
 }
 
-async function undrainHost(args: NounArgs, context: ClientCommandContext): Promise<number> {
+async function undrainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
   const { url } = context
   const all = await fetchInstances(args, url)
   const report = new ChangeReport(args, context)
@@ -199,7 +198,7 @@ async function changeEach(
 }
 
 async function fetchInstances(
-  { positionals: [ip = ''] }: NounArgs,
+  { positionals: [ip = ''] }: HostArgs,
   url: string,
   mayBeEmpty = false,
 ): Promise<readonly HostInstance[]> {

@@ -1,10 +1,20 @@
-import { defineNoun, switchFlag, YES_FLAG, type Noun } from '../nouns.ts'
+import {
+  defineCommand,
+  switchFlag,
+  YES_FLAG,
+  type CommandArgs,
+  OUTPUT_FLAG,
+} from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
 
 export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
+type HostFlag = 'wait' | 'keep'
+export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
-export const HOST_NOUN: Noun<HostVerb> = defineNoun({
+export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
   name: 'host',
   summary: 'all instances on one machine, for maintenance',
+  flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '[TEXT]', summary: 'list the hosts whose address contains TEXT' },
     show: { synopsis: 'HOST', summary: 'list the instances on a host' },

@@ -1,39 +1,46 @@
 import type { GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
-import { GRPC_FLAGS, parseGrpcFlags } from '../bridge/grpc-flags.ts'
+import { GRPC_FLAGS, parseGrpcFlags, type GrpcFlag } from '../bridge/grpc-flags.ts'
 import { SQL_DUMP_ADVICE } from '../../../core/config/sql-dump.ts'
-import { BOOLEAN_VALUES, checkFlagValues } from '../flags.ts'
-import type { CommandUsage } from '../command-types.ts'
 import { hasInvalidUtf8 } from '../../settings/utf8-check.ts'
 import type { Env } from '../../settings/read.ts'
 import { toTenantId } from '../../remote/nacos-forms.ts'
 import { parseServerUrl } from '../../settings/urls.ts'
+import type { CommandUsage } from '../command-types.ts'
+import type { FlagValues } from '../flags.ts'
+import {
+  JSON_FLAG,
+  defineCommand,
+  parseArguments,
+  switchFlag,
+  valueFlag,
+} from '../define-command.ts'
 
-export const IMPORT_USAGE: CommandUsage = {
-  usage: 'import nacos',
+type ImportFlag = GrpcFlag | 'url' | 'zip' | 'username' | 'password' | 'namespace' | 'users'
+
+export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
+  name: 'import',
   summary: 'import data from Nacos into the running server',
-  verbs: ['nacos'],
-  flags: {
-    url: undefined,
-    zip: undefined,
-    username: undefined,
-    password: undefined,
-    namespace: undefined,
-    users: BOOLEAN_VALUES,
-    ...GRPC_FLAGS,
-    output: ['table', 'json'],
+  subcommands: {
+    nacos: {
+      synopsis: '',
+      summary: 'import namespaces, configs, services and persistent instances',
+    },
   },
-  details: `  --url URL            import namespaces, configs, services and persistent instances
-                       from this Nacos server; run it again to import later changes
-  --zip FILE           import a config archive that Nacos exported
-  --username NAME      Nacos user; set NACOS_PASSWORD or --password too
-  --users              also import users, passwords, roles and permissions; requires a
-                       Nacos administrator
-  --namespace A,B      import only these namespaces; with --zip, the target namespace
-  --grpc-port PORT     gRPC port, if not the HTTP port plus 1000; used for cipher- configs
-  --grpc-tls on|off    whether gRPC uses TLS, if it differs from --url
-  -o, --output table|json
+  flags: {
+    url: valueFlag('URL', 'the Nacos server; run it again to import later changes'),
+    zip: valueFlag('FILE', 'import a config archive that Nacos exported'),
+    username: valueFlag('NAME', 'Nacos user'),
+    password: valueFlag('PASSWORD', 'default: NACOS_PASSWORD'),
+    users: switchFlag(
+      'also import users, passwords, roles and permissions; requires a Nacos administrator',
+    ),
+    namespace: valueFlag('A,B', 'import only these namespaces; with --zip, the target namespace'),
+    ...GRPC_FLAGS,
+    ...JSON_FLAG,
+  },
+  notes: `  gRPC is used for cipher- configs.
 `,
-}
+})
 
 /** The parsed arguments of `cairn import nacos`. */
 export interface ImportArgs {
@@ -66,14 +73,14 @@ const USAGE = 'usage: cairn import nacos --url http://HOST:8848, or --zip FILE'
 /** Parses the arguments of `cairn import`. Returns an error message if they are invalid. */
 export function parseImportCommand(
   positionals: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ImportFlag>,
   env: Env,
 ): ImportArgs | string {
   const [url = '', file = ''] = [flags.get('url'), flags.get('zip')]
   if (positionals.join(' ') !== 'nacos' || (url === '') === (file === '')) return USAGE
-  const error = checkFlagValues(IMPORT_USAGE.flags, flags)
-  if (error !== undefined) return error
-  const isJson = flags.get('output') === 'json'
+  const args = parseArguments(IMPORT_USAGE, positionals, flags)
+  if (typeof args === 'string') return args
+  const isJson = args.output === 'json'
   const namespace = flags.get('namespace')
   if (/^(?:jdbc:|mysql:)|\.sql(?:\.gz)?$/i.test(url)) return `--url: ${SQL_DUMP_ADVICE}`
   if (url === '') {

@@ -19,14 +19,14 @@ import {
 } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
-import type { NounArgs } from '../nouns.ts'
 import { hasCode } from '../services/lookups.ts'
 import { resolveNamespace } from './lookup.ts'
-import type { NamespaceVerb } from './usage.ts'
+import type { NamespaceVerb, NamespaceArgs } from './usage.ts'
+import { flagsToObject } from '../flags.ts'
 
 const ROUTE = 'admin/core/namespace'
 
-type VerbHandler = (args: NounArgs, context: ClientCommandContext) => Promise<number>
+type VerbHandler = (args: NamespaceArgs, context: ClientCommandContext) => Promise<number>
 
 interface NamespaceInfo extends Readonly<Record<'id' | 'name' | 'description' | 'alias', string>> {
   readonly strict: boolean
@@ -37,10 +37,7 @@ interface NamespaceInfo extends Readonly<Record<'id' | 'name' | 'description' | 
 }
 
 /** Runs `cairn namespace`, and returns the exit code. */
-export function runNamespace(
-  args: NounArgs<NamespaceVerb>,
-  context: ClientCommandContext,
-): Promise<number> {
+export function runNamespace(args: NamespaceArgs, context: ClientCommandContext): Promise<number> {
   return HANDLERS[args.verb](args, context)
 }
 
@@ -61,7 +58,7 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
   async add(args, context) {
     const [id = ''] = args.positionals
     if (id === '') throw invalid('a namespace needs an ID')
-    const { name = id, description = '' } = Object.fromEntries(args.flags)
+    const { name = id, description = '' } = flagsToObject(args.flags)
     const existing = await findNamespace(context.url, await resolveNamespace(context.url, id))
     if (existing?.isDeclared) throw existsError('namespace', id)
     const form = { namespaceId: id, namespaceName: name, namespaceDesc: description }
@@ -112,18 +109,13 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
 
 async function update(
   before: NamespaceInfo,
-  { flags }: NounArgs,
+  { flags }: NamespaceArgs,
   { url }: ClientCommandContext,
   report: ChangeReport,
 ): Promise<number> {
   const namespaceId = before.id
   const from = { name: before.name, description: before.description }
-  const {
-    name = from.name,
-    description = from.description,
-    alias,
-    strict,
-  } = Object.fromEntries(flags)
+  const { name = from.name, description = from.description, alias, strict } = flagsToObject(flags)
   const changes = describeChanges(from, { name, description })
   if (changes.length > 0) {
     if (namespaceId === 'public')
@@ -161,7 +153,7 @@ async function putAlias(
 }
 
 async function requireNamespace(
-  { positionals: [name = ''] }: NounArgs,
+  { positionals: [name = ''] }: NamespaceArgs,
   url: string,
 ): Promise<NamespaceInfo> {
   const found = await findNamespace(url, await resolveNamespace(url, name))

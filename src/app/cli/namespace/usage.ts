@@ -1,16 +1,19 @@
-import { BOOLEAN_VALUES, checkArguments } from '../flags.ts'
+import { BOOLEAN_VALUES, type FlagValues, checkArgumentCount } from '../flags.ts'
 import {
   choiceFlag,
-  defineNoun,
-  parseNoun,
+  defineCommand,
+  parseArguments,
   switchFlag,
   valueFlag,
   YES_FLAG,
-  type Noun,
-  type NounArgs,
-} from '../nouns.ts'
+  type CommandArgs,
+  OUTPUT_FLAG,
+} from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
 
 export type NamespaceVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | 'alias'
+type NamespaceFlag = 'name' | 'description' | 'alias' | 'strict' | 'undo'
+export type NamespaceArgs = CommandArgs<NamespaceVerb, NamespaceFlag>
 
 const FIELDS = {
   name: valueFlag('NAME', 'the name that people see'),
@@ -19,9 +22,10 @@ const FIELDS = {
   strict: choiceFlag(BOOLEAN_VALUES, 'reject configs with syntax errors'),
 }
 
-export const NAMESPACE_NOUN: Noun<NamespaceVerb> = defineNoun({
+export const NAMESPACE_NOUN: CommandUsage<NamespaceVerb, NamespaceFlag> = defineCommand({
   name: 'namespace',
   summary: 'namespaces and their DNS aliases',
+  flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '', summary: 'list the namespaces' },
     show: { synopsis: 'NAMESPACE', summary: 'describe a namespace' },
@@ -44,10 +48,10 @@ export const NAMESPACE_NOUN: Noun<NamespaceVerb> = defineNoun({
 /** Parses the arguments of `cairn namespace`. Returns an error message if they are invalid. */
 export function parseNamespaceCommand(
   words: readonly string[],
-  flags: ReadonlyMap<string, string>,
-): NounArgs<NamespaceVerb> | string {
-  const args = parseNoun(NAMESPACE_NOUN, words, flags)
+  flags: FlagValues<NamespaceFlag>,
+): NamespaceArgs | string {
+  const args = parseArguments(NAMESPACE_NOUN, words, flags)
   if (typeof args === 'string' || args.verb !== 'alias') return args
   const synopsis = flags.get('undo') === 'true' ? 'NAMESPACE' : 'NAMESPACE LABEL'
-  return checkArguments('namespace alias', synopsis, args.positionals, {}, flags) ?? args
+  return checkArgumentCount('namespace alias', synopsis, args.positionals) ?? args
 }

@@ -1,24 +1,40 @@
 import type { CommandUsage } from '../command-types.ts'
-import { checkArguments, unknownVerbMessage } from '../flags.ts'
+import type { FlagValues } from '../flags.ts'
+import { defineCommand, parseArguments, valueFlag } from '../define-command.ts'
 
-const VERBS = ['job', 'rules'] as const
 const INSTALLED_RUNBOOK = 'file:///usr/share/doc/cairn/docs/operations/alerts.md'
 
-export const PROMETHEUS_USAGE: CommandUsage = {
-  usage: 'prometheus job|rules',
-  summary: 'print the Prometheus scrape job or the alert rules',
-  verbs: VERBS,
-  flags: { job: undefined, user: undefined, runbook: undefined },
-  details: `  job      print an entry for scrape_configs with all members and a new API key that
-           may read only metrics. Needs an administrator
-             --user NAME      owner of the key, created if missing; default: prometheus
-  rules    print the alert rules. Needs no server
-             --runbook URL    web address of your copy of docs/operations/alerts.md;
-                              default: the file in /usr/share/doc/cairn
+type PrometheusFlag = 'job' | 'user' | 'runbook'
 
-  --job NAME    name of the job; default: cairn. Give each cluster its own name
+export const PROMETHEUS_USAGE: CommandUsage<'job' | 'rules', PrometheusFlag> = defineCommand({
+  name: 'prometheus',
+  summary: 'print the Prometheus scrape job or the alert rules',
+  subcommands: {
+    job: {
+      synopsis: '',
+      summary: 'print an entry for scrape_configs with all members and a new API key',
+      flags: {
+        user: valueFlag('NAME', 'owner of the key, created if missing; default: prometheus'),
+      },
+    },
+    rules: {
+      synopsis: '',
+      summary: 'print the alert rules',
+      flags: {
+        runbook: valueFlag(
+          'URL',
+          'your copy of docs/operations/alerts.md; default: the file in /usr/share/doc/cairn',
+        ),
+      },
+    },
+  },
+  flags: {
+    job: valueFlag('NAME', 'name of the job; default: cairn. Give each cluster its own name'),
+  },
+  notes: `  job needs an administrator, and its key may read only metrics. rules needs no
+  server.
 `,
-}
+})
 
 /** The parsed arguments of `cairn prometheus`. */
 export type PrometheusArgs =
@@ -27,15 +43,12 @@ export type PrometheusArgs =
 
 /** Parses the arguments of `cairn prometheus`. Returns an error message if they are invalid. */
 export function parsePrometheusCommand(
-  [name = '', ...positionals]: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  words: readonly string[],
+  flags: FlagValues<PrometheusFlag>,
 ): PrometheusArgs | string {
-  const verb = VERBS.find((candidate) => candidate === name)
-  if (verb === undefined) return unknownVerbMessage('prometheus', name, VERBS)
-  const error = checkArguments(`prometheus ${verb}`, '', positionals, PROMETHEUS_USAGE.flags, flags)
-  if (error !== undefined) return error
-  const foreign = verb === 'job' ? 'runbook' : 'user'
-  if (flags.has(foreign)) return `prometheus ${verb} has no flag --${foreign}`
+  const args = parseArguments(PROMETHEUS_USAGE, words, flags)
+  if (typeof args === 'string') return args
+  const { verb } = args
   const job = flags.get('job') ?? 'cairn'
   // The name is inserted into PromQL and YAML without escaping.
   if (!/^\w[\w./-]*$/.test(job)) return '--job may contain only letters, digits and _ . / -'

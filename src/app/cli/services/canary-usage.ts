@@ -1,7 +1,16 @@
 import type { CanaryDecision } from '../../../core/routing/canary.ts'
-import { defineNoun, parseNoun, SCOPE_FLAGS, type Noun, type NounArgs } from '../nouns.ts'
+import {
+  defineCommand,
+  parseArguments,
+  SCOPE_FLAGS,
+  type CommandArgs,
+  OUTPUT_FLAG,
+  type ScopeFlag,
+} from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
+import type { FlagValues } from '../flags.ts'
 
-export const CANARY_USAGE: Noun<CanaryDecision['action']> = defineNoun({
+export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag> = defineCommand({
   name: 'canary',
   summary: 'end a canary: promote, rollback, finish',
   subcommands: {
@@ -9,7 +18,7 @@ export const CANARY_USAGE: Noun<CanaryDecision['action']> = defineNoun({
     rollback: { synopsis: 'SERVICE [SELECTOR]', summary: 'send no lookups to the canary' },
     finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
   },
-  commonFlags: SCOPE_FLAGS,
+  flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
   notes: `  To start a canary: cairn service set SERVICE split=version=v2:5
   SERVICE is a service name or a DNS name. SELECTOR, such as version=v2, is
   required if the split has several parts. cairn apply does not undo these
@@ -17,16 +26,16 @@ export const CANARY_USAGE: Noun<CanaryDecision['action']> = defineNoun({
 `,
 })
 
-export interface CanaryArgs extends CanaryDecision, NounArgs {
+export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag> {
   readonly name: string
 }
 
 /** Parses the arguments of `cairn canary`. Returns an error message if they are invalid. */
 export function parseCanaryCommand(
   words: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ScopeFlag>,
 ): CanaryArgs | string {
-  const args = parseNoun(CANARY_USAGE, words, flags)
+  const args = parseArguments(CANARY_USAGE, words, flags)
   if (typeof args === 'string') return args
   const [name = '', selector = ''] = args.positionals
   return { ...args, action: args.verb, name, selector }

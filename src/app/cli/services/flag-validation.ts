@@ -4,6 +4,7 @@ import { invalid, errorMessage, type CairnError } from '../../../kernel/errors.t
 import { validateCheckSpec } from './check-spec.ts'
 import { parseTime } from '../../../kernel/time.ts'
 import { NAME_STATUSES } from '../../../core/routing/status-reasons.ts'
+import type { FlagValues } from '../flags.ts'
 
 const WEIGHT_MAX = 10_000
 
@@ -37,7 +38,7 @@ const VALIDATORS: Readonly<Record<string, (text: string) => unknown>> = {
  * Returns an error message for the first service flag with an invalid value, or undefined if all
  * are valid.
  */
-export function validateServiceFlags(flags: ReadonlyMap<string, string>): string | undefined {
+export function validateServiceFlags(flags: FlagValues<never>): string | undefined {
   for (const [flag, text] of flags) {
     try {
       VALIDATORS[flag]?.(text)

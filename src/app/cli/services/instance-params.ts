@@ -1,8 +1,8 @@
 import type { Form } from '../../remote/api-client.ts'
-import type { ServiceArgs } from './usage.ts'
+import type { ServiceArgs, ScopedName } from './usage.ts'
 
 /** Returns the API parameters that identify the service named on the command line. */
-export function serviceParams({ name, flags }: Pick<ServiceArgs, 'name' | 'flags'>): Form {
+export function serviceParams({ name, flags }: ScopedName): Form {
   return {
     serviceName: name,
     namespaceId: flags.get('namespace') ?? '',

@@ -14,7 +14,7 @@ import { fetchVisibleNamespaces, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { describeScope, resolveService } from './resolve-service.ts'
-import type { ServiceArgs } from './usage.ts'
+import type { ServiceArgs, ScopedName } from './usage.ts'
 import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
 import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace/lookup.ts'
 import { findTerminal } from '../terminal.ts'
@@ -157,7 +157,7 @@ function withoutColumns(row: ServiceRow, columns: readonly string[]): OutputRow 
 
 /** Returns the row of the service that has the DNS name in `args.name`, if there is one. */
 export async function fetchByDnsName(
-  args: ServiceFilter,
+  args: ScopedName,
   context: ClientCommandContext,
   owner?: string,
 ): Promise<readonly ServiceRow[]> {
@@ -176,14 +176,12 @@ function noMatchError(args: ServiceArgs): CairnError {
   )
 }
 
-type ServiceFilter = Pick<ServiceArgs, 'name' | 'flags'>
-
 /**
  * Fetches the matching services of the requested namespace, or of all namespaces. If `owner` is not
  * empty, fetches only the services that this owner has applied.
  */
 export async function fetchServices(
-  args: ServiceFilter,
+  args: ScopedName,
   url: string,
   owner: string = '',
 ): Promise<readonly ServiceRow[]> {
@@ -236,7 +234,7 @@ async function fetchVanishedNamespaces(url: string): Promise<readonly string[]> 
 
 async function fetchInNamespace(
   namespaceId: string,
-  { name, flags }: ServiceFilter,
+  { name, flags }: ScopedName,
   url: string,
   owner: string,
 ): Promise<readonly ServiceRow[]> {
@@ -260,7 +258,7 @@ async function fetchInNamespace(
 /** Returns the rows that match the pattern and `--group`, sorted by group and name. */
 export function selectServices<Row extends Pick<ServiceRow, 'group' | 'service'>>(
   rows: readonly Row[],
-  { name, flags }: ServiceFilter,
+  { name, flags }: ScopedName,
 ): readonly Row[] {
   const group = (flags.get('group') ?? '').toLowerCase()
   return rows

@@ -1,18 +1,19 @@
 import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { NAME_STATUSES } from '../../../core/routing/status-reasons.ts'
-import { BOOLEAN_VALUES } from '../flags.ts'
+import { BOOLEAN_VALUES, type FlagValues } from '../flags.ts'
 import {
   choiceFlag,
-  defineNoun,
+  defineCommand,
   formatTerm,
-  parseNoun,
+  parseArguments,
   SCOPE_FLAGS,
   switchFlag,
   valueFlag,
   YES_FLAG,
-  type Noun,
-} from '../nouns.ts'
-import { CHECK_HELP, parseServiceArguments, type ServiceArgs } from './usage.ts'
+  OUTPUT_FLAG,
+} from '../define-command.ts'
+import { CHECK_HELP, parseServiceArguments, type ServiceArgs, type ServiceFlag } from './usage.ts'
+import type { CommandUsage } from '../command-types.ts'
 
 type CommonVerb = 'list' | 'add' | 'set' | 'delete'
 export type ServiceNounVerb = CommonVerb | 'show'
@@ -22,7 +23,7 @@ const POLICY_HELP = Object.entries(POLICY_KEYS)
   .map(([name, { example, description }]) => formatTerm(`  ${name}=${example}`, description))
   .join('')
 
-export const SERVICE_NOUN: Noun<ServiceNounVerb> = defineNoun({
+export const SERVICE_NOUN: CommandUsage<ServiceNounVerb> = defineCommand({
   name: 'service',
   summary: 'services with their TTL, routing and health check',
   subcommands: {
@@ -50,7 +51,7 @@ export const SERVICE_NOUN: Noun<ServiceNounVerb> = defineNoun({
       flags: YES_FLAG,
     },
   },
-  commonFlags: SCOPE_FLAGS,
+  flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
   notes: `  SERVICE is a service name or a DNS name. PATTERN matches any part of a name,
   and * matches any text.
 
@@ -70,9 +71,9 @@ const VALUES = {
   standby: choiceFlag(BOOLEAN_VALUES, 'in DNS only while no other instance is healthy'),
   metadata: valueFlag('KEY=VALUE,...', ''),
 }
-const EDITS = ['weight', 'enabled', 'standby', 'metadata']
+const EDITS = ['weight', 'enabled', 'standby', 'metadata'] as const
 
-export const INSTANCE_NOUN: Noun<InstanceVerb> = defineNoun({
+export const INSTANCE_NOUN: CommandUsage<InstanceVerb> = defineCommand({
   name: 'instance',
   summary: 'the addresses of a service, with weights and drains',
   subcommands: {
@@ -124,7 +125,11 @@ export const INSTANCE_NOUN: Noun<InstanceVerb> = defineNoun({
       flags: { owner: valueFlag('LABEL', 'end only a drain that has this label') },
     },
   },
-  commonFlags: { cluster: valueFlag('NAME', 'the Nacos cluster of the instance'), ...SCOPE_FLAGS },
+  flags: {
+    cluster: valueFlag('NAME', 'the Nacos cluster of the instance'),
+    ...SCOPE_FLAGS,
+    ...OUTPUT_FLAG,
+  },
   notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
   the route to the server.
 
@@ -133,14 +138,14 @@ ${CHECK_HELP}`,
 
 /** Parses the arguments of `cairn service` or `cairn instance`, or returns an error message. */
 export function parseServiceNoun<Verb extends string>(
-  noun: Noun<Verb>,
+  noun: CommandUsage<Verb>,
   words: readonly string[],
-  flags: ReadonlyMap<string, string>,
+  flags: FlagValues<ServiceFlag>,
 ): ServiceArgs<Verb> | string {
-  const args = parseNoun(noun, words, flags)
+  const args = parseArguments(noun, words, flags)
   if (typeof args === 'string') return args
   if (flags.get('reset') === 'true' && EDITS.some((flag) => flags.has(flag))) {
     return '--reset cannot be combined with new values'
   }
-  return parseServiceArguments(args, noun.name === 'service')
+  return parseServiceArguments({ ...args, flags }, noun.name === 'service')
 }

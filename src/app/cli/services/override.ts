@@ -20,6 +20,7 @@ import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
 import { ownerOf, removeMetadata, valuesOf, type RawInstance } from './instance-state.ts'
 import { findInstances, requireInstances } from './resolve-service.ts'
+import { flagsToObject } from '../flags.ts'
 
 type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
 
@@ -79,7 +80,7 @@ export async function runOverride(
 }
 
 function editOf(flags: ServiceArgs['flags']): Edit {
-  const { weight, enabled, metadata, standby, reset, undo } = Object.fromEntries(flags)
+  const { weight, enabled, metadata, standby, reset, undo } = flagsToObject(flags)
   if ((reset ?? undo) === 'true') return { reset: true }
   const pairs = { ...parseMetadataFlag(metadata ?? ''), ...(standby && { [STANDBY_KEY]: standby }) }
   return {
@@ -144,7 +145,8 @@ function describeResult(
   // All fields set by one command expire at the same time.
   const until = Object.entries(asObject(ends)).find(
     ([field]) =>
-      flags.has(field.split('.')[0] ?? '') || (flags.has('standby') && field.endsWith(STANDBY_KEY)),
+      (field.split('.')[0] ?? '') in flagsToObject(flags) ||
+      (flags.has('standby') && field.endsWith(STANDBY_KEY)),
   )?.[1]
   const end = scope === 'address' ? '' : ', or until the instance is removed'
   if (typeof until === 'string') return `${instance} is overridden until ${until}${end}`

@@ -111,7 +111,7 @@ function describeMissingPrimary({
 
 /** Returns the command that names a primary of the same service. */
 function commandFor({ name, flags }: ServiceArgs): string {
-  const scope = ['namespace', 'group'].flatMap((flag) => {
+  const scope = (['namespace', 'group'] as const).flatMap((flag) => {
     return flags.get(flag) ? [`--${flag}`, flags.get(flag)] : []
   })
   return ['cairn primary', name, 'ADDRESS:PORT', ...scope].join(' ')

@@ -44,6 +44,7 @@ import { describeChanges, existsError, warn } from '../changes.ts'
 import { rejectMissingNamespace } from '../namespace/lookup.ts'
 import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
 import { instancesAt, ownerOf, valuesOf, type RawInstance } from './instance-state.ts'
+import { flagsToObject } from '../flags.ts'
 
 const RESPONSE_MS = 5_000
 const LOOKUP_MS = 1_000
@@ -76,7 +77,7 @@ export async function runRegister(
   context: ClientCommandContext,
 ): Promise<number> {
   const { name, address, flags } = args
-  const { weight = '1', metadata = '', check, standby } = Object.fromEntries(flags)
+  const { weight = '1', metadata = '', check, standby } = flagsToObject(flags)
   const pairs = {
     ...parseMetadataFlag(metadata),
     ...(standby === 'true' && { [STANDBY_KEY]: standby }),

@@ -9,7 +9,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
 import { hasCode, mayReadService, requestExplanation } from './lookups.ts'
 import { decodeServiceName } from './removed-service.ts'
-import type { ServiceArgs } from './usage.ts'
+import type { ServiceArgs, ScopedName } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import { notFoundError } from '../changes.ts'
@@ -19,8 +19,7 @@ import { instancesAt, type RawInstance } from './instance-state.ts'
 
 const LOOKUP_MS = 2_000
 
-type ServiceName = Pick<ServiceArgs, 'name' | 'flags'> &
-  Partial<Pick<ServiceArgs, 'verb' | 'policy' | 'address'>>
+type ServiceName = ScopedName & Partial<Pick<ServiceArgs, 'verb' | 'policy' | 'address'>>
 
 /**
  * Replaces a DNS name in the arguments with the name, group and namespace of its service. A DNS
@@ -137,7 +136,7 @@ export async function requireService(
 }
 
 export function describeScope({ flags }: ServiceName): string {
-  const places = ['group', 'namespace'].filter((flag) => flags.has(flag))
+  const places = (['group', 'namespace'] as const).filter((flag) => flags.has(flag))
   return places.map((flag) => ` in ${flag} ${flags.get(flag)}`).join('')
 }
 

@@ -1,35 +1,37 @@
 import type { Env } from '../../settings/read.ts'
 import type { CommandUsage } from '../command-types.ts'
-import { unknownVerbMessage } from '../flags.ts'
+import type { FlagValues } from '../flags.ts'
+import { defineCommand, parseArguments } from '../define-command.ts'
 
-const VERBS = ['start', 'retry', 'reload', 'stop'] as const
+type Verb = 'start' | 'retry' | 'reload' | 'stop'
 
 /** The file from which `cairn-register@.service` reads its environment. */
 export const ENVIRONMENT_FILE = '/etc/cairn/register.env'
 
-export const UNIT_USAGE: CommandUsage = {
-  usage: 'unit SUBCOMMAND UNIT FILE',
+export const UNIT_USAGE: CommandUsage<Verb> = defineCommand({
+  name: 'unit',
   summary: 'register a systemd service; run by cairn-register@.service',
-  details: `  To keep nginx.service in DNS, write the service file /etc/cairn/services/nginx.toml,
+  subcommands: {
+    start: { synopsis: 'UNIT FILE', summary: "apply FILE and end this unit's drains" },
+    retry: { synopsis: 'UNIT FILE', summary: 'like start, but keep trying in the foreground' },
+    reload: { synopsis: 'UNIT FILE', summary: 'like start, but try only once' },
+    stop: {
+      synopsis: 'UNIT FILE',
+      summary: 'drain the instances if others can take over, and wait at most 30 s for DNS caches',
+    },
+  },
+  notes: `  To keep nginx.service in DNS, write /etc/cairn/services/nginx.toml,
   set CAIRN_SERVER and CAIRN_KEY in ${ENVIRONMENT_FILE}, and run:
 
       systemctl enable --now cairn-register@nginx
 
-  start     apply FILE and end this unit's drains; if the server is unreachable or the
-            application is not yet listening, run retry in the background
-  retry     like start, but keep trying in the foreground
-  reload    like start, but try only once
-  stop      drain the instances if others can take over, and wait at most 30 s for DNS
-            caches to expire
-
-  For the guide, see docs/services/ordinary-programs.md.
+  If the server is unreachable or the application is not yet listening, start
+  runs retry in the background. See docs/services/ordinary-programs.md.
 `,
-  verbs: VERBS,
-  flags: {},
-}
+})
 
 export interface UnitArgs {
-  readonly verb: (typeof VERBS)[number]
+  readonly verb: Verb
   /** The name of the application's unit, without `.service`. */
   readonly unit: string
   readonly file: string
@@ -39,12 +41,14 @@ export interface UnitArgs {
 
 /** Parses the arguments of `cairn unit`. Returns an error message if they are invalid. */
 export function parseUnitCommand(
-  [name = '', unit = '', file = '', ...rest]: readonly string[],
-  _flags: ReadonlyMap<string, string>,
+  words: readonly string[],
+  flags: FlagValues<never>,
   env: Env,
 ): UnitArgs | string {
-  const verb = VERBS.find((candidate) => candidate === name)
-  if (verb === undefined) return unknownVerbMessage('unit', name, VERBS)
-  if (unit === '' || file === '' || rest.length > 0) return `usage: cairn unit ${verb} UNIT FILE`
+  const args = parseArguments(UNIT_USAGE, words, flags)
+  if (typeof args === 'string') return args
+  const { verb } = args
+  const [unit = '', file = ''] = args.positionals
+  if (unit === '' || file === '') return `usage: cairn unit ${verb} UNIT FILE`
   return { verb, unit, file, env }
 }

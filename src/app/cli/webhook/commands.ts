@@ -10,7 +10,7 @@ import type { Format } from '../flags.ts'
 import type { CommandContext } from '../command-types.ts'
 import { createWebhookClient, loadWebhook } from '../../server/webhooks.ts'
 import type { NotifySettings } from '../../settings/sections/notify.ts'
-import type { NounArgs } from '../nouns.ts'
+import type { CommandArgs } from '../define-command.ts'
 import { notFoundError } from '../changes.ts'
 import { hasCode } from '../services/lookups.ts'
 
@@ -23,7 +23,7 @@ interface TestArgs {
 
 /** Runs `cairn webhook` and returns the exit code. */
 export function runWebhook(
-  { verb, positionals: [webhook = ''], output }: NounArgs,
+  { verb, positionals: [webhook = ''], output }: CommandArgs,
   context: CommandContext,
   isFormer: boolean,
 ): Promise<number> {

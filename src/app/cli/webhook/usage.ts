@@ -1,8 +1,10 @@
-import { defineNoun, type Noun } from '../nouns.ts'
+import { defineCommand, OUTPUT_FLAG } from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
 
-export const WEBHOOK_NOUN: Noun = defineNoun({
+export const WEBHOOK_NOUN: CommandUsage = defineCommand({
   name: 'webhook',
   summary: 'notifications of outages and changes',
+  flags: OUTPUT_FLAG,
   subcommands: {
     list: {
       synopsis: '',

@@ -55,7 +55,7 @@ function membersOf(args: readonly string[], witness?: string): InitialMembers {
 }
 
 test.each<[string, Readonly<Record<string, string>>, string]>([
-  ['', {}, 'cluster needs a subcommand: init, token, join, status, owner, add, remove, renew'],
+  ['', {}, 'cluster needs a subcommand: init, token, join'],
   ['jion x', {}, 'did you mean join?'],
   ['token', {}, 'usage: cairn cluster token NAME'],
   ['token B', {}, 'invalid name B'],

@@ -12,7 +12,7 @@ test.each([
   ['10.0.0.1', '10.0.0.10', false],
 ])('--ips %s selects the client %s: %s', (ips, client, isSelected) => {
   const flags = new Map([['ips', ips]])
-  const gray = parseGrayCommand(['start', 'a', 'file'], { ips: undefined }, flags)
+  const gray = parseGrayCommand(['start', 'a', 'file'], flags)
   const addresses = typeof gray === 'string' ? [] : (gray.selector?.addresses ?? [])
   expect(addresses).toHaveLength(1)
   expect(isBetaClient(addresses, client)).toBe(isSelected)

@@ -1,0 +1,65 @@
+/** The commands that `readCommand` turns into an action of their own, instead of a job. */
+import { defineCommand, OUTPUT_FLAG, switchFlag, valueFlag } from './define-command.ts'
+import type { CommandUsage } from './command-types.ts'
+
+const SERVER_USAGE = defineCommand({
+  name: 'server',
+  summary: 'start the server (default command)',
+  flags: {
+    'check-config': switchFlag('validate the settings and zone files; exit 78 on errors'),
+    'print-config': switchFlag('same as cairn settings'),
+  },
+  notes: `  --SECTION.KEY VALUE overrides a setting; see cairn help settings.
+`,
+})
+
+const SETTINGS_USAGE = defineCommand({
+  name: 'settings',
+  summary: 'show every setting with its value and source',
+  flags: OUTPUT_FLAG,
+  notes: `  Each setting can be set in three ways, from lowest to highest precedence:
+    dns.fail_open = false          in the settings file
+    CAIRN_DNS_FAIL_OPEN=false      in the environment
+    --dns.fail-open=false          on the command line
+`,
+})
+
+export const BACKUP_USAGE: CommandUsage<string, 'with-settings'> = defineCommand({
+  name: 'backup',
+  synopsis: 'FILE',
+  summary: 'back up the data of a running or stopped server',
+  flags: {
+    'with-settings': switchFlag('include the directory of the settings file, normally /etc/cairn'),
+  },
+  notes: `  If the server is stopped, the data directory (server.data_dir) is read
+  directly. It may be read-only. Ephemeral instances and service history are
+  never included.
+`,
+})
+
+export const RESTORE_USAGE: CommandUsage<string, 'with-settings' | 'settings-to'> = defineCommand({
+  name: 'restore',
+  synopsis: 'FILE',
+  summary: 'replace all data with a backup',
+  flags: {
+    'with-settings': switchFlag(
+      'also restore the zones, the shared settings and the backup schedule',
+    ),
+    'settings-to': valueFlag(
+      'DIR',
+      "extract the backup's settings to a new directory, and restore no data",
+    ),
+    yes: switchFlag('do not ask before replacing the data of a cluster'),
+  },
+  notes: `  Stop a standalone server first. In a cluster, keep all members running. The
+  current data is backed up to the data directory before it is replaced. To get
+  back single services or configs, see --from-backup in cairn help export.
+`,
+})
+
+export const LOCAL_COMMANDS: readonly CommandUsage[] = [
+  SERVER_USAGE,
+  SETTINGS_USAGE,
+  BACKUP_USAGE,
+  RESTORE_USAGE,
+]

@@ -157,7 +157,7 @@ export interface ForwardingResponse {
   readonly routes: readonly ForwardRouteJson[]
   readonly servers: readonly UpstreamJson[]
   readonly cache: { readonly hits: number; readonly misses: number; readonly entries: number }
-  /** The path in `dns.resolv_conf`, if neither that file nor `dns.forward` names a server. */
+  /** The path in `dns.resolv_conf`, if Cairn lacks default servers or uses outdated ones. */
   readonly emptyResolvConf?: string | undefined
 }
 

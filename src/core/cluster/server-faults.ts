@@ -59,6 +59,9 @@ export function findCrashFaults(crashes: readonly number[], now: number): readon
   return length < CRASHES_MIN ? [] : [serverFault('crash_loop', '', String(length))]
 }
 
+/** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
+export const NO_SERVER_IN_FILE = 'the file names no server'
+
 /** Returns a fault for each upstream server that is down. It is grave if a route has no other. */
 export function findUpstreamFaults({
   routes,
@@ -78,7 +81,8 @@ export function findUpstreamFaults({
     return serverFault(isGrave ? 'forwarding_down' : 'upstream_down', server, detail)
   })
   if (emptyResolvConf === undefined) return faults
-  return [...faults, serverFault('forwarding_down', emptyResolvConf, 'the file names no server')]
+  const code = routes.some(({ suffix }) => suffix === '.') ? 'upstream_down' : 'forwarding_down'
+  return [...faults, serverFault(code, emptyResolvConf, NO_SERVER_IN_FILE)]
 }
 
 /** Parses another member's faults, and skips the codes of later releases. */

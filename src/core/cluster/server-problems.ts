@@ -1,7 +1,7 @@
 import type { ServerFacts } from './facts.ts'
 import type { ServerProblemCode } from './problem-codes.ts'
 import { listNames, type Problem } from './problems.ts'
-import { CRASH_WINDOW_MS, type ServerFault } from './server-faults.ts'
+import { CRASH_WINDOW_MS, NO_SERVER_IN_FILE, type ServerFault } from './server-faults.ts'
 
 /** Words a fault. `on` lists the servers that have the fault. */
 type Describe = (
@@ -65,14 +65,14 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
   }),
   forwarding_down: ({ on, subject, detail }) => ({
     severity: 'error',
-    message: `${describeUpstream(on, subject, detail)}; no other is left.`,
-    advice: `Repair that server, or change the setting that names it and reload. On ${on}`,
+    message: `${describeUpstream(on, subject, detail)}; no other server can take over.`,
+    advice: `Repair it, or change the setting that names it and reload. On ${on}`,
     command: 'cairn settings | grep -E "forward|resolv"',
   }),
   upstream_down: ({ on, subject, detail }) => ({
     severity: 'warning',
     message: `${describeUpstream(on, subject, detail)}.`,
-    advice: `Repair that server, or change the setting that names it and reload. On ${on}`,
+    advice: `Repair it, or change the setting that names it and reload. On ${on}`,
     command: 'cairn settings | grep -E "forward|resolv"',
   }),
   zone_broken: ({ on, subject }) => ({
@@ -145,6 +145,8 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
 
 /** Members of 0.5.0 send no cause, because they report only silence. */
 function describeUpstream(on: string, server: string, cause: string): string {
+  if (cause === NO_SERVER_IN_FILE)
+    return `The file ${server} on ${on} is unreadable or names no upstream DNS server`
   return `The upstream DNS server ${server} fails on ${on} (${cause || 'no response'})`
 }
 

@@ -38,5 +38,11 @@ test('a reload enables forwarding beside an unroutable server, and a flush drops
   const flush = await runCairn(['cache', 'flush', 'Example', '-o', 'json', '--server', server.url])
   expect(JSON.parse(flush.stdout)).toMatchObject([{ result: 'flushed', dropped: 1 }])
   expect(await dns.addresses('www.example')).toEqual(['192.0.2.8'])
+  expect(await runCairn(['cache', 'flush', '', '--server', server.url])).toMatchObject({
+    stderr: expect.stringContaining('NAME is empty'),
+  })
+  expect(server.log.filter(({ event }) => event === 'dns_upstream_down')).toMatchObject([
+    { upstream: UNROUTABLE, failure: 'unreachable' },
+  ])
   expect(server.log.filter(({ level }) => level === 'error')).toEqual([])
 })

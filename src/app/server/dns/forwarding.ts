@@ -30,6 +30,7 @@ export class DnsForwarding implements Disposable {
   #file: ResolvConf | undefined
   #isFileRefused = false
   #poll: Disposable | undefined
+  #loggedDown: ReadonlySet<string> = new Set()
 
   constructor(settings: Settings['dns'], deps: DnsForwardingDeps) {
     this.#deps = deps
@@ -66,8 +67,11 @@ export class DnsForwarding implements Disposable {
     const replies = routes.length > 0 ? await workers.askForwarders({}) : []
     const states = replies.flatMap(({ state }) => state)
     const hasDefault = routes.some(({ suffix }) => suffix === '.')
-    const emptyResolvConf = hasDefault ? undefined : this.#settings.resolvConf
-    return { ...summarizeForwarding(states, workers.counters), emptyResolvConf }
+    const usesOldServers = this.#isFileRefused && this.#file !== undefined
+    const emptyResolvConf = hasDefault && !usesOldServers ? undefined : this.#settings.resolvConf
+    const summary = summarizeForwarding(states, workers.counters)
+    this.#logChanges(summary)
+    return { ...summary, emptyResolvConf }
   }
 
   /** Drops a domain from the cache of every worker. Returns the number of dropped answers. */
@@ -78,6 +82,16 @@ export class DnsForwarding implements Disposable {
 
   [Symbol.dispose](): void {
     this.#poll?.[Symbol.dispose]()
+  }
+
+  #logChanges({ servers }: ForwardingResponse): void {
+    const { telemetry } = this.#deps
+    for (const { server: upstream, failure } of servers) {
+      if (this.#loggedDown.has(upstream) === (failure !== undefined)) continue
+      if (failure === undefined) telemetry.event('info', 'dns_upstream_up', { upstream })
+      else telemetry.event('warn', 'dns_upstream_down', { upstream, failure })
+    }
+    this.#loggedDown = new Set(servers.filter((each) => each.failure).map(({ server }) => server))
   }
 
   #update(): void {

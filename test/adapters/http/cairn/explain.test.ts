@@ -116,3 +116,18 @@ test('explanations of unknown names are limited to ten a second per client', asy
   fixture.clock.pass(1_000)
   expect(await statusFor('10.0.0.1')).toBe(200)
 })
+
+test('slow upstream lookups do not use up the limit for good', async () => {
+  const nothing = { isTruncated: false, serial: 1, answers: [], service: undefined, instances: [] }
+  const location = { kind: 'elsewhere', zone: undefined, types: [] } as const
+  const outside = { ...nothing, name: 'www.example.com.', type: 1, selection: undefined }
+  await using fixture: HttpFixture = new HttpFixture({
+    explain: async () => {
+      await Promise.resolve()
+      fixture.clock.pass(2_000)
+      return { ...outside, location, rcode: 'SERVFAIL', hint: undefined }
+    },
+  })
+  const url = '/cairn/v1/dns/explain?name=www.example.com'
+  for (let i = 0; i < 30; i++) expect((await fixture.server.inject({ url })).statusCode).toBe(200)
+})

@@ -180,16 +180,16 @@ export function createEngine(
 
   // Health. The callbacks refer to components that are created further down.
   const switches = new SwitchStore(durable, audit, telemetry)
+  const distroOf = (): Distro | undefined => cluster?.distro
   const health = new LeaseExpiry(ports, registry, switches, settings.health, {
     sources: () => [...connections.heartbeatSources(), ...(cluster?.membership.contacts ?? [])],
+    cluster: distroOf,
     lacksMajority: () => cluster?.state.may('speak_for_cluster') === false,
     departureOf: (id): ConnectionSilence | undefined => connections.departureOf(id),
     protectsName: (ref) => collisions.protectsName(ref),
-    resolve: (change): RegistryChange => connections.succession.resolve(change),
+    resolve: (change): RegistryChange => connections.succession.onChange(change),
     handOver: (ref, key): Promise<boolean> | undefined =>
-      connections.needsHandover(ref, [key])
-        ? connections.cluster?.askHolders([[ref, key]])
-        : undefined,
+      connections.needsHandover(ref, [key]) ? distroOf()?.askHolders([[ref, key]]) : undefined,
   })
   const isOwnedByPeer = (ref: ServiceRef): boolean => cluster?.membership.isOwner(ref) === false
   const probes = new ProbeDriver(
@@ -244,6 +244,7 @@ export function createEngine(
     health,
     stalls,
     featureGate,
+    cluster: distroOf,
     limits: settings.limits,
   })
   const isCheckedByAll = (ref: ServiceRef): boolean => roles.isShared(ref)
@@ -263,7 +264,6 @@ export function createEngine(
     settings,
   )
   const distro = cluster?.distro
-  connections.cluster = distro
   if (cluster !== undefined) probes.joinCluster(cluster.queries, () => cluster.membership.owners)
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))

@@ -98,7 +98,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#throttle = new SyncRequestThrottle(deps.clock, (from, request) =>
       this.#handleRequest(from, request),
     )
-    deps.health.clusterPolicy = this
     deps.stalls.onStall((stallMs) => this.#onStall(stallMs))
     deps.registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
@@ -201,7 +200,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { ref, key, times, renewedAt, lastHeartbeatAt = renewedAt } = lease
     const { countsFrom } = this.#deps.state
     if (times !== DISCONNECTED_TIMES) {
-      const hasSuccessor = this.#deps.connections.succession.takeOver(ref, key) !== undefined
+      const hasSuccessor = this.#deps.connections.succession.onHolderLeaving(ref, key) !== undefined
       const waitsForOwner = !hasSuccessor && !this.#isAuthority(lease)
       return { countsFrom, splitAt: this.#splitAt, waitsForOwner }
     }

@@ -33,7 +33,7 @@ export class HolderQueries {
       // A member speaks for its own connections and for HTTP clients, whose DELETE it received.
       const ending = replicas.filter(({ holder }) => (holder?.member ?? from) === from)
       registry.commit(
-        ending.flatMap(({ ref, key }) => connections.succession.takeOver(ref, key) ?? []),
+        ending.flatMap(({ ref, key }) => connections.succession.onHolderLeaving(ref, key) ?? []),
       )
       sendRecords()
       return String(replicas.some(({ ref, key }) => connections.hasActiveHolder(ref, key)))

@@ -134,6 +134,8 @@ interface ExpiryContext {
    * Used to detect that this server has lost its network.
    */
   sources(): Iterable<HeartbeatSource>
+  /** Returns the cluster's expiry policy, or undefined on a standalone server. */
+  cluster(): ClusterExpiryPolicy | undefined
   /** Returns true if this member has no stable majority, and so leaves expiry to the others. */
   lacksMajority(): boolean
   /** Returns the silence of a connection that this member has sent or driven away, if it has. */
@@ -178,8 +180,6 @@ export class LeaseExpiry {
   #changesPerTick = CHANGES_PER_TICK
   /** Monotonic time until which the lease clock stands still. */
   #pausedUntil = Number.NEGATIVE_INFINITY
-  /** The cluster's expiry policy. Undefined on a standalone server. */
-  clusterPolicy: ClusterExpiryPolicy | undefined
 
   constructor(
     ports: EnginePorts,
@@ -227,7 +227,7 @@ export class LeaseExpiry {
   /** Renews an instance's lease for a heartbeat from the source address `from`. */
   recordHeartbeat(ref: ServiceRef, instance: Pick<Instance, 'key' | 'times'>, from: string): void {
     this.#leases.renew(ref, instance.key, instance.times, this.#now(), from)
-    this.clusterPolicy?.recordHeartbeat(ref, instance.key)
+    this.#context.cluster()?.recordHeartbeat(ref, instance.key)
   }
 
   /**
@@ -236,7 +236,7 @@ export class LeaseExpiry {
    */
   recordWaitingHeartbeat(ref: ServiceRef, key: InstanceKey, remoteAgeMs?: number): void {
     this.#waiting.record(ref, key, this.#now() - (remoteAgeMs ?? 0))
-    if (remoteAgeMs === undefined) this.clusterPolicy?.recordHeartbeat(ref, key)
+    if (remoteAgeMs === undefined) this.#context.cluster()?.recordHeartbeat(ref, key)
   }
 
   /** Returns the milliseconds since the last heartbeat of a waiting HTTP registration. */
@@ -300,7 +300,7 @@ export class LeaseExpiry {
     if (expiry === undefined) return kept
     const mayExpire = this.#options.expireInstances && this.#switches.current.healthCheckEnabled
     if (!mayExpire) return { ...kept, rule: 'expiry_disabled' }
-    if (this.clusterPolicy?.isReady === false) return { ...kept, rule: 'loading' }
+    if (this.#context.cluster()?.isReady === false) return { ...kept, rule: 'loading' }
     if (isIsolated) return { ...kept, rule: 'isolated' }
     return { ...kept, removedAt: toWall(expiry.deadline), rule: expiry.rule }
   }
@@ -327,14 +327,14 @@ export class LeaseExpiry {
   }
 
   #expiryOf(lease: InstanceLease, now: Millis): Expiry {
-    return expiryOf(lease, now, this.clusterPolicy?.expiryFactsOf(lease, now))
+    return expiryOf(lease, now, this.#context.cluster()?.expiryFactsOf(lease, now))
   }
 
   /** Returns true if the instance sends heartbeats or has a live connection. */
   #isAlive(ref: ServiceRef, instance: Instance): boolean {
     const lease = this.#leases.find(ref, instance.key)
     if (leaseKindOf(instance) === 'beating') return lease?.isActive === true
-    return lease === undefined || this.clusterPolicy?.isHeldByPeer(ref, instance.key) === true
+    return lease === undefined || this.#context.cluster()?.isHeldByPeer(ref, instance.key) === true
   }
 
   /** Returns the registry change that applies a health check result to an instance. */
@@ -405,15 +405,15 @@ export class LeaseExpiry {
       this.#leases.renew(ref, after.key, after.times, at)
       // A registration that has waited comes with the age of a heartbeat that the peers know.
       if (origin !== 'member' && reason !== 'restored' && ageMs === 0)
-        this.clusterPolicy?.recordHeartbeat(ref, after.key)
+        this.#context.cluster()?.recordHeartbeat(ref, after.key)
     }
     if (kind !== 'connected' || NON_HEARTBEAT_REASONS.has(reason)) return
     // An operator's update does not prolong an instance whose client has ended.
     if (isClosed(after) && !DISCONNECT_REASONS.has(reason)) return
     this.#leases.release(ref, after.key)
-    const isRemote = this.clusterPolicy?.hasRemoteConnection(after) === true
+    const isRemote = this.#context.cluster()?.hasRemoteConnection(after) === true
     if (!isRemote && !DISCONNECT_REASONS.has(reason)) return
-    const hasDisconnected = reason === 'disconnected' && this.clusterPolicy === undefined
+    const hasDisconnected = reason === 'disconnected' && this.#context.cluster() === undefined
     this.#leases.renew(ref, after.key, hasDisconnected ? CLOSED_TIMES : DISCONNECTED_TIMES, at)
     // A timed-out client may still be running; one that closed its connection has ended.
     const hasEnded = reason === 'disconnected' || (reason === 'restored' && !isRemote)
@@ -435,7 +435,7 @@ export class LeaseExpiry {
   tick(): void {
     // Advance lease time even while loading, which is not a stall; peers get the heartbeats.
     const now = this.#now()
-    if (this.clusterPolicy?.isReady === false) return
+    if (this.#context.cluster()?.isReady === false) return
     this.#isolation.tick()
     const scannedBefore = this.#leases.checkCount
     const startedAt = this.#ports.clock.now()
@@ -467,7 +467,7 @@ export class LeaseExpiry {
     void asked.then(() => {
       const current = this.#leases.find(ref, key)
       // A member that has stalled meanwhile lacks its peers' heartbeats.
-      const isDue = current?.renewedAt === renewedAt && this.clusterPolicy?.isReady === true
+      const isDue = current?.renewedAt === renewedAt && this.#context.cluster()?.isReady === true
       return isDue ? this.#expire([{ lease: current, state }]) : undefined
     })
     return true

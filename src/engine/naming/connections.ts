@@ -38,6 +38,8 @@ interface ConnectionsDeps {
   readonly limits: Pick<NamingLimits, 'memoryMax'>
   readonly clock: Pick<EngineClock, 'now' | 'wall'>
   readonly telemetry: Pick<Telemetry, 'count' | 'event'>
+  /** Returns the replication layer, which is created later. A standalone server has none. */
+  readonly cluster: () => NamingCluster | undefined
 }
 
 /** A client with an open connection, and the time of its last message. */
@@ -96,8 +98,6 @@ export class ClientConnections implements HolderStatus {
   readonly #wave = new ReconnectWave()
   #stalledAt = Number.NEGATIVE_INFINITY
   #isForgetting = false
-  /** The cluster's replication layer. Undefined on a standalone server. */
-  cluster: NamingCluster | undefined
 
   constructor(deps: ConnectionsDeps) {
     this.#deps = deps
@@ -110,8 +110,12 @@ export class ClientConnections implements HolderStatus {
     })
   }
 
+  get #cluster(): NamingCluster | undefined {
+    return this.#deps.cluster()
+  }
+
   get isReady(): boolean {
-    return this.cluster?.isReady ?? true
+    return this.#cluster?.isReady ?? true
   }
 
   /** The clients with an open connection, by connection id. */
@@ -149,7 +153,9 @@ export class ClientConnections implements HolderStatus {
     if (!this.hasWaiting(connection) || now - client.reviewedAt < REVIEW_MS) return
     client.reviewedAt = now
     const awaited = this.#registrations.awaitedBy(connection)
-    this.#registry.commit(awaited.flatMap(([ref, key]) => this.succession.repair(ref, key) ?? []))
+    this.#registry.commit(
+      awaited.flatMap(([ref, key]) => this.succession.onClientActive(ref, key) ?? []),
+    )
   }
 
   isActive(connection: ConnectionId): boolean {
@@ -180,7 +186,7 @@ export class ClientConnections implements HolderStatus {
   ownerOf(ref: ServiceRef, instance: Instance | undefined): ConnectionId | undefined {
     if (instance?.connection === undefined) return undefined
     const isHeld =
-      this.#holds(ref, instance) || this.cluster?.isHeldByPeer(ref, instance.key) === true
+      this.#holds(ref, instance) || this.#cluster?.isHeldByPeer(ref, instance.key) === true
     return isHeld ? instance.connection : undefined
   }
 
@@ -211,7 +217,7 @@ export class ClientConnections implements HolderStatus {
     specs: readonly InstanceSpec[],
   ): MaybePromise<void> {
     this.#registry.load.checkFinished()
-    this.cluster?.checkReady()
+    this.#cluster?.checkReady()
     const ref = this.#ownRef(grant.action.service)
     const requested = new Map<InstanceKey, InstanceSpec>()
     for (const spec of specs) requested.set(keyOfSpec(spec), spec)
@@ -235,13 +241,13 @@ export class ClientConnections implements HolderStatus {
     connection: ConnectionId,
     key: InstanceKey,
   ): MaybePromise<void> {
-    this.cluster?.checkReady()
+    this.#cluster?.checkReady()
     const ref = this.#ownRef(grant.action.service)
     const ending = this.#registrations.listedKeysIn(connection, ref)
     if (this.needsHandover(ref, ending)) {
       return this.handOver(grant, ending).then(() => this.#deregister(ref, connection, key, true))
     }
-    const isHeldByPeer = this.cluster?.isHeldByPeer(ref, key) === true
+    const isHeldByPeer = this.#cluster?.isHeldByPeer(ref, key) === true
     if (!isHeldByPeer || this.#registrations.isWaiting(connection, ref, key)) {
       return this.#deregister(ref, connection, key, true)
     }
@@ -259,7 +265,8 @@ export class ClientConnections implements HolderStatus {
    */
   needsHandover(ref: ServiceRef, keys: readonly InstanceKey[]): boolean {
     return keys.some((key) => {
-      return this.cluster?.mayBeShared(ref, key) === true && !this.succession.takeOver(ref, key)
+      const mayBeShared = this.#cluster?.mayBeShared(ref, key) === true
+      return mayBeShared && !this.succession.onHolderLeaving(ref, key)
     })
   }
 
@@ -268,20 +275,20 @@ export class ClientConnections implements HolderStatus {
    * active holder. Rejects if this member has stalled meanwhile.
    */
   async handOver(grant: Grant<WriteService>, keys: readonly InstanceKey[]): Promise<boolean> {
-    const isHeld = await this.cluster?.askHolders(keys.map((key) => [grant.action.service, key]))
+    const isHeld = await this.#cluster?.askHolders(keys.map((key) => [grant.action.service, key]))
     if (grant.isStale) throw stalledRequestError()
-    this.cluster?.checkReady()
+    this.#cluster?.checkReady()
     return isHeld === true
   }
 
   /** Commits changes from a peer, except where they would take an address from a live client. */
   commitFromPeer(changes: readonly RegistryChange[]): void {
     const resolved = changes.flatMap((change) => {
-      const result = this.succession.resolve(this.succession.withCurrentValues(change))
+      const result = this.succession.onChange(this.succession.withCurrentValues(change))
       if (result === change || result.kind !== 'instance_put') return result
       const before = this.#registry.find(result.ref, result.after.key)
       if (before === undefined || !isSameInstance(before, result.after)) return result
-      this.cluster?.rebroadcast(result.ref, before.key)
+      this.#cluster?.rebroadcast(result.ref, before.key)
       return []
     })
     this.#registry.commit(resolved)
@@ -332,9 +339,9 @@ export class ClientConnections implements HolderStatus {
 
   #isDeparture([connection, reason]: ClosedConnection): boolean {
     const client = this.#open.get(connection)
-    if (this.cluster === undefined || client === undefined) return false
+    if (this.#cluster === undefined || client === undefined) return false
     if (this.serviceCountOf(connection) === 0) return false
-    return reason === 'moved' || this.cluster.mayHaveDrivenAway(client.lastSeenAt)
+    return reason === 'moved' || this.#cluster.mayHaveDrivenAway(client.lastSeenAt)
   }
 
   #register(
@@ -347,14 +354,14 @@ export class ClientConnections implements HolderStatus {
     const ref = service?.ref ?? grant.action.service
     const isDropped = (key: InstanceKey): boolean => !requested.has(key)
     const dropped = this.#registrations.listedKeysIn(connection, ref).filter(isDropped)
-    const changes = dropped.map((key) => this.succession.resolve(removal(ref, key), connection))
+    const changes = dropped.map((key) => this.succession.onChange(removal(ref, key), connection))
     const outranked: (readonly [InstanceKey, InstanceSpec])[] = []
     for (const [key, spec] of requested) {
       const before = unlessImported(service?.instances.get(key))
       const rival =
         before === undefined || isUsable(spec)
           ? undefined
-          : this.succession.outrank(ref, before, connection)
+          : this.succession.onUnusableRegistration(ref, before, connection)
       if (rival !== undefined) {
         outranked.push([key, spec])
         if (rival.after !== before) changes.push(rival)
@@ -363,7 +370,7 @@ export class ClientConnections implements HolderStatus {
       const built = builder.register(grant, { service, before }, spec, connection)
       const after = this.succession.keepHttpRegistration(ref, before, built)
       if (before !== undefined && isSameInstance(before, after)) {
-        this.cluster?.rebroadcast(ref, key)
+        this.#cluster?.rebroadcast(ref, key)
         continue
       }
       const reason = before === undefined ? 'registered' : 'updated'
@@ -398,8 +405,8 @@ export class ClientConnections implements HolderStatus {
       if (!isHeld) ended.add(key)
     }
     // The registration may not have been replicated to this member yet.
-    if (instance === undefined) this.cluster?.rebroadcast(ref, key)
-    this.#registry.commit([...ended].map((own) => this.succession.resolve(removal(ref, own))))
+    if (instance === undefined) this.#cluster?.rebroadcast(ref, key)
+    this.#registry.commit([...ended].map((own) => this.succession.onChange(removal(ref, own))))
   }
 
   /** Closes connections that ended `ageMs` ago. */
@@ -425,7 +432,7 @@ export class ClientConnections implements HolderStatus {
     if (this.#deps.featureGate?.supports(LEVELS.V0_5) === false) {
       return disconnect(later.map((end) => ({ ...end, isFinal: false })))
     }
-    void this.cluster
+    void this.#cluster
       ?.askHolders(later.map(({ location }) => location))
       .then(() => disconnect(later))
   }
@@ -446,7 +453,7 @@ export class ClientConnections implements HolderStatus {
     const after = withInstanceFields(before, fields, this.#clock.wall())
     const reason = cause === 'unheard' ? cause : 'disconnected'
     const age = ageMs > 0 && { ageMs }
-    return this.succession.resolve({ kind: 'instance_put', ref, after, reason, ...age })
+    return this.succession.onChange({ kind: 'instance_put', ref, after, reason, ...age })
   }
 
   /** Returns true if an instance has the registration of an open connection to this server. */

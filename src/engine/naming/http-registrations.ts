@@ -59,7 +59,7 @@ export class HttpRegistrations {
     spec: InstanceSpec,
   ): Instance | undefined {
     if (listed === undefined || isUsable(spec)) return undefined
-    const rival = this.#deps.connections.succession.outrank(ref, listed, undefined)
+    const rival = this.#deps.connections.succession.onUnusableRegistration(ref, listed, undefined)
     return rival && withHttpRegistration(rival.after, toRegistration(spec))
   }
 
@@ -69,7 +69,7 @@ export class HttpRegistrations {
     if (connections.ownerOf(ref, listed) !== undefined) {
       return withHttpRegistration(listed, undefined)
     }
-    const change = connections.succession.resolve(removal(ref, listed.key))
+    const change = connections.succession.onChange(removal(ref, listed.key))
     const isKept = change.kind === 'instance_put' && change.after.connection !== undefined
     return isKept ? withHttpRegistration(change.after, undefined) : undefined
   }
@@ -101,7 +101,7 @@ export class HttpRegistrations {
     const { registry, health, connections } = this.#deps
     const renewed = registration.healthy ? registration : { ...registration, healthy: true }
     if (listed.httpRegistration !== undefined) health.recordWaitingHeartbeat(ref, listed.key)
-    const change = connections.succession.review(ref, { ...listed, httpRegistration: renewed })
+    const change = connections.succession.onRenewal(ref, { ...listed, httpRegistration: renewed })
     if (change !== undefined) return registry.commit([{ ...change, reason: 'recovered' }])
     const after = withHttpRegistration(listed, renewed)
     if (after !== listed) registry.commit([{ kind: 'instance_put', ref, after, reason: 'updated' }])

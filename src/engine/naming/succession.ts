@@ -56,7 +56,7 @@ export class Succession {
    * a change that lists another registration, or else `change`. The registrations of `leaving` are
    * not considered.
    */
-  resolve(change: RegistryChange, leaving?: ConnectionId): RegistryChange {
+  onChange(change: RegistryChange, leaving?: ConnectionId): RegistryChange {
     if (change.kind === 'instance_put') {
       const { ref, after, reason } = change
       if (reason === 'disconnected' || reason === 'unheard') {
@@ -78,17 +78,17 @@ export class Succession {
    * Returns the change that lists a waiting registration if the address needs one: its instance is
    * missing, has no live holder, or is unusable.
    */
-  repair(ref: ServiceRef, key: InstanceKey): InstancePut | undefined {
+  onClientActive(ref: ServiceRef, key: InstanceKey): InstancePut | undefined {
     const { registry, registrations } = this.#deps
     const listed = unlessImported(registry.find(ref, key))
-    if (listed !== undefined) return this.review(ref, listed)
+    if (listed !== undefined) return this.onRenewal(ref, listed)
     const removed = registrations.removedAt(ref, key)
     const change = removed && this.#replace(ref, withHttpRegistration(removed, undefined), 'ended')
     return change && { ...change, reason: 'registered' }
   }
 
-  /** Like `repair`, for an instance that exists. */
-  review(ref: ServiceRef, instance: Instance): InstancePut | undefined {
+  /** Like `onClientActive`, for an instance that exists. */
+  onRenewal(ref: ServiceRef, instance: Instance): InstancePut | undefined {
     if (!this.#hasLiveHolder(ref, instance)) return this.#replace(ref, instance, 'ended')
     if (hasUsableRegistration(instance)) return undefined
     return this.#replace(ref, instance, 'unusable', instance.connection)
@@ -99,7 +99,7 @@ export class Succession {
    * instance is `listed` itself if that can stay. Returns undefined if no other holder is usable.
    * `connection` is undefined for a client over HTTP.
    */
-  outrank(
+  onUnusableRegistration(
     ref: ServiceRef,
     listed: Instance,
     connection: ConnectionId | undefined,
@@ -113,7 +113,7 @@ export class Succession {
   }
 
   /** Returns the change that lists a usable registration instead of the listed one, if any. */
-  takeOver(ref: ServiceRef, key: InstanceKey): InstancePut | undefined {
+  onHolderLeaving(ref: ServiceRef, key: InstanceKey): InstancePut | undefined {
     const listed = unlessImported(this.#deps.registry.find(ref, key))
     return listed && this.#replace(ref, listed, 'unusable', listed.connection)
   }

@@ -9,7 +9,7 @@ export const SHARED_MUTANTS: readonly Mutant[] = [
     name: "a registration ends without asking the peers' holders",
     seed: 1,
     file: CONNECTIONS,
-    find: 'return this.cluster?.mayBeShared(ref, key) === true && !this.succession.takeOver(ref, key)',
+    find: 'return mayBeShared && !this.succession.onHolderLeaving(ref, key)',
     put: 'return false',
   },
   {

@@ -33,6 +33,7 @@ const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
   not_ready: ['A server is not ready'],
   dns_failing: ['DNS does not respond'],
   registry_full: ['The registry is full'],
+  forwarding_failing: ['Forwarded queries fail'],
   requests_failing: ['Requests keep failing'],
   entries_unreadable: ['Stored entries are unreadable'],
   credentials_expired: ['A token or key has expired'],

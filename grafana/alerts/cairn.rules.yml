@@ -343,11 +343,11 @@ groups:
           summary: 'DNS queries to {{ $labels.instance }} get no response.'
           runbook_url: docs/operations/alerts.md#cairndnsfailing
       - alert: CairnRequestsFailing
-        expr: max by (job, instance) (cairn_server_problems{problem="requests_failing"}) > 0
+        expr: max by (job, instance) (cairn_server_problems{problem=~"requests_failing|forwarding_failing"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'Requests to {{ $labels.instance }} keep failing with an internal error.'
+          summary: 'Requests to {{ $labels.instance }} keep failing for a reason on that server.'
           runbook_url: docs/operations/alerts.md#cairnrequestsfailing
       - alert: CairnStartSlow
         expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0

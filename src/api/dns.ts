@@ -159,6 +159,8 @@ export interface ForwardingResponse {
   readonly cache: { readonly hits: number; readonly misses: number; readonly entries: number }
   /** The path in `dns.resolv_conf`, if Cairn lacks default servers or uses outdated ones. */
   readonly emptyResolvConf?: string | undefined
+  /** Why Cairn itself keeps failing forwarded queries, if it does. */
+  readonly failure?: string | undefined
 }
 
 export interface ForwardRouteJson {

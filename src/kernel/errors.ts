@@ -45,6 +45,13 @@ export class LimitedError extends CairnError {
   }
 }
 
+/** A request is valid, but the server has reached a limit on what it keeps. */
+export class CapacityError extends CairnError {
+  constructor(message: string) {
+    super('too_large', message)
+  }
+}
+
 /** A violated invariant. It is never caught, so the process or worker exits. */
 export class InvariantError extends Error {
   constructor(message: string) {

@@ -3,8 +3,6 @@ import { evictOldest } from './evict-oldest.ts'
 /** A series lasts once it has this many failures over this time. One retry is no incident. */
 const LASTING_COUNT = 3
 const LASTING_MS = 5_000
-/** A series of failures ends after this time without another. */
-const QUIET_MS = 60_000
 const KEYS_MAX = 1_000
 
 interface Series<T> {
@@ -17,10 +15,20 @@ interface Series<T> {
 /** Tells which kinds of failure keep occurring. Times are in ms on the caller's clock. */
 export class RepeatedFailures<T> {
   readonly #series = new Map<string, Series<T>>()
+  readonly #quietMs: number
+
+  /** A series of failures ends after `quietMs` without another. */
+  constructor(quietMs = 60_000) {
+    this.#quietMs = quietMs
+  }
+
+  clear(): void {
+    this.#series.clear()
+  }
 
   record(key: string, last: T, now: number): void {
     const before = this.#series.get(key)
-    const isSameSeries = before !== undefined && now - before.lastAt < QUIET_MS
+    const isSameSeries = before !== undefined && now - before.lastAt < this.#quietMs
     const { count, firstAt } = isSameSeries ? before : { count: 0, firstAt: now }
     this.#series.delete(key)
     this.#series.set(key, { count: count + 1, firstAt, lastAt: now, last })
@@ -31,7 +39,9 @@ export class RepeatedFailures<T> {
   list(now: number): readonly T[] {
     return [...this.#series.values()]
       .filter(({ count }) => count >= LASTING_COUNT)
-      .filter(({ firstAt, lastAt }) => lastAt - firstAt >= LASTING_MS && now - lastAt < QUIET_MS)
+      .filter(
+        ({ firstAt, lastAt }) => lastAt - firstAt >= LASTING_MS && now - lastAt < this.#quietMs,
+      )
       .map(({ last }) => last)
   }
 }

@@ -539,7 +539,7 @@ const PROBLEMS: readonly AlertCase[] = [
   simple(
     'CairnRequestsFailing',
     [ownProblem('requests_failing'), 1, '0x5 1'],
-    'Requests to a keep failing with an internal error.',
+    'Requests to a keep failing for a reason on that server.',
     { labels: A, minute: 6 },
   ),
   simple(

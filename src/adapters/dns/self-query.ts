@@ -8,6 +8,23 @@ const SELF_QUERY = 0xca19_0000
 const ATTEMPTS = 3
 const ATTEMPT_MS = 1_000
 
+export interface SelfTestResult {
+  readonly failure?: string | undefined
+  /** Set if the process has no free descriptor, so that it cannot accept a client either. */
+  readonly socketError?: string | undefined
+}
+
+/** Returns `SelfTestResult.socketError` for the results of `querySelf`. */
+export function findSocketError(
+  tests: readonly PromiseSettledResult<unknown>[],
+): string | undefined {
+  const codes = tests.map((test) =>
+    test.status === 'rejected' ? systemErrorCode(test.reason) : '',
+  )
+  const code = codes.find((each) => each === 'EMFILE' || each === 'ENFILE')
+  return code && `opening a socket: too many open files (${code})`
+}
+
 /** Returns true for the server's own query, which stays out of the metrics and the query log. */
 export function isSelfQuery(packet: DataView, base: number, length: number): boolean {
   return length === HEADER_BYTES && packet.getUint32(base) === SELF_QUERY

@@ -18,7 +18,7 @@ import type {
   ForwardStatusReply,
   ForwardStatusRequest,
 } from './forward/worker-messages.ts'
-import { querySelf } from './self-query.ts'
+import { findSocketError, querySelf, type SelfTestResult } from './self-query.ts'
 import { QueryLog } from './query-log.ts'
 import { probePort, probeTcpPort } from './port-check.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
@@ -222,16 +222,16 @@ export class DnsWorkerPool {
   }
 
   /** Returns why queries go unanswered, or undefined. */
-  async findFailure(): Promise<string | undefined> {
+  async findFailure(): Promise<SelfTestResult> {
     const [death] = this.#deaths.list(performance.now())
-    if (death !== undefined) return `its threads keep dying (${death})`
+    if (death !== undefined) return { failure: `its threads keep dying (${death})` }
     // An address that cannot be tested now keeps its previous result.
-    await Promise.allSettled(
+    const tests = await Promise.allSettled(
       this.#listen.map(async (address) =>
         this.#failures.set(address, await querySelf(address, this.port)),
       ),
     )
-    return this.#failures.values().find((failure) => failure !== undefined)
+    return { failure: this.#failures.values().find(Boolean), socketError: findSocketError(tests) }
   }
 
   /** Returns whether every worker has reported liveness within the last `ms`. */

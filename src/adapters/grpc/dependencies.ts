@@ -1,3 +1,4 @@
+import type { CairnError } from '../../kernel/errors.ts'
 import type { MetadataLimits } from '../../core/nacos/parse-metadata.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock } from '../../engine/ports.ts'
@@ -78,4 +79,6 @@ export interface GrpcDeps extends Pick<Engine, UseCase> {
   observe(type: string, code: number, seconds: number): void
   /** Reports an internal error. An `InvariantError` must end the process. */
   onError(error: unknown, type: string): void
+  /** Reports an expected error, whether the client or the server has caused it. */
+  onRefusal?(error: CairnError, type: string): void
 }

@@ -124,6 +124,7 @@ export class GrpcDispatcher {
   #errorBody(thrown: unknown, type: string, connection: GrpcConnection): string {
     if (thrown instanceof CairnError) {
       if (thrown.code === 'permission_denied') connection.deniedAt ??= this.#deps.clock.now()
+      this.#deps.onRefusal?.(thrown, type)
       return grpcErrorResponse(thrown)
     }
     this.#deps.onError(thrown, type)

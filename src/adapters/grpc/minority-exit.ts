@@ -1,4 +1,3 @@
-import type { ListedMember } from '../../core/nacos/encode-members.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { GrpcClients } from './clients.ts'
@@ -19,8 +18,8 @@ export interface MinorityExitDeps {
   readonly clients: GrpcClients
   readonly clock: Pick<EngineClock, 'every'>
   readonly telemetry: Pick<Telemetry, 'event'>
-  /** Returns all servers of the cluster, or none while this member cannot judge them. */
-  readonly members: () => readonly Pick<ListedMember, 'address' | 'state'>[]
+  /** Returns `ServerCondition.lostMajority`. */
+  readonly lostMajority: () => readonly string[]
 }
 
 /**
@@ -33,9 +32,8 @@ export function startMinorityExit(deps: MinorityExitDeps): Disposable {
   let remaining: GrpcConnection[] | undefined
   let perRound = 0
   return clock.every(ROUND_MS, () => {
-    const members = deps.members()
-    const lost = members.filter(({ state }) => state === 'DOWN')
-    if (2 * lost.length <= members.length) {
+    const lost = deps.lostMajority()
+    if (lost.length === 0) {
       remaining = undefined
       return
     }
@@ -46,7 +44,7 @@ export function startMinorityExit(deps: MinorityExitDeps): Disposable {
       if (count > 0) telemetry.event('warn', 'clients_sent_to_majority', { count })
     }
     for (const [index, connection] of remaining.splice(0, perRound).entries()) {
-      const target = lost[(remaining.length + index) % lost.length]?.address ?? ''
+      const target = lost[(remaining.length + index) % lost.length] ?? ''
       const takesTarget = TRIES_TARGET_ONCE.test(connection.setup?.version ?? '')
       if (connection.isOpen) clients.redirect([connection], takesTarget ? target : '')
     }

@@ -1,3 +1,5 @@
+import type { ServerProblem } from '../../core/cluster/server-condition.ts'
+import type { CairnError } from '../../kernel/errors.ts'
 import type { Readable } from 'node:stream'
 import type { BackupsResponse } from '../../api/administration.ts'
 import type { CacheFlushResponse, ForwardingResponse } from '../../api/dns.ts'
@@ -103,23 +105,6 @@ export interface ClusterView {
   members(): readonly ListedMember[]
   /** Returns the `host:port` of the member that owns a service. */
   ownerOf(ref: ServiceRef): string
-}
-
-/** A row of the overview's released field `needs`. New problems belong in `assessCluster`. */
-export interface ServerProblem {
-  readonly code: 'no_majority' | 'member_silent' | 'broken_zone' | 'disk_full' | 'open'
-  /** The affected member, zone or file. Undefined if the whole server is affected. */
-  readonly name?: string
-  /** The name of an unreachable member, whose address is in `name`. */
-  readonly member?: string
-  /**
-   * Number of affected items, such as unreachable members. The field `of` holds the total number of
-   * such items.
-   */
-  readonly count: number
-  readonly of: number
-  /** Wall-clock time at which the problem began, if known. */
-  readonly since?: number
 }
 
 /** The most queried DNS names of the last one to two minutes, with their services. */
@@ -299,6 +284,8 @@ export interface HttpDeps
    * process.
    */
   onError(error: unknown, route: string): void
+  /** Reports an expected error, whether the client or the server has caused it. */
+  onRefusal?(error: CairnError, route: string): void
 }
 
 /** Returns the status to report. An operator's override applies once the server has started. */

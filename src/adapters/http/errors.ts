@@ -112,6 +112,7 @@ export function createErrorHandler(deps: HttpDeps, format: ErrorFormat): HttpErr
   const handle = (thrown: unknown, exchange: HttpExchange): void => {
     const { request, response } = exchange
     if (thrown instanceof LimitedError) response.setHeader('retry-after', thrown.seconds)
+    if (thrown instanceof CairnError) deps.onRefusal?.(thrown, exchange.route)
     const error =
       thrown instanceof CairnError ? thrown : toCairnError(deps, format, thrown, exchange)
     const isForbidden = format.isNacos && error.code === 'permission_denied'
@@ -138,7 +139,7 @@ export function createConfigErrorHandler(deps: HttpDeps): HttpErrorHandler {
       error.code !== 'permission_denied' &&
       !error.message.endsWith('\n')
     const message = isWrapped ? `caused: ${error.message.slice(0, MESSAGE_MAX)};` : ''
-    handle(isWrapped ? new CairnError(error.code, message) : error, exchange)
+    handle(isWrapped ? new CairnError(error.code, message, { cause: error }) : error, exchange)
   }
   return Object.assign(wrapped, { style: handle.style })
 }

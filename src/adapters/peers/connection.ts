@@ -68,6 +68,10 @@ export class PeerConnection {
     return this.#queue.waitingBytes
   }
 
+  get isFlushed(): boolean {
+    return this.#queue.waitingBytes + this.#socket.writableLength === 0
+  }
+
   send(message: Uint8Array): boolean {
     const isQueued = this.#queue.add(message)
     this.#write()

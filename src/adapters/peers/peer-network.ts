@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
 import { MESSAGE_BYTES_MAX } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
@@ -28,10 +29,14 @@ export interface PeerNetworkOptions {
   readonly clock: EngineClock
   readonly rng: Rng
   readonly info: PeerInfo
+  /** Returns true for an admitted host that is not among `members` yet, and may already connect. */
+  readonly isJoining?: (name: MemberName) => boolean
   readonly telemetry: Pick<Telemetry, 'event'>
 }
 
 const TICK_MS = millis(1_000)
+const FLUSH_MAX_MS = 500
+const FLUSH_POLL_MS = 5
 
 /** Maintains mutual TLS connections to all other members and exchanges messages with them. */
 export class PeerNetwork implements Peers, PeerFeatures, Disposable {
@@ -59,9 +64,11 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
         isMemberAddress: (address) => this.#isMemberAddress(address),
         onPeer: (name, socket) => {
           const peer = this.#peers.get(name)
-          peer?.adopt(socket)
-          if (name === this.self) void this.#answerOwnName(socket)
-          return peer !== undefined || name === this.self
+          if (peer !== undefined) peer.adopt(socket)
+          else if (name === this.self) void this.#answerOwnName(socket)
+          else if (options.isJoining?.(name) === true) socket.destroy()
+          else return false
+          return true
         },
         onRejected: (cause, address) => this.#recordRejection(cause, address),
       },
@@ -164,6 +171,14 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
       refused: this.#rejections,
       certificateExpiry: peerCertificateExpiry(this.#identity),
     }
+  }
+
+  /** Waits briefly until all messages have left the process, because closing discards the rest. */
+  async flush(): Promise<void> {
+    const isPending = (): boolean =>
+      this.#peers.values().some(({ connection }) => connection?.isFlushed === false)
+    const deadline = performance.now() + FLUSH_MAX_MS
+    while (isPending() && performance.now() < deadline) await setTimeout(FLUSH_POLL_MS)
   }
 
   [Symbol.dispose](): void {

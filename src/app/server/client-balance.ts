@@ -8,6 +8,7 @@ import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { asObject, asString } from '../../kernel/json.ts'
 import type { Settings } from '../settings/settings.ts'
 import { startMinorityExit } from '../../adapters/grpc/minority-exit.ts'
+import type { ConditionReader } from './condition.ts'
 
 /** A member is busy if its event loop was active for this share of the last few seconds. */
 const BUSY_UTILIZATION = 0.8
@@ -20,7 +21,7 @@ interface ClientBalanceDeps {
   readonly clock: EngineClock
   readonly telemetry: Pick<Telemetry, 'event'>
   readonly view: Pick<ClusterView, 'members'>
-  readonly isSettled: () => boolean
+  readonly condition: Pick<ConditionReader, 'read' | 'isSettled'>
 }
 
 /**
@@ -28,15 +29,15 @@ interface ClientBalanceDeps {
  * members that have too few, or to a majority that this member has lost.
  */
 export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefined {
-  const { settings, clients, clock, view } = deps
-  const { queries, membership, state } = deps.cluster
+  const { settings, clients, clock, view, condition } = deps
+  const { queries, membership } = deps.cluster
   const hasGrpc = settings.grpc.port !== 'off'
   const isBusy = createBusyTest()
   const ownLoad = (): ClientLoad => ({
     name: queries.self,
     start: Math.round(performance.timeOrigin),
     clients: hasGrpc ? clients.size : null,
-    isSettled: deps.isSettled(),
+    isSettled: condition.isSettled,
     isBusy: isBusy(),
   })
   const aggregator = new ClusterAggregator('clients', { queries, clock }, ownLoad, parseLoad)
@@ -52,10 +53,7 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
   })
   const tasks = new DisposableStack()
   tasks.use(rebalancer)
-  // A member that has stalled has not heard its peers either, and is loading.
-  tasks.use(
-    startMinorityExit({ ...deps, members: () => (state.may('serve') ? view.members() : []) }),
-  )
+  tasks.use(startMinorityExit({ ...deps, lostMajority: () => condition.read().lostMajority }))
   return tasks
 }
 

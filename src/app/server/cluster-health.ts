@@ -1,12 +1,18 @@
 import { X509Certificate } from 'node:crypto'
+import type { SelfTestResult } from '../../adapters/dns/self-query.ts'
 import type { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import type { ClusterView } from '../../adapters/http/dependencies.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { parseMemberReport, type MemberReport } from '../../core/cluster/facts.ts'
-import { findHolders } from '../../core/cluster/floating-address.ts'
+import {
+  findHolders,
+  FORWARDS_WORSE_MS,
+  isForwardingWorse,
+} from '../../core/cluster/floating-address.ts'
 import { assessCluster, type ClusterAssessment } from '../../core/cluster/health.ts'
 import { livenessAfter } from '../../core/cluster/members.ts'
 import type { CertificateValidity } from '../../core/cluster/raft-status.ts'
+import type { ConditionFacts } from '../../core/cluster/server-condition.ts'
 import { splitAddress } from '../../core/nacos/encode-members.ts'
 import { findUpstreamFaults, type ServerFault } from '../../core/cluster/server-faults.ts'
 import { listPeersLastSeen } from '../../engine/views/peer-last-seen.ts'
@@ -44,7 +50,8 @@ export class ClusterHealthMonitor {
   #latest: ClusterAssessment | undefined
   #refreshing: Promise<unknown> | undefined
   #caState: MemberReport['ca'] = 'ready'
-  #dnsFailure: string | undefined
+  #selfTest: SelfTestResult = {}
+  #forwardsWorseSince: number | undefined
   #testingDns: Promise<void> | undefined
   #upstreamFaults: readonly ServerFault[] = []
 
@@ -63,6 +70,12 @@ export class ClusterHealthMonitor {
   /** The result of the last `read`. */
   get latest(): ClusterAssessment | undefined {
     return this.#latest
+  }
+
+  /** What the last `read` has observed of this server's DNS. */
+  get jobs(): Pick<ConditionFacts, 'dnsFailure' | 'forwardsWorse'> {
+    const worseMs = this.#deps.clock.now() - (this.#forwardsWorseSince ?? Infinity)
+    return { dnsFailure: this.#selfTest.failure, forwardsWorse: worseMs >= FORWARDS_WORSE_MS }
   }
 
   /** Refreshes `latest` periodically. */
@@ -94,6 +107,8 @@ export class ClusterHealthMonitor {
     const isStandalone = storage.shared === undefined
     const health = assessCluster({ now: clock.wall(), raft, servers, services, isStandalone })
     const self = settings.server.name
+    if (isForwardingWorse(self, servers)) this.#forwardsWorseSince ??= clock.now()
+    else this.#forwardsWorseSince = undefined
     this.#latest = { self, isStandalone, raft, health, floatingAddresses: findHolders(servers) }
     return this.#latest
   }
@@ -121,7 +136,7 @@ export class ClusterHealthMonitor {
     if (condition.phase !== 'serving') return
     this.#testingDns ??= dns
       .findFailure()
-      .then((failure) => void (this.#dnsFailure = failure))
+      .then((result) => void (this.#selfTest = result))
       .finally(() => (this.#testingDns = undefined))
     await this.#testingDns
   }
@@ -146,7 +161,7 @@ export class ClusterHealthMonitor {
       certificates: this.#certificates(),
       ca: this.#caState,
       floating: this.#deps.floating?.report(),
-      faults: [...readLocalFaults(this.#deps, this.#dnsFailure), ...this.#upstreamFaults],
+      faults: [...readLocalFaults(this.#deps, this.#selfTest.socketError), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),
       ...sharedSettings.digests(),
     }

@@ -17,7 +17,8 @@ import type { Settings } from '../settings/settings.ts'
 import type { SharedStore } from './etcd-store.ts'
 import { moveClientsWhileOutdated } from './outdated-member.ts'
 import type { GrpcSubsystem } from './grpc.ts'
-import type { ClusterView } from '../../adapters/http/dependencies.ts'
+import type { ConditionReader } from './condition.ts'
+import { readLocalMembers } from '../cluster/member-list.ts'
 import { requireUpgradePath } from './peer-survey.ts'
 import { millis } from '../../kernel/brand.ts'
 import { invalid } from '../../kernel/errors.ts'
@@ -63,7 +64,10 @@ export class ClusterSubsystem implements Disposable {
       process: rng.f64(),
     }
     this.#options = options
-    this.peers = new PeerNetwork({ self, members, identity, info: card, clock, rng, telemetry })
+    const isJoining = (name: string): boolean =>
+      readLocalMembers(settings)?.some((member) => member.name === name) === true
+    const ports = { clock, rng, telemetry }
+    this.peers = new PeerNetwork({ self, members, identity, info: card, isJoining, ...ports })
   }
 
   static join(options: ClusterSubsystemOptions): ClusterSubsystem | undefined {
@@ -106,11 +110,10 @@ export class ClusterSubsystem implements Disposable {
   }
 
   /** Starts to move the clients away whenever the replica cannot follow the cluster. */
-  watchReplica(view: ClusterView, grpc: GrpcSubsystem): void {
-    const replica = this.#options.shared?.replica
-    if (replica === undefined || this.#tasks.disposed) return
+  watchReplica(condition: ConditionReader, grpc: GrpcSubsystem): void {
+    if (this.#options.shared === undefined || this.#tasks.disposed) return
     const { peers } = this
-    this.#tasks.use(moveClientsWhileOutdated({ ...this.#options, replica, peers, view, grpc }))
+    this.#tasks.use(moveClientsWhileOutdated({ ...this.#options, condition, peers, grpc }))
   }
 
   /** Repeats the check of `surveyPeers` for the members that have connected since. */

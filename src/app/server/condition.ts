@@ -1,7 +1,9 @@
 import { resolve } from 'node:path'
 import type { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
+import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 import {
   assessCondition,
+  type ConditionFacts,
   type ServerCondition,
   type ServerPhase,
 } from '../../core/cluster/server-condition.ts'
@@ -16,11 +18,18 @@ const WORKER_STALL_MS = 5_000
 interface ConditionSources {
   readonly settings: Settings
   readonly engine: Engine
-  readonly storage: Pick<Storage, 'shared'>
+  readonly storage: Pick<Storage, 'shared' | 'fullFiles'>
   readonly dns: {
     readonly workers: Pick<DnsWorkerPool, 'isAlive'>
     readonly publisher: { readonly isFull: boolean }
+    readonly zones: ConditionFacts['zones']
   }
+  readonly peers: Pick<PeerNetwork, 'others' | 'infoOf'> | undefined
+  /** Returns the facts of the parts that read the condition themselves, and are created later. */
+  readonly observed: () => Pick<
+    ConditionFacts,
+    'members' | 'isOpenToNetwork' | 'dnsFailure' | 'forwardsWorse'
+  >
 }
 
 /** Holds the server's phase, and gathers the other facts for `assessCondition`. */
@@ -36,26 +45,27 @@ export class ConditionReader {
   }
 
   read(): ServerCondition {
-    const { engine, dns } = this.#sources
+    const { engine, dns, storage, peers, observed } = this.#sources
     const nowMs = performance.timeOrigin + performance.now()
     return assessCondition({
+      ...observed(),
       phase: this.phase,
       dataDir: this.#dataDir,
       isDnsStalled: !dns.workers.isAlive(nowMs, WORKER_STALL_MS),
       isLoading: engine.naming.isLoading,
       isCatchingUp: engine.cluster?.distro.isReady === false,
-      isOutdated: this.#isOutdated,
+      isOutdated: storage.shared?.replica.isBlocked === true,
+      hasMajority: engine.cluster?.state.may('speak_for_cluster') !== false,
+      canWrite: storage.shared?.store.stats().isReachable !== false,
+      fullFiles: [...storage.fullFiles],
+      zones: dns.zones,
+      currentPeers: peers?.others.filter((name) => peers.infoOf(name)?.isOutdated !== true) ?? [],
       tableError: dns.publisher.isFull ? tableFullError().message : undefined,
     })
   }
 
   /** Whether this server serves clients, and no instance waits for its client to register again. */
   get isSettled(): boolean {
-    if (this.phase !== 'serving' || this.#isOutdated) return false
-    return this.#sources.engine.cluster?.distro.isSettled !== false
-  }
-
-  get #isOutdated(): boolean {
-    return this.#sources.storage.shared?.replica.isBlocked === true
+    return this.read().takesClients && this.#sources.engine.cluster?.distro.isSettled !== false
   }
 }

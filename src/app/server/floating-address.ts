@@ -3,7 +3,6 @@ import { rmSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { FloatingReport } from '../../core/cluster/facts.ts'
-import { floatingPriority, type MemberCondition } from '../../core/cluster/floating-address.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import {
   awaitRelease,
@@ -22,7 +21,7 @@ const SUPERVISORS_MAX = 4
 interface FloatingAddressDeps {
   readonly settings: Settings
   readonly log: Pick<Log, 'event'>
-  readonly condition: () => Omit<MemberCondition, 'isStopping'>
+  readonly priority: () => number
 }
 
 /** Tells the supervisor of keepalived how fit this member is to hold the floating address. */
@@ -34,7 +33,6 @@ export class FloatingAddress implements Disposable {
   readonly #supervisors = new Map<Socket, string>()
   #dns: Pick<FloatingState, 'host' | 'port' | 'zone'> | undefined
   #timer: NodeJS.Timeout | undefined
-  #isStopping = false
   #wasHeld = false
 
   /** Returns undefined if the member has no floating address. */
@@ -69,9 +67,8 @@ export class FloatingAddress implements Disposable {
     return { address, isHeld: holdsAddress(address), hasKeepalived: this.#supervisors.size > 0 }
   }
 
-  /** Lets another member take the address. DNS must keep answering until this resolves. */
+  /** Waits until another member has the address of this stopping one. DNS must keep answering. */
   async release(): Promise<void> {
-    this.#isStopping = true
     this.#poll()
     await awaitRelease(this.#address)
   }
@@ -92,9 +89,9 @@ export class FloatingAddress implements Disposable {
 
   #poll(): void {
     if (this.#dns === undefined) return
-    const { condition, log } = this.#deps
+    const { log } = this.#deps
     const { address, isHeld } = this.report()
-    const priority = floatingPriority({ ...condition(), isStopping: this.#isStopping })
+    const priority = this.#deps.priority()
     const line = `${JSON.stringify({ address, priority, ...this.#dns } satisfies FloatingState)}\n`
     for (const [socket, sent] of this.#supervisors) {
       if (sent === line || socket.writableNeedDrain) continue

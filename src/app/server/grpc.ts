@@ -15,6 +15,7 @@ import type { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import type { BoundAddresses } from './banner.ts'
 import { startClientBalance } from './client-balance.ts'
 import { PortError } from '../../kernel/port-error.ts'
+import type { ConditionReader } from './condition.ts'
 import type { RequestErrors } from './request-errors.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
@@ -26,7 +27,7 @@ export interface GrpcSubsystemOptions {
   readonly clock: EngineClock
   readonly scheduler: FairScheduler
   readonly metrics: Pick<Metrics, 'observeGrpc'>
-  readonly requestErrors: Pick<RequestErrors, 'record'>
+  readonly requestErrors: Pick<RequestErrors, 'record' | 'recordRefusal'>
 }
 
 /** Nacos clients expect the gRPC port this far above the HTTP port. */
@@ -70,6 +71,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
       },
       observe: metrics.observeGrpc,
       onError: (error, type) => requestErrors.record(error, type),
+      onRefusal: (error, type) => requestErrors.recordRefusal(error, type),
     })
     this.#tls = this.#openTls(log)
   }
@@ -104,12 +106,12 @@ export class GrpcSubsystem implements GrpcClientAdmin {
   }
 
   /** Starts to balance the clients among the members of a cluster. */
-  balance(view: Pick<ClusterView, 'members'>, isSettled: () => boolean): void {
+  balance(view: Pick<ClusterView, 'members'>, condition: ConditionReader): void {
     const { cluster } = this.#engine
     if (cluster === undefined) return
     const { clients } = this.#server
     const ports = { settings: this.#settings, clock: this.#clock, telemetry: this.#log }
-    this.#balance = startClientBalance({ ...ports, cluster, clients, view, isSettled })
+    this.#balance = startClientBalance({ ...ports, cluster, clients, view, condition })
   }
 
   /** Rejects new clients, and moves the connected ones to other servers. */

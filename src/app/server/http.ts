@@ -6,7 +6,6 @@ import {
   DEFAULT_HTTP_LIMITS,
   type GrpcClientAdmin,
   type ClusterView,
-  type ServerProblem,
   type HttpDeps,
   type Readiness,
   type ZoneInfo,
@@ -48,7 +47,6 @@ import type { DnsForwarding } from './dns/forwarding.ts'
 import { isAbsentLoopback, isLoopbackOnly, withoutCovered } from './listen-addresses.ts'
 import type { BackupManager } from './backups.ts'
 import type { FloatingAddress } from './floating-address.ts'
-import { serverWarnings as serverConcernsOf } from './health-warnings.ts'
 import type { DnsTimeSeries } from './dns-time-series.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
@@ -305,9 +303,9 @@ export class HttpListeners {
         void engine.audit.log(grant, 'log_level_set', level, 'done')
         log.setLevel(level)
       },
-      canWrite: () => this.#canSave,
+      canWrite: () => this.#options.storage.shared?.store.stats().isReachable !== false,
       hasGrpc: settings.grpc.port !== 'off',
-      problems: () => this.#warnings(),
+      problems: () => this.#options.condition.read().needs,
       zones: () => this.#options.zones(),
       ...this.#dnsStats,
       dns: () => ({
@@ -328,6 +326,7 @@ export class HttpListeners {
       ...this.#backups(),
       observe: metrics.observeHttp,
       onError: (error, route) => this.#options.requestErrors.record(error, route),
+      onRefusal: (error, route) => this.#options.requestErrors.recordRefusal(error, route),
     }
   }
 
@@ -376,32 +375,17 @@ export class HttpListeners {
     return formatAddress(this.#selfHost(), this.#port)
   }
 
-  get #canSave(): boolean {
-    return this.#options.storage.shared?.store.stats().isReachable !== false
-  }
-
-  #warnings(): readonly ServerProblem[] {
-    const { storage, zones } = this.#options
-    return serverConcernsOf({
-      canSave: this.#canSave,
-      members: this.cluster.members(),
-      zones: zones(),
-      files: storage.read().map(([name, { counts }]) => [name, counts.isFull]),
-      isOpenToNetwork: this.isOpenToNetwork,
-    })
-  }
-
   /** Returns `STARTING` until every port listens: some clients try the gRPC port only once. */
   #status(): 'STARTING' | 'UP' {
     return this.#options.condition.phase === 'starting' ? 'STARTING' : 'UP'
   }
 
   #readiness(): Readiness {
-    const { reasons } = this.#options.condition.read()
+    const { reasons, needs } = this.#options.condition.read()
     // A full disk is only a warning, because DNS, lookups, heartbeats and ephemeral registrations
     // still work.
-    const full = this.#options.storage.read().filter(([, { counts }]) => counts.isFull)
-    const warnings = full.map(([file]) => `the disk is full: cannot write to ${file}.db`)
+    const full = needs.filter(({ code }) => code === 'disk_full')
+    const warnings = full.map(({ name }) => `the disk is full: cannot write to ${name}.db`)
     const switched = switchWarnings(this.#options.engine.switches.current)
     const open = this.isOpenToNetwork ? [OPEN_TO_NETWORK] : []
     return { ready: reasons.length === 0, reasons: [...reasons, ...warnings, ...switched, ...open] }

@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { readDiskSpace } from '../../adapters/files/disk-space.ts'
+import type { ServerCondition } from '../../core/cluster/server-condition.ts'
 import {
   findCrashFaults,
   findDiskFaults,
   serverFault,
   type ServerFault,
 } from '../../core/cluster/server-faults.ts'
-import type { ZoneState } from '../../core/dns/zone/diagnostics.ts'
 import type { BridgeStatus } from '../../engine/bridge/bridge.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock } from '../../engine/ports.ts'
@@ -23,25 +23,25 @@ export interface FaultSources {
   readonly settings: Settings
   readonly engine: Engine
   readonly clock: EngineClock
-  readonly storage: Pick<Storage, 'shared' | 'read' | 'crashes'>
+  readonly storage: Pick<Storage, 'shared' | 'crashes'>
   readonly condition: Pick<ConditionReader, 'read' | 'phase'>
-  readonly requestErrors: Pick<RequestErrors, 'lasting'>
+  readonly requestErrors: Pick<RequestErrors, 'sample'>
   readonly backups: Pick<BackupManager, 'isOverdue'>
   readonly peers: Pick<PeerNetwork, 'duplicates'> | undefined
-  readonly zones: () => readonly ZoneState[]
 }
 
 /** Lists this server's faults, except those of upstream servers, which the DNS workers know. */
 export function* readLocalFaults(
   sources: FaultSources,
-  dnsFailure: string | undefined,
+  socketError: string | undefined,
 ): Iterable<ServerFault> {
-  const { settings, engine, clock, storage, backups, zones } = sources
+  const { settings, engine, clock, storage, backups } = sources
   const path = resolve(settings.server.dataDir)
-  const hasFailedWrite = storage.read().some(([, { counts }]) => counts.isFull)
+  const condition = sources.condition.read()
+  const hasFailedWrite = condition.needs.some(({ code }) => code === 'disk_full')
   const space = readDiskSpace(path) ?? { freeBytes: 0, totalBytes: 0 }
   yield* findDiskFaults({ path, hasFailedWrite, ...space })
-  yield* readFailingJobs(sources, dnsFailure)
+  yield* readFailingJobs(sources, condition, socketError)
   for (const { member, addresses } of sources.peers?.duplicates.list() ?? [])
     yield serverFault('member_duplicated', member, addresses)
   yield* findCrashFaults(storage.crashes, clock.wall())
@@ -53,7 +53,6 @@ export function* readLocalFaults(
   const { joinKey } = memberPaths(path)
   if (storage.shared === undefined && existsSync(joinKey))
     yield serverFault('join_unfinished', joinKey)
-  for (const { zone, errors } of zones()) if (errors > 0) yield serverFault('zone_broken', zone)
   for (const bridge of engine.bridges.read()) yield* findBridgeFaults(bridge)
   for (const { name, fault, waiting } of engine.notifier?.stats ?? []) {
     // An empty queue means that another member has delivered the notifications.
@@ -63,15 +62,14 @@ export function* readLocalFaults(
 
 /** Lists the work for users that fails, whether or not its cause is known. */
 function* readFailingJobs(
-  { engine, condition, requestErrors }: FaultSources,
-  dnsFailure: string | undefined,
+  { engine, requestErrors }: FaultSources,
+  { faults, explainsRefusals }: ServerCondition,
+  socketError: string | undefined,
 ): Iterable<ServerFault> {
-  const { faults } = condition.read()
-  if (dnsFailure !== undefined) yield serverFault('dns_failing', '', dnsFailure)
-  yield* faults.filter(({ code }) => code !== 'dns_failing' || dnsFailure === undefined)
+  yield* faults
   if (engine.registry.snapshot.memory >= engine.limits.memoryMax)
     yield serverFault('registry_full', 'naming.memory_max')
-  const { lasting } = requestErrors
+  const lasting = requestErrors.sample(explainsRefusals) ?? socketError
   if (lasting !== undefined) yield serverFault('requests_failing', '', lasting)
   const { unreadable } = engine.durable
   if (unreadable > 0) yield serverFault('entries_unreadable', '', String(unreadable))

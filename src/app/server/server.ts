@@ -45,7 +45,7 @@ import { LastGoodFiles } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
-import { clientTargets } from './outdated-member.ts'
+import { readScalar } from '../../core/dns/counters.ts'
 
 /** Time without a report after which a DNS worker counts as hung for the watchdog. */
 const WORKER_HUNG_MS = 10_000
@@ -166,8 +166,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     if (condition.phase === 'starting') condition.phase = 'serving'
   })
   cluster?.announce(http.listening)
-  cluster?.watchReplica(http.cluster, grpc)
-  grpc.balance(http.cluster, () => condition.isSettled)
+  cluster?.watchReplica(condition, grpc)
+  grpc.balance(http.cluster, condition)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
   const healthRefresh = http.health.start()
@@ -199,7 +199,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
       await Promise.all([
         setTimeout(settings.server.drainMs),
-        grpc.drain(clientTargets(http.cluster, cluster?.peers)),
+        grpc.drain(condition.read().clientTargets),
         engine.bridges.handOver(),
         engine.cluster?.handover.begin(),
         floating?.release(),
@@ -214,7 +214,9 @@ async function stopSubsystems(subsystems: Subsystems): Promise<void> {
   const { engine, http, grpc, cluster, checks, passwords, pushes } = subsystems
   grpc.stop()
   await Promise.allSettled([http.stop()])
-  for (const resource of [pushes, engine, cluster, checks, passwords]) resource?.[Symbol.dispose]()
+  for (const resource of [pushes, engine]) resource[Symbol.dispose]()
+  await cluster?.peers.flush()
+  for (const resource of [cluster, checks, passwords]) resource?.[Symbol.dispose]()
 }
 
 /** Starts the engine. Resolves when the stored data is in memory and in the DNS table. */
@@ -329,12 +331,32 @@ function createSubsystems(
     addresses: settings.server.listen,
   }))
   const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine, backups })
-  const floating = (subsystems.floating = createFloatingAddress(
-    { settings, log, storage },
-    subsystems,
-  ))
-  const condition = (subsystems.condition = new ConditionReader({ settings, engine, storage, dns }))
-  const requestErrors = new RequestErrors({ log, clock, onFatalError })
+  const condition: ConditionReader = new ConditionReader({
+    settings,
+    engine,
+    storage,
+    dns,
+    peers: cluster?.peers,
+    observed: () => ({
+      ...http.health.jobs,
+      members: http.cluster.members(),
+      isOpenToNetwork: http.isOpenToNetwork,
+    }),
+  })
+  const priority = (): number => condition.read().floatingPriority
+  const floating = (subsystems.floating = FloatingAddress.create({ settings, log, priority }))
+  const requestErrors = new RequestErrors({
+    log,
+    clock,
+    onFatalError,
+    refusals: () => ({
+      HTTP: admission.stats().refused,
+      gRPC: subsystems.grpc?.read().refused ?? [],
+      'DNS over TCP': [
+        ['connections', readScalar(dns.workers.counters, 'tcp_refused').reduce((a, b) => a + b, 0)],
+      ],
+    }),
+  })
   const http = (subsystems.http = new HttpListeners({
     floating,
     sharedSettings,
@@ -376,21 +398,6 @@ function createSubsystems(
     sharedSettings,
     floating,
   }
-}
-
-function createFloatingAddress(
-  { settings, log, storage }: Pick<ServerOptions, 'settings' | 'log' | 'storage'>,
-  subsystems: Readonly<PartialSubsystems>,
-): FloatingAddress | undefined {
-  return FloatingAddress.create({
-    settings,
-    log,
-    condition: () => ({
-      isReady: subsystems.condition?.read().reasons.length === 0,
-      hasMajority: subsystems.engine?.cluster?.state.may('speak_for_cluster') !== false,
-      reachesEtcd: storage.shared?.store.stats().isReachable === true,
-    }),
-  })
 }
 
 /** The subsystems that have been constructed so far. */

@@ -49,6 +49,8 @@ export interface Storage {
   readonly downtimeMs: number
   /** The wall-clock times of the latest restarts after a crash. */
   readonly crashes: readonly number[]
+  /** The database files, without `.db`, whose last write failed for lack of space. */
+  readonly fullFiles: ReadonlySet<string>
   /** Returns the statistics of each database file. */
   read(): readonly (readonly [file: string, SqliteStats])[]
   stop(): Promise<void>
@@ -70,7 +72,9 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
   const isNew = isFirstStart || wasReset || hasOperatorKey(dataDir)
   // Read before `copy.db` is opened, which changes its modification time.
   const clockState = readClockState(join(dataDir, CLOCK), join(dataDir, EPHEMERAL_DB_FILE))
+  const fullFiles = new Set<string>()
   const onFull = (file: string) => (isFull: boolean) => {
+    fullFiles[isFull ? 'add' : 'delete'](file.replace(/\.db$/, ''))
     if (isFull) log.event('error', 'disk_full', { file, folder: resolve(dataDir) })
     else log.event('info', 'disk_has_space', { file })
   }
@@ -119,7 +123,8 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
     const read = (): ReturnType<Storage['read']> => [durable.read(), ['copy', copy.usage()]]
     const { store, shared } = durable
     const downtimeMs = isIntact && clockState ? Math.abs(Date.now() - clockState.time) : Infinity
-    return { store, shared, copy, history, expiryClock, isNew, downtimeMs, crashes, read, stop }
+    const facts = { isNew, downtimeMs, crashes, fullFiles }
+    return { ...facts, store, shared, copy, history, expiryClock, read, stop }
   } catch (error) {
     for (const result of await Promise.allSettled(opening)) {
       if (result.status === 'fulfilled') await result.value[Symbol.asyncDispose]()

@@ -2,11 +2,13 @@
 import type { ServerFacts } from './facts.ts'
 import { listNames, type Problem } from './problems.ts'
 
-export interface MemberCondition {
+interface MemberFitness {
   readonly isStopping: boolean
+  readonly answersDns: boolean
   readonly isReady: boolean
   readonly hasMajority: boolean
   readonly reachesEtcd: boolean
+  readonly forwardsWorse: boolean
 }
 
 /**
@@ -17,13 +19,33 @@ export const SILENT_PRIORITY = 10
 export const STOPPING_PRIORITY = 50
 
 /**
- * Returns the VRRP priority of a member that answers DNS. Each condition outweighs all later ones.
+ * Returns a member's VRRP priority. Each condition outweighs all later ones.
  * Members in the same condition are equal, so one that returns does not take the address back.
  */
-export function floatingPriority(member: MemberCondition): number {
+export function floatingPriority(member: MemberFitness): number {
+  if (!member.answersDns) return SILENT_PRIORITY
   if (member.isStopping) return STOPPING_PRIORITY
-  const { isReady, hasMajority, reachesEtcd } = member
-  return 100 + (isReady ? 80 : 0) + (hasMajority ? 40 : 0) + (reachesEtcd ? 20 : 0)
+  const { isReady, hasMajority, reachesEtcd, forwardsWorse } = member
+  const base = forwardsWorse ? 90 : 100
+  return base + (isReady ? 80 : 0) + (hasMajority ? 40 : 0) + (reachesEtcd ? 20 : 0)
+}
+
+/**
+ * An idle member probes its upstream servers once a minute, so it notices a shared outage within
+ * this time. Such an outage must not move the address.
+ */
+export const FORWARDS_WORSE_MS = 80_000
+
+/** Returns true if a member reports a route without a working server, and another reports none. */
+export function isForwardingWorse(self: string, servers: readonly ServerFacts[]): boolean {
+  return (
+    servers.some((server) => server.name === self && isForwardingDown(server) === true) &&
+    servers.some((server) => isForwardingDown(server) === false)
+  )
+}
+
+function isForwardingDown({ report }: ServerFacts): boolean | undefined {
+  return report?.faults.some(({ code }) => code === 'forwarding_down')
 }
 
 export interface FloatingAddressHolders {

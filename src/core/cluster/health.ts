@@ -45,7 +45,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   const problems = [
     ...(outage === undefined ? [] : [outage]),
     // These precede the problems of etcd and the members, which they may cause.
-    ...findServerProblems(servers),
+    ...findServerProblems(servers).filter(({ code }) => !outage || code !== 'requests_failing'),
     ...(outage === undefined ? findCutOffMembers(servers) : []),
     ...findStoppedServers(servers, outage === undefined),
     ...findLostPeers(servers),

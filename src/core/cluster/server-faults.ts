@@ -26,6 +26,7 @@ interface Forwarding {
     readonly down: readonly { readonly server: string; readonly failure: keyof typeof FAILURES }[]
   }[]
   readonly emptyResolvConf?: string | undefined
+  readonly failure?: string | undefined
 }
 
 const FAILURES = {
@@ -66,6 +67,7 @@ export const NO_SERVER_IN_FILE = 'the file names no server'
 export function findUpstreamFaults({
   routes,
   emptyResolvConf,
+  failure: ownFailure,
 }: Forwarding): readonly ServerFault[] {
   const failures = routes.flatMap(({ suffix, servers, down }) =>
     down.map((each) => ({ ...each, suffix, isLast: down.length === servers.length })),
@@ -80,6 +82,7 @@ export function findUpstreamFaults({
     const detail = [...causes].join(', ') + scope
     return serverFault(isGrave ? 'forwarding_down' : 'upstream_down', server, detail)
   })
+  if (ownFailure !== undefined) faults.push(serverFault('forwarding_failing', '', ownFailure))
   if (emptyResolvConf === undefined) return faults
   const code = routes.some(({ suffix }) => suffix === '.') ? 'upstream_down' : 'forwarding_down'
   return [...faults, serverFault(code, emptyResolvConf, NO_SERVER_IN_FILE)]

@@ -42,7 +42,7 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
   requests_failing: ({ on, detail }) => ({
     severity: 'error',
     message: `Requests to ${on} keep failing. The last error is from ${detail}`,
-    advice: `Find the cause on ${on}`,
+    advice: `Raise a limit that has been reached, or else find the cause on ${on}`,
     command: 'journalctl -u cairn -g request_failed',
   }),
   entries_unreadable: ({ on, detail }) => ({
@@ -62,6 +62,12 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     message: `Cairn has crashed ${detail} times in ${CRASH_WINDOW_MS / 60_000} minutes on ${on}.`,
     advice: `Find the cause on ${on}, such as a lack of memory`,
     command: 'journalctl -u cairn -p warning',
+  }),
+  forwarding_failing: ({ on, detail }) => ({
+    severity: 'error',
+    message: `Forwarded queries keep failing on ${on}: ${detail}.`,
+    advice: `Raise a named limit and restart, or else find the cause on ${on}`,
+    command: 'journalctl -u cairn -g dns_forward',
   }),
   forwarding_down: ({ on, subject, detail }) => ({
     severity: 'error',

@@ -1,6 +1,6 @@
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, CapacityError } from '../../kernel/errors.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 
 export interface QuotaLimits {
@@ -137,7 +137,7 @@ export class ConfigQuota {
 
   #reject(limit: Limit, message: string): CairnError {
     this.#rejected[limit]++
-    return new CairnError('too_large', message)
+    return limit === 'size' ? new CairnError('too_large', message) : new CapacityError(message)
   }
 }
 

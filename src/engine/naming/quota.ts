@@ -12,7 +12,7 @@ import {
   type Snapshot,
 } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, CapacityError } from '../../kernel/errors.ts'
 
 const MIB = 2 ** 20
 
@@ -207,5 +207,5 @@ function checkServiceQuota(
 }
 
 function limitError(subject: string, amount: string, setting: string): CairnError {
-  return new CairnError('too_large', `${subject} has reached the limit of ${amount} (${setting})`)
+  return new CapacityError(`${subject} has reached the limit of ${amount} (${setting})`)
 }

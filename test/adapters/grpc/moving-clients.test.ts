@@ -133,37 +133,6 @@ test('the rebalancer recommends the emptiest member, and asks each connection on
   expect((await first.next()).json).toMatchObject({ serverIp: 'c.test', serverPort: '8848' })
 })
 
-/** Starts the minority exit for the members a, b and so on, where `-` is one that is down. */
-function watchMembers({ server, built }: GrpcFixture, states: () => string): Disposable {
-  return startMinorityExit({
-    clients: server.clients,
-    clock: built.clock,
-    telemetry: { event: () => undefined },
-    members: () =>
-      Array.from(states(), (state, i) => ({
-        address: `${'abcde'[i]}.test:8848`,
-        state: state === '-' ? 'DOWN' : 'UP',
-      })),
-  })
-}
-
-test.each([
-  ['', 0],
-  ['+-', 0],
-  ['++-', 0],
-  ['+--', 1],
-  ['++--', 0],
-  ['+---', 1],
-  ['+++--', 0],
-  ['++---', 1],
-])('among the members "%s", %i client is sent to the majority', async (states, count) => {
-  await using fixture = await GrpcFixture.start()
-  await fixture.connect()
-  using _exit = watchMembers(fixture, () => states)
-  fixture.built.clock.pass(2_000)
-  expect(redirected(fixture)).toBe(count)
-})
-
 test('a minority asks once each client that can move, and disconnects none', async () => {
   await using fixture = await GrpcFixture.start()
   const { clock } = fixture.built
@@ -171,8 +140,13 @@ test('a minority asks once each client that can move, and disconnects none', asy
   for (const language of ['Java', 'Node', 'Rust', 'Go', 'Python']) {
     clients.push(await fixture.connect({ clientVersion: `Nacos-${language}-Client:v2.0.0` }))
   }
-  let states = '+--'
-  using _exit = watchMembers(fixture, () => states)
+  let isOutnumbered = true
+  using _exit = startMinorityExit({
+    clients: fixture.server.clients,
+    clock,
+    telemetry: { event: () => undefined },
+    lostMajority: () => (isOutnumbered ? ['b.test:8848', 'c.test:8848'] : []),
+  })
   clock.pass(3_000)
   const pushes = await Promise.all(clients.slice(0, 3).map((client) => client.next()))
   expect(pushes.map(({ json }) => json['serverIp'])).toEqual(['b.test', 'c.test', undefined])
@@ -181,9 +155,9 @@ test('a minority asks once each client that can move, and disconnects none', asy
   expect(redirected(fixture)).toBe(3)
   expect([...fixture.server.clients].filter(({ isOpen }) => isOpen)).toHaveLength(6)
 
-  states = '+++'
+  isOutnumbered = false
   clock.pass(1_000)
-  states = '+--'
+  isOutnumbered = true
   clock.pass(4_000)
   expect(redirected(fixture)).toBe(4)
 })

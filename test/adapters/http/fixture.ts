@@ -8,11 +8,11 @@ import {
 } from '../../../src/adapters/http/admission/http-admission.ts'
 import {
   DEFAULT_HTTP_LIMITS,
-  type ServerProblem,
   type HttpDeps,
   type TopNamesWithServices,
   type ZoneInfo,
 } from '../../../src/adapters/http/dependencies.ts'
+import type { ServerProblem } from '../../../src/core/cluster/server-condition.ts'
 import { UdpPushes } from '../../../src/adapters/http/udp-push/pushes.ts'
 import { createHttpServer } from '../../../src/adapters/http/server.ts'
 import type { GrpcClientInfo } from '../../../src/core/nacos/encode-connections.ts'

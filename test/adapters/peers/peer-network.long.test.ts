@@ -23,6 +23,18 @@ describe.skipIf(!hasOpenssl)('peer connections (skipped without openssl):', () =
     await all.connected()
   })
 
+  test('a stopping peer delivers all its pending messages', async () => {
+    await using all = await RealPeers.start(['a', 'b'])
+    const [a, b] = all.members
+    let received = 0
+    b?.listen(() => received++)
+    for (let i = 0; i < 20; i++) a?.send(parseMemberName('b'), new Uint8Array(100))
+    await a?.flush()
+    a?.[Symbol.dispose]()
+    await until(() => b?.isConnected(parseMemberName('a')) === false)
+    expect(received).toBe(20)
+  })
+
   test('two peers that connect to each other simultaneously keep one connection', async () => {
     await using all = await RealPeers.start(['a', 'b'])
     const [a, b] = all.members

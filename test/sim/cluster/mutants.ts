@@ -156,7 +156,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a deregistration of a not yet replicated instance is dropped',
     seed: 74,
     file: CONNECTIONS,
-    find: 'if (instance === undefined) this.cluster?.rebroadcast(ref, key)',
+    find: 'if (instance === undefined) this.#cluster?.rebroadcast(ref, key)',
     put: '',
   },
   {

@@ -13,6 +13,8 @@ import type { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { describeRoute, type RouteState } from '../../../core/dns/forward/route-state.ts'
 import { findBySuffix, ForwardRoutes } from '../../../core/dns/forward/routes.ts'
 import { formatName, nameKey, parseName } from '../../../core/dns/name.ts'
+import { errorMessage } from '../../../kernel/errors.ts'
+import { RepeatedFailures } from '../../../kernel/repeated-failures.ts'
 import { clientNetworkOf } from '../../../kernel/ip.ts'
 import type { ForwardRouting, WorkerForwardSettings } from './worker-settings.ts'
 import type { ForwardEvent } from './worker-messages.ts'
@@ -28,6 +30,7 @@ const QUESTIONS_MAX = 8
 const DRAIN_POLL_MS = 10
 /** The least time between two reports of one kind of failure. */
 const REPORT_MS = 60_000
+const AT_LIMIT = 'they exceed dns.forward_per_client_max or dns.forward_in_flight_max'
 
 export type { ResolvedQuestion }
 
@@ -55,6 +58,7 @@ export class WorkerForwarding {
   readonly #monitorDeps: UpstreamMonitorDeps
   readonly #monitors = new Map<Upstream, UpstreamMonitor>()
   readonly #countBug = throttleReports()
+  readonly #losses = new RepeatedFailures<string>()
   #routing: ForwardRouting
   #listening: ListenAddresses | undefined
 
@@ -83,6 +87,7 @@ export class WorkerForwarding {
       limits: data,
       observe: (seconds) => observeForward(deps.slots, seconds),
       onMiss: (upstream, question) => this.#monitors.get(upstream)?.recordMiss(question),
+      onHealthyShed: () => this.#losses.record('', AT_LIMIT, performance.now()),
       onFailure: ({ name }, route) =>
         countFailure((failures) => {
           const upstreams = route.upstreams.map(formatUpstream).join()
@@ -104,6 +109,11 @@ export class WorkerForwarding {
 
   get state(): readonly RouteState[] {
     return this.forwardedNames.routes.all.map(describeRoute)
+  }
+
+  /** Why queries keep failing through no fault of an upstream server or a domain, if they do. */
+  get failure(): string | undefined {
+    return this.#losses.list(performance.now())[0]
   }
 
   /**
@@ -244,6 +254,7 @@ export class WorkerForwarding {
   }
 
   #reportBug(error: unknown): void {
+    this.#losses.record('', errorMessage(error).slice(0, 200), performance.now())
     this.#countBug((failures) => {
       const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
       this.#deps.report({ kind: 'bug', message, failures })

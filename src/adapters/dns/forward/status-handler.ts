@@ -40,9 +40,9 @@ export class ForwardStatusHandler {
   handle(request: ForwardStatusRequest, send: (reply: ForwardStatusReply) => void): void {
     const { id, question, flush } = request
     const { forwarding } = this.#deps
-    const { state } = forwarding
+    const { state, failure } = forwarding
     const flushed = flush === undefined ? undefined : forwarding.flush(flush)
-    if (question === undefined) send({ kind: 'forward_news', id, state, flushed })
+    if (question === undefined) send({ kind: 'forward_news', id, state, failure, flushed })
     else this.#answer(question, (answer) => send({ kind: 'forward_news', id, answer, state }))
   }
 

@@ -23,6 +23,7 @@ export interface ForwardStatusReply {
   /** The number of dropped cache entries. */
   readonly flushed?: number | undefined
   readonly state: readonly RouteState[]
+  readonly failure?: string | undefined
 }
 
 /** A worker's report for the log. */

@@ -71,7 +71,7 @@ export class DnsForwarding implements Disposable {
     const emptyResolvConf = hasDefault && !usesOldServers ? undefined : this.#settings.resolvConf
     const summary = summarizeForwarding(states, workers.counters)
     this.#logChanges(summary)
-    return { ...summary, emptyResolvConf }
+    return { ...summary, emptyResolvConf, failure: replies.find((each) => each.failure)?.failure }
   }
 
   /** Drops a domain from the cache of every worker. Returns the number of dropped answers. */

@@ -147,7 +147,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   requests_failing: [
     '发往 {members} 的请求持续失败：{detail}',
-    '客户端的部分请求会收到内部错误。',
+    '部分客户端无法连接、注册或发布。',
     '请在该节点上查找原因：',
   ],
   entries_unreadable: [
@@ -164,6 +164,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '{members} 上的 Cairn 最近崩溃了 {detail} 次。',
     '每次重启期间，发往该服务器的查询和请求都会失败。',
     '请在该节点上查找原因：',
+  ],
+  forwarding_failing: [
+    '{members} 上的转发查询持续失败：{detail}',
+    '部分转发的域名只能得到过期的缓存结果或 SERVFAIL。',
+    '请调高所述限制并重启，或在该节点上查找原因：',
   ],
   forwarding_down: [
     '上游 DNS 服务器 {subjects} 在 {members} 上不可用，且没有其他上游可用。',

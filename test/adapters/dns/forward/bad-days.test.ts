@@ -316,3 +316,12 @@ test('a flush drops a domain, the aliases into it, failures and responses under 
     expect(await site.resolve(name)).toBe('192.0.2.99')
   expect(await site.resolve('myshop.org')).toBe(FIRST)
 })
+
+test.each([
+  ['h#.example.com', true],
+  ['h#.dead.net', false],
+])('queries for %s over the limit are reported: %s', async (name, isReported) => {
+  const site = await SimulatedSite.start({ forwardPerClientMax: 1 })
+  await settle(site.stream(300, 7, name))
+  expect(site.forwarding.failure !== undefined).toBe(isReported)
+})

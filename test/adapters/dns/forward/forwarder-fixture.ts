@@ -38,6 +38,7 @@ export class ForwarderFixture implements Disposable {
       now: () => performance.now(),
       count: (scalar, by) => this.counts.set(scalar, (this.counts.get(scalar) ?? 0) + by),
       observe: () => undefined,
+      onHealthyShed: () => undefined,
       onFailure: () => undefined,
       onMiss: () => undefined,
       send: queryUpstream,

@@ -26,7 +26,14 @@ import {
 import { eventually } from '../../../support/eventually.ts'
 
 const ADDRESS = '192.0.2.53'
-const WELL = { isStopping: false, isReady: true, hasMajority: true, reachesEtcd: true }
+const WELL = {
+  isStopping: false,
+  isReady: true,
+  hasMajority: true,
+  reachesEtcd: true,
+  answersDns: true,
+  forwardsWorse: false,
+}
 
 function settingsOf(text: string) {
   const file = parseToml('cairn.toml', text)
@@ -37,6 +44,7 @@ function settingsOf(text: string) {
 test('readiness counts most, and stopping or silent members rank last', () => {
   const ranking = [
     {},
+    { forwardsWorse: true },
     { reachesEtcd: false },
     { hasMajority: false },
     { hasMajority: false, reachesEtcd: false },
@@ -100,7 +108,11 @@ test("the supervisor applies the server's priority only while DNS answers", asyn
   const reaches = (expected: number) => eventually(() => expect(priority).toBe(expected))
   const start = async () => {
     const log = { event: () => undefined }
-    const server = FloatingAddress.create({ settings, log, condition: () => condition })
+    const server = FloatingAddress.create({
+      settings,
+      log,
+      priority: () => floatingPriority(condition),
+    })
     onTestFinished(() => server?.[Symbol.dispose]())
     await server?.start({ addresses: ['0.0.0.0'], port: dns.address().port })
     return server
@@ -116,10 +128,12 @@ test("the supervisor applies the server's priority only while DNS answers", asyn
   isAnswering = true
   condition = { ...WELL, hasMajority: false }
   await reaches(floatingPriority(condition))
+  condition = { ...WELL, isStopping: true }
   await first?.release()
   await reaches(STOPPING_PRIORITY)
   first?.[Symbol.dispose]()
   await reaches(SILENT_PRIORITY)
+  condition = WELL
   await start()
   await reaches(floatingPriority(condition))
 })

@@ -365,3 +365,15 @@ test('a summary counts the runs with each feature, fault and call, and names the
     /three 2, short 1, long 1.*covered: one,.*Faults: cut 1\n.*kill.*Calls: statfs:EIO 1\n/s,
   )
 })
+
+test.each([
+  ['dns_failing', []],
+  ['disk_low', ['silent']],
+])('while a failing call silences DNS, the problem %s gives the findings %j', (code, expected) => {
+  const history = historyOf({
+    faults: [{ kind: 'call', call: 'sendmmsg', error: 'EPERM', ...ON_A }],
+    answers: answers([100, 150], undefined),
+    statuses: [{ member: 'a', time: 140_000, isReady: true, problems: [{ code, subjects: [] }] }],
+  })
+  expect(judge(history).map((finding) => finding.judge)).toEqual(expected)
+})

@@ -8,6 +8,7 @@ import { CHECKED_SERVICES, serversOf, uses, WEB_HOSTS, type MemberName } from '.
 
 /** How long an answer may be wrong while nothing says so. Members notice a failure within 10 s. */
 const SILENCE_MS = 15_000
+const JOB_CODES = /^(dns_failing|requests_failing|forwarding_failing|forwarding_down)$/
 /** How long a majority may acknowledge no write. */
 const WRITE_OUTAGE_MS = 25_000
 /** In a cluster, an address may be missing this briefly when one of its clients leaves. */
@@ -55,6 +56,7 @@ export function judge(history: History): readonly Finding[] {
     ...series.flatMap((each) => wrongPeriods(each, ({ isExcused }) => !isExcused)),
     ...series.flatMap((each) => wrongPeriods(each)).flatMap((each) => judgeSilence(history, each)),
     ...judgeAvailability(history, disturbances),
+    ...judgeFailingJobs(history),
     ...judgeAlarms(history, disturbances),
   ].sort((a, b) => a.start - b.start)
 }
@@ -285,6 +287,30 @@ function judgeSilence({ statuses }: History, wrong: WrongPeriod): readonly Findi
   const message = `${wrong.message}, and no status said so`
   return gapsIn(times, SILENCE_MS).map(({ start, end }) => {
     return { judge: 'silent', subject, member, message, start, end, details }
+  })
+}
+
+/** Once a server's own fault has failed requests for a while, its status names a job or fails. */
+function judgeFailingJobs({ faults, answers, statuses }: History): readonly Finding[] {
+  const own = faults.filter(({ kind }) => ['call', 'no-descriptors', 'no-ports'].includes(kind))
+  return own.flatMap(({ members: [member = 'a'], start, end }) => {
+    const during = answers.filter(
+      (each) => each.member === member && each.start >= start && each.start < end,
+    )
+    const series = Map.groupBy(during, ({ service, via }) => `${service} ${via}`)
+    const silent = statuses.filter(({ member: asked, time, hasFailed, problems }) => {
+      const isAdmitted = hasFailed === true || problems.some(({ code }) => JOB_CODES.test(code))
+      return asked === member && time > start + SILENCE_MS && time < end && !isAdmitted
+    })
+    return [...series].flatMap(([subject, all]): readonly Finding[] => {
+      const missed = silent.find(({ time }) => {
+        const recent = all.filter((each) => each.start > time - SILENCE_MS && each.start <= time)
+        return recent.length > 0 && recent.every(({ addresses }) => addresses === undefined)
+      })
+      if (missed === undefined) return []
+      const message = 'did not answer, and its status named no failing job'
+      return [{ judge: 'silent', subject, member, message, start, end: missed.time, details: [] }]
+    })
   })
 }
 

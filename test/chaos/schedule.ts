@@ -3,7 +3,7 @@ import { SimRandom } from '../sim/random.ts'
 import type { Program } from '../support/members.ts'
 import { membersOf, OLD_MEMBER, serversOf, threeChecksMs, UPSTREAMS, uses } from './site.ts'
 import { WEB_HOSTS, WITNESS, type MemberName, type Site } from './site.ts'
-import { CALL_FAILURES, isFatal, type CallFailure } from './system-calls.ts'
+import { CALL_FAILURES, isFatal, SYSTEM_CALLS, type CallFailure } from './system-calls.ts'
 
 /** Times are ms from the start of the workloads. */
 export interface Period {
@@ -106,6 +106,8 @@ const UNFIT_FOR_PREVIOUS = new Set<FaultKind>(['hosts-gone', 'dead-domain', 'dat
 const FIRST_FAULT_MS = 15_000
 /** A failing call lasts longer than the 10 s between two runs of most background jobs. */
 const [CALL_MS, CALL_PAUSE_MS, RESTART_MS] = [12_000, 4_000, 20_000]
+/** A call that users need fails for longer than the status may stay silent. */
+const FELT_CALL_MS = 20_000
 
 /** Returns the kinds of faults that the site can have. */
 export function faultKinds(site: Site): readonly FaultKind[] {
@@ -180,7 +182,10 @@ export function scheduleCalls(options: ScheduleOptions, calls: readonly CallFail
   const members = serversOf(options.site).slice(-1)
   let next = FIRST_FAULT_MS
   const faults = calls.map(({ call, error }): Fault => {
-    const [start, end] = [next, next + CALL_MS]
+    const [start, end] = [
+      next,
+      next + (SYSTEM_CALLS[call]?.neededBy.length ? FELT_CALL_MS : CALL_MS),
+    ]
     next = end + (isFatal({ call, error }) ? RESTART_MS : CALL_PAUSE_MS)
     return { kind: 'call', call, error, members, start, end }
   })

@@ -38,6 +38,14 @@ export class FlapDetector {
     evictOldest(this.#states, TRACKED_MAX)
     return shouldNotify
   }
+
+  /** Drops the instances whose last failure no longer affects a notification. */
+  prune(now: number): void {
+    for (const [id, { failures }] of this.#states) {
+      if (now - (failures.at(-1) ?? 0) < PAUSE_MAX_MS) return
+      this.#states.delete(id)
+    }
+  }
 }
 
 function startQuietPeriod({ pauseMs }: FlapState, now: number): FlapState {

@@ -116,6 +116,11 @@ export class Outages<About> {
     return transitions
   }
 
+  /** Drops an outage without a notification, so that the next one counts as the first. */
+  forget(id: string): void {
+    this.#remove(id)
+  }
+
   clear(): void {
     for (const id of this.#outages.keys()) this.#remove(id)
   }

@@ -27,6 +27,11 @@ const SLICE = 200
 const PENDING_MAX = 100_000
 /** How long a service that has disappeared from the registry still counts as down. */
 const MISSING_MS = 86_400_000
+/**
+ * How long the outage of a name that no longer exists is kept. A receiver that was told of the
+ * outage expects `service_up` if the name returns, for example after a holiday.
+ */
+const REMOVED_MS = 30 * 86_400_000
 
 export interface StatusSource {
   statusesOf(ref: ServiceRef): ServiceStatuses
@@ -63,12 +68,15 @@ export class OutageWatcher {
   readonly #pending = new Map<string, PendingCheck>()
   /** Outages that were ongoing at the last shutdown and may have ended since. */
   #restored: ServiceEventDetails[] = []
+  /** The wall-clock time at which the name of an outage was removed, by outage ID. */
+  readonly #removedAt = new Map<string, number>()
   readonly #checker: TimeSlicer
   readonly #emitter: TimeSlicer
 
   constructor(deps: OutageWatcherDeps) {
     this.#deps = deps
     this.#outages = new Outages((details, outage) => {
+      if (outage === undefined) this.#removedAt.delete(outageId(details))
       deps.copy.put(outageKey(details), outage && (() => writeOutage(outage)))
     })
     this.#checker = new TimeSlicer(deps.clock, () => this.#checkBatch())
@@ -93,7 +101,8 @@ export class OutageWatcher {
 
   /** Handles a registry change. `by` is its author, if known. */
   onChange(change: AppliedChange, by: string | undefined): void {
-    if (change.kind === 'service_put' || change.kind === 'service_removed') return
+    if (change.kind === 'service_removed') return this.#markRemoved(serviceId(change.ref))
+    if (change.kind === 'service_put') return
     const { before, ref, reason } = change
     const wasHealthy = isHealthyInstance(before)
     if (wasHealthy === isHealthyInstance(change.kind === 'instance_put' ? change.after : undefined))
@@ -124,7 +133,14 @@ export class OutageWatcher {
   /** Schedules notifications for outages and recoveries that have lasted long enough. */
   tick(): void {
     // All instances have been restored by now.
-    for (const ref of this.#restored.splice(0)) this.onStatusChange(ref, undefined, true)
+    for (const details of this.#restored.splice(0)) {
+      if (!this.#exists(details)) this.#markRemoved(outageId(details), details.at)
+      this.onStatusChange(details, undefined, true)
+    }
+    const { clock } = this.#deps
+    const oldest = clock.wall() - REMOVED_MS
+    for (const [id, at] of this.#removedAt) if (at <= oldest) this.#outages.forget(id)
+    this.#flaps.prune(clock.now())
     this.#emitter.schedule()
   }
 
@@ -146,6 +162,21 @@ export class OutageWatcher {
       if (!isRelevant || this.#isHeld({ isDown: true, about: details })) continue
       if (this.#hasName(details)) yield { ...details, event: 'service_down' }
     }
+  }
+
+  #markRemoved(id: string, at: number = this.#deps.clock.wall()): void {
+    if (this.#outages.has(id)) this.#removedAt.getOrInsert(id, at)
+  }
+
+  #exists(name: ServiceEventDetails): boolean {
+    return findService(this.#deps.registry.snapshot, name) !== undefined && this.#hasName(name)
+  }
+
+  /** Handles a removed name that may be in use again. Its first failure is a new outage. */
+  #checkReuse(id: string, ref: ServiceRef, name: NameStatus): void {
+    const size = findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0
+    if (isUp(name)) this.#removedAt.delete(id)
+    else if (name.status === 'down' && size > 0) this.#outages.forget(id)
   }
 
   #hasExtraNames(ref: ServiceRef): boolean {
@@ -201,6 +232,10 @@ export class OutageWatcher {
       const check = this.#pending.get(id) ?? queued
       this.#pending.delete(id)
       for (const name of statuses) this.#checkName(name, statuses, check)
+      for (const { extraName } of [statuses[0], ...(check.before ?? [])]) {
+        const name = { ...check.details, extraName }
+        if (!this.#exists(name)) this.#markRemoved(outageId(name))
+      }
     }
     return this.#pending.size > 0
   }
@@ -213,6 +248,7 @@ export class OutageWatcher {
     // `version` tells the names apart, also for members of older releases.
     const about = { ...details, extraName, version: extraName, status, statusReason }
     const id = outageId(about)
+    if (this.#removedAt.has(id)) this.#checkReuse(id, details, name)
     this.#outages.amend(id, (known) => {
       // `no_instances` means that the loss was forgotten, not that the outage has ended.
       if (isUp(name) || statusReason === 'no_instances') return known

@@ -147,6 +147,8 @@ export class Leases {
     const due: DueLease[] = []
     this.#due = due
     const last = slotOf(now)
+    // After a long pause, one rotation finds every lease.
+    this.#cursor = Math.max(this.#cursor, last - SLOTS)
     const checkLimit = this.#checkCount + checkMax
     while (this.#cursor <= last) {
       const slot = this.#slots[this.#cursor % SLOTS] ?? []

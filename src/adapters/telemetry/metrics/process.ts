@@ -43,8 +43,13 @@ export function declareProcessMetrics(
  */
 function declareNodeMetrics(registry: Registry): void {
   // prom-client's delay monitor and utilization timer wake the process 100 and 10 times a second
-  // for metrics that Cairn replaces. They cannot be disabled, only slowed down.
-  const slow = { eventLoopMonitoringPrecision: 1_000, eventLoopUtilizationTimeout: 1_000 }
+  // for metrics that Cairn replaces. They cannot be disabled, only slowed down. After a clock
+  // step, the utilization sampler would also make up for every missed interval and time window.
+  const slow = {
+    eventLoopMonitoringPrecision: 1_000,
+    eventLoopUtilizationTimeout: 2 ** 31 - 1,
+    eventLoopUtilizationMaxAgeSeconds: 0,
+  }
   collectDefaultMetrics({ register: registry, ...slow })
   for (const { name } of registry.getMetricsAsArray()) {
     if (isReplaced(name)) registry.removeSingleMetric(name)

@@ -108,6 +108,8 @@ export interface AccessRecordJson {
   readonly does: 'reads' | 'writes'
   /** A `DenialReason` of the member that denied the requests. Absent if they were allowed. */
   readonly why?: string | undefined
+  /** The service or config of the latest denial, as a permission names it. Since 0.6.0. */
+  readonly resource?: string | undefined
   readonly last: string
 }
 

@@ -7,6 +7,8 @@ import type { GrpcConnection } from './connection.ts'
 const HEADER_NAMES = [
   'authorization',
   'accesstoken',
+  'ak',
+  'spas-accesskey',
   'username',
   'password',
   'vipserver-tag',
@@ -112,6 +114,7 @@ function credentialsOf(
     password: headers.get('password') ?? '',
     program: clientInfo.agent,
     front: 'grpc',
+    hasAccessKey: Boolean(headers.get('spas-accesskey') || headers.get('ak')),
     client: identity,
   }
 }

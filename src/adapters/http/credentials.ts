@@ -24,7 +24,16 @@ export function credentialsOf(request: ApiRequest, isTokenOnly: boolean = false)
   if (accessToken === '' && username === '') {
     const cookie = sessionTokenOf(request)
     const hasSession = cookie !== undefined
-    return { program, front, token: cookie ?? '', username: '', password: '', hasSession }
+    const hasAccessKey = Boolean(request.header('spas-accesskey') || params.get('ak'))
+    return {
+      program,
+      front,
+      token: cookie ?? '',
+      username: '',
+      password: '',
+      hasSession,
+      hasAccessKey,
+    }
   }
   if (accessToken !== '') return { program, front, token: accessToken, username: '', password: '' }
   const password = params.get('password') ?? request.header('password')

@@ -5,6 +5,7 @@ type ReasonTexts = Readonly<Record<DenialReason, string>>
 
 const REASONS_EN: ReasonTexts = {
   none: 'no credentials',
+  access_key: 'access key; use a username and password',
   wrong_password: 'wrong password',
   invalid: 'invalid token or key',
   expired: 'expired token or key',
@@ -12,6 +13,7 @@ const REASONS_EN: ReasonTexts = {
 }
 const REASONS_ZH: ReasonTexts = {
   none: '未提供凭证',
+  access_key: '不支持 AccessKey，请改用用户名和密码',
   wrong_password: '密码错误',
   invalid: '令牌或密钥无效',
   expired: '令牌或密钥已过期',

@@ -95,7 +95,7 @@ function subjectOf(text: string | undefined): Permission['subject'] {
  * Formats a permission's resource as `NAMESPACE:GROUP:TYPE/NAME`. The public namespace is written
  * out by its ID, as in Nacos 3.
  */
-export function resourceOf({ namespace, group, subject, name }: Permission): string {
+export function resourceOf({ namespace, group, subject, name }: Omit<Permission, Verb>): string {
   const target = subject === '*' && name === '*' ? '*' : `${subject}/${name}`
   return `${namespace}:${group}:${target}`
 }

@@ -25,6 +25,8 @@ export interface Account {
    */
   readonly password: string | undefined
   readonly stamp: SecurityStamp
+  /** The first `stamp` of the current password, if the same password was set again since. */
+  readonly firstStamp?: string | undefined
   readonly roles: readonly RoleName[]
   readonly keys: readonly ApiKey[]
   /** Revoked browser sessions. Undefined if no session has signed out. */
@@ -77,3 +79,8 @@ export interface SigningKey {
 export const API_KEYS_MAX = 20
 export const PERMISSIONS_MAX = 1_000
 export const ROLES_PER_ACCOUNT_MAX = 100
+
+/** Returns a value that changes only when an account gets a different password. */
+export function passwordIdOf({ firstStamp, stamp }: Account): string {
+  return firstStamp ?? stamp
+}

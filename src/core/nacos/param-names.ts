@@ -17,6 +17,7 @@ export type ParamName =
   | 'username'
   | 'password'
   | 'accessToken'
+  | 'ak'
   | 'hash'
   | 'imported'
   | 'newPassword'
@@ -233,6 +234,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   username: 256,
   password: 1_024,
   accessToken: 4_096,
+  ak: 4_096,
   hash: 60,
   imported: SHORT,
   newPassword: 1_024,

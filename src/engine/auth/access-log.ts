@@ -28,6 +28,8 @@ export interface AccessRecord {
   readonly does: 'reads' | 'writes'
   /** The reason for the denial. Newer versions may add reasons. */
   readonly why?: string
+  /** The service or config of the latest denial. */
+  readonly resource?: string | undefined
 }
 
 export interface DatedAccessRecord extends AccessRecord {
@@ -60,7 +62,7 @@ function isSameAccess(a: AccessRecord, b: AccessRecord): boolean {
 }
 
 interface LogEntry {
-  readonly record: AccessRecord
+  record: AccessRecord
   at: Millis
   /** Sequence number of the most recent occurrence. */
   order: number
@@ -100,6 +102,7 @@ export class AccessLog {
       : access
     const last = this.#lastByAddress.get(record.address)
     const entry = last && isSameAccess(last.record, record) ? last : this.#entryOf(record, at)
+    if (record.why !== undefined) entry.record = record
     entry.at = at
     entry.order = ++this.#order
     if (this.#entries.size <= 2 * RECORDS_MAX) return

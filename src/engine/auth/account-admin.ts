@@ -14,6 +14,7 @@ import {
   ROLE_PREFIX,
 } from '../../core/auth/records.ts'
 import {
+  isKeyExpired,
   canLogIn,
   formatApiKey,
   generateApiKey,
@@ -28,6 +29,7 @@ import {
   METRICS_ROLE,
 } from '../../core/auth/roles.ts'
 import {
+  passwordIdOf,
   bcryptSaltOf,
   API_KEYS_MAX,
   PERMISSIONS_MAX,
@@ -73,7 +75,7 @@ export interface NewAccount {
 export interface AccountAdminDeps {
   readonly accounts: Accounts
   readonly durable: Pick<StoreClient, 'write' | 'afterSync'>
-  readonly passwords: Pick<Passwords, 'hash' | 'random'>
+  readonly passwords: Pick<Passwords, 'hash' | 'verify' | 'random'>
   readonly audit: Pick<Audit, 'write'>
   readonly clock: Pick<EngineClock, 'wall'>
 }
@@ -142,9 +144,14 @@ export class AccountAdmin {
   ): Promise<Done | 'not_found'> {
     const hash = await this.#hash(password)
     const stamp = this.#newStamp()
+    // Tools set the same password at each run, which must not end the clients' subscriptions.
+    const before = this.#find(name)
+    const isSame = await this.#deps.passwords.verify(password, before?.password)
     return this.#updateAccount(grant, 'password_changed', name, name, (account) => {
       check?.(account)
-      return { ...account, password: hash, stamp, signedOut: undefined }
+      const isKept = isSame && account.stamp === before?.stamp
+      const firstStamp = isKept ? passwordIdOf(account) : undefined
+      return { ...account, password: hash, stamp, firstStamp, signedOut: undefined }
     })
   }
 
@@ -231,13 +238,16 @@ export class AccountAdmin {
     name: AccountName,
     { endsAt, note }: Pick<ApiKey, 'endsAt' | 'note'>,
   ): Promise<string | undefined> {
-    const { passwords } = this.#deps
+    const { passwords, clock } = this.#deps
     const generated = generateApiKey((bytes) => passwords.random(bytes))
     const key = { id: generated.id, hash: secretHash(generated.secret), endsAt, note }
     const subject = `${name} ${generated.id}`
     const outcome = await this.#updateAccount(grant, 'key_added', subject, name, (account) => {
-      if (account.keys.length >= API_KEYS_MAX) throw limitError('API keys per user', API_KEYS_MAX)
-      return { ...account, keys: [...account.keys, key] }
+      // Expired keys stay while there is room, so that the status can name their clients.
+      const isFull = account.keys.length >= API_KEYS_MAX
+      const keys = account.keys.filter((old) => !isFull || !isKeyExpired(old, clock.wall()))
+      if (keys.length >= API_KEYS_MAX) throw limitError('API keys per user', API_KEYS_MAX)
+      return { ...account, keys: [...keys, key] }
     })
     return outcome === DONE ? formatApiKey(generated) : undefined
   }

@@ -1,5 +1,5 @@
 import { ANONYMOUS, type AccountName } from '../../core/auth/ids.ts'
-import type { RequiredPermission } from '../../core/auth/permissions.ts'
+import { resourceOf, type RequiredPermission } from '../../core/auth/permissions.ts'
 import {
   isPermitted,
   canAccessNamespace,
@@ -168,6 +168,17 @@ export function summarizeAction(action: Action): Pick<AccessRecord, 'namespace' 
   if ('config' in action) return { namespace: action.config.namespace, does }
   if ('configs' in action) return { namespace: action.configs[0]?.namespace, does }
   return { namespace: 'namespace' in action ? action.namespace : undefined, does }
+}
+
+/** Returns the service or config of an action, in the form that a permission uses. */
+export function describeResource(action: Action): string | undefined {
+  if ('service' in action) return resourceOf({ ...action.service, subject: 'naming' })
+  if (action.action === 'list') {
+    const { namespace, group = '*' } = action
+    return resourceOf({ namespace, group, subject: 'naming', name: '*' })
+  }
+  const [config] = 'configs' in action ? action.configs : 'config' in action ? [action.config] : []
+  return config && resourceOf({ ...config, subject: 'config', name: config.dataId })
 }
 
 /** Returns true if an account with the given permissions may perform the action. */

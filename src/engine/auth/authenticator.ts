@@ -13,7 +13,7 @@ import {
   parseApiKey,
   secretHash,
 } from '../../core/auth/api-keys.ts'
-import type { Account, ApiKey, SigningKey } from '../../core/auth/state.ts'
+import { passwordIdOf, type Account, type ApiKey, type SigningKey } from '../../core/auth/state.ts'
 import { isSessionRevoked } from '../../core/auth/revoked-sessions.ts'
 import { CREDENTIAL_BYTES_MAX } from '../../core/auth/tokens.ts'
 import { CairnError, LimitedError } from '../../kernel/errors.ts'
@@ -37,6 +37,8 @@ export interface Credentials {
   readonly front: 'http' | 'grpc'
   /** Whether the request comes from a browser session, including one that has signed out. */
   readonly hasSession?: boolean
+  /** Whether the request is signed with an access key of a hosted Nacos, which Cairn ignores. */
+  readonly hasAccessKey?: boolean
   /** State shared by all requests on the client's connection. */
   readonly client?: ConnectionIdentity
 }
@@ -45,6 +47,7 @@ export interface Credentials {
 export interface ConnectionIdentity {
   /** The account that the connection most recently authenticated as. */
   account: AccountName
+  credentialId?: CallerIdentity['credentialId']
 }
 
 export const NO_CREDENTIALS: Credentials = {
@@ -68,6 +71,8 @@ export interface CallerIdentity {
   readonly fault: AuthFailure | undefined
   /** The machine key that was presented instead of a password, if any. */
   readonly key?: ApiKey | undefined
+  /** Identifies the password or API key, for `isRevoked`. Absent if there is no stored one. */
+  readonly credentialId?: string | undefined
   /** Returns true if the browser session has ended since authentication. */
   readonly isSessionEnded?: () => boolean
 }
@@ -190,7 +195,7 @@ export class Authenticator {
       return this.checkPassword(username, password, client)
     }
     this.#count('key')
-    return { ...identityOf(account), key }
+    return { ...identityOf(account, key.id), key }
   }
 
   /** Verifies a username and password. Machine keys are not accepted. */
@@ -218,6 +223,17 @@ export class Authenticator {
     return check
   }
 
+  /**
+   * Returns true if the password or API key that once identified a caller no longer works. The
+   * expiry of a token does not count, because clients renew tokens without subscribing again.
+   */
+  isRevoked(name: AccountName, credentialId: string): boolean {
+    const account = this.#deps.accounts.find(name)
+    if (account === undefined) return true
+    if (passwordIdOf(account) === credentialId) return false
+    return !this.#hasKey(account, credentialId, this.#deps.clock.wall())
+  }
+
   /** Records a rejected token or key if only its age is wrong. Ignores console sessions. */
   #recordIfExpired(token: string, client: string): void {
     const { account, fault, isSessionEnded } = this.#verifyToken(token, EPOCH)
@@ -237,7 +253,7 @@ export class Authenticator {
     if (key !== undefined) {
       const owner = accounts.ownerOf(key.id)
       return owner !== undefined && this.#findValidKey(owner, token, now) !== undefined
-        ? identityOf(owner)
+        ? identityOf(owner, key.id)
         : anonymousIdentity('invalid')
     }
     const claims = this.#tokens.read(token, accounts.signingKeys, now)
@@ -246,10 +262,10 @@ export class Authenticator {
     if (account?.stamp !== claims.stamp) return anonymousIdentity('invalid')
     if (!this.#hasKey(account, claims.keyId, now)) return anonymousIdentity('invalid')
     const { session } = claims
-    if (session === undefined) return identityOf(account)
+    if (session === undefined) return identityOf(account, claims.keyId)
     if (isSessionRevoked(account.signedOut, session)) return anonymousIdentity('invalid')
     return {
-      ...identityOf(account),
+      ...identityOf(account, claims.keyId),
       isSessionEnded: () => this.#verifyToken(token).fault !== undefined,
     }
   }
@@ -353,8 +369,8 @@ export class Authenticator {
   }
 }
 
-function identityOf({ name }: Account): CallerIdentity {
-  return { account: name, fault: undefined }
+function identityOf(account: Account, keyId?: string): CallerIdentity {
+  return { account: account.name, fault: undefined, credentialId: keyId ?? passwordIdOf(account) }
 }
 
 function anonymousIdentity(fault: AuthFailure): CallerIdentity {

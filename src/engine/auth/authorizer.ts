@@ -32,6 +32,7 @@ import { AccessDeniedError, DelayedDenials } from './delayed-denials.ts'
 import type { DeniedHeartbeats } from './denied-heartbeats.ts'
 import { stalledRequestError, type StallDetector } from '../time/stall-detector.ts'
 import {
+  describeResource,
   summarizeAction,
   allows,
   WRITE_ACTIONS,
@@ -65,7 +66,11 @@ interface RequestOrigin {
   readonly isSessionEnded?: CallerIdentity['isSessionEnded']
 }
 
-type PermissionLookup = (account: AccountName) => EffectivePermissions
+type Caller = Pick<CallerIdentity, 'account' | 'credentialId'>
+
+const ANONYMOUS_CALLER: Caller = { account: ANONYMOUS }
+
+type PermissionLookup = (account: AccountName, credentialId?: string) => EffectivePermissions
 
 /**
  * Proof that a request is authorized. Only this file can construct a grant, and its private fields
@@ -75,17 +80,19 @@ class AccessGrant<W extends Action> {
   readonly #action: W
   readonly #permissionsOf: PermissionLookup
   readonly #origin: RequestOrigin
+  readonly #credentialId: string | undefined
   readonly account: AccountName
 
   constructor(
     action: W,
     origin: RequestOrigin,
-    account: AccountName,
+    { account, credentialId }: Caller,
     permissionsOf: PermissionLookup,
   ) {
     this.#action = action
     this.#origin = origin
     this.account = account
+    this.#credentialId = credentialId
     this.#permissionsOf = permissionsOf
   }
 
@@ -116,16 +123,19 @@ class AccessGrant<W extends Action> {
   }
 
   /**
-   * Whether the granted action is still permitted. If the connection later logged in as another
-   * account, that account's permissions count too. Subscriptions check this before each push.
+   * Whether the granted action is still permitted, to the credentials of the request or to the
+   * latest ones of its connection. Subscriptions check this before each push.
    */
   get isValid(): boolean {
     if (this.#origin.isSessionEnded?.() === true) return false
-    if (allows(this.#permissions, this.#action, this.account)) return true
-    const laterAccount = this.laterAccount
-    return (
-      laterAccount !== undefined &&
-      allows(this.#permissionsOf(laterAccount), this.#action, laterAccount)
+    const { account } = this
+    if (allows(this.#permissionsOf(account, this.#credentialId), this.#action, account)) return true
+    const later = this.#origin.credentials.client
+    if (later === undefined) return false
+    return allows(
+      this.#permissionsOf(later.account, later.credentialId),
+      this.#action,
+      later.account,
     )
   }
 
@@ -156,14 +166,12 @@ class AccessGrant<W extends Action> {
     return isPermitted(this.#permissions, required)
   }
 
-  /**
-   * Like `may`, but also accepts the permissions of `laterAccount` if the connection has switched
-   * accounts. Checked before each push.
-   */
+  /** Like `may`, but judges the credentials as `isValid` does. Checked before each push. */
   mayStill(required: RequiredPermission): boolean {
-    if (this.may(required)) return true
-    const laterAccount = this.laterAccount
-    return laterAccount !== undefined && isPermitted(this.#permissionsOf(laterAccount), required)
+    if (isPermitted(this.#permissionsOf(this.account, this.#credentialId), required)) return true
+    const later = this.#origin.credentials.client
+    if (later === undefined) return false
+    return isPermitted(this.#permissionsOf(later.account, later.credentialId), required)
   }
 
   mayEnter(namespace: NamespaceId): boolean {
@@ -211,7 +219,7 @@ const ALL_PERMISSIONS: EffectivePermissions = { isAdmin: true, roles: new Set(),
  */
 export function internalGrant<W extends Action>(action: W, address: string = ''): Grant<W> {
   const origin = { address, credentials: NO_CREDENTIALS, sentAfter: Infinity, stalls: undefined }
-  return new AccessGrant(action, origin, ANONYMOUS, () => ALL_PERMISSIONS)
+  return new AccessGrant(action, origin, ANONYMOUS_CALLER, () => ALL_PERMISSIONS)
 }
 
 function rejectStaleWrite<W extends Action>(grant: Grant<W>): Grant<W> {
@@ -230,6 +238,9 @@ export const AUTH_FAILURE_MESSAGES: Readonly<Record<AuthFailure, string>> = {
   expired: 'token expired!',
 }
 
+const ACCESS_KEY_ADVICE =
+  ' Cairn does not support accessKey and secretKey: set username and password instead'
+
 /**
  * All pairs of protocol and denial reason. Counters start at zero so that the first denial shows as
  * an increase.
@@ -244,7 +255,7 @@ export interface AuthorizerDeps {
     /** Called after accounts, roles or permissions change. */
     onChange: (() => void) | undefined
   }
-  readonly logins: Pick<Authenticator, 'identify'>
+  readonly logins: Pick<Authenticator, 'identify' | 'isRevoked'>
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly stalls: StallDetector
   readonly load: LoadChecks
@@ -342,13 +353,15 @@ export class Authorizer {
       allows(this.#permissionsOf(ANONYMOUS), action, ANONYMOUS)
     ) {
       const client = credentials.client ?? { account: ANONYMOUS }
-      const onIdentified = ({ account }: CallerIdentity): void => {
-        bindAccount(client, account)
-        this.#recordAnonymousAccess(action, origin, account)
+      const onIdentified = (caller: Caller): void => {
+        bindAccount(client, caller)
+        this.#recordAnonymousAccess(action, origin, caller.account)
       }
       identity.then(onIdentified).catch(ignore)
       const withClient = { ...origin, credentials: { ...credentials, client } }
-      return rejectStaleWrite(new AccessGrant(action, withClient, ANONYMOUS, this.#permissionsOf))
+      return rejectStaleWrite(
+        new AccessGrant(action, withClient, ANONYMOUS_CALLER, this.#permissionsOf),
+      )
     }
     return identity.then((resolved) => this.#decide(action, origin, resolved))
   }
@@ -406,7 +419,7 @@ export class Authorizer {
   #decide<W extends Action>(action: W, origin: RequestOrigin, identity: CallerIdentity): Grant<W> {
     const { account, fault, isSessionEnded } = identity
     const effective = isSessionEnded === undefined ? origin : { ...origin, isSessionEnded }
-    bindAccount(effective.credentials.client, account)
+    bindAccount(effective.credentials.client, identity)
     // As `anonymous`, a scraper would get no names, and so report their outages as resolved.
     const isBadMetricsKey =
       action.action === 'metrics' &&
@@ -419,12 +432,14 @@ export class Authorizer {
       !isBadMetricsKey && allows(this.#permissionsOf(account), action, account)
     if (isAllowedNow()) {
       this.#recordAnonymousAccess(action, effective, account)
-      return rejectStaleWrite(new AccessGrant(action, effective, account, this.#permissionsOf))
+      return rejectStaleWrite(new AccessGrant(action, effective, identity, this.#permissionsOf))
     }
     const { address, credentials } = effective
     const record = { address, program: credentials.program, account, ...summarizeAction(action) }
     const reason = fault ?? 'no_right'
-    this.#deps.deniedLog.record({ ...record, why: reason }, this.#deps.clock.wall())
+    const why = reason === 'none' && credentials.hasAccessKey === true ? 'access_key' : reason
+    const resource = describeResource(action)
+    this.#deps.deniedLog.record({ ...record, why, resource }, this.#deps.clock.wall())
     this.#deps.deniedHeartbeats.record(action, reason)
     throw this.#deny(credentials, fault, isAllowedNow)
   }
@@ -436,7 +451,7 @@ export class Authorizer {
   }
 
   #deny(
-    { front, hasSession }: Credentials,
+    { front, hasSession, hasAccessKey }: Credentials,
     fault: AuthFailure | undefined,
     isAllowedNow: () => boolean = () => false,
   ): CairnError {
@@ -445,16 +460,20 @@ export class Authorizer {
     // A browser must sign in again, whereas a Nacos client expects a permission error.
     const isSignedOut = fault !== undefined && hasSession === true
     const code = isSignedOut ? 'unauthenticated' : 'permission_denied'
-    return new AccessDeniedError(code, reason, isAllowedNow)
+    const advice = fault === 'none' && hasAccessKey === true ? ACCESS_KEY_ADVICE : ''
+    return new AccessDeniedError(code, reason + advice, isAllowedNow)
   }
 
   /**
    * Returns an account's permissions combined with those of `anonymous`, which every caller has.
+   * Only the latter remain if the credential is revoked.
    */
-  readonly #permissionsOf = (account: AccountName): EffectivePermissions => {
+  readonly #permissionsOf: PermissionLookup = (account, credentialId) => {
     if (account === OPERATOR_ACCOUNT) return ALL_PERMISSIONS
     const everybody = this.#deps.accounts.permissionsOf(ANONYMOUS)
     if (account === ANONYMOUS || everybody.isAdmin) return everybody
+    if (credentialId !== undefined && this.#deps.logins.isRevoked(account, credentialId))
+      return everybody
     return mergePermissions(this.#deps.accounts.permissionsOf(account), everybody)
   }
 
@@ -483,8 +502,10 @@ export class Authorizer {
  * Records the account that a connection has authenticated as. An anonymous request does not reset
  * the account, because even logged-in clients send some anonymous requests.
  */
-function bindAccount(client: ConnectionIdentity | undefined, account: AccountName): void {
-  if (client !== undefined && account !== ANONYMOUS) client.account = account
+function bindAccount(client: ConnectionIdentity | undefined, caller: Caller): void {
+  if (client === undefined || caller.account === ANONYMOUS) return
+  client.account = caller.account
+  client.credentialId = caller.credentialId
 }
 
 interface RequestSource {

@@ -51,7 +51,7 @@ function parseRecords(text: string): readonly DatedAccessRecord[] {
 }
 
 function parseRecord(json: Readonly<Record<string, unknown>>): DatedAccessRecord {
-  const { address, program, account, namespace, does, why, at } = json
+  const { address, program, account, namespace, does, why, resource, at } = json
   return {
     address: String(address),
     program: String(program),
@@ -59,6 +59,7 @@ function parseRecord(json: Readonly<Record<string, unknown>>): DatedAccessRecord
     namespace: typeof namespace === 'string' ? namespace : undefined,
     does: does === 'reads' ? does : 'writes',
     ...(typeof why === 'string' && { why }),
+    ...(typeof resource === 'string' && { resource }),
     at: millis(requireNumber(at)),
   }
 }

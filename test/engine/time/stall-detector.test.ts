@@ -72,7 +72,10 @@ test('detects a frozen machine when its wall clock jumps forward', () => {
   expect(proc.pauses.lastStall()).toBe(1)
 })
 
-const NOBODY = { identify: () => ({ account: ANONYMOUS, fault: undefined }) }
+const NOBODY = {
+  identify: () => ({ account: ANONYMOUS, fault: undefined }),
+  isRevoked: () => false,
+}
 
 test('a stale request may read but not write', () => {
   const { clock, pauses: stalls } = new Process()

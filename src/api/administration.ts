@@ -95,9 +95,21 @@ export interface AccessResponse {
   readonly anonymousRoles: readonly string[]
   readonly onlyByAnonymous: readonly AccessRecordJson[]
   readonly refused: readonly AccessRecordJson[]
+  /** Roles that may have been granted for a namespace that was since deleted. Since 0.6.0. */
+  readonly leftoverGrants?: readonly LeftoverGrantJson[]
   /** Anonymous roles that grant access to namespaces which require authentication. */
   readonly gaps: readonly { readonly role: string; readonly namespaces: readonly string[] }[]
   readonly silentMembers: readonly string[]
+}
+export interface LeftoverGrantJson {
+  readonly namespace: string
+  readonly account: string
+  readonly role: string
+  /**
+   * The namespace does not exist (`missing`), exists only through its services or configs
+   * (`implicit`), or was deleted and created again after `anonymous` got the role (`recreated`).
+   */
+  readonly state: 'missing' | 'implicit' | 'recreated'
 }
 export interface AccessRecordJson {
   readonly address: string

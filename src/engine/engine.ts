@@ -68,6 +68,7 @@ import { PendingRecords } from './naming/pending-records.ts'
 import { ListClock } from './time/list-clock.ts'
 import { MemberStateMachine } from './cluster/member-state-machine.ts'
 import type { ConnectionSilence } from '../core/distro/expiry.ts'
+import { NamespaceAccess } from './namespaces/namespace-access.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -116,6 +117,7 @@ export interface Engine extends Disposable, Views {
   readonly catalog: Catalog
   readonly contents: ContentValidator
   readonly namespaces: Namespaces
+  readonly namespaceAccess: NamespaceAccess
   readonly configs: ConfigStore
   readonly copies: ConfigImportExport
   readonly history: ConfigHistory
@@ -322,6 +324,8 @@ export function createEngine(
     },
     settings,
   )
+  const namespaceAccess = new NamespaceAccess({ ...auth, configs, namespaces, registry })
+  namespaces.entriesForRemoval = (grant, id) => namespaceAccess.entriesForRemoval(grant, id)
   const views = createViews(
     ports,
     {
@@ -392,6 +396,7 @@ export function createEngine(
     ...auth,
     switches,
     namespaces,
+    namespaceAccess,
     ...views,
     naming,
     bridges,

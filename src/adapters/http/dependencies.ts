@@ -163,6 +163,7 @@ type UseCase =
   | 'accountAdmin'
   | 'sessions'
   | 'anonymousAccess'
+  | 'namespaceAccess'
   | 'namespaces'
   | 'configs'
   | 'copies'

@@ -35,6 +35,9 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   readonly #rng: Rng
   readonly #max: number
   readonly aliases: NamespaceAliases
+  /** Returns further writes that are atomic with the deletion of a namespace. */
+  entriesForRemoval: (grant: Grant<AdminAction>, id: NamespaceId) => readonly EntryChange[] =
+    () => []
 
   constructor(audit: Pick<Audit, 'write'>, rng: Rng, max: number, aliases: NamespaceAliases) {
     this.aliases = aliases
@@ -135,7 +138,8 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       if (existing === undefined || id === PUBLIC_INFO.id)
         return { ...NOT_FOUND, absentKey: NAMESPACE_PREFIX + id }
       this.aliases.checkRemoval(existing)
-      return { changes: [{ key: NAMESPACE_PREFIX + id, value: undefined }], outcome: 'removed' }
+      const removal = { key: NAMESPACE_PREFIX + id, value: undefined }
+      return { changes: [removal, ...this.entriesForRemoval(grant, id)], outcome: 'removed' }
     })
   }
 

@@ -249,6 +249,7 @@ export class HttpFixture implements AsyncDisposable {
       sessions: this.member.sessions,
       anonymousAccess: this.member.anonymousAccess,
       namespaces: this.member.namespaces,
+      namespaceAccess: this.member.namespaceAccess,
       configs: this.member.configs,
       copies: this.member.copies,
       watches: this.member.watches,

@@ -17,7 +17,14 @@ import { EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
 
 type AccessEndpointDeps = Pick<
   HttpDeps,
-  'anonymousLog' | 'deniedLog' | 'audit' | 'accounts' | 'anonymousAccess' | 'sessions' | 'clock'
+  | 'anonymousLog'
+  | 'deniedLog'
+  | 'audit'
+  | 'accounts'
+  | 'anonymousAccess'
+  | 'namespaceAccess'
+  | 'sessions'
+  | 'clock'
 >
 
 /**
@@ -30,6 +37,7 @@ export function accessEndpoints({
   audit,
   accounts,
   anonymousAccess,
+  namespaceAccess,
   sessions,
   clock,
 }: AccessEndpointDeps): readonly AnyEndpoint[] {
@@ -49,6 +57,7 @@ export function accessEndpoints({
         closedNamespaces: anonymousAccess.closedNamespaces ?? null,
         anonymousRoles: anonymousAccess.roles,
         gaps: anonymousAccess.gaps,
+        leftoverGrants: namespaceAccess.listLeftovers(grant),
         onlyByAnonymous: uses.map(accessRecordToJson),
         refused: refused.uses.map(accessRecordToJson),
         silentMembers: silent,

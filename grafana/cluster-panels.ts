@@ -36,6 +36,7 @@ const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
   forwarding_failing: ['Forwarded queries fail'],
   requests_failing: ['Requests keep failing'],
   entries_unreadable: ['Stored entries are unreadable'],
+  config_unencrypted: ['A config has lost its encryption'],
   credentials_expired: ['A token or key has expired'],
   crash_loop: ['Cairn keeps crashing'],
   forwarding_down: ['No upstream server works'],

@@ -364,6 +364,14 @@ groups:
           summary: 'Two processes run as one member, probably from a cloned disk.'
           runbook_url: docs/operations/alerts.md#cairnmemberduplicated
 
+      - alert: CairnConfigUnencrypted
+        expr: max by (job) (cairn_server_problems{problem="config_unencrypted"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Plain text has replaced an encrypted config.'
+          runbook_url: docs/operations/alerts.md#cairnconfigunencrypted
+
       - alert: CairnJoinUnfinished
         expr: max by (job, instance) (cairn_server_problems{problem="join_unfinished"}) > 0
         for: 15m

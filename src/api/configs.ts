@@ -148,7 +148,7 @@ export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number' | 'typ
    * `tag:NAME` (clients with that tag).
    */
   readonly of: string
-  /** The attributes that the config had when this version deleted it. Since 0.6.0. */
+  /** The config's attributes when this version was replaced, or deleted it. Since 0.6.0. */
   readonly about?:
     | { readonly app: string; readonly description: string; readonly labels: readonly string[] }
     | undefined

@@ -69,6 +69,7 @@ import { ListClock } from './time/list-clock.ts'
 import { MemberStateMachine } from './cluster/member-state-machine.ts'
 import type { ConnectionSilence } from '../core/distro/expiry.ts'
 import { NamespaceAccess } from './namespaces/namespace-access.ts'
+import { trackUnencryptedConfigs } from './config/unencrypted-configs.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -119,6 +120,7 @@ export interface Engine extends Disposable, Views {
   readonly namespaces: Namespaces
   readonly namespaceAccess: NamespaceAccess
   readonly configs: ConfigStore
+  readonly unencryptedConfigs: ReadonlySet<string>
   readonly copies: ConfigImportExport
   readonly history: ConfigHistory
   readonly switches: SwitchStore
@@ -406,6 +408,7 @@ export function createEngine(
     definitions: new Definitions({ registry, durable, builder, collisions, primaries }),
     catalog,
     configs,
+    unencryptedConfigs: trackUnencryptedConfigs(configs),
     copies,
     contents,
     stalls,

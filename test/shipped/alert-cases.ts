@@ -549,6 +549,12 @@ const PROBLEMS: readonly AlertCase[] = [
     { minute: 2 },
   ),
   simple(
+    'CairnConfigUnencrypted',
+    [ownProblem('config_unencrypted'), 1, '0 0 1x5'],
+    'Plain text has replaced an encrypted config.',
+    { minute: 6 },
+  ),
+  simple(
     'CairnJoinUnfinished',
     [ownProblem('join_unfinished'), 1, '0 0 1x15'],
     'a has failed to join a cluster, and still answers from its own data.',

@@ -19,6 +19,9 @@ import type { RequestErrors } from './request-errors.ts'
 import type { Storage } from './storage.ts'
 import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 
+/** Maximum number of configs that are reported at a time. */
+const CONFIGS_MAX = 10
+
 export interface FaultSources {
   readonly settings: Settings
   readonly engine: Engine
@@ -49,6 +52,8 @@ export function* readLocalFaults(
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')
   const scraper = engine.access.refusedScraper
   if (scraper !== undefined) yield serverFault('metrics_key_refused', '', scraper)
+  for (const config of [...engine.unencryptedConfigs].toSorted().slice(0, CONFIGS_MAX))
+    yield serverFault('config_unencrypted', config)
   if (backups.isOverdue) yield serverFault('backup_overdue')
   const { joinKey } = memberPaths(path)
   if (storage.shared === undefined && existsSync(joinKey))

@@ -40,6 +40,7 @@ const SERVER_EFFECTS = {
   requests_failing: 'Some clients cannot connect, register or publish.',
   entries_unreadable: 'The services, configs or accounts in those entries are missing.',
   credentials_expired: 'The application cannot register, and gets no changes.',
+  config_unencrypted: 'Its secrets are readable on disk, in backups and over HTTP.',
   crash_loop: 'Queries and requests to the server fail during each restart.',
   forwarding_failing: 'Some forwarded names get stale answers from the cache, or SERVFAIL.',
   forwarding_down: 'The affected names get stale answers from the cache, or SERVFAIL.',

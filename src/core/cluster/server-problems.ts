@@ -57,6 +57,15 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     advice: 'Restart the application, with a new key if it uses one. To see the denials',
     command: 'cairn auth status',
   }),
+  config_unencrypted: ({ subject }) => {
+    const [namespace, group, dataId] = subject.split('/')
+    return {
+      severity: 'warning',
+      message: `Plain text has replaced the encrypted config ${subject}.`,
+      advice: 'Publish it from a client with the encryption plugin, or roll it back. Its versions',
+      command: `cairn config history --namespace=${namespace} --group=${group} -- ${dataId}`,
+    }
+  },
   crash_loop: ({ on, detail }) => ({
     severity: 'error',
     message: `Cairn has crashed ${detail} times in ${CRASH_WINDOW_MS / 60_000} minutes on ${on}.`,

@@ -107,7 +107,8 @@ export function publishRelease(
   if (expectedMd5 !== undefined && expectedMd5 !== (before?.md5 ?? '')) return 'stale'
   const { id, number, at, author } = meta
   const { md5, bytes } = digest
-  const after = {
+  const wasEncrypted = [before, current?.formal].some(isMeantToBeEncrypted)
+  const after: Release = {
     version: id,
     number,
     at,
@@ -117,13 +118,15 @@ export function publishRelease(
     bytes,
     type,
     encryptedDataKey,
+    ...(wasEncrypted && encryptedDataKey === '' && { hasLostEncryption: true }),
   }
   const base = current ?? newConfig(ref, meta)
   const isDescribed = channel.kind === 'formal' || current === undefined
   const described = isDescribed ? withDetails(base, input) : base
   const next = { ...described, number }
   const config = withRelease(next, channel, after, input.addresses)
-  return { config, version: versionOf(config, channel, before, after, meta) }
+  const details = before && replacedDetails(base, channel)
+  return { config, version: { ...versionOf(config, channel, before, after, meta), details } }
 }
 
 export function removeRelease(
@@ -137,10 +140,22 @@ export function removeRelease(
   const config = { ...withoutRelease(current, channel), number: meta.number }
   const isEmpty =
     config.formal === undefined && config.beta === undefined && config.tagged.size === 0
-  const { description, labels } = current
-  const details = channel.kind === 'formal' ? { description, labels } : undefined
+  const details = replacedDetails(current, channel)
   const version = { ...versionOf(current, channel, before, undefined, meta), details }
   return { config: isEmpty ? undefined : config, version }
+}
+
+function isMeantToBeEncrypted(release: Release | undefined): boolean {
+  return (
+    release !== undefined && (release.encryptedDataKey !== '' || release.hasLostEncryption === true)
+  )
+}
+
+function replacedDetails(
+  { description, labels, app }: Config,
+  { kind }: ReleaseChannel,
+): ConfigHistoryEntry['details'] {
+  return kind === 'formal' ? { description, labels, app } : undefined
 }
 
 function newConfig(ref: ConfigRef, { id, number, at, author }: VersionMeta): Config {

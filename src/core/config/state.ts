@@ -38,6 +38,8 @@ export interface Release {
   readonly by: string
   /** The publisher's reason for the change. */
   readonly message: string
+  /** Set on content without a data key that has taken the place of encrypted content. */
+  readonly hasLostEncryption?: true
 }
 
 /** A release that only the listed client addresses receive. */
@@ -111,8 +113,8 @@ export interface ConfigHistoryEntry {
   readonly before: Release | undefined
   /** The release after this change. Undefined if the change deleted the release. */
   readonly after: Release | undefined
-  /** What the deletion of a formal release discarded, for a rollback. Absent before 0.6.0. */
-  readonly details?: Pick<ConfigDetails, 'description' | 'labels'> | undefined
+  /** The attributes that went with `before`, if that is a formal release. Absent before 0.6.0. */
+  readonly details?: Pick<ConfigDetails, 'description' | 'labels' | 'app'> | undefined
 }
 
 /** The client that reads a config. Determines which release it receives. */

@@ -5,7 +5,6 @@ import {
   type ReleaseChannel,
   type Config,
   type Release,
-  type ConfigHistoryEntry,
 } from '../../../core/config/state.ts'
 import { optionalParam, parseInteger, requiredParam } from '../../../core/nacos/params.ts'
 import {
@@ -46,6 +45,10 @@ import {
   listReply,
 } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
+import {
+  listRestorableVersions,
+  type RestorableVersion,
+} from '../../../core/config/restorable-versions.ts'
 
 /** Maximum length of an application name, as in Nacos' database schema. */
 const APP_LENGTH_MAX = 128
@@ -261,7 +264,7 @@ function listVersions({ configs }: HttpDeps): AnyEndpoint {
     }),
     access: readsConfig,
     async handle({ limit }, grant) {
-      const versions = await configs.history(grant)
+      const versions = listRestorableVersions(await configs.history(grant))
       const rows = versions.slice(0, limit).map(versionToJson)
       return jsonReply({ count: versions.length, versions: rows } satisfies ConfigVersions)
     },
@@ -276,9 +279,8 @@ function versionToJson({
   channel,
   before,
   after,
-  app,
-  details,
-}: ConfigHistoryEntry): ConfigVersion {
+  attributes,
+}: RestorableVersion): ConfigVersion {
   return {
     // Nacos' history calls this `nid`.
     id: String(id),
@@ -292,7 +294,7 @@ function versionToJson({
     type: (after ?? before)?.type,
     md5: after?.md5 ?? null,
     bytes: after?.bytes ?? 0,
-    about: details && { app, ...details },
+    about: attributes,
   }
 }
 
@@ -305,7 +307,7 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
     }),
     access: readsConfig,
     async handle({ number }, grant) {
-      const versions = await configs.history(grant)
+      const versions = listRestorableVersions(await configs.history(grant))
       const version = versions.find((entry) => entry.number === number)
       const content = version?.after && (await configs.contentOf(grant, version.after))
       if (version === undefined || content === undefined) {

@@ -160,6 +160,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '该应用无法注册，也收不到变更。',
     '请重启该应用；如果它使用密钥，请先更换。查看被拒绝的请求：',
   ],
+  config_unencrypted: [
+    '加密配置 {subjects} 已被明文覆盖。',
+    '其中的机密在磁盘、备份和 HTTP 响应中均可直接读取。',
+    '请用带加密插件的客户端重新发布，或回滚。查看历史版本：',
+  ],
   crash_loop: [
     '{members} 上的 Cairn 最近崩溃了 {detail} 次。',
     '每次重启期间，发往该服务器的查询和请求都会失败。',

@@ -22,7 +22,7 @@ import { configTexts, TABS, type Tab } from './texts.ts'
 import { GrayBanners } from './gray-banners.tsx'
 import { PublishDuringGrayDialog, publishLabel, StartGrayDialog } from './gray-dialogs.tsx'
 import { grayTexts } from './gray-texts.ts'
-import { confirmSyntax } from './use-syntax-check.ts'
+import { confirmContent } from './use-syntax-check.ts'
 import { isEditorFocusRequested } from './focus-request.ts'
 import { ChangeMessageField } from './change-message.tsx'
 import { versionNumberOf, formatPublishTime } from './version-labels.ts'
@@ -224,7 +224,7 @@ function usePublishing(editor: ConfigEditor): Publishing {
   }
   const run: Publishing['start'] = async (kind) => {
     setPhase('checking')
-    if (draft === undefined || !(await confirmSyntax(configId.dataId, draft))) return close()
+    if (draft === undefined || !(await confirmContent(configId.dataId, draft))) return close()
     if (kind === 'gray') return setPhase('startingGray')
     if (grayReleasesOf(config).length > 0) return setPhase('confirmingGray')
     setPhase('publishing')

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ConfigResponse, ConfigText } from '../../../api/configs.ts'
+import type { ConfigResponse, ConfigText, ConfigVersion } from '../../../api/configs.ts'
 import { writeLocalStorage, readLocalStorage } from '../../shell/local-storage.ts'
 import type { ConfigIdParams } from '../config-list/publish.ts'
 import { splitTextLines } from './line-diff.ts'
@@ -25,6 +25,8 @@ export interface ConfigDraft {
   readonly message: string
   /** The description, application and tags of a config that does not exist yet. */
   readonly about?: NonNullable<ConfigResponse['about']> | undefined
+  /** The description, application and tags that a rollback restores. */
+  readonly restored?: ConfigVersion['about']
   /**
    * The Nacos `encryptedDataKey` that belongs to the draft's content. If absent, the key of the
    * release in `base` applies. The two can differ if the draft was copied from an old version or a
@@ -87,6 +89,18 @@ export function contentOf({
 export function hasSameKey({ base, encryptedDataKey }: ConfigDraft, other: DraftBase): boolean {
   const key = encryptedDataKey ?? base.encryptedDataKey
   return key === undefined || key === other.encryptedDataKey
+}
+
+/** Applies an edit to a draft. A data key belongs to one ciphertext, so new content has none. */
+export function editDraft(draft: ConfigDraft, change: Partial<ConfigDraft>): ConfigDraft {
+  const next = { ...draft, ...change }
+  if (next.content === draft.content || 'encryptedDataKey' in change) return next
+  return { ...next, encryptedDataKey: dataKeyOf({ ...next, encryptedDataKey: undefined }) }
+}
+
+/** Returns the data key to publish with a draft. */
+export function dataKeyOf({ base, content, encryptedDataKey }: ConfigDraft): string {
+  return encryptedDataKey ?? (content === base.content ? (base.encryptedDataKey ?? '') : '')
 }
 
 export interface DraftState {

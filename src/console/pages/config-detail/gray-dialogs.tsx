@@ -13,6 +13,7 @@ import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 import { useEdit } from '../../components/use-edit.ts'
+import { dataKeyOf } from './draft.ts'
 
 const MODES = ['addresses', 'tag'] as const
 /** The most client addresses that the dialog offers as checkboxes. Others must be typed. */
@@ -165,7 +166,7 @@ function TagField({ known, text, setText }: FieldProps) {
 }
 
 async function startGrayRelease(
-  { configId, config, now, draft, setConfig }: ConfigEditor,
+  { configId, config, draft, setConfig }: ConfigEditor,
   target: GrayTarget,
   expectedMd5: string,
 ): Promise<void> {
@@ -179,7 +180,7 @@ async function startGrayRelease(
     setConfig(fresh)
     throw new Error(texts.draftOutdated)
   }
-  const encryptedDataKey = draft.encryptedDataKey ?? now.encryptedDataKey ?? ''
+  const encryptedDataKey = dataKeyOf(draft)
   const about = config.about ?? draft.about
   await postConfig(configId, { ...draft, encryptedDataKey, about, expectedMd5, target })
   toast(texts.started)

@@ -159,11 +159,34 @@ async function restoreAsDraft(editor: ConfigEditor, number: number): Promise<voi
   const load = async (): Promise<void> => {
     const old = await apiGet<ConfigText>(`${CONFIG_API}/version`, { ...configId, number })
     const { content, type, encryptedDataKey } = old
-    setDraft({ base: now, content, type, encryptedDataKey, message: texts.rollbackNote(number) })
+    const restored = findChangedAttributes(editor, number)
+    setDraft({
+      base: now,
+      content,
+      type,
+      encryptedDataKey,
+      restored,
+      message: texts.rollbackNote(number),
+    })
   }
   if (!(await toastOnError(load()))) return
   navigate(['configs', configId.groupName, configId.dataId, 'review'])
   toast(texts.isInDraft(number), draft && (() => setDraft(draft)))
+}
+
+/** Returns the attributes that a rollback restores, or undefined if they would stay the same. */
+function findChangedAttributes(
+  { versions, config }: ConfigEditor,
+  number: number,
+): ConfigVersion['about'] {
+  // A version that an older release replaced has none, but a deletion since then has.
+  const old =
+    versions.find((version) => version.number === number)?.about ??
+    versions.find(({ of }) => of === 'all')?.about
+  const [before, now] = [old, config.published && config.about].map((about) =>
+    JSON.stringify([about?.description ?? '', about?.app ?? '', about?.labels ?? []]),
+  )
+  return before === now ? undefined : old
 }
 
 function VersionComparison({

@@ -9,7 +9,7 @@ import { grayTexts } from './gray-texts.ts'
 import { mergeThreeWay, type MergeSection } from './merge.ts'
 import { configTexts } from './texts.ts'
 import { announcePublish, type ConfigEditor } from './use-config-editor.ts'
-import { confirmSyntax } from './use-syntax-check.ts'
+import { confirmContent } from './use-syntax-check.ts'
 import { VersionDiff } from './version-diff.tsx'
 
 /** The value of the `casMd5` header that expects no formal release. */
@@ -142,7 +142,10 @@ async function promote(
   const { isOvertaken, release, gray, published, base } = promotion
   const content = merged ?? gray.content
   const type = gray.type === base?.type ? (published?.type ?? gray.type) : gray.type
-  if (merged !== undefined && !(await confirmSyntax(configId.dataId, { ...gray, content, type }))) {
+  if (
+    merged !== undefined &&
+    !(await confirmContent(configId.dataId, { ...gray, content, type }))
+  ) {
     throw new Error(grayTexts().invalidMerge)
   }
   const [config, saved] = await Promise.all([

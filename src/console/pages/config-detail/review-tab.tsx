@@ -31,6 +31,14 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
           <span class="faint narrow">{texts.counts(added, removed, changed)}</span>
           <LayoutToggle layout={layout} onSelect={onSelect} />
         </header>
+        {draft?.restored && (
+          <p class="note within">
+            {texts.restoresAttributes} {texts.description}:{' '}
+            {draft.restored.description || texts.notSet} · {texts.app}:{' '}
+            {draft.restored.app || texts.notSet} · {texts.labels}:{' '}
+            {draft.restored.labels.join(', ') || texts.notSet}
+          </p>
+        )}
         {check?.isRejected === true && <p class="note bad within">{texts.strictNote}</p>}
         {check?.mistakes.map(({ line, message }) => (
           <p key={line} class="note bad within">

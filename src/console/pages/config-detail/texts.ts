@@ -123,6 +123,11 @@ export const configTexts = defineTexts(
     to: 'To',
     rollBackTo: (version: number) => `Roll back to version ${version}`,
     rollBack: 'Roll back',
+    restoresAttributes: 'The rollback also restores these attributes.',
+    confirmPlainText: 'Publish without encryption?',
+    plainTextReason:
+      'Cairn cannot encrypt, so it stores this content as you typed it. To keep the config ' +
+      'encrypted, publish it from a client that has the encryption plugin.',
     rollbackNote: (version: number) => `Rollback to version ${version}`,
     isInDraft: (version: number) => `Version ${version} loaded into your draft`,
     noHistory: 'No published versions yet.',
@@ -247,6 +252,10 @@ export const configTexts = defineTexts(
     to: '到',
     rollBackTo: (version) => `回滚至版本 ${version}`,
     rollBack: '回滚',
+    restoresAttributes: '回滚还会恢复以下属性。',
+    confirmPlainText: '不加密直接发布？',
+    plainTextReason:
+      'Cairn 无法加密，会按原样存储此内容。如需保持加密，请用带加密插件的客户端发布。',
     rollbackNote: (version) => `回滚至版本 ${version}`,
     isInDraft: (version) => `已将版本 ${version} 载入草稿`,
     noHistory: '暂无历史版本。',

@@ -18,6 +18,8 @@ import {
 import { restartGrayReleases, revertConfig } from '../config-list/revert.ts'
 import { typeFromFileName } from './syntax-highlight.ts'
 import {
+  dataKeyOf,
+  editDraft,
   baseOf,
   hasSameKey,
   reconcileDraft,
@@ -33,6 +35,7 @@ import { configTexts } from './texts.ts'
 import { useConfigClients } from './use-clients.ts'
 
 const VERSIONS_MAX = 1_000
+const NO_ATTRIBUTES = { app: '', labels: [], description: '', use: '', effect: '', schema: '' }
 
 /** Another user's publish or deletion that happened while this user was editing. */
 interface RemoteChange {
@@ -48,7 +51,7 @@ export interface ConfigEditor extends DraftState {
   readonly now: DraftBase
   /**
    * The number of separate changed line ranges (diff hunks) in the draft. It is 1 if only the
-   * config type or encryption key changed.
+   * config type, encryption key or attributes changed.
    */
   readonly changes: number
   readonly versions: readonly ConfigVersion[]
@@ -112,7 +115,7 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
   if (config === undefined) return { query, editor: undefined }
   const write = (change: Partial<ConfigDraft>): void => {
     const { content, type } = now
-    const next = { base: now, content, type, message: '', ...draft, ...change }
+    const next = editDraft({ base: now, content, type, message: '', ...draft }, change)
     const { base } = next
     const isSame =
       next.content === base.content && next.type === base.type && hasSameKey(next, base)
@@ -136,7 +139,10 @@ function countChanges(draft: ConfigDraft | undefined): number {
   if (draft === undefined) return 0
   const { base, content, type } = draft
   const changes = diffLineHunks(splitTextLines(base.content), splitTextLines(content)).length
-  return changes || Number(type !== base.type || !hasSameKey(draft, base))
+  return (
+    changes ||
+    Number(type !== base.type || !hasSameKey(draft, base) || draft.restored !== undefined)
+  )
 }
 
 /**
@@ -148,15 +154,15 @@ export async function publishDraft(
   editor: ConfigEditor,
   stop: readonly GrayRelease[],
 ): Promise<boolean> {
-  const { configId, now, draft, setConfig, setDraft } = editor
+  const { configId, draft, setConfig, setDraft } = editor
   if (draft === undefined) return false
   // A publish overwrites the description, which may have changed without a new version.
   const { about } = await fetchConfig(configId)
   try {
     await postConfig(configId, {
       ...draft,
-      encryptedDataKey: draft.encryptedDataKey ?? now.encryptedDataKey ?? '',
-      about: about ?? draft.about,
+      encryptedDataKey: dataKeyOf(draft),
+      about: { ...NO_ATTRIBUTES, ...(about ?? draft.about), ...draft.restored },
       expectedMd5: draft.base.md5,
     })
   } catch (error) {
@@ -177,7 +183,7 @@ export async function publishDraft(
  * config as `editor` holds it and restarts the `stopped` gray releases.
  */
 export async function announcePublish(
-  { configId, config, setConfig }: ConfigEditor,
+  { configId, config, draft, setConfig }: ConfigEditor,
   content: string | undefined,
   stopped: readonly SavedGrayRelease[],
 ): Promise<void> {
@@ -189,7 +195,13 @@ export async function announcePublish(
   if (!fresh || !published || published.content !== content) return toast(texts.wasPublished)
   const version = texts.version(published.number)
   const undo = async (): Promise<void> => {
-    await revertConfig(configId, config, published.md5, texts.undoOf(version))
+    await revertConfig(
+      configId,
+      config,
+      published.md5,
+      texts.undoOf(version),
+      draft?.restored !== undefined,
+    )
     await restartGrayReleases(configId, config, stopped)
     setConfig(await fetchConfig(configId))
     toast(texts.isUndone(version))

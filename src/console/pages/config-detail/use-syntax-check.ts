@@ -4,7 +4,7 @@ import { apiSend } from '../../api/client.ts'
 import { namespace } from '../../api/me.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { language } from '../../i18n.ts'
-import type { ConfigDraft, DraftBase } from './draft.ts'
+import { dataKeyOf, type ConfigDraft, type DraftBase } from './draft.ts'
 import { localizeSyntaxErrors } from './syntax-error-texts.ts'
 import { typeFromFileName } from './syntax-highlight.ts'
 import { configTexts } from './texts.ts'
@@ -46,14 +46,19 @@ export function useSyntaxCheck(
 }
 
 /**
- * Requests confirmation if the content has syntax errors or cannot be checked. Returns false if the
- * user cancels. Rejects if the namespace would not accept the content, or if the request fails.
+ * Requests confirmation if the content has syntax errors, cannot be checked or should be encrypted.
+ * Returns false if the user cancels. Rejects if the namespace would not accept the content, or if
+ * the request fails.
  */
-export async function confirmSyntax(
+export async function confirmContent(
   dataId: string,
   draft: ConfigDraft | DraftBase,
 ): Promise<boolean> {
   const texts = configTexts()
+  if ('base' in draft && lacksEncryption(dataId, draft)) {
+    const { confirmPlainText: title, plainTextReason: text, publishAnyway: confirmText } = texts
+    if (!(await confirmDialog({ title, text, confirmText }))) return false
+  }
   const { mistakes, isTooLarge, isRejected } = await check(dataId, draft)
   const [first] = mistakes
   if (first === undefined && !isTooLarge) return true
@@ -63,11 +68,16 @@ export async function confirmSyntax(
   return confirmDialog({ title, text, confirmText: texts.publishAnyway })
 }
 
+function lacksEncryption(dataId: string, draft: ConfigDraft): boolean {
+  const isSecret = dataId.startsWith('cipher-') || Boolean(draft.base.encryptedDataKey)
+  return isSecret && dataKeyOf(draft) === ''
+}
+
 /** Checks content by the rules that the server applies on publish. */
 async function check(dataId: string, text: ConfigDraft | DraftBase): Promise<SyntaxResult> {
   const isStrict = namespace.value?.isStrict === true
   const type = isStrict && !CHECKED_TYPES.has(text.type) ? typeFromFileName(dataId) : text.type
-  const dataKey = text.encryptedDataKey ?? ('base' in text ? text.base.encryptedDataKey : '')
+  const dataKey = 'base' in text ? dataKeyOf(text) : text.encryptedDataKey
   if (!CHECKED_TYPES.has(type) || dataKey)
     return { isChecked: false, mistakes: [], isTooLarge: false, isRejected: false }
   const params = { dataId, type, content: text.content }

@@ -14,13 +14,15 @@ export async function revertConfig(
   { published, about }: ConfigResponse,
   md5: string,
   message: string,
+  hasChangedAttributes: boolean = false,
 ): Promise<void> {
   const current = await fetchConfig(configId)
   if ((current.published?.md5 ?? '') !== md5)
     throw new ApiRequestError(409, configsTexts().changedSince)
   if (published === null) return sendConfigDelete(configId)
   const { content, type, encryptedDataKey } = published
-  const old = { content, type, encryptedDataKey, about: current.about ?? about ?? undefined }
+  const attributes = hasChangedAttributes ? about : (current.about ?? about)
+  const old = { content, type, encryptedDataKey, about: attributes ?? undefined }
   return postConfig(configId, { ...old, message, expectedMd5: md5 })
 }
 

@@ -1,3 +1,4 @@
+import type { AccessResponse } from '../../../api/administration.ts'
 import { apiGet, ApiRequestError, apiSend } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
@@ -7,19 +8,21 @@ import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
 
 const NAMESPACE_API = 'nacos/v3/admin/core/namespace'
+const GRANTS_MAX = 5
 
 export async function submitNewNamespace({
   name = '',
   id = '',
   description = '',
 }: FormValues): Promise<void> {
+  const grants = id === '' ? '' : await describeGrants(id)
   await apiSend('POST', NAMESPACE_API, {
     namespaceName: name,
     customNamespaceId: id,
     namespaceDesc: description,
   })
   await loadMe()
-  toast(namespacesTexts().created(name))
+  toast(namespacesTexts().created(name) + grants)
 }
 
 /** Returns a namespace with its stored name and description. Rejects with 404 if it has none. */
@@ -75,11 +78,23 @@ export async function submitAlias(
 
 export async function submitNamespaceDelete({ id, name }: NamespaceListItem): Promise<void> {
   await apiSend('DELETE', NAMESPACE_API, { namespaceId: id })
+  const grants = await describeGrants(id)
   await loadMe()
   const texts = namespacesTexts()
   // A namespace exists implicitly for as long as it has services or configs.
   const isListed = me.value?.namespaces.some((entry) => entry.id === id) === true
-  toast(isListed ? texts.stillListed(name, id) : texts.removed(name))
+  toast((isListed ? texts.stillListed(name, id) : texts.removed(name)) + grants)
+}
+
+/** Names the roles that apply to a namespace that is not created. Returns '' if there are none. */
+async function describeGrants(id: string): Promise<string> {
+  const { leftoverGrants = [] } = await apiGet<AccessResponse>('cairn/v1/access', {})
+  const grants = leftoverGrants
+    .filter(({ namespace }) => namespace === id)
+    .map(({ account, role }) => `${account} (${role})`)
+  if (grants.length === 0) return ''
+  const listed = grants.length > GRANTS_MAX ? [...grants.slice(0, GRANTS_MAX), '…'] : grants
+  return ` · ${namespacesTexts().grantsApply(listed.join(', '))}`
 }
 
 export async function setStrict({ id, name }: NamespaceListItem, value: boolean): Promise<void> {

@@ -45,6 +45,7 @@ export const namespacesTexts = defineTexts(
       `${plural(configs, 'config', 'configs')}. They remain available to clients, and the ` +
       'namespace stays listed under its ID. Only its name, description and settings are deleted.',
     typeName: (name: string) => `Type ${name} to confirm`,
+    grantsApply: (grants: string) => `Users with access to this ID: ${grants}`,
     removed: (name: string) => `Namespace ${name} deleted`,
     stillListed: (name: string, id: string) =>
       `Name and settings of ${name} deleted. It stays listed as ${id} while it is in use.`,
@@ -90,6 +91,7 @@ export const namespacesTexts = defineTexts(
       `其中有 ${number(services)} 个服务和 ${number(configs)} 个配置。它们会保留，客户端仍可访问；` +
       '命名空间仍会以 ID 显示在列表中，仅删除其名称、描述和设置。',
     typeName: (name) => `请输入 ${name} 以确认删除`,
+    grantsApply: (grants) => `可访问此 ID 的用户：${grants}`,
     removed: (name) => `已删除命名空间 ${name}`,
     stillListed: (name, id) => `已删除 ${name} 的名称和设置。它仍在使用中，因此继续显示为 ${id}。`,
   },

@@ -23,12 +23,15 @@ export function AccessRecordList({ uses }: { uses: readonly AccessRecordJson[] }
   const reasons: Readonly<Record<string, string>> = denialTexts().reasons
   return (
     <ul>
-      {uses.slice(0, LISTED_MAX).map(({ address, program, account, namespace, does, why }) => (
-        <li key={`${address} ${program} ${account} ${namespace} ${does}`}>
-          <span class="mono">{address}</span> {program} · {texts.actions[does]} {namespace}
-          {why !== undefined && ` · ${reasons[why]}`}
-        </li>
-      ))}
+      {uses
+        .slice(0, LISTED_MAX)
+        .map(({ address, program, account, namespace, does, why, resource }) => (
+          <li key={`${address} ${program} ${account} ${namespace} ${does}`}>
+            <span class="mono">{address}</span> {program} · {texts.actions[does]}{' '}
+            {resource ?? namespace}
+            {why !== undefined && ` · ${reasons[why]}`}
+          </li>
+        ))}
       {uses.length > LISTED_MAX && <li>…</li>}
     </ul>
   )

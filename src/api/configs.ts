@@ -106,7 +106,7 @@ export interface UnpackResponse {
     readonly name: string
     readonly about: ConfigResponse['about']
   })[]
-  /** Names of archive entries that are not configs. */
+  /** Names of archive entries that are not configs, and of files that only the metadata has. */
   readonly others: readonly string[]
 }
 

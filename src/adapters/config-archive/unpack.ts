@@ -68,10 +68,13 @@ export async function unpackConfigs(bytes: Uint8Array): Promise<ConfigArchiveCon
     const fields = { app: app ?? apps.get(legacyAppKeyOf(ref)) ?? '', description, labels }
     return [{ ...ref, content, type: typeOf(type, ref.dataId), ...fields }]
   })
+  const entries = new Set(names)
   const others = names.filter((entry) => !used.has(entry))
   // macOS adds an entry per file and directory, so report them as one.
   const skipped = others.map((entry) => (entry.startsWith(MACOS_DIR) ? MACOS_DIR : entry))
-  return { configs, others: [...new Set(skipped)] }
+  const files = new Set(refs.map(({ ref }) => keyOf(ref)))
+  const missing = metadata.keys().filter((key) => !files.has(key) && !entries.has(root + key))
+  return { configs, others: [...new Set([...skipped, ...missing])] }
 }
 
 function keyOf({ group, dataId }: Ref): string {
@@ -106,17 +109,19 @@ async function readMetadata(
     throw new CairnError('too_large', `${METADATA_FILE} has more than ${max} characters`)
   }
   return new Map(
-    (await parseMetadataInWorker(text)).map((item) => {
-      const { group, dataId, appName = '', desc = '', type = '', configTags } = item
-      const labels = configTags === undefined ? undefined : parseLabels(configTags)
-      return [`${group}/${dataId}`, { app: appName, description: desc, type, labels }]
-    }),
+    (await parseMetadataInWorker(text))
+      .filter(({ group, dataId }) => group && dataId)
+      .map((item) => {
+        const { group, dataId, appName = '', desc = '', type = '', configTags } = item
+        const labels = configTags === undefined ? undefined : parseLabels(configTags)
+        return [`${group}/${dataId}`, { app: appName, description: desc, type, labels }]
+      }),
   )
 }
 
 function parseLegacyMetadata(text: string): ReadonlyMap<string, string> {
   const apps = new Map<string, string>()
-  for (const line of text.replace(/^\uFEFF/, '').split(/\r?\n/)) {
+  for (const line of text.replace(/^\uFEFF/, '').split(/[\r\n]+/)) {
     const equals = line.indexOf('=')
     if (equals !== -1) apps.set(line.slice(0, equals), line.slice(equals + 1))
   }

@@ -1,4 +1,4 @@
-import { encodeServiceInfo } from '../../core/nacos/grpc/encode-naming.ts'
+import { adaptServiceInfo, encodeServiceInfo } from '../../core/nacos/grpc/encode-naming.ts'
 import type { InstanceListQuery } from '../../core/nacos/parse-service.ts'
 import type { NamingClient } from '../../core/registry/clients.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
@@ -9,6 +9,7 @@ import type { GrpcDeps } from './dependencies.ts'
 import { encodeGrpcFrame } from './frame.ts'
 import { nextPushId, type Push } from './push.ts'
 import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
+import { rejectsNacos3Fields } from '../../core/nacos/user-agent.ts'
 
 /**
  * Maximum number of encoded push frames cached for one version of a service. Each distinct set of
@@ -81,24 +82,26 @@ export class ListPushes {
     filter: ClusterFilter,
     end: PushCallback,
   ): void {
-    connection.push(
-      this.#pushOf(service, filter, isBridge(connection)),
-      this.#deps.clock.now(),
-      end,
-    )
+    connection.push(this.#pushOf(service, filter, connection), this.#deps.clock.now(), end)
   }
 
-  #pushOf(service: RegistryService, filter: ClusterFilter, isForBridge: boolean): Push {
+  #pushOf(service: RegistryService, filter: ClusterFilter, connection: GrpcConnection): Push {
     if (service !== this.#service) {
       this.#service = service
       this.#pushes.clear()
     }
-    const variant = `${isForBridge ? 'b' : 'c'}${filter.clustersText}`
+    const isForBridge = isBridge(connection)
+    const { agent } = connection.clientInfo
+    const flags = `${isForBridge ? 'b' : 'c'}${rejectsNacos3Fields(agent) ? 2 : 3}`
+    const variant = `${flags}${filter.clustersText}`
     const cached = this.#pushes.get(variant)
     if (cached !== undefined) return cached
     const id = nextPushId()
     const query = { ...filter, ref: service.ref, healthyOnly: false, isForBridge }
-    const info = encodeServiceInfo(service, query, this.#deps.listClock.now())
+    const info = adaptServiceInfo(
+      encodeServiceInfo(service, query, this.#deps.listClock.now()),
+      agent,
+    )
     const body = `{"headers":{},"requestId":"${id}","module":"naming","serviceInfo":${info}}`
     const push = { id, frame: encodeGrpcFrame('NotifySubscriberRequest', body) }
     if (this.#pushes.size < FILTERS_MAX) this.#pushes.set(variant, push)

@@ -231,6 +231,8 @@ export interface HttpDeps
   setLogLevel(grant: Grant<AdminAction>, level: LogLevel): void
   /** Lower-case host names that clients may use for this server. Undefined allows any. */
   readonly hosts: ReadonlySet<string> | undefined
+  /** Called for a request whose Host header is not in `hosts`. */
+  readonly onHostRefused?: (host: string, client: string) => void
   /** The proxies that are trusted to report the client's address. */
   readonly proxies: ReverseProxies
   /** The path at which the Nacos API is served in addition to `/nacos`. */

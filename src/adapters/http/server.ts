@@ -226,7 +226,10 @@ function preflight(
 ): HttpReply | undefined {
   // Node then sends `Connection: close`.
   if (deps.isDraining()) response.shouldKeepAlive = false
-  return checkOrigin(request, deps.hosts)
+  const refusal = checkOrigin(request, deps.hosts)
+  if (refusal?.status === 421)
+    deps.onHostRefused?.(request.headers.host ?? '', request.socket.remoteAddress ?? '')
+  return refusal
 }
 
 /** Records metrics for a sent response. `route` is the matched template, never the URL. */

@@ -59,6 +59,7 @@ import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import { BACKLOG } from '../../adapters/http/admission/accept-backlog.ts'
+import { createRefusedHostLogger } from './refused-hosts.ts'
 
 const ARCHIVES = {
   pack: packConfigs,
@@ -325,6 +326,7 @@ export class HttpListeners {
       readConsole: readConsoleFiles,
       ...this.#backups(),
       observe: metrics.observeHttp,
+      onHostRefused: createRefusedHostLogger(this.#options.log),
       onError: (error, route) => this.#options.requestErrors.record(error, route),
       onRefusal: (error, route) => this.#options.requestErrors.recordRefusal(error, route),
     }

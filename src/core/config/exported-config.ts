@@ -38,7 +38,7 @@ export function toExportedConfig(served: {
 /** The contents of a config export archive. */
 export interface ConfigArchiveContents {
   readonly configs: readonly ExportedConfig[]
-  /** Names of archive entries that are not configs. */
+  /** Names of archive entries that are not configs, and of files that only the metadata has. */
   readonly others: readonly string[]
 }
 

@@ -1,17 +1,12 @@
 import type { Millis } from '../../kernel/brand.ts'
-import {
-  inClusters,
-  isProtected,
-  isReportedHealthy,
-  preferredInstances,
-} from '../registry/select.ts'
-import type { Instance } from '../registry/instance.ts'
+import { inClusters } from '../registry/select.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { hostJson } from './encode-instance.ts'
 import { metadataJson, jsonString } from './json.ts'
 import { memoizeList, type EncodedList } from './list-cache.ts'
 import type { InstanceListQuery } from './parse-service.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
+import { encodeClientHosts } from './client-list.ts'
 
 /**
  * Encodes the response of GET /instance/list, with the fields of both Nacos 1.x and 2.x. An unknown
@@ -24,7 +19,7 @@ export function encodeInstanceList(
   at: Millis,
   cacheMs: Millis,
 ): string {
-  return encodeInstanceListParts(service, query, at, cacheMs).join('')
+  return encodeInstanceListParts(service, query, at, cacheMs, true).join('')
 }
 
 /** Returns the text of `encodeInstanceList` in parts, so that the cached hosts are not copied. */
@@ -33,9 +28,10 @@ export function encodeInstanceListParts(
   query: InstanceListQuery,
   at: Millis,
   cacheMs: Millis,
+  isV1: boolean,
 ): readonly string[] {
   const { head: hosts, tail } =
-    service === undefined ? encode([], '{}', query, false) : cachedList(service, query)
+    service === undefined ? encode([], '{}', query, false) : cachedList(service, query, isV1)
   return ['{"hosts":', hosts, `,"cacheMillis":${cacheMs},"lastRefTime":${at}${tail}`]
 }
 
@@ -44,7 +40,7 @@ export function encodeHosts(
   service: RegistryService | undefined,
   query: InstanceListQuery,
 ): string {
-  return service === undefined ? '[]' : cachedList(service, query).head
+  return service === undefined ? '[]' : cachedList(service, query, false).head
 }
 
 /** Encodes the hosts array for operators, with disabled instances and with the actual health. */
@@ -58,29 +54,16 @@ export function encodeOperatorHosts(service: RegistryService, query: InstanceLis
   }).head
 }
 
-function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {
+function cachedList(
+  service: RegistryService,
+  query: InstanceListQuery,
+  isV1: boolean,
+): EncodedList {
   const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
-  const variant = `${flags}${query.clustersText}`
-  return memoizeList(service, variant, () => encodeService(service, query))
-}
-
-/**
- * Encodes a service's instance list by the rules of Nacos 1.x. Disabled instances count towards the
- * healthy ratio but are never listed. If the ratio reaches the protect threshold, every enabled
- * instance is listed as healthy, even for a healthy-only query.
- */
-function encodeService(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const instances = listedInstances(service, query.isForBridge)
-  const all = preferredInstances(inClusters(instances, query.clusters))
-  const healthy = all.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
-  const isProtectedNow = isProtected(healthy, all.length, service.settings.protectThreshold)
-  const isUp = (instance: Instance): boolean => isReportedHealthy(instance, isProtectedNow)
-  const listed = all.filter(
-    (instance) => instance.enabled && (!query.healthyOnly || isUp(instance)),
-  )
-  const grouped = groupedName(service.ref)
-  const hosts = listed.map((instance) => hostJson(instance, grouped, isUp(instance)))
-  return encode(hosts, metadataJson(service.settings.metadata), query, isProtectedNow)
+  return memoizeList(service, `${isV1 ? 1 : 2}${flags}${query.clustersText}`, () => {
+    const { hosts, isProtectedNow } = encodeClientHosts(service, query, isV1)
+    return encode(hosts, metadataJson(service.settings.metadata), query, isProtectedNow)
+  })
 }
 
 /**

@@ -11,6 +11,7 @@ import { byCodePoint } from '../registry/apply-changes.ts'
 import { clusterJson } from './encode-cluster.ts'
 import { javaDouble, metadataJson, jsonString } from './json.ts'
 import type { ServicePageQuery } from './parse-service.ts'
+import { encodeRows } from './encode-rows.ts'
 
 /** Encodes the response of GET /service. Unlike in other responses, `name` has no group prefix. */
 export function encodeServiceV1(service: RegistryService): string {
@@ -81,7 +82,7 @@ export function encodeServicePage(
 ): string {
   const from = (query.pageNo - 1) * query.pageSize
   const { names, count } = pageOfNames(namespace, query.group, from, from + query.pageSize)
-  return `{"${listField}":${JSON.stringify(names)},"count":${count}}`
+  return `{"${listField}":[${encodeRows(names, jsonString).join(',')}],"count":${count}}`
 }
 
 /**
@@ -90,8 +91,8 @@ export function encodeServicePage(
  */
 export function encodeServiceNames(namespace: NamespaceId, grouped: readonly string[]): string {
   if (grouped.length === 0) return '{"services":{},"count":0}'
-  const names = JSON.stringify(grouped.map((name) => name.slice(name.indexOf('@@') + 2)))
-  return `{"services":{${jsonString(namespace)}:${names}},"count":1}`
+  const names = encodeRows(grouped, (name) => jsonString(name.slice(name.indexOf('@@') + 2)))
+  return `{"services":{${jsonString(namespace)}:[${names.join(',')}]},"count":1}`
 }
 
 export const SELECTOR_TYPES = '["label","none"]'

@@ -10,8 +10,6 @@ import { optionalParam, parseFlag, requiredParam, type RequestParams } from './p
 import { parsePageParams } from './parse-search.ts'
 import { parseServiceRef } from './parse-service.ts'
 
-const NAMES_MAX = 10_000
-
 /** A search for services in the catalog. */
 export interface CatalogQuery {
   readonly namespace: NamespaceId
@@ -25,9 +23,6 @@ export interface CatalogQuery {
   /** Whether to include the instances rather than only their counts. */
   readonly withInstances: boolean
 }
-
-/** Maximum page size when only counts are returned. Each page scans all service names. */
-const COUNTS_PAGE_MAX = 2_000
 
 /**
  * Parses a search of the service catalog. Either `hasIpCount` (v1) or `ignoreEmptyService` (v3)
@@ -45,19 +40,17 @@ export function parseCatalogQuery(params: RequestParams): CatalogQuery {
         parseFlag(optionalParam(params, 'ignoreEmptyService'), false),
       ignoresCase: parseFlag(optionalParam(params, 'ignoreCase'), false),
     },
-    page: withInstances
-      ? parsePageParams(params, 100)
-      : parsePageParams(params, 100, COUNTS_PAGE_MAX),
+    page: parsePageParams(params, 100),
     withInstances,
   }
 }
 
-/** Parses GET /service/names, which lists up to 10,000 names that contain `expr`. */
+/** Parses GET /service/names, which lists all names that contain `expr`. */
 export function parseNamesQuery(params: RequestParams): Omit<CatalogQuery, 'withInstances'> {
   return {
     namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
     criteria: { group: '', name: optionalParam(params, 'expr'), isBusy: false, ignoresCase: false },
-    page: { pageNo: 1, pageSize: NAMES_MAX },
+    page: { pageNo: 1, pageSize: Number.MAX_SAFE_INTEGER },
   }
 }
 

@@ -7,8 +7,6 @@ import type { ParamName } from './param-names.ts'
 import { optionalParam, parseInteger, type RequestParams } from './params.ts'
 import { parseLabels, parseTenant, type ConfigParamNames } from './parse-config.ts'
 
-/** Maximum page size, as in Nacos. */
-const PAGE_SIZE_MAX = 500
 const IDS_MAX = 1_000
 
 /** A search for configs. */
@@ -41,16 +39,12 @@ export function parseConfigSearch(
   }
 }
 
-export function parsePageParams(
-  params: RequestParams,
-  defaultSize: number,
-  maxSize: number = PAGE_SIZE_MAX,
-): PageQuery {
+export function parsePageParams(params: RequestParams, defaultSize: number): PageQuery {
   const pageNo = parseInteger(optionalParam(params, 'pageNo') || '1')
   const pageSize = parseInteger(optionalParam(params, 'pageSize') || String(defaultSize))
   return {
     pageNo: Math.max(pageNo, 1),
-    pageSize: Math.min(Math.max(pageSize, 1), maxSize),
+    pageSize: Math.max(pageSize, 1),
   }
 }
 

@@ -146,12 +146,6 @@ export function parseUdpPort(params: RequestParams): number | undefined {
   return port > 0 && port < 65_536 ? port : undefined
 }
 
-/**
- * Maximum number of service names per page. Far above Nacos v2's 500, because Spring Cloud requests
- * 2,147,483,647 names and never a second page. A full page is at most a few MB.
- */
-const PAGE_MAX = 10_000
-
 /** The query of GET /service/list. */
 export interface ServicePageQuery {
   readonly namespace: NamespaceId
@@ -159,7 +153,7 @@ export interface ServicePageQuery {
   readonly group: GroupName | undefined
   /** Page number, starting at 1. */
   readonly pageNo: number
-  /** Names per page, at most `PAGE_MAX`. */
+  /** Names per page. Spring Cloud requests 2,147,483,647 names, and never a second page. */
   readonly pageSize: number
 }
 
@@ -185,5 +179,5 @@ export function clampServicePage(
   pageNo: number,
   pageSize: number,
 ): Pick<ServicePageQuery, 'pageNo' | 'pageSize'> {
-  return { pageNo: Math.max(pageNo, 1), pageSize: Math.min(Math.max(pageSize, 0), PAGE_MAX) }
+  return { pageNo: Math.max(pageNo, 1), pageSize: Math.max(pageSize, 0) }
 }

@@ -15,3 +15,8 @@ export function isStrictUpdater(userAgent: string): boolean {
 export function isClientLibrary(userAgent: string, clientVersion: string): boolean {
   return clientVersion !== '' || /^nacos-/i.test(userAgent)
 }
+
+/** Returns true if the client fails on a field of an instance list that Nacos 2 does not send. */
+export function rejectsNacos3Fields(clientVersion: string): boolean {
+  return clientVersion.startsWith('Nacos-Hyperf-Client')
+}

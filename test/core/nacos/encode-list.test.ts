@@ -105,9 +105,10 @@ test.each([
   expect(hosts(service(threshold, ...instances))).toBe(expected)
 })
 
-test('protection takes precedence over healthyOnly, as in Nacos 1.x', () => {
-  expect(hosts(service(0, DOWN), 'healthyOnly=true')).toBe('1.1.1.2+')
-  expect(list(service(0, DOWN), 'healthyOnly=true')['reachProtectionThreshold']).toBe(true)
+test('only a threshold that was set takes precedence over healthyOnly', () => {
+  expect(hosts(service(0, DOWN), 'healthyOnly=true')).toBe('')
+  expect(hosts(service(0.1, DOWN), 'healthyOnly=true')).toBe('1.1.1.2+')
+  expect(list(service(0.1, DOWN), 'healthyOnly=true')['reachProtectionThreshold']).toBe(true)
 })
 
 test('the ratio is computed over the selected clusters', () => {

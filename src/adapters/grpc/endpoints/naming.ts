@@ -1,5 +1,6 @@
 import { grpcSuccess } from '../../../core/nacos/grpc/response.ts'
 import {
+  adaptServiceInfo,
   encodeQueriedServiceInfo,
   encodeServiceInfo,
   servicePageFields,
@@ -109,9 +110,9 @@ function query({ naming, listClock }: GrpcDeps): AnyGrpcEndpoint {
     response: 'QueryServiceResponse',
     parse: ({ body }) => parseServiceQueryRequest(body),
     access: reads,
-    handle(request, grant) {
+    handle(request, grant, { clientInfo }) {
       const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
-      return grpcSuccess(`,"serviceInfo":${info}`)
+      return grpcSuccess(`,"serviceInfo":${adaptServiceInfo(info, clientInfo.agent)}`)
     },
   })
 }
@@ -136,7 +137,8 @@ function subscribe(
       )
       if (isSubscribe) connection.retainGrant(grant)
       const variant = { ...request, isForBridge: isBridge(connection) }
-      const info = encodeServiceInfo(naming.find(grant), variant, listClock.now())
+      const full = encodeServiceInfo(naming.find(grant), variant, listClock.now())
+      const info = adaptServiceInfo(full, connection.clientInfo.agent)
       return grpcSuccess(`,"message":"success","serviceInfo":${info}`)
     },
   })

@@ -12,6 +12,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { errorResultReply, resultReply } from '../messages/send.ts'
 import { rawJsonReply, textReply, type HttpReply } from '../messages/send.ts'
 import { admin } from '../auth-actions.ts'
+import { encodeRows } from '../../../core/nacos/encode-rows.ts'
 
 /** The differences between versions of the Nacos auth API. */
 export interface AuthApiVersion {
@@ -68,7 +69,7 @@ export function listEndpoint(
     handle(params, grant) {
       const page = parsePageParams(params, 100)
       const { total, items } = slicePage(rowsOf(params, grant), page)
-      const rows = items.map((row) => JSON.stringify(row))
+      const rows = encodeRows(items, (row) => JSON.stringify(row))
       return version.data(pageJson(total, page, rows))
     },
   })
@@ -103,9 +104,7 @@ export function searchEndpoint(
     access: admin,
     handle(part, grant) {
       const matches = [...new Set(namesOf(grant))].filter((name) => name.includes(part))
-      return version.data(JSON.stringify(matches.slice(0, NAMES_MAX)))
+      return version.data(JSON.stringify(matches))
     },
   })
 }
-
-const NAMES_MAX = 1_000

@@ -7,6 +7,7 @@ import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { rawJsonReply } from '../messages/send.ts'
 import { seesConfigs } from '../auth-actions.ts'
 import type { ConfigApiVersion } from './api-version.ts'
+import { encodeRows } from '../../../core/nacos/encode-rows.ts'
 
 /**
  * Returns the Nacos config search endpoint (`search=accurate` or `search=blur`). Each result
@@ -24,6 +25,8 @@ export function searchConfigsEndpoint(
     access: seesConfigs,
     async handle({ criteria, page }, grant) {
       const { total, items } = await configs.search(grant, criteria, page)
+      // The contents have their own limit. Check the rest before reading them.
+      encodeRows(items, (each) => (each.formal ? configSearchItemJson(each, each.formal, '') : ''))
       const served = await configs.readAll(grant, items)
       const rows = served.map(({ config, release, content }) =>
         configSearchItemJson(config, release, content),
@@ -55,7 +58,6 @@ export function configListItems(
   configs: readonly Config[],
   api: ConfigApiVersion,
 ): readonly string[] {
-  return configs.flatMap((config) => {
-    return config.formal === undefined ? [] : [api.listItem(config, config.formal)]
-  })
+  const rows = encodeRows(configs, (each) => (each.formal ? api.listItem(each, each.formal) : ''))
+  return rows.filter((row) => row !== '')
 }

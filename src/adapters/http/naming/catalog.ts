@@ -26,6 +26,7 @@ import { rawJsonReply, type HttpReply } from '../messages/send.ts'
 import { readsService } from '../auth-actions.ts'
 import { NAMING_V1, NAMING_V2 } from './api-version.ts'
 import { listedInstances } from '../../../core/routing/listed-instances.ts'
+import { encodeRows } from '../../../core/nacos/encode-rows.ts'
 
 /**
  * Returns the v1 catalog endpoints, used by the Nacos console and by tools that list all services.
@@ -143,7 +144,7 @@ function serviceListEndpoint(
       const { total, items } = await catalog.services(grant, query.criteria, query.page)
       return wrap(
         total,
-        query.withInstances ? encodeWithInstances(items) : items.map(serviceSummaryJson),
+        query.withInstances ? encodeWithInstances(items) : encodeRows(items, serviceSummaryJson),
         query,
       )
     },
@@ -162,5 +163,7 @@ export function encodeWithInstances(services: readonly RegistryService[]): reado
   if (count > INSTANCES_MAX && services.length > 1) {
     throw new CairnError('too_large', texts.tooManyInstances(count, INSTANCES_MAX))
   }
-  return services.map(serviceWithInstancesJson)
+  // A page of one service cannot be made smaller.
+  if (services.length === 1) return services.map(serviceWithInstancesJson)
+  return encodeRows(services, serviceWithInstancesJson)
 }

@@ -20,11 +20,10 @@ import type { HttpDeps } from '../dependencies.ts'
 import { errorResultReply, resultReply, type HttpReply } from '../messages/send.ts'
 import { admin, readsService } from '../auth-actions.ts'
 import { isSameHost } from '../../../kernel/address.ts'
+import { encodeRows } from '../../../core/nacos/encode-rows.ts'
 
 /** Maximum number of clients in one response. */
 const CLIENTS_MAX = 5_000
-/** Maximum number of registrations or subscriptions in one response. */
-const LIST_MAX = 10_000
 
 /** Returns the endpoints that list clients with their registrations and subscriptions. */
 export function namingClientEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -112,13 +111,13 @@ export function subscriberPageEndpoint(
     access: readsService,
     handle({ ref, page }, grant) {
       const { total, items } = slicePage(catalog.subscribers(grant), page)
-      return wrap(total, page, items.map(subscriberEncoder(ref)))
+      return wrap(total, page, encodeRows(items, subscriberEncoder(ref)))
     },
   })
 }
 
 function jsonArray<T>(items: readonly T[], encode: (item: T) => string): string {
-  return `[${items.slice(0, LIST_MAX).map(encode).join(',')}]`
+  return `[${encodeRows(items, encode).join(',')}]`
 }
 
 function clientNotFound(clientId: string): HttpReply {

@@ -14,7 +14,7 @@ import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { errorResultReply, resultReply, sharedReply } from '../messages/send.ts'
 import { readsService } from '../auth-actions.ts'
-import type { NamingApiVersion } from './api-version.ts'
+import { NAMING_V1, type NamingApiVersion } from './api-version.ts'
 import { BRIDGE_APP_NAME } from '../../../core/bridge/remote-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 
@@ -22,7 +22,7 @@ import { optionalParam } from '../../../core/nacos/params.ts'
 export function instanceListEndpoint(
   deps: HttpDeps,
   clusterParam: 'clusters' | 'clusterName',
-  { wrap }: NamingApiVersion,
+  api: NamingApiVersion,
 ): AnyEndpoint {
   return endpoint({
     route: 'GET /instance/list',
@@ -39,8 +39,8 @@ export function instanceListEndpoint(
       const isPushed = listener !== undefined && deps.pushes.subscribe(grant, query, listener)
       const cacheMs = isPushed ? PUSHED_CACHE_MS : deps.switches.current.defaultCacheMillis
       return sharedReply(
-        wrap,
-        encodeInstanceListParts(service, query, deps.listClock.now(), cacheMs),
+        api.wrap,
+        encodeInstanceListParts(service, query, deps.listClock.now(), cacheMs, api === NAMING_V1),
       )
     },
   })

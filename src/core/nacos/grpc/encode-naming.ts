@@ -1,24 +1,20 @@
 import type { Millis } from '../../../kernel/brand.ts'
-import {
-  inClusters,
-  isProtected,
-  isReportedHealthy,
-  preferredInstances,
-  pageOfNames,
-} from '../../registry/select.ts'
-import type { Instance } from '../../registry/instance.ts'
-import { groupedName, type Namespace, type RegistryService } from '../../registry/state.ts'
-import { hostJson } from '../encode-instance.ts'
+import { pageOfNames } from '../../registry/select.ts'
+import type { Namespace, RegistryService } from '../../registry/state.ts'
+import { encodeClientHosts } from '../client-list.ts'
 import { jsonString } from '../json.ts'
 import { memoizeList, memoizeShortList, type EncodedList } from '../list-cache.ts'
 import type { InstanceListQuery, ServicePageQuery } from '../parse-service.ts'
-import { listedInstances } from '../../routing/listed-instances.ts'
+import { rejectsNacos3Fields } from '../user-agent.ts'
+import { encodeRows } from '../encode-rows.ts'
 
 /** Polling interval for gRPC clients, equal to Nacos' `defaultPushCacheMillis`. */
 const CACHE_MS = 10_000
 
+const NACOS_3_FIELD = '"allIps":false,'
+
 const tailOf = (isProtectedNow: boolean): string =>
-  `,"checksum":"","allIPs":false,"allIps":false,` +
+  `,"checksum":"","allIPs":false,${NACOS_3_FIELD}` +
   `"reachProtectionThreshold":${isProtectedNow},"valid":true}`
 const [TAIL, PROTECTED_TAIL] = [tailOf(false), tailOf(true)]
 
@@ -51,29 +47,17 @@ export function encodeQueriedServiceInfo(
 function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {
   const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
   const variant = `grpc ${flags}${query.clustersText}`
-  return memoizeList(service, variant, () => encodeService(service, query))
+  return memoizeList(service, variant, () => {
+    const { hosts, isProtectedNow } = encodeClientHosts(service, query, false)
+    return encode(hosts, query, isProtectedNow)
+  })
 }
 
-/**
- * Encodes a list by the rules of Nacos 2.x. Disabled instances are omitted. If the service was
- * created explicitly and its protect threshold is reached, all instances are reported as healthy.
- */
-function encodeService(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const instances = listedInstances(service, query.isForBridge)
-  const all = preferredInstances(inClusters(instances, query.clusters)).filter(isEnabled)
-  const healthy = all.filter((instance) => instance.healthy)
-  const { protectThreshold } = service.settings
-  const isProtectedNow =
-    service.declared && isProtected(healthy.length, all.length, protectThreshold)
-  const isUp = (instance: Instance): boolean => isReportedHealthy(instance, isProtectedNow)
-  const listed = query.healthyOnly ? all.filter(isUp) : all
-  const grouped = groupedName(service.ref)
-  const hosts = listed.map((instance) => hostJson(instance, grouped, isUp(instance)))
-  return encode(hosts, query, isProtectedNow)
-}
-
-function isEnabled({ enabled }: Instance): boolean {
-  return enabled
+/** Removes from an encoded list the field that the client is known to reject, if there is one. */
+export function adaptServiceInfo(info: string, agent: string): string {
+  if (!rejectsNacos3Fields(agent)) return info
+  const at = info.lastIndexOf(NACOS_3_FIELD)
+  return info.slice(0, at) + info.slice(at + NACOS_3_FIELD.length)
 }
 
 /**
@@ -106,5 +90,5 @@ export function servicePageFields(
     namespace === undefined
       ? { names: [], count: 0 }
       : pageOfNames(namespace, query.group, from, from + query.pageSize)
-  return `,"count":${page.count},"serviceNames":${JSON.stringify(page.names)}`
+  return `,"count":${page.count},"serviceNames":[${encodeRows(page.names, jsonString).join(',')}]`
 }

@@ -12,16 +12,17 @@ export interface MemberFiles {
 export function makeClusterCertificates(
   folder: string,
   names: readonly string[],
+  days: number = 90,
 ): ReadonlyMap<string, MemberFiles> {
   const ca = join(folder, 'ca.crt')
   const caKey = join(folder, 'ca.key')
-  request(ca, caKey, 'cluster', ['-addext', 'basicConstraints=critical,CA:TRUE'])
+  request(ca, caKey, 'cluster', days, ['-addext', 'basicConstraints=critical,CA:TRUE'])
   return new Map(
     names.map((name) => {
       const [cert, key] = [join(folder, `${name}.crt`), join(folder, `${name}.key`)]
       const names = `subjectAltName=DNS:${name},DNS:localhost,IP:127.0.0.1`
       const use = 'extendedKeyUsage=serverAuth,clientAuth'
-      request(cert, key, name, ['-CA', ca, '-CAkey', caKey, '-addext', names, '-addext', use])
+      request(cert, key, name, days, ['-CA', ca, '-CAkey', caKey, '-addext', names, '-addext', use])
       return [name, { ca, cert, key }]
     }),
   )
@@ -36,8 +37,14 @@ function read(path: string): string {
   return readFileSync(path, 'utf8')
 }
 
-function request(cert: string, key: string, name: string, more: readonly string[]): void {
+function request(
+  cert: string,
+  key: string,
+  name: string,
+  days: number,
+  more: readonly string[],
+): void {
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
-  const files = ['-keyout', key, '-out', cert, '-days', '90', '-subj', `/O=Cairn/CN=${name}`]
+  const files = ['-keyout', key, '-out', cert, '-days', `${days}`, '-subj', `/O=Cairn/CN=${name}`]
   execFileSync('openssl', ['req', '-x509', ...curve, ...files, ...more], { stdio: 'ignore' })
 }

@@ -17,10 +17,13 @@ export class Cluster implements AsyncDisposable {
     this.etcd = etcd
   }
 
-  static async start(names: readonly string[], options: StartOptions = {}): Promise<Cluster> {
+  static async start(
+    names: readonly string[],
+    options: StartOptions & { readonly certificateDays?: number } = {},
+  ): Promise<Cluster> {
     const cluster = new Cluster(await EtcdProcess.start())
     for (const name of ['a', 'b', 'c']) cluster.#ports.set(name, await freeHttpPort())
-    makeClusterCertificates(cluster.#folder, ['a', 'b', 'c'])
+    makeClusterCertificates(cluster.#folder, ['a', 'b', 'c'], options.certificateDays)
     const starting = names.map((name) => {
       const flags = [...cluster.flagsOf(name), ...(options.flags ?? [])]
       return TestServer.start({ ...options, flags })

@@ -27,8 +27,14 @@ export class GrpcClient implements Disposable {
   readonly closed: Promise<void>
   #wake: () => void = () => undefined
 
-  constructor(port: number, scheme: 'http' | 'https' = 'http', host: string = '127.0.0.1') {
-    this.session = connect(`${scheme}://${host}:${port}`, { rejectUnauthorized: false })
+  constructor(
+    port: number,
+    scheme: 'http' | 'https' = 'http',
+    host: string = '127.0.0.1',
+    localAddress?: string,
+  ) {
+    const options = { rejectUnauthorized: false, localAddress }
+    this.session = connect(`${scheme}://${host}:${port}`, options)
     this.session.on('error', () => undefined)
     // Real clients also disable Nagle's algorithm. Otherwise each call waits 40 ms for a delayed
     // ACK.

@@ -1,0 +1,84 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { describe, expect, test } from 'vitest'
+import { DnsClient } from '../support/dns-client.ts'
+import { eventually, type TestServer } from '../support/server.ts'
+import { AgeingSite, DAY_MS } from './ageing-site.ts'
+import { findHolders } from './heap-holders.ts'
+import { perform } from './operator-actions.ts'
+import { CAN_SHIFT_CLOCKS } from './shifted-clock.ts'
+import { AUDIT_PREFIX } from '../../src/core/auth/audit-records.ts'
+
+/** Set to 3 for a cluster, as the nightly workflow does. */
+const MEMBERS = Number(process.env['AGEING_MEMBERS'] ?? 1)
+const MARK = 'firstround'
+
+/** The classes and variables that may remember an old name, each with its bound. */
+const BOUNDED_HOLDERS = {
+  Audit: '1,000 records',
+  ChangeRing: '10,000 changes',
+}
+
+async function takeHeapSnapshot(server: TestServer): Promise<string> {
+  server.signal('SIGUSR2')
+  const findFile = (): string => globSync(join(server.folder, 'Heap.*.0.*.heapsnapshot'))[0] ?? ''
+  await expect.poll(findFile).not.toBe('')
+  // The server responds again once the file is complete.
+  await eventually(() => fetch(`${server.url}/livez`))
+  return readFileSync(findFile(), 'utf8')
+}
+
+/** Yields the rows of all databases of a stopped server. A member's replica mirrors etcd. */
+function* readRows({ folder }: TestServer): Generator<string> {
+  for (const file of globSync(join(folder, 'data/**/*.db'))) {
+    using database = new DatabaseSync(file)
+    for (const { name } of database
+      .prepare("SELECT name FROM sqlite_schema WHERE type = 'table'")
+      .all()) {
+      for (const row of database.prepare(`SELECT * FROM "${String(name)}"`).all())
+        yield Object.values(row)
+          .map((cell) => String(cell instanceof Uint8Array ? Buffer.from(cell) : cell))
+          .join(' ')
+    }
+  }
+}
+
+describe.skipIf(!CAN_SHIFT_CLOCKS)('an old server (skipped without Linux and cc)', () => {
+  test('nothing remembers the first round', async () => {
+    await using site = new AgeingSite()
+    await site.start(MEMBERS, { env: { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR2' } })
+    for (const mark of [MARK, 'second', 'third']) {
+      await site.runRound(mark, 20)
+      await site.jump(31 * DAY_MS)
+    }
+    expect.soft((await site.send('GET /metrics')).text).not.toContain(MARK)
+    const allowed = new Set(Object.keys(BOUNDED_HOLDERS))
+    for (const server of site.servers) {
+      const heap = await takeHeapSnapshot(server)
+      expect(heap.includes(MARK)).toBe(true)
+      expect.soft(findHolders(heap, MARK, allowed)).toEqual([])
+      await server.stop()
+      const rows = [...readRows(server)].filter((row) => row.includes(MARK))
+      expect(rows).not.toEqual([])
+      expect.soft(rows.filter((row) => !row.includes(AUDIT_PREFIX))).toEqual([])
+    }
+  })
+
+  test('a server works across 2^31 and 2^32 ms of uptime, and after ten years', async () => {
+    await using site = new AgeingSite()
+    await site.start(MEMBERS)
+    using dns = new DnsClient(site.serverAt(0).dns)
+    for (const [round, uptimeMs] of [2 ** 31, 2 ** 32, 3_650 * DAY_MS].entries()) {
+      // The limit is crossed while the round's leases and timers run.
+      await site.jump(uptimeMs - 20_000 - site.uptimeMs)
+      await site.runRound(`round${round}`, 4)
+      const instance = { serviceName: `web${round}`, ip: '127.0.0.2', port: '80' }
+      await perform(site.send, [['POST /nacos/v1/ns/instance', instance]])
+      await expect
+        .poll(async () => (await dns.query(`web${round}.nacos`, 'A')).answers)
+        .toMatchObject([{ data: instance.ip }])
+    }
+    expect(site.serverAt(0).log.filter(({ event }) => event === 'request_failed')).toEqual([])
+  })
+})

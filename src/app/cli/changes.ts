@@ -7,7 +7,10 @@ import { omitDefaultGroup } from './terminal.ts'
 
 type Output = Pick<ClientCommandContext, 'write' | 'writeStderr' | 'ask'>
 
-export function warn({ writeStderr }: Output, ...warnings: readonly string[]): void {
+export function warn(
+  { writeStderr }: Pick<Output, 'writeStderr'>,
+  ...warnings: readonly string[]
+): void {
   for (const warning of warnings) writeStderr(`warning: ${sanitizeForTerminal(warning)}\n`)
 }
 

@@ -159,7 +159,7 @@ test.each([
   const down = { healthy: false, down: 'checks' } as const
   const dead = { ...instance('ip=10.0.0.1'), ...down, failure: 'refused' }
   const readOnly = { ...instance('ip=10.0.0.2'), ...down, failure: 'read_only' }
-  const databases = { ...service(0, dead, readOnly), declared: true }
+  const databases = { ...service(0.1, dead, readOnly), declared: true }
   const hostsOf = (params: string): readonly string[] => {
     const text = encode(
       databases,

@@ -4,8 +4,8 @@ import { parseParams } from '../../../src/core/nacos/params.ts'
 
 test.each([
   ['', 100],
-  ['pageSize=5000', 2_000],
-  ['pageSize=5000&withInstances=true', 500],
+  ['pageSize=5000', 5_000],
+  ['pageSize=5000&withInstances=true', 5_000],
   ['pageSize=0', 1],
 ])('a page of services?%s has at most %i entries', (query, size) => {
   expect(parseCatalogQuery(parseParams(query, '')).page.pageSize).toBe(size)

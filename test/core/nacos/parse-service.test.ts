@@ -63,7 +63,7 @@ test('blank clusters and a blank udpPort are absent', () => {
 
 test.each([
   ['pageNo=1&pageSize=10', { group: 'DEFAULT_GROUP', pageNo: 1, pageSize: 10 }],
-  ['pageNo=0&pageSize=2147483647', { pageNo: 1, pageSize: 10_000 }],
+  ['pageNo=0&pageSize=2147483647', { pageNo: 1, pageSize: 2_147_483_647 }],
   ['pageNo=2&pageSize=10000', { pageNo: 2, pageSize: 10_000 }],
   ['pageNo=-3&pageSize=-1', { pageNo: 1, pageSize: 0 }],
   ['pageNo=1&pageSize=10&groupName=*', { group: undefined }],

@@ -39,6 +39,36 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     })
   })
 
+  test('plain text needs a confirmation, and a rollback restores key and attributes', async () => {
+    const api = new NacosApi(server().url)
+    const read = async (): Promise<unknown> =>
+      JSON.parse(await api.call('GET', `/cairn/v1/config?${NAME}`))
+    await new OtherUser(server().url).publish('c1', {
+      type: 'text',
+      encryptedDataKey: 'k',
+      desc: 'Old',
+    })
+    await browser.visit(urlOf(), async (page) => {
+      const publish = page.getByRole('button', { name: /^Publish/ })
+      await write(page, 'secret')
+      await page.goto(urlOf('/review'))
+      await publish.click()
+      await page.getByRole('button', { name: 'Publish anyway' }).click()
+      await page.getByText(/Version \d+ published/).waitFor()
+      expect(await read()).toMatchObject({ published: { content: 'secret', encryptedDataKey: '' } })
+      await api.call('PUT', `/cairn/v1/config/details?${NAME}&desc=New&configTags=new`)
+      await page.goto(urlOf('/history'))
+      await page.reload()
+      await page.getByRole('button', { name: 'Roll back to version' }).first().click()
+      await page.getByText('The rollback also restores').waitFor()
+      await publish.click()
+      await expect.poll(read).toMatchObject({
+        published: { content: 'c1', encryptedDataKey: 'k' },
+        about: { description: 'Old', labels: [] },
+      })
+    })
+  })
+
   test('after a conflict the type is the one that was chosen last', async () => {
     const other = new OtherUser(server().url)
     await other.publish('a: 1\n')

@@ -11,6 +11,7 @@ import { requireAuthOffline } from './require-auth-offline.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import type { AccessArgs } from './usage.ts'
 import { displayUrl } from '../../remote/server-url.ts'
+import { describeLeftoverGrants } from './leftover-grants.ts'
 
 type RawAccess = Unvalidated<AccessResponse>
 type RawRecord = Unvalidated<AccessRecordJson>
@@ -33,7 +34,8 @@ export async function showAccess(
 ): Promise<void> {
   const access = await fetchAccess(url)
   if (output === 'json') return write(formatJson(access))
-  if (output === 'table') write(`${describeAuthMode(access, url)}\n`)
+  if (output === 'table')
+    write(`${describeAuthMode(access, url)}\n${describeLeftoverGrants(access)}`)
   const anonymous = asObjects(access.onlyByAnonymous)
   writeStderr(unreachableWarning(access))
   if (anonymous.length > 0)
@@ -239,7 +241,11 @@ function accessRow({ address, program, account, namespace, does, last }: RawReco
 }
 
 function deniedRow(record: RawRecord): OutputRow {
-  return { ...accessRow(record), why: WHY[asString(record.why)] ?? '' }
+  return {
+    ...accessRow(record),
+    why: WHY[asString(record.why)] ?? '',
+    resource: asString(record.resource),
+  }
 }
 
 async function fetchAccess(url: string): Promise<RawAccess> {

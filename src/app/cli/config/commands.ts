@@ -20,13 +20,14 @@ import type { ConfigArgs } from './usage.ts'
 import { syncToFile, watchConfig } from './watch.ts'
 import { ChangeReport, existsError, notFoundError } from '../changes.ts'
 import { deleteConfig, showConfig, updateAttributes } from './details.ts'
+import { warnOfPlainText } from './plain-text-warning.ts'
 
 const PAGE_SIZE = 500
 const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
 /** The largest file, in characters, whose syntax is checked. */
 const SYNTAX_CHECK_MAX = 2 ** 20
 /** Config attributes that a publish request clears unless it sends them again. */
-const PRESERVED_FIELDS = ['type', 'desc', 'use', 'effect', 'schema', 'encryptedDataKey'] as const
+const PRESERVED_FIELDS = ['type', 'desc', 'use', 'effect', 'schema'] as const
 
 type ConfigContext = Omit<ClientCommandContext, 'zone'>
 
@@ -95,7 +96,10 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     // The config may exist even though its history has expired.
     if (entries.length === 0) await requireConfig(api, dataId)
     const versions = await versionsOf(api, dataId)
-    print(entries.map((entry) => historyRow(entry, versions.get(asString(entry['id'])))))
+    const rows = entries.map((entry) => historyRow(entry, versions.get(asString(entry['id']))))
+    const oldest = Number(entries.at(-1)?.['id'])
+    const older = versions.values().filter(({ id }) => Number(id) < oldest)
+    print([...rows, ...older.map(replacedVersionRow)])
     return 0
   },
   async rollback(context, dataId, version) {
@@ -107,7 +111,10 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
       ? asObject(await api.get('history', { dataId, nid: version }))
       : await api.getCairn<ConfigVersionResponse>('version', { dataId, number: version })
     const overrides = {
-      ...deletedAttributes(versions.values().find(({ of }) => of === 'all')),
+      ...restoredAttributes(
+        [...versions.values()],
+        isId ? findReplaced(versions, version, old) : old,
+      ),
       type: asString(old.type),
       encryptedDataKey: asString(old.encryptedDataKey),
       changeMessage: isId ? '' : `rolled back to version ${version}`,
@@ -167,8 +174,28 @@ function saveExport(
   return 0
 }
 
-/** Returns the attributes of a config whose latest formal version deleted it, as form fields. */
-function deletedAttributes({ about }: Unvalidated<ConfigVersion> = {}): Form {
+/** Returns the version whose content Nacos' history shows as `entry` under this ID. */
+function findReplaced(
+  versions: ReadonlyMap<string, Unvalidated<ConfigVersion>>,
+  id: string,
+  entry: Unvalidated<ConfigVersion>,
+): Unvalidated<ConfigVersion> | undefined {
+  const change = versions.get(id)
+  const previous = versions
+    .values()
+    .find((other) => other.of === change?.of && Number(other.id) < Number(id))
+  return previous?.md5 === entry.md5 ? previous : change
+}
+
+/**
+ * Returns the attributes that a rollback restores, as form fields. A version that an older release
+ * replaced has none, but the config's deletion may have.
+ */
+function restoredAttributes(
+  versions: readonly Unvalidated<ConfigVersion>[],
+  target: Unvalidated<ConfigVersion> | undefined,
+): Form {
+  const about = target?.about ?? versions.find(({ of }) => of === 'all')?.about
   if (about === undefined) return {}
   const { description, app, labels } = asObject<ConfigVersion['about']>(about)
   return {
@@ -211,7 +238,10 @@ async function publish(
   const all = { ...existing, ...(await api.getDetails(dataId)) }
   const preserved = Object.fromEntries(PRESERVED_FIELDS.map((name) => [name, asString(all[name])]))
   const casMd5 = asString(existing['md5'])
-  const form = { ...preserved, ...overrides, dataId, content }
+  // A data key belongs to one ciphertext.
+  const formerKey = asString(all['encryptedDataKey'])
+  const encryptedDataKey = existing['content'] === content ? formerKey : ''
+  const form = { ...preserved, encryptedDataKey, ...overrides, dataId, content }
   await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
   const published = await requireConfig(api, dataId)
   print([rowOf(published)])
@@ -219,6 +249,7 @@ async function publish(
   const change = casMd5 === '' ? `created ${dataId}` : `updated ${dataId}`
   const outcome = isSame ? `the content of ${dataId} is unchanged` : change
   if (args.output === 'table') writeStderr(`${outcome}\n`)
+  if (form.encryptedDataKey === '') warnOfPlainText({ writeStderr }, dataId, formerKey)
   return published
 }
 
@@ -338,7 +369,7 @@ function warnOfExportedCiphertext(
 function whyLeftOut(name: string): string {
   if (isDesktopFile(name)) return 'macOS or Windows metadata file'
   if (!/^[\w\-.:/]*$/.test(name)) return 'names may contain only letters, digits and - _ . :'
-  return name.split('/').length === 2 ? 'empty file' : 'not named GROUP/DATAID'
+  return name.split('/').length === 2 ? 'empty or missing file' : 'not named GROUP/DATAID'
 }
 
 /**
@@ -379,6 +410,14 @@ function historyRow(entry: JsonObject, version: Unvalidated<ConfigVersion> = {})
     address: asString(srcIp),
     why: asString(version.message),
   }
+}
+
+/** Formats a version that has outlived its entry in Nacos' history, and so has no ID there. */
+function replacedVersionRow(version: Unvalidated<ConfigVersion>): OutputRow {
+  const { at, of, by: srcUser } = version
+  const publishType = of === 'all' ? 'formal' : 'gray'
+  const opType = version.number === 1 ? 'I' : 'U'
+  return historyRow({ opType, publishType, srcUser, modifyTime: Date.parse(asString(at)) }, version)
 }
 
 function timeOf(value: unknown): string {

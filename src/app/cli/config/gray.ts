@@ -12,6 +12,7 @@ import type { OutputRow } from '../format-output.ts'
 import { readUtf8File } from './files.ts'
 import type { GrayArgs, GraySelector } from './gray-usage.ts'
 import type { ConfigArgs } from './usage.ts'
+import { warnOfPlainText } from './plain-text-warning.ts'
 
 export interface GrayContext {
   readonly api: ConfigApi
@@ -110,7 +111,7 @@ function labelOf({ tag }: GraySelector): string {
 }
 
 async function start(
-  { api, args, print, warnOfSyntax }: GrayContext,
+  { api, args, print, warnOfSyntax, writeStderr }: GrayContext,
   { dataId, file }: GrayArgs,
   { tag, addresses }: GraySelector,
   config: Unvalidated<ConfigResponse>,
@@ -125,6 +126,7 @@ async function start(
   const releases = releasesOf(await fetchConfig(api, dataId))
   const started = releases.filter((release) => release.tag === tag)
   print(await rowsOf(api, dataId, started))
+  warnOfPlainText({ writeStderr }, dataId, asObject<ConfigText>(config.published).encryptedDataKey)
   await warnOfSyntax(type, content)
 }
 

@@ -67,6 +67,9 @@ type Job = () => Promise<void>
 const DECRYPTED =
   'is stored without a data key, and as plain text if Nacos exported it. ' +
   'Clients with the encryption plugin cannot read it: import it with --url'
+const NOT_DECRYPTED =
+  'is encrypted, and Cairn neither decrypts nor encrypts: readers without the encryption plugin ' +
+  'get ciphertext, and an edit in the console or over HTTP stores plain text'
 
 const PARTIAL = 'The import is partial. Run the same command again to copy the rest.'
 
@@ -279,6 +282,8 @@ class Importer {
       isImported = true
       if (lacksKey && !isEncrypted && isCipherId(dataId)) {
         this.report.warn(`config ${path} ${DECRYPTED}`)
+      } else if (desired['encryptedDataKey'] && this.cairnSource === undefined) {
+        this.report.warn(`config ${path} ${NOT_DECRYPTED}`)
       }
     })
     return isImported

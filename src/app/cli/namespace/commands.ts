@@ -23,6 +23,7 @@ import { hasCode } from '../services/lookups.ts'
 import { resolveNamespace } from './lookup.ts'
 import type { NamespaceVerb, NamespaceArgs } from './usage.ts'
 import { flagsToObject } from '../flags.ts'
+import { describeGrantsFor } from '../auth/leftover-grants.ts'
 
 const ROUTE = 'admin/core/namespace'
 
@@ -62,7 +63,9 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     const existing = await findNamespace(context.url, await resolveNamespace(context.url, id))
     if (existing?.isDeclared) throw existsError('namespace', id)
     const form = { namespaceId: id, namespaceName: name, namespaceDesc: description }
+    const grants = await describeGrantsFor(context.url, id)
     await callNacosApi(context.url, 'POST', ROUTE, form)
+    context.writeStderr(grants)
     const report = new ChangeReport(args, context).add(`created the namespace ${id}`)
     return update(await requireNamespace(args, context.url), args, context, report)
   },
@@ -91,6 +94,7 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     if (alias !== '')
       report.add(describeChange('alias', alias, (await putAlias(context.url, id, '')).alias))
     await callNacosApi(context.url, 'DELETE', ROUTE, { namespaceId: id })
+    context.writeStderr(await describeGrantsFor(context.url, id))
     return report.add(`deleted the namespace ${name}`).finish()
   },
   async alias({ positionals: [typed = '', label = ''], output }, { url, write, writeStderr }) {

@@ -153,9 +153,9 @@ test('denied clients are listed with the reason', async () => {
   )
   const output = refused.split('\n').map((line) => line.split(/  +/).toSpliced(5, 1).join(', '))
   expect(output).toEqual([
-    'ADDRESS, CLIENT, USER, NAMESPACE, OPERATION, REASON',
-    '127.0.0.1, old-app, shop, prod, writes, permission denied',
-    '127.0.0.1, old-app, anonymous, prod, writes, no credentials',
+    'ADDRESS, CLIENT, USER, NAMESPACE, OPERATION, REASON, RESOURCE',
+    '127.0.0.1, old-app, shop, prod, writes, permission denied, prod:DEFAULT_GROUP:naming/orders',
+    '127.0.0.1, old-app, anonymous, prod, writes, no credentials, prod:DEFAULT_GROUP:naming/orders',
     '',
   ])
 })

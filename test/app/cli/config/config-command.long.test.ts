@@ -82,13 +82,28 @@ test('fields that a command does not specify are preserved', async () => {
   await fixture.request('POST /nacos/v1/cs/configs', `${name}&content=1&type=json&${fields}`)
   const about = (): Promise<unknown> => fixture.json(`GET /nacos/v1/cs/configs?${name}&show=all`)
   const before = { type: 'json', desc: 'd', use: 'u', effect: 'e', schema: 's', configTags: 't' }
-  await cairn(`set kept ${fileOf('kept', '2')}`)
-  expect(await about()).toMatchObject({ ...before, content: '2', encryptedDataKey: 'k' })
+  expect(await cairn(`set kept ${fileOf('kept', '1')}`)).not.toContain('warning')
+  expect(await cairn(`set kept ${fileOf('kept', '2')}`)).toContain('without encryption')
+  expect(await about()).toMatchObject({ ...before, content: '2', encryptedDataKey: '' })
   await cairn(`set kept ${fileOf('kept', '3')}`, { type: 'text' })
   expect(await about()).toMatchObject({ ...before, content: '3', type: 'text' })
   const [latest] = await rows('history kept')
   await cairn(`rollback kept ${latest?.id}`)
-  expect(await about()).toMatchObject({ ...before, content: '2', encryptedDataKey: 'k' })
+  expect(await about()).toMatchObject({ ...before, content: '2', encryptedDataKey: '' })
+  await cairn('rollback kept 2')
+  expect(await about()).toMatchObject({ content: '1', encryptedDataKey: 'k' })
+})
+
+test.each(['', 'old'])('a rollback restores the attributes "%s"', async (text) => {
+  const name = `dataId=tagged${text.length}&group=DEFAULT_GROUP`
+  for (const [content, value] of [text, 'new'].entries()) {
+    const fields = `content=${content}&desc=${value}&appName=${value}&config_tags=${value}`
+    await fixture.request('POST /nacos/v1/cs/configs', `${name}&${fields}`)
+  }
+  await cairn(`rollback tagged${text.length} 1`)
+  expect(await fixture.json(`GET /cairn/v1/config?${name}&groupName=DEFAULT_GROUP`)).toMatchObject({
+    about: { description: text, app: text, labels: [text].filter(Boolean) },
+  })
 })
 
 test('syntax errors are reported, based on the config type or file extension', async () => {

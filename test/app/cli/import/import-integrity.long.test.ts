@@ -96,7 +96,10 @@ describe.each([2, 3] as const)('from Nacos %i', (version) => {
   test('copies an encrypted config as ciphertext', async () => {
     nacos.contents.configs.set('/G/cipher-aes-db', SECRET)
     const url = await nacos.listenWithGrpc(ENCRYPTED)
-    expect(await runJson({ url })).toMatchObject({ result: 0, warnings: [] })
+    expect(await runJson({ url })).toMatchObject({
+      result: 0,
+      warnings: [expect.stringContaining('get ciphertext')],
+    })
     expect(await target.json(GET_CIPHER)).toMatchObject(ENCRYPTED)
   })
 

@@ -42,6 +42,18 @@ test('configs round-trip through pack and unpack', async () => {
   )
 })
 
+test('a file that only the metadata names is reported, and a lone CR ends a line', async () => {
+  const zip = new ZipFile()
+  zip.addBuffer(Buffer.from('metadata:\n- dataId: lost\n  group: G\n'), '.metadata.yml')
+  zip.addBuffer(Buffer.from('G.a.app=shop\rG.b.app=mail'), '.meta.yml')
+  zip.addBuffer(Buffer.from('x'), 'G/a')
+  zip.end()
+  expect(await unpackConfigs(await buffer(zip.outputStream))).toMatchObject({
+    configs: [{ app: 'shop' }],
+    others: ['G/lost'],
+  })
+})
+
 test('an archive reads configs only as fast as it is consumed', async () => {
   let read = 0
   function* endless(): Generator<ExportedConfig> {

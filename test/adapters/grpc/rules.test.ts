@@ -192,6 +192,21 @@ const RULES: readonly (readonly [rule: string, check: Check])[] = [
     },
   ],
   [
+    'only the spelling of Nacos 2 is sent to a client that rejects the other (Hyperf)',
+    async (fixture, client) => {
+      const hyperf = await fixture.connect({ clientVersion: 'Nacos-Hyperf-Client:v3.1' })
+      await client.request('InstanceRequest', register('a', 1))
+      await client.request('SubscribeServiceRequest', subscribe('a'))
+      const messages = [
+        await hyperf.request('ServiceQueryRequest', of('a')),
+        await hyperf.request('SubscribeServiceRequest', subscribe('a')),
+        await pushed(fixture, hyperf),
+        await pushed(fixture, client),
+      ]
+      expect(messages.map((each) => 'allIps' in info(each))).toEqual([false, false, false, true])
+    },
+  ],
+  [
     'clusters are echoed as they were sent (Java, Go, Python)',
     async (fixture, client) => {
       await client.request('SubscribeServiceRequest', subscribe('a', 'b, a'))

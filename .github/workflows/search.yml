@@ -41,6 +41,16 @@ jobs:
           name: chaos-${{ strategy.job-index }}
           path: /tmp/chaos
 
+  ageing:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-server
+      - run: AGEING_MEMBERS=3 npm test -- test/ageing/old-server.long.test.ts
+
   mutants:
     name: mutants ${{ matrix.suite }}
     runs-on: ubuntu-latest

@@ -38,7 +38,6 @@ export function findHolders(
   const paths = new Map([[0, '']])
   for (const [node, parentPath] of paths) {
     const name = strings[nodes[node + 1] ?? 0] ?? ''
-    if (name.includes(mark)) holders.add(parentPath)
     if (allowed.has(name)) continue
     const path = nodeTypes[nodes[node] ?? 0] === 'object' ? `${parentPath} ${name}` : parentPath
     for (
@@ -56,7 +55,10 @@ export function findHolders(
         (label.includes('WeakMap') && nodeTypes[nodes[node] ?? 0] === 'array')
       )
         continue
-      paths.set(target, type === 'property' || type === 'context' ? `${path}.${label}` : path)
+      const next = type === 'property' || type === 'context' ? `${path}.${label}` : path
+      if (!strings[nodes[target + 1] ?? 0]?.includes(mark)) paths.set(target, next)
+      // V8's own table of strings has no path.
+      else if (next !== '') holders.add(next)
     }
   }
   return [...new Set(holders.values().map((path) => path.slice(-180)))]

@@ -17,6 +17,7 @@ const MARK = 'firstround'
 /** The classes and variables that may remember an old name, each with its bound. */
 const BOUNDED_HOLDERS = {
   Audit: '1,000 records',
+  RecentStoreChanges: '1,000 writes or 4 MiB',
   ChangeRing: '10,000 changes',
 }
 

@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises'
 import { HttpFixture } from '../adapters/http/fixture.ts'
 import { describeSetup, perform, type Action, type Send } from './operator-actions.ts'
 
@@ -44,7 +43,7 @@ export class SimulatedSite extends HttpFixture {
   async pass(seconds: number): Promise<void> {
     for (let i = 0; i < seconds; i++) {
       this.clock.pass(1_000)
-      await setImmediate()
+      await new Promise((resolve) => setImmediate(resolve))
     }
   }
 

@@ -3,7 +3,7 @@ import { stress } from '../../core/dns/table/stress.ts'
 
 /**
  * Stress-tests the shared zone table with a churning writer and readers that verify every byte.
- * Readers are occasionally killed and replaced. Usage: `test/manual/soak/table.ts --seconds 600
+ * Readers are occasionally killed and replaced. Usage: `test/manual/fuzz/table.ts --seconds 600
  * --readers 4`.
  */
 

@@ -15,7 +15,7 @@ const EDGE_FIELDS = 3
 
 /**
  * Returns the paths by which a heap snapshot retains strings that contain `mark`. Paths through an
- * object or property that is named in `allowed` do not count.
+ * object or variable that is named in `allowed` do not count.
  */
 export function findHolders(
   json: string,
@@ -51,7 +51,7 @@ export function findHolders(
         type === 'element' || type === 'hidden' ? '' : (strings[edges[edge + 1] ?? 0] ?? '')
       // The table of a WeakMap does not keep its values alive. Their keys have edges too.
       if (
-        allowed.has(label) ||
+        (type === 'context' && allowed.has(label)) ||
         (label.includes('WeakMap') && nodeTypes[nodes[node] ?? 0] === 'array')
       )
         continue

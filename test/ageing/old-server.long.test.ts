@@ -19,6 +19,8 @@ const BOUNDED_HOLDERS = {
   Audit: '1,000 records',
   RecentStoreChanges: '1,000 writes or 4 MiB',
   ChangeRing: '10,000 changes',
+  LoginThrottle: '20,000 pairs of user and address',
+  table: '4,096 strings in kernel/intern.ts',
 }
 
 async function takeHeapSnapshot(server: TestServer): Promise<string> {
@@ -57,7 +59,7 @@ describe.skipIf(!CAN_SHIFT_CLOCKS)('an old server (skipped without Linux and cc)
     const allowed = new Set(Object.keys(BOUNDED_HOLDERS))
     for (const server of site.servers) {
       const heap = await takeHeapSnapshot(server)
-      expect(heap.includes(MARK)).toBe(true)
+      expect(findHolders(heap, MARK, new Set(['table'])).join()).toContain('Audit')
       expect.soft(findHolders(heap, MARK, allowed)).toEqual([])
       await server.stop()
       const rows = [...readRows(server)].filter((row) => row.includes(MARK))

@@ -4,6 +4,7 @@ import {
   OPERATOR_ACCOUNT,
   parseAccountName,
   type AccountName,
+  type SecurityStamp,
 } from '../../core/auth/ids.ts'
 import {
   isKeyExpired,
@@ -20,12 +21,12 @@ import { CairnError, LimitedError } from '../../kernel/errors.ts'
 import { hmacSha256 } from '../../kernel/hash.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MaybePromise } from '../store/store-client.ts'
-import { PasswordQueue, type LoginAttempt } from './password-queue.ts'
+import { PasswordQueue } from './password-queue.ts'
 import type { FailedLogins } from './failed-logins.ts'
 import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
 import { TokenCache } from './token-cache.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
-import { LoginThrottle } from './login-throttle.ts'
+import { LoginThrottle, type Guess, type LoginRank } from './login-throttle.ts'
 
 /** The credentials sent with a request. Missing values are empty strings. */
 export interface Credentials {
@@ -114,6 +115,8 @@ export interface AuthenticatorDeps {
 export class Authenticator {
   readonly #deps: AuthenticatorDeps
   readonly #checkCache = new Map<string, CachedCheck>()
+  /** The stamps of the accounts whose correct password has been cached. */
+  readonly #cachedStamps = new Set<SecurityStamp>()
   readonly #expired = new RepeatedFailures<readonly [AccountName, address: string]>()
   readonly #tokens = new TokenCache()
   /**
@@ -203,24 +206,40 @@ export class Authenticator {
     const account = this.#find(username)
     if (username === '' || password === '' || password.length > CREDENTIAL_BYTES_MAX)
       return anonymousIdentity('wrong_password')
-    const cacheKey = this.#cacheKeyOf(username, account, password)
-    const cached = this.#checkCache.get(cacheKey)
-    if (cached !== undefined && cached.until > this.#deps.clock.now()) {
-      if (!cached.isCorrect || account === undefined) return this.#fail('wrong', username, client)
-      this.#count('remembered')
-      return identityOf(account)
+    const guess = { username, client, digest: this.#cacheKeyOf(username, account, password) }
+    const now = this.#deps.clock.now()
+    try {
+      // The limit precedes the cache, which would tell the right password from a wrong one.
+      this.#throttle.check(guess, now)
+    } catch (error) {
+      this.#fail('limited', username, client)
+      return Promise.reject(error)
     }
+    const cached = this.#checkCache.get(guess.digest)
+    if (cached !== undefined && cached.until > now) {
+      if (!cached.isCorrect || account === undefined)
+        return this.#recordResult(guess, this.#fail('wrong', username, client))
+      this.#count('remembered')
+      return this.#recordResult(guess, identityOf(account))
+    }
+    const rank = this.#throttle.rankOf(guess, now)
+    this.#throttle.begin(guess, now)
+    // Missing the cache has already shown that the guess is wrong, even if its check never runs.
+    if (account !== undefined && this.#cachedStamps.has(account.stamp))
+      this.#throttle.recordFailure(guess, now)
     // The rank is part of the key, so a client that guesses does not get others delayed or
     // rejected.
-    const rank = this.#throttle.rankOf(username, client, this.#deps.clock.now())
-    const checkKey = `${rank} ${cacheKey}`
-    const inFlight = this.#checks.get(checkKey)
-    if (inFlight !== undefined) return inFlight
-    const check = this.#check(username, password, { client, rank }, cacheKey).finally(() => {
-      this.#checks.delete(checkKey)
-    })
-    this.#checks.set(checkKey, check)
-    return check
+    const checkKey = `${rank} ${guess.digest}`
+    const check = this.#checks.getOrInsertComputed(checkKey, () =>
+      this.#check(guess, password, rank).finally(() => this.#checks.delete(checkKey)),
+    )
+    return check.then((identity) => this.#recordResult(guess, identity))
+  }
+
+  #recordResult(guess: Guess, identity: CallerIdentity): CallerIdentity {
+    if (identity.fault === undefined) this.#throttle.recordSuccess(guess)
+    else this.#throttle.recordFailure(guess, this.#deps.clock.now())
+    return identity
   }
 
   /**
@@ -289,23 +308,17 @@ export class Authenticator {
     return keys.find((stored) => stored.id === key.id && isValidKey(stored, key, now))
   }
 
-  async #check(
-    username: string,
-    password: string,
-    { client, rank }: Pick<LoginAttempt, 'client' | 'rank'>,
-    cacheKey: string,
-  ): Promise<CallerIdentity> {
+  async #check(guess: Guess, password: string, rank: LoginRank): Promise<CallerIdentity> {
+    const { username, client } = guess
     const { clock, passwords } = this.#deps
     const before = this.#find(username)
-    // Checked again after queueing, because the client's other attempts may have failed meanwhile.
-    const checkThrottle = (): void => this.#throttle.check(username, client, clock.now())
     let isCorrect: boolean
     try {
-      checkThrottle()
       // The queue treats all unknown usernames as one account.
       const attempt = { account: before?.name ?? '', client, rank }
       isCorrect = await this.#queue.run(attempt, () => {
-        checkThrottle()
+        // The client's other attempts may have failed meanwhile.
+        this.#throttle.check(guess, clock.now())
         // An unknown username takes as long as a known one, which prevents account enumeration.
         return passwords.verify(password, before?.password)
       })
@@ -318,12 +331,10 @@ export class Authenticator {
     // The password may have changed during the check.
     if (account?.stamp !== before?.stamp) return anonymousIdentity('wrong_password')
     const isAccepted = isCorrect && account !== undefined
-    this.#cacheResult(cacheKey, isAccepted)
-    if (!isAccepted) {
-      this.#throttle.recordFailure(username, client, clock.now())
-      return this.#fail('wrong', username, client)
-    }
-    this.#throttle.recordSuccess(username, client)
+    this.#cacheResult(guess.digest, isAccepted)
+    if (!isAccepted) return this.#fail('wrong', username, client)
+    this.#cachedStamps.add(account.stamp)
+    evictOldest(this.#cachedStamps, CACHED_CHECKS_MAX)
     this.#count('ok')
     return identityOf(account)
   }

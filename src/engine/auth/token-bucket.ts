@@ -40,9 +40,10 @@ export class TokenBucket {
     return isAllowed
   }
 
-  /** Refills the key's bucket, for example after a successful attempt. */
-  reset(key: string): void {
-    this.#buckets.delete(key)
+  /** Returns one token to the key's bucket. */
+  refund(key: string): void {
+    const bucket = this.#buckets.get(key)
+    if (bucket !== undefined) bucket.tokens++
   }
 
   #tokensOf(key: string, now: Millis): number {

@@ -66,9 +66,9 @@ test('many wrong passwords result in 429 with Retry-After', async () => {
   const config = 'GET /nacos/v1/cs/configs?dataId=a&group=b&username=nacos&password=other'
   const refused = await fixture.request(config)
   expect([refused.status, refused.text, refused.headers['retry-after']]).toEqual([429, text, '10'])
-  // A password that was verified earlier is still accepted.
+  // A password that was verified earlier is limited too.
   const right = await fixture.request('POST /login', 'username=nacos&password=secret12')
-  expect(right.status).toBe(200)
+  expect(right.status).toBe(429)
   await fixture[Symbol.asyncDispose]()
 })
 

@@ -98,8 +98,7 @@ test('password guesses are throttled without locking the account', async () => {
   for (let n = 0; n < 5; n++) expect(await guess('evil', `guess ${n}`)).toBe('unknown user!')
   expect(await guess('evil', 'guess 6')).toMatch(/too many failed logins/)
   expect(await guess('good', RIGHT)).toBe('in')
-  // A cached correct password is accepted before throttling applies.
-  expect(await guess('evil', RIGHT)).toBe('in')
+  expect(await guess('evil', RIGHT)).toMatch(/^too many failed logins/)
   clock.pass(10_000)
   expect(await guess('evil', 'guess 7')).toBe('unknown user!')
 })

@@ -98,3 +98,54 @@ test('logs the first failed login immediately and later ones as a count', async 
   expect(lines().at(-1)).toEqual({ account: '', client: 'others', count: 50 })
   expect(built.member.access.denialCounts).toContainEqual(['http', 'wrong_password', 157])
 })
+
+test('a cached password is limited too, also among parallel guesses', async () => {
+  const built = await buildWithAuth()
+  const login = loginsOf(built)
+  await login('ops', RIGHT, 'owner')
+  const guesses = Array.from({ length: 50 }, (_, n) => login('ops', `guess ${n}`, 'evil'))
+  expect(await login('ops', RIGHT, 'evil')).toBe('limited')
+  expect((await Promise.all(guesses)).filter((code) => code !== 'limited')).toHaveLength(5)
+  built.clock.pass(10_000)
+  expect(await login('ops', RIGHT, 'evil')).toBe('in')
+})
+
+test("a guess beyond the limit cannot share the owner's running check", async () => {
+  const login = loginsOf(await buildWithAuth())
+  const owner = login('ops', RIGHT, 'owner')
+  const guesses = Array.from({ length: 5 }, (_, n) => login('ops', `guess ${n}`, 'evil'))
+  expect(await login('ops', RIGHT, 'evil')).toBe('limited')
+  await Promise.all([owner, ...guesses])
+})
+
+test('many users log in from one address at once, but cannot be guessed at once', async () => {
+  const built = await buildWithAuth()
+  const login = loginsOf(built)
+  const names = Array.from({ length: 70 }, (_, n) => parseAccountName(`app${n}`))
+  for (const name of names) {
+    const account = { name, password: `${name} secret`, roles: [], isAdmin: false }
+    await built.member.accountAdmin.create(ADMIN, account)
+  }
+  const owners = await Promise.all(names.map((name) => login(name, `${name} secret`, 'nat')))
+  expect(new Set(owners)).toEqual(new Set(['in']))
+  const guesses = await Promise.all(names.map((name) => login(name, 'app69 secret', 'evil')))
+  expect(guesses.at(-1)).toBe('limited')
+})
+
+test('neither a repeated mistake nor guesses for others lock out a neighbour', async () => {
+  const login = loginsOf(await buildWithAuth())
+  await login('ops', RIGHT, 'elsewhere')
+  await Promise.all(Array.from({ length: 100 }, () => login('ops', 'outdated', 'nat')))
+  expect(await login('ops', RIGHT, 'nat')).toBe('in')
+  for (let n = 0; n < 70; n++) await login(`name${n}`, 'summer', 'nat')
+  expect(await login('ops', RIGHT, 'nat')).toBe('in')
+})
+
+test("the owner's logins give a neighbour no further guesses", async () => {
+  const login = loginsOf(await buildWithAuth())
+  for (let n = 0; n < 5; n++) {
+    expect(await login('ops', RIGHT, 'nat')).toBe('in')
+    await login('ops', `guess ${n}`, 'nat')
+  }
+  expect(await login('ops', 'one more', 'nat')).toBe('limited')
+})

@@ -35,7 +35,7 @@ import { CheckHandover } from './cluster/check-handover.ts'
 import { ClusterQueries } from './cluster/cluster-queries.ts'
 import { FeatureGate } from './cluster/feature-gate.ts'
 import { OwnedCounts } from './cluster/owned-counts.ts'
-import { FailedLogins } from './auth/failed-logins.ts'
+import { DenialAudit } from './auth/denial-audit.ts'
 import { Authenticator } from './auth/authenticator.ts'
 import { Membership } from './cluster/membership.ts'
 import { Namespaces } from './namespaces/namespaces.ts'
@@ -306,12 +306,12 @@ export function createEngine(
   logRoleConflicts(registry, telemetry)
 
   // Timers
-  const failedLogins = new FailedLogins(ports)
+  const denialAudit = new DenialAudit(clock, telemetry)
   const stallTimer = stalls.start()
   const expiryTimer = health.start()
 
   // Client-facing components
-  const copies = new ConfigImportExport(configs, namespaces)
+  const copies = new ConfigImportExport(configs, namespaces, audit)
   const subscriptions = new ServiceSubscriptions(registry, clock, deliveries)
   const catalog = new Catalog({ registry, connections, subscriptions, clock })
   const auth = createAuth(
@@ -320,7 +320,7 @@ export function createEngine(
       durable,
       audit,
       stalls,
-      failedLogins,
+      denialAudit,
       queries: cluster?.queries,
       load: registry.load,
     },
@@ -373,7 +373,7 @@ export function createEngine(
       stallTimer,
       expiryTimer,
       bridges,
-      failedLogins,
+      denialAudit,
       distro,
       cluster?.handover,
       featureGate,
@@ -452,7 +452,7 @@ interface AuthDeps {
   readonly durable: StoreClient
   readonly audit: Audit
   readonly stalls: StallDetector
-  readonly failedLogins: FailedLogins
+  readonly denialAudit: DenialAudit
   readonly queries: ClusterQueries | undefined
   readonly load: Registry['load']
 }

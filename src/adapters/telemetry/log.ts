@@ -41,6 +41,9 @@ const BACKLOG_MAX_BYTES = 16 * 2 ** 20
 /** syslog(3) priorities, which journald takes from `<N>` at the start of a line. */
 const PRIORITIES: Readonly<Record<LogLevel, number>> = { debug: 7, info: 6, warn: 4, error: 3 }
 
+/** The events of the audit trail, which are written at every log level. */
+const AUDIT_EVENTS: ReadonlySet<string> = new Set(['audit', 'login_failed'])
+
 /** Without a `sink`, the log goes to stderr, and events are written in batches while it is busy. */
 export function createLog(options: LogOptions, sink?: LogSink): Log {
   let droppedLines = 0
@@ -50,7 +53,7 @@ export function createLog(options: LogOptions, sink?: LogSink): Log {
   const lines = { write: options.isText ? (line: string) => append(formatLine(line)) : append }
   const logger = pino(
     {
-      level: options.level,
+      level: 'debug',
       base: null,
       messageKey: 'event',
       timestamp: !options.isJournal && (() => `,"time":"${new Date(eventTime).toISOString()}"`),
@@ -75,7 +78,7 @@ export function createLog(options: LogOptions, sink?: LogSink): Log {
   return {
     event(level, name, fields) {
       const priority = PRIORITIES[level]
-      if (priority > lowest) return
+      if (priority > lowest && !AUDIT_EVENTS.has(name)) return
       batcher.add({ level, name, fields, at: Date.now() })
       // A killed process must not lose the audit record of a change that it has acknowledged.
       const isUrgent = priority < PRIORITIES.info || name === 'audit'
@@ -83,7 +86,6 @@ export function createLog(options: LogOptions, sink?: LogSink): Log {
     },
     setLevel: (level) => {
       batcher.release()
-      logger.level = level
       lowest = PRIORITIES[level]
     },
     get droppedLines() {

@@ -20,6 +20,10 @@ export interface AuditRecord {
 }
 
 export const AUDIT_PREFIX = 'change/'
+/** Maximum number of stored audit records. A new record overwrites the oldest. */
+export const AUDIT_RECORDS_MAX = 1_000
+/** The type of the record that `cairn restore` adds. */
+export const BACKUP_RESTORED = 'backup_restored'
 
 export function auditEntry(slot: number, change: AuditRecord): EntryChange {
   return { key: AUDIT_PREFIX + String(slot).padStart(4, '0'), value: JSON.stringify(change) }

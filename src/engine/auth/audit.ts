@@ -1,6 +1,8 @@
 import { ignore } from '../../kernel/errors.ts'
 import {
   AUDIT_PREFIX,
+  AUDIT_RECORDS_MAX,
+  BACKUP_RESTORED,
   auditEntry,
   readAuditRecord,
   type AuditRecord,
@@ -8,7 +10,7 @@ import {
 import type { EntryChange } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Decision, StoreClient, EntryConsumer, MaybePromise } from '../store/store-client.ts'
-import type { EngineClock, Telemetry } from '../ports.ts'
+import type { EngineClock, LogFields, Telemetry } from '../ports.ts'
 import type { Grant } from './authorizer.ts'
 import type { AdminAction, Action } from './actions.ts'
 
@@ -17,9 +19,6 @@ export interface AuditDeps {
   readonly clock: Pick<EngineClock, 'wall'>
   readonly telemetry: Pick<Telemetry, 'event'>
 }
-
-/** Maximum number of stored audit records. A new record overwrites the oldest. */
-const RECORDS_MAX = 1_000
 
 /**
  * Audit trail of who changed which resource. All changes are logged; administrative changes are
@@ -38,7 +37,7 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
 
   /** Returns the stored audit records of all members, newest first. */
   list(_grant: Grant<AdminAction>): readonly AuditRecord[] {
-    const oldest = this.#lastNumber - RECORDS_MAX
+    const oldest = this.#lastNumber - AUDIT_RECORDS_MAX
     const records = [...this.#records.values()].filter(({ number }) => number > oldest)
     return records.toSorted((a, b) => b.number - a.number)
   }
@@ -61,11 +60,11 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
 
   /** Logs an `audit` event once the outcome is available, and returns the outcome. */
   log<Outcome>(
-    grant: Grant<Action>,
+    grant: Pick<AuditRecord, 'account' | 'address'>,
     operation: string,
     subject: string,
     outcome: MaybePromise<Outcome>,
-    details: { readonly query?: string } = {},
+    details: LogFields | ((outcome: Outcome) => LogFields) = {},
   ): MaybePromise<Outcome> {
     const log = (done: Outcome): void => {
       const { account, address: client } = grant
@@ -76,7 +75,7 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
         account,
         client,
         result,
-        ...details,
+        ...(typeof details === 'function' ? details(done) : details),
       })
     }
     // The caller handles a rejection.
@@ -86,11 +85,16 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
   }
 
   apply(changes: readonly (AuditRecord | undefined)[]): void {
+    const before = this.#lastNumber
     for (const change of changes) {
       if (change === undefined) continue
-      this.#records.set(change.number % RECORDS_MAX, change)
+      this.#records.set(change.number % AUDIT_RECORDS_MAX, change)
       this.#lastNumber = Math.max(this.#lastNumber, change.number)
     }
+    // A command writes this record, so no server has logged it.
+    const newest = this.#records.get(this.#lastNumber % AUDIT_RECORDS_MAX)
+    if (newest?.what === BACKUP_RESTORED && newest.number > before)
+      void this.log(newest, BACKUP_RESTORED, newest.subject, 'done', { at: newest.at })
   }
 
   /**
@@ -101,7 +105,7 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
     const number = ++this.#lastNumber
     const { account, address } = grant
     const at = millis(Math.floor(this.#deps.clock.wall()))
-    return auditEntry(number % RECORDS_MAX, {
+    return auditEntry(number % AUDIT_RECORDS_MAX, {
       number,
       at,
       account,

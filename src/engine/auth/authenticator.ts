@@ -22,7 +22,7 @@ import { hmacSha256 } from '../../kernel/hash.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import { PasswordQueue } from './password-queue.ts'
-import type { FailedLogins } from './failed-logins.ts'
+import type { DenialAudit } from './denial-audit.ts'
 import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
 import { TokenCache } from './token-cache.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
@@ -108,7 +108,7 @@ export interface AuthenticatorDeps {
   }
   readonly passwords: Passwords
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
-  readonly failedLogins: Pick<FailedLogins, 'record'>
+  readonly denialAudit: Pick<DenialAudit, 'logLogin'>
 }
 
 /** Identifies the caller from a token, a machine key, or a username and password. */
@@ -345,8 +345,8 @@ export class Authenticator {
    */
   #fail(result: 'wrong' | 'limited', username: string, client: string): CallerIdentity {
     this.#count(result)
-    const { accounts, failedLogins } = this.#deps
-    if (!accounts.isOpen) failedLogins.record(username, client)
+    const { accounts, denialAudit } = this.#deps
+    if (!accounts.isOpen) denialAudit.logLogin(username, client)
     return anonymousIdentity('wrong_password')
   }
 

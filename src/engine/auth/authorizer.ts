@@ -45,6 +45,7 @@ import {
   type Action,
   type WriteConfigs,
 } from './actions.ts'
+import type { DenialAudit } from './denial-audit.ts'
 
 /**
  * The sender of a request. Also holds the data needed to detect that this server process was paused
@@ -263,6 +264,7 @@ export interface AuthorizerDeps {
   readonly anonymousLog: Pick<AccessLog, 'record' | 'onBeforeList'>
   /** Log of denied requests. */
   readonly deniedLog: Pick<AccessLog, 'record'>
+  readonly denialAudit: Pick<DenialAudit, 'logRequest'>
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'record'>
 }
 
@@ -389,7 +391,9 @@ export class Authorizer {
     if (token === '' || hasSession) return
     const identity = this.#deps.logins.identify(credentials, clientNetworkOf(address))
     if (identity instanceof Promise || hasPermissions(this.#permissionsOf(identity.account))) return
-    throw this.#deny(credentials, identity.fault)
+    const { account, fault } = identity
+    this.#deps.denialAudit.logRequest(account, address, 'upload', fault ?? 'no_right')
+    throw this.#deny(credentials, fault)
   }
 
   /**
@@ -441,6 +445,8 @@ export class Authorizer {
     const resource = describeResource(action)
     this.#deps.deniedLog.record({ ...record, why, resource }, this.#deps.clock.wall())
     this.#deps.deniedHeartbeats.record(action, reason)
+    const subject = `${action.action} ${record.namespace ?? ''}`.trim()
+    this.#deps.denialAudit.logRequest(account, address, subject, reason)
     throw this.#deny(credentials, fault, isAllowedNow)
   }
 

@@ -16,6 +16,7 @@ import { mayReadConfig, type Grant } from '../auth/authorizer.ts'
 import type { CopyConfigs, BrowseConfigs, WriteConfigs } from '../auth/actions.ts'
 import type { ConfigStore, ServedConfig } from './store.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
+import type { Audit } from '../auth/audit.ts'
 
 /** Number of configs published concurrently, so that the store can batch the writes. */
 const BATCH_SIZE = 32
@@ -24,9 +25,15 @@ const BATCH_SIZE = 32
 export class ConfigImportExport {
   readonly #configs: ConfigStore
   readonly #namespaces: Pick<Namespaces, 'has'>
+  readonly #audit: Pick<Audit, 'log'>
   #lastClone: Promise<unknown> = Promise.resolve()
 
-  constructor(configs: ConfigStore, namespaces: Pick<Namespaces, 'has'>) {
+  constructor(
+    configs: ConfigStore,
+    namespaces: Pick<Namespaces, 'has'>,
+    audit: Pick<Audit, 'log'>,
+  ) {
+    this.#audit = audit
     this.#configs = configs
     this.#namespaces = namespaces
   }
@@ -40,7 +47,10 @@ export class ConfigImportExport {
     criteria: ConfigCriteria,
   ): Promise<AsyncIterable<ExportedConfig>> {
     if (criteria.ids !== undefined) await this.#checkNamespace(grant, criteria.ids)
-    return toPortable(this.#configs.readEach(grant, await this.#find(grant, criteria)))
+    const found = await this.#find(grant, criteria)
+    const { namespace } = grant.action
+    void this.#audit.log(grant, 'configs_exported', namespace, 'done', { count: found.length })
+    return toPortable(this.#configs.readEach(grant, found))
   }
 
   /**

@@ -395,20 +395,18 @@ export class ConfigStore {
     const bytes = utf8Length(publication.content)
     this.#quota.checkLength(ref, bytes)
     const sums = { md5: md5(publication.content), bytes }
+    let version: number | undefined
     const decide = (last: number): Decision<'published' | 'stale'> => {
+      version = undefined
       const existing = this.#configs.get(configPath(ref))
       const formalMd5 = publication.channel.kind === 'formal' ? sums.md5 : undefined
       if (checkMirroredWrite(existing, this.sources, publication.copiedFrom, formalMd5))
         return UNCHANGED
       this.#deps.history.checkCapacity()
-      const step = publishRelease(
-        existing,
-        ref,
-        publication,
-        sums,
-        this.#newVersion(author, existing, last),
-      )
+      const next = this.#newVersion(author, existing, last)
+      const step = publishRelease(existing, ref, publication, sums, next)
       if (step === 'stale') return { changes: [], outcome: 'stale' }
+      version = next.number
       const { content, promotes } = publication
       if (promotes === undefined) {
         this.#quota.check(existing, step.config)
@@ -427,7 +425,10 @@ export class ConfigStore {
       if (validation === undefined && typeof before === 'number') return write(() => decide(before))
       return Promise.all([before, validation]).then(([last]) => write(() => decide(last)))
     })
-    return this.#deps.audit.log(grant, 'config_published', configPath(ref), outcome)
+    return this.#deps.audit.log(grant, 'config_published', configPath(ref), outcome, (result) => ({
+      channel: publication.channel.kind,
+      ...(result === 'published' && version !== undefined && { version }),
+    }))
   }
 
   /**

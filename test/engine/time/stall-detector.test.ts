@@ -85,6 +85,7 @@ test('a stale request may read but not write', () => {
   const access = new Authorizer({
     ...deps,
     anonymousLog: uses,
+    denialAudit: { logRequest: () => undefined },
     deniedLog: uses,
     deniedHeartbeats: refusedSigns,
     load: new RegistryLoad({ publish: () => undefined }),

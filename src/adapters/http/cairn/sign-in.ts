@@ -41,6 +41,7 @@ export function signInEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       const token = await requireToken(login)
       const credentials = { token, username: '', password: '', program, front: 'http' } as const
       const grant = await deps.access.authorize(readsOwnAccount(), address, credentials)
+      void deps.audit.log(grant, 'signed_in', 'password', 'done')
       const me = await describeCaller(deps, grant)
       if (!isConsole) return withCookie(jsonReply(me), token, isSecure)
       const [value, secret] = splitConsoleToken(token)

@@ -70,6 +70,8 @@ export interface GrpcDeps extends Pick<Engine, UseCase> {
   readonly limits: GrpcLimits
   /** Selects which HTTP/2 implementation the gRPC server uses. */
   readonly engine: Http2Engine
+  /** If true, other hosts must use TLS. */
+  readonly requireTls?: boolean
   /** Reads the client's address on connections from TCP proxies, if any are configured. */
   readonly proxyProtocol?: ProxyProtocolReader | undefined
   /**

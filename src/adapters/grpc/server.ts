@@ -16,6 +16,7 @@ import type { GrpcConnection } from './connection.ts'
 import type { GrpcDeps, GrpcLimits } from './dependencies.ts'
 import { BidiStreamHandler } from './bidi-stream.ts'
 import { drainGradually } from './gradual-drain.ts'
+import { isLocalConnection } from '../tls/required-tls.ts'
 
 /**
  * Size of the TCP accept queue. It is large because all clients connect at once after a restart.
@@ -26,7 +27,7 @@ const TICK_MS = millis(1_000)
 /** The Nacos gRPC server. Each TCP connection is one client. */
 export class GrpcServer {
   readonly #limits: GrpcLimits
-  readonly #deps: Pick<GrpcDeps, 'naming' | 'connections' | 'clock'>
+  readonly #deps: Pick<GrpcDeps, 'requireTls' | 'naming' | 'connections' | 'clock'>
   readonly #clients: GrpcClients
   readonly #calls: UnaryCallHandler
   readonly #bidi: BidiStreamHandler
@@ -120,7 +121,8 @@ export class GrpcServer {
     // A client retries a connection indefinitely, but may repeat its registrations only once.
     const { isLoading } = this.#deps.naming
     if (isLoading) this.#clients.count('loading')
-    if (!isLoading && this.#clients.admits(socket.remoteAddress ?? '')) this.#http2.accept(socket)
+    if (!isLoading && this.#clients.admits(socket.remoteAddress ?? ''))
+      this.#http2.accept(socket, this.#deps.requireTls === true && !isLocalConnection(socket))
     else socket.destroy()
   }
 

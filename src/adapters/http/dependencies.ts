@@ -233,6 +233,8 @@ export interface HttpDeps
   readonly hosts: ReadonlySet<string> | undefined
   /** Called for a request whose Host header is not in `hosts`. */
   readonly onHostRefused?: (host: string, client: string) => void
+  /** If true, other hosts must use TLS, except for health probes. */
+  readonly requireTls?: boolean
   /** The proxies that are trusted to report the client's address. */
   readonly proxies: ReverseProxies
   /** The path at which the Nacos API is served in addition to `/nacos`. */

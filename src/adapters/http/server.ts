@@ -26,6 +26,7 @@ import { urlPathOf, ApiRequest } from './messages/request.ts'
 import { sendReply, type HttpReply } from './messages/send.ts'
 import { createErrorHandler, PLAIN_ERRORS, springError } from './errors.ts'
 import { ENDPOINT_ROUTE_CONFIG, HttpRouter, sendRaw, type HttpRoute } from './routes.ts'
+import { checkTls } from './messages/tls-check.ts'
 
 /** Interval at which Node checks for requests that have timed out. */
 const TIMEOUT_CHECK_MS = 2_000
@@ -217,7 +218,7 @@ function addHooks(server: FastifyInstance, routes: HttpRouter, deps: HttpDeps): 
 
 /**
  * Runs the checks that precede every request. Returns an error response if the Host or origin is
- * not allowed.
+ * not allowed, or if required TLS is missing.
  */
 function preflight(
   deps: HttpDeps,
@@ -226,7 +227,8 @@ function preflight(
 ): HttpReply | undefined {
   // Node then sends `Connection: close`.
   if (deps.isDraining()) response.shouldKeepAlive = false
-  const refusal = checkOrigin(request, deps.hosts)
+  const tlsRefusal = deps.requireTls === true ? checkTls(request) : undefined
+  const refusal = tlsRefusal ?? checkOrigin(request, deps.hosts)
   if (refusal?.status === 421)
     deps.onHostRefused?.(request.headers.host ?? '', request.socket.remoteAddress ?? '')
   return refusal

@@ -13,6 +13,8 @@ export interface TlsIdentity {
    * with every certificate.
    */
   readonly ticketKeys: Uint8Array
+  /** The allowed cipher suites, in OpenSSL's syntax. Undefined selects Node's defaults. */
+  readonly ciphers?: string | undefined
 }
 
 /** The minimum TLS version (RFC 8310 §8.1, RFC 9325). */
@@ -25,6 +27,7 @@ export function serverTlsOptions(
     cert: identity.cert,
     key: identity.key,
     ticketKeys: Buffer.from(identity.ticketKeys),
+    ciphers: identity.ciphers,
     minVersion: MIN_VERSION,
     honorCipherOrder: true,
   }

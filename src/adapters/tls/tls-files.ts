@@ -4,6 +4,7 @@ import { systemErrorCode, invalid, errorMessage } from '../../kernel/errors.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { expiryTime, readKeyPair, type CertificateExpiries, type KeyPair } from './pem-files.ts'
 import type { TlsIdentity } from './server-options.ts'
+import { MODERN_CIPHERS } from './required-tls.ts'
 
 /**
  * Polling interval for certificate files. They are not watched, because renewal replaces the files
@@ -17,6 +18,8 @@ export interface TlsFilesOptions {
   readonly section: 'dns' | 'grpc' | 'http'
   readonly cert: string
   readonly key: string
+  /** If true, only modern cipher suites are allowed. */
+  readonly requireTls?: boolean
   readonly telemetry: Pick<Telemetry, 'event'>
   /** Called with each new certificate that is valid. */
   readonly onChange: (identity: TlsIdentity) => void
@@ -43,7 +46,7 @@ export class TlsFiles {
     this.#options = options
     this.#lastFingerprint = this.#fingerprint()
     this.#pair = readTlsFiles(options)
-    this.#identity = createIdentity(this.#pair)
+    this.#identity = createIdentity(this.#pair, options)
     const { defect: message } = this.#pair
     if (message !== undefined)
       options.telemetry.event('warn', 'tls_certificate_invalid', { message })
@@ -91,7 +94,7 @@ export class TlsFiles {
       if (message !== logged) telemetry.event('error', 'tls_certificate_refused', { message })
       return
     }
-    this.#identity = createIdentity(this.#pair)
+    this.#identity = createIdentity(this.#pair, this.#options)
     const [{ subject, validTo }] = this.#pair.certificates
     telemetry.event('info', 'tls_certificate_changed', { subject, validTo })
     onChange(this.#identity)
@@ -117,8 +120,9 @@ export function readTlsFiles({
   )
 }
 
-function createIdentity({ pem, key }: KeyPair): TlsIdentity {
-  return { cert: pem, key, ticketKeys: Uint8Array.from(randomBytes(TICKET_KEY_BYTES)) }
+function createIdentity({ pem, key }: KeyPair, { requireTls }: TlsFilesOptions): TlsIdentity {
+  const ciphers = requireTls === true ? MODERN_CIPHERS : undefined
+  return { cert: pem, key, ciphers, ticketKeys: Uint8Array.from(randomBytes(TICKET_KEY_BYTES)) }
 }
 
 function fileFingerprint(path: string): string {

@@ -63,6 +63,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
       clock,
       scheduler,
       engine: grpc.engine,
+      requireTls: settings.access.requireTls,
       proxyProtocol: createProxyProtocolReader('grpc', settings, { clock, telemetry: log }),
       limits: {
         ...GRPC_TIMEOUTS,
@@ -81,7 +82,8 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     if (cert === '' || port === 'off') return undefined
     const onChange: TlsFilesOptions['onChange'] = (identity) =>
       this.#server.setCertificate(identity)
-    const files = new TlsFiles({ section: 'grpc', cert, key, telemetry, onChange })
+    const { requireTls } = this.#settings.access
+    const files = new TlsFiles({ section: 'grpc', cert, key, requireTls, telemetry, onChange })
     onChange(files.identity)
     return files
   }

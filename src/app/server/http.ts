@@ -228,7 +228,8 @@ export class HttpListeners {
     const { tlsCert: cert, tlsKey: key, connectionsMax } = settings.http
     if (cert === '') return
     const onChange: TlsFilesOptions['onChange'] = (identity) => listener.setCertificate(identity)
-    const files = new TlsFiles({ section: 'http', cert, key, telemetry: log, onChange })
+    const { requireTls } = settings.access
+    const files = new TlsFiles({ section: 'http', cert, key, requireTls, telemetry: log, onChange })
     const listener = new TlsListener(server, {
       identity: files.identity,
       setupMax: connectionsMax,
@@ -394,11 +395,14 @@ export class HttpListeners {
   }
 }
 
-function requestSettings(settings: Settings): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath'> {
+function requestSettings(
+  settings: Settings,
+): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath' | 'requireTls'> {
   const { proxies, clientHeader, contextPath } = settings.http
   const networks = proxies.map(({ text }) => text)
   return {
     hosts: allowedHosts(settings),
+    requireTls: settings.access.requireTls,
     proxies: new ReverseProxies(networks, clientHeader),
     contextPath,
   }

@@ -14,6 +14,7 @@ export function crossValidate(settings: Settings, rows: Rows): readonly Settings
     ...checkConnectionLimits(settings, originOf),
     ...checkDnsTls(settings, originOf),
     ...checkTlsPairs(settings, originOf),
+    ...checkRequiredTls(settings, originOf),
     ...checkAliases(settings, originOf),
     ...checkLocalities(settings, originOf),
     ...checkViewLimits(settings, originOf),
@@ -118,6 +119,18 @@ function* checkTlsPairs(
     const names = [`${section}.tls_cert`, `${section}.tls_key`]
     const [present = '', missing] = tlsCert === '' ? names.toReversed() : names
     yield { where: originOf(present), what: `${present}: has no effect without ${missing}` }
+  }
+}
+
+function* checkRequiredTls(
+  { access, grpc, http }: Settings,
+  originOf: OriginLookup,
+): Iterable<SettingsError> {
+  if (!access.requireTls) return
+  const key = 'access.require_tls'
+  for (const [section, { port, tlsCert }] of Object.entries({ http, grpc })) {
+    if (port === 'off' || tlsCert !== '') continue
+    yield { where: originOf(key), what: `${key}: requires ${section}.tls_cert` }
   }
 }
 

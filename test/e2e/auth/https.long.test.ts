@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { makeCertificate } from '../../support/certificate.ts'
-import { TestServer } from '../../support/server.ts'
+import { makeDirectory, TestServer } from '../../support/server.ts'
+import { canIsolateNetwork } from '../../support/isolated-network.ts'
 
 const run = promisify(execFile)
 const hasPrograms = ['curl', 'openssl'].every(
@@ -46,3 +47,47 @@ test.skipIf(!hasPrograms)('serves HTTP and HTTPS on one port', async () => {
   expect(await curl(`${secure}/livez`)).toBe('ok')
   rmSync(folder, { recursive: true })
 })
+
+test.skipIf(!hasPrograms || !canIsolateNetwork()).each(['lean', 'node'])(
+  'required TLS spares only this host and health probes (engine %s)',
+  async (engine) => {
+    const folder = makeDirectory()
+    const { cert, key } = makeCertificate(folder)
+    const files = ['http', 'grpc'].flatMap((port) => [
+      `--${port}.tls-cert=${cert}`,
+      `--${port}.tls-key=${key}`,
+    ])
+    const flags = [
+      ...files,
+      '--access.require-tls',
+      '--server.listen=10.99.0.1',
+      `--grpc.engine=${engine}`,
+    ]
+    const script =
+      'ip link set lo up; for n in 3 1; do ip addr add 10.99.0.$n/24 dev lo; done; exec "$@"'
+    const wrapper = ['unshare', '-n', 'sh', '-c', script, 'sh']
+    await using server = await TestServer.start({ flags, wrapper }, folder)
+    const status = (from: number, args: string): string => {
+      const curl = `curl -sk --noproxy * -o /dev/null -w %{http_code} --interface 10.99.0.${from}`
+      return spawnSync(
+        'nsenter',
+        `-t ${server.pid} -n ${curl} ${args}`.split(' '),
+      ).stdout.toString()
+    }
+    const http = `10.99.0.1:${server.http}`
+    const grpc = `10.99.0.1:${server.grpc}/a --http2-prior-knowledge -XPOST -Hcontent-type:application/grpc`
+    for (const [target, refusal] of [
+      [`${http}/cairn/v1/me`, '400'],
+      [grpc, '000'],
+    ]) {
+      expect(status(1, `http://${target}`)).toBe('200')
+      expect(status(3, `http://${target}`)).toBe('200')
+      expect(status(2, `http://${target}`)).toBe(refusal)
+      const tls12 = `https://${target} --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128`
+      expect(status(2, `${tls12}-GCM-SHA256`)).toBe('200')
+      expect(status(2, `${tls12}-SHA`)).toBe('000')
+    }
+    expect(status(2, `http://${http}/livez`)).toBe('200')
+    expect(status(2, `http://${http}/nacos/v1/console/health/liveness`)).toBe('200')
+  },
+)

@@ -8,6 +8,7 @@ import type { DefineSetting } from '../define-setting.ts'
 
 export interface AccessSettings {
   readonly open: boolean
+  readonly requireTls: boolean
   readonly firstAdminFile: string
   readonly loginMs: Millis
   readonly consoleSession: ConsoleSessionLimits
@@ -23,6 +24,10 @@ export function describeAccess(define: DefineSetting): AccessSettings {
     open: define('access.allow_unauthenticated', BOOLEAN, false, {
       doc: 'Allow network access without authentication, until you run cairn auth enable.',
       formerKey: 'access.open',
+    }),
+    // Not shared, because a host that joins may not have a certificate yet.
+    requireTls: define('access.require_tls', BOOLEAN, false, {
+      doc: 'Refuse plain HTTP and gRPC from other hosts, and allow only modern ciphers.',
     }),
     firstAdminFile: define('access.first_admin_file', OPTIONAL_PATH, '', {
       doc: 'File with one line, NAME PASSWORD, from which the first administrator is created.',

@@ -21,7 +21,14 @@ export interface Me {
   readonly hasGrpc: boolean
   /** Whether the caller may read the service in `serviceName`. Absent without that parameter. */
   readonly mayReadService?: boolean
+  /** The console's address for single sign-on. Absent unless `oidc.issuer` is set. */
+  readonly ssoUrl?: string
+  /** Present if the user has a single sign-on account. */
+  readonly sso?: true
 }
+
+export type SsoStartResponse = { readonly url: string; readonly ticket: string }
+
 /** A namespace in which the caller may read at least something. */
 export interface VisibleNamespace {
   readonly id: string
@@ -47,6 +54,8 @@ export interface User {
   readonly password: boolean
   /** An opaque value that changes with the password. Absent before 0.4.0. */
   readonly passwordVersion?: string
+  /** Present if the user has a single sign-on account. */
+  readonly sso?: true
   /** Present if the user was imported from Nacos. */
   readonly imported?: true
   /** The salt of the imported password hash, by which a later import detects a new password. */

@@ -3,7 +3,7 @@ import { render } from 'preact'
 import type { ChangeJson } from '../api/history.ts'
 import { isSignedOut, onPermissionDenied } from './api/client.ts'
 import { disconnectedSince, startLiveUpdates, onLiveEvent } from './api/live.ts'
-import { loadMe, me, namespace, renewSession } from './api/me.ts'
+import { adoptSession, loadMe, me, namespace, renewSession } from './api/me.ts'
 import { isSessionExpired } from './api/session.ts'
 import { currentRoute, updateRouteQuery } from './shell/router.ts'
 import { installFocusRecovery } from './shell/focus.ts'
@@ -12,6 +12,7 @@ import { installShortcuts } from './shell/shortcuts.ts'
 import { ConsoleApp } from './shell/app.tsx'
 import { applyTheme } from './shell/theme.ts'
 import { language } from './i18n.ts'
+import { loadSession } from './api/single-sign-on.ts'
 
 /** Delay before the counts in the menu are refreshed after a change. */
 const COUNT_REFRESH_MS = 2_000
@@ -32,7 +33,8 @@ effect(() => {
   }
 })
 onPermissionDenied(loadMe)
-void loadMe()
+void loadSession()
+addEventListener('storage', () => void adoptSession())
 startLiveUpdates()
 // Refresh the service and config counts in the menu.
 let countTimer: ReturnType<typeof setTimeout> | undefined

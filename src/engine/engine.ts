@@ -104,6 +104,7 @@ export interface Engine extends Disposable, Views {
   readonly anonymousLog: ClusterAccessLog
   /** Recent requests that were denied. */
   readonly deniedLog: ClusterAccessLog
+  readonly denialAudit: DenialAudit
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
   readonly accounts: Accounts
@@ -440,6 +441,7 @@ type AuthComponents = Pick<
   | 'deniedLog'
   | 'deniedHeartbeats'
   | 'audit'
+  | 'denialAudit'
   | 'accounts'
   | 'accountAdmin'
   | 'anonymousAccess'
@@ -495,6 +497,7 @@ function createAuth(
     anonymousLog,
     deniedLog,
     audit: deps.audit,
+    denialAudit: deps.denialAudit,
     accounts,
     accountAdmin,
     anonymousAccess,

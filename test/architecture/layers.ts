@@ -198,6 +198,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   [RESOLVER]: ADAPTER,
   'src/adapters/probes/': { imports: [...ADAPTER.imports, RESOLVER] },
   'src/adapters/ssh/': ADAPTER,
+  'src/adapters/oidc/': ADAPTER,
   'src/adapters/webhooks/': { imports: [...ADAPTER.imports, RESOLVER] },
   'src/adapters/dns/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, LIBC, SYSTEMD] },
   // The data plane, which keeps answering from its own data even if the engine is down.
@@ -227,6 +228,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/console/': {
     imports: [
       'src/kernel/address.ts',
+      'src/core/auth/weak-passwords.ts',
       // The tables from which pages take their options and texts.
       'src/core/registry/check-failures.ts',
       'src/core/registry/checkers/check-options.ts',

@@ -1,7 +1,7 @@
 import type { ServerProblem } from '../../core/cluster/server-condition.ts'
 import type { CairnError } from '../../kernel/errors.ts'
 import type { Readable } from 'node:stream'
-import type { BackupsResponse } from '../../api/administration.ts'
+import type { BackupsResponse, SsoStartResponse } from '../../api/administration.ts'
 import type { CacheFlushResponse, ForwardingResponse } from '../../api/dns.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../core/config/exported-config.ts'
@@ -31,6 +31,7 @@ import type { Views } from '../../engine/views/views.ts'
 import type { HttpAdmission } from './admission/http-admission.ts'
 import type { UdpPushes } from './udp-push/pushes.ts'
 import type { ReverseProxies } from './messages/forwarding.ts'
+import type { Session } from '../../engine/auth/sessions.ts'
 
 /** Size and time limits for HTTP requests. */
 export interface HttpLimits {
@@ -141,6 +142,14 @@ export interface GrpcClientAdmin {
   redirect(grant: Grant<AdminAction>, ids: readonly string[], to: string): void
 }
 
+/** Sign-in with OpenID Connect. `address` is the browser's. */
+export interface SingleSignOn {
+  /** The only address to which the provider may send a browser back. */
+  readonly consoleUrl: string
+  begin(address: string): Promise<SsoStartResponse>
+  finish(ticket: string, query: string, address: string): Promise<Session>
+}
+
 type UseCase =
   | 'naming'
   | 'listClock'
@@ -174,6 +183,7 @@ export interface HttpDeps
   extends Pick<Engine, UseCase>, Omit<Views, 'notifier' | 'nameStatuses' | 'serviceFacts'> {
   readonly contents: Pick<Engine['contents'], 'checkDraft'>
   readonly archives: ConfigArchives
+  readonly sso?: SingleSignOn | undefined
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
   readonly limits: HttpLimits
   /** Admission control, shared by all HTTP servers of the process. */

@@ -56,6 +56,7 @@ export function checkFiles(settings: Settings, rows: readonly EffectiveSetting[]
     errors.push(...checkPath('dns.zones_dir', dns.zonesDir, readdirSync))
   }
   const optionalFiles = [
+    ['oidc', 'client_secret_file', settings.oidc.clientSecretFile, readSecretFile] as const,
     ...bridge.flatMap(({ name, passwordFile, ca }) => [
       [`bridge.${name}`, 'password_file', passwordFile, readSecretFile] as const,
       [`bridge.${name}`, 'ca', ca, readCaFile] as const,

@@ -60,6 +60,7 @@ import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import { BACKLOG } from '../../adapters/http/admission/accept-backlog.ts'
 import { createRefusedHostLogger } from './refused-hosts.ts'
+import { createSingleSignOn } from './single-sign-on.ts'
 
 const ARCHIVES = {
   pack: packConfigs,
@@ -278,6 +279,7 @@ export class HttpListeners {
     return {
       ...engine,
       archives: ARCHIVES,
+      sso: createSingleSignOn(settings, engine, clock),
       clock,
       admission,
       pushes,

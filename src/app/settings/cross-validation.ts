@@ -15,6 +15,7 @@ export function crossValidate(settings: Settings, rows: Rows): readonly Settings
     ...checkDnsTls(settings, originOf),
     ...checkTlsPairs(settings, originOf),
     ...checkRequiredTls(settings, originOf),
+    ...checkOidc(settings, originOf),
     ...checkAliases(settings, originOf),
     ...checkLocalities(settings, originOf),
     ...checkViewLimits(settings, originOf),
@@ -132,6 +133,18 @@ function* checkRequiredTls(
     if (port === 'off' || tlsCert !== '') continue
     yield { where: originOf(key), what: `${key}: requires ${section}.tls_cert` }
   }
+}
+
+function* checkOidc({ oidc, http }: Settings, originOf: OriginLookup): Iterable<SettingsError> {
+  if (oidc.issuer === '') return
+  const missing = Object.entries({
+    'oidc.client_id': oidc.clientId === '',
+    'oidc.client_secret_file': oidc.clientSecretFile === '',
+    'oidc.roles': oidc.roles.size === 0,
+    'http.console_url': http.consoleUrl === '',
+  }).flatMap(([key, isMissing]) => (isMissing ? [key] : []))
+  if (missing.length > 0)
+    yield { where: originOf('oidc.issuer'), what: `oidc.issuer: requires ${missing.join(', ')}` }
 }
 
 /** Reports each client network that `dns.localities` maps to more than one Nacos cluster. */

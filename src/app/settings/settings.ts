@@ -17,6 +17,7 @@ import { describeServer, type ServerSettings } from './sections/server.ts'
 import { deriveMemoryDefaults } from './memory-defaults.ts'
 import type { SectionNames } from './named-sections.ts'
 import type { HostFacts, DefineSetting } from './define-setting.ts'
+import { describeOidc, type OidcSettings } from './sections/oidc.ts'
 
 /** All server settings, parsed, validated and deeply frozen. */
 export interface Settings {
@@ -31,6 +32,7 @@ export interface Settings {
   readonly config: ConfigSettings
   readonly history: HistorySettings
   readonly access: AccessSettings
+  readonly oidc: OidcSettings
   readonly backup: BackupSettings
   readonly bridge: readonly BridgeSettings[]
   readonly notify: readonly NotifySettings[]
@@ -65,13 +67,14 @@ export function describeSettings(
   const config = describeConfigSection(define, memory)
   const history = describeHistory(define)
   const access = describeAccess(define)
+  const oidc = describeOidc(define)
   const backup = describeBackup(define)
   const bridge = describeBridges(define, named.bridge)
   const notify = describeNotify(define, named.notify, health.checkNetworks)
   const metrics = describeMetrics(define)
   const log = describeLog(define)
   const core = { server, http, grpc, peer, cluster, dns, naming, health }
-  return { ...core, config, history, access, backup, bridge, notify, metrics, log }
+  return { ...core, config, history, access, oidc, backup, bridge, notify, metrics, log }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { batch, computed, signal } from '@preact/signals'
 import { namespaceId } from '../shell/router.ts'
 import type { Me } from '../../api/administration.ts'
-import { apiGet, isSignedOut, ME_API, ApiRequestError, apiSend } from './client.ts'
+import { apiGet, isSignedOut, ME_API, ApiRequestError, apiSend, type ApiParams } from './client.ts'
 import { isRenewalDue, saveSession, sessionSecret, type SessionResponse } from './session.ts'
 
 /** The current user, their permissions and server information. Undefined until loaded. */
@@ -57,8 +57,11 @@ function applyMe(response: Me, sequence: number): void {
   if (JSON.stringify(response) !== JSON.stringify(me.value)) me.value = response
 }
 
-export async function signIn(username: string, password: string): Promise<void> {
-  const form = { username, password, session: 'console' }
+export function signIn(username: string, password: string): Promise<void> {
+  return startSession({ username, password, session: 'console' })
+}
+
+export async function startSession(form: ApiParams): Promise<void> {
   // A member of an older version returns no session, and its cookie needs no secret.
   const { session, ...answer } = await apiSend<Me & { session?: SessionResponse }>(
     'POST',
@@ -68,6 +71,17 @@ export async function signIn(username: string, password: string): Promise<void> 
   batch(() => {
     saveSession(session)
     applyMe(answer, ++requestCount)
+    isSignedOut.value = false
+  })
+}
+
+/** Closes the sign-in dialog if another tab has signed in meanwhile. */
+export async function adoptSession(): Promise<void> {
+  if (!isSignedOut.peek() || sessionSecret.peek() === undefined) return
+  const response = await apiGet<Me>(ME_API).catch(() => undefined)
+  if (response === undefined || response.name === null) return
+  batch(() => {
+    applyMe(response, ++requestCount)
     isSignedOut.value = false
   })
 }

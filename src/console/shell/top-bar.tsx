@@ -80,7 +80,9 @@ function AccountMenu({ name }: { name: string }) {
     <>
       <Menu label={shellTexts().account(name)} letter={name.slice(0, 1).toUpperCase()}>
         <p>{name}</p>
-        <Button variant="small plain" text={texts.change} onClick={() => setChanging(true)} />
+        {me.value?.sso !== true && (
+          <Button variant="small plain" text={texts.change} onClick={() => setChanging(true)} />
+        )}
         {isPhone.value && <AppearanceButtons />}
         <Button
           variant="small plain"

@@ -25,6 +25,9 @@ export const ANONYMOUS: AccountName = 'anonymous' as AccountName
  */
 export const OPERATOR_ACCOUNT: AccountName = 'operator key' as AccountName
 
+/** The author of the audit records for changes that a single sign-on causes. */
+export const SSO_ACCOUNT: AccountName = 'single sign-on' as AccountName
+
 /** Placeholder security stamp for an account that cannot log in. */
 export const NO_STAMP: SecurityStamp = '-' as SecurityStamp
 

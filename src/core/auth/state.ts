@@ -35,6 +35,8 @@ export interface Account {
   readonly isImported?: true | undefined
   /** The salt of the imported hash, which outlives that hash. Release 0.3 did not set it. */
   readonly importedSalt?: string | undefined
+  /** The issuer and subject of a single sign-on account, separated by a space. Since 0.6.0. */
+  readonly externalId?: string | undefined
 }
 
 /**

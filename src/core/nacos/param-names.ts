@@ -151,9 +151,9 @@ type UserParam = 'admin' | 'days' | SessionParam
 
 /**
  * Cairn-specific login parameters. `session` selects the kind of browser session, and
- * `sessionSecret` is the secret of a console session.
+ * `sessionSecret` is the secret of a console session. The others belong to single sign-on.
  */
-type SessionParam = 'session' | 'sessionSecret'
+type SessionParam = 'session' | 'sessionSecret' | 'ticket' | 'query' | 'returnTo'
 
 /** Cairn-specific parameters for health checks, policy and drains. */
 type CheckParam = 'check' | 'dryRun' | 'pending' | 'owner'
@@ -194,6 +194,10 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   days: SHORT,
   session: SHORT,
   sessionSecret: 64,
+  ticket: 1_024,
+  // Some providers issue codes of several KiB.
+  query: 16_384,
+  returnTo: 1_024,
   ip: 128,
   port: SHORT,
   cluster: 64,
@@ -329,8 +333,9 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   minutes: SHORT,
   keyword: 270,
   address: 270,
-  state: SHORT,
-  scope: SHORT,
+  // An OpenID provider adds these two to the console's URL.
+  state: 1_024,
+  scope: 1_024,
   for: SHORT,
 }
 

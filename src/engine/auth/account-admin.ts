@@ -46,6 +46,7 @@ import type { Audit } from './audit.ts'
 import { LoginRecords } from './login-records.ts'
 import type { StoreClient, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
+import { isExternal, type ExternalUser } from '../../core/auth/external-users.ts'
 
 const ACCOUNTS_MAX = 10_000
 const ROLES_MAX = 10_000
@@ -126,13 +127,69 @@ export class AccountAdmin {
     const { name } = account
     return this.#deps.audit.write(grant, 'account_created', name, () => {
       if (this.#exists(name) || name === ANONYMOUS) return EXISTS
-      checkDistinctName(name, this.#deps.accounts.names())
-      if (this.#deps.accounts.sizes.accounts >= ACCOUNTS_MAX)
-        throw limitError('accounts', ACCOUNTS_MAX)
+      this.#checkNewName(name)
       const changes = [accountEntry(account), ...this.loginRecords.firstSigningKeyEntries()]
       if (isAdmin) changes.push(this.#adminEntry(name, true))
       return { changes, outcome: DONE }
     })
+  }
+
+  /**
+   * Creates or updates the account of a single sign-on user, and returns it. Writes only if the
+   * roles have changed, so known users sign in without a quorum. A user without roles loses the
+   * account, and so all sessions, and is rejected with `permission_denied`.
+   */
+  async admit(grant: Grant<AdminAction>, user: ExternalUser): Promise<Account> {
+    if (this.#planAdmission(user).length > 0) {
+      const subject = [this.#findExternal(user)?.name ?? user.name, ...user.roles].join(' ')
+      // A lagging replica must not hide a local user, nor bring back a former administrator.
+      await this.sync(grant)
+      await this.#deps.audit.write(grant, 'sso_roles_set', subject, () => {
+        return { changes: this.#planAdmission(user), outcome: DONE }
+      })
+    }
+    const account = this.#findExternal(user)
+    if (account !== undefined && user.roles.length > 0) return account
+    throw new CairnError('permission_denied', `no group of ${user.name} has a role in oidc.roles`)
+  }
+
+  #planAdmission(user: ExternalUser): readonly EntryChange[] {
+    const { accounts } = this.#deps
+    const known = this.#findExternal(user)
+    if (known === undefined && user.roles.length === 0) return []
+    const account = known ?? this.#newExternal(user)
+    const { name } = account
+    const isAdmin = user.roles.includes(ADMIN_ROLE)
+    const roles = user.roles.filter((role) => role !== ADMIN_ROLE)
+    if (roles.length > ROLES_PER_ACCOUNT_MAX)
+      throw limitError('roles per account', ROLES_PER_ACCOUNT_MAX)
+    const admins = accounts.isAdmin(name) === isAdmin ? [] : [this.#adminEntry(name, isAdmin)]
+    if (user.roles.length === 0)
+      return [{ key: ACCOUNT_PREFIX + name, value: undefined }, ...admins]
+    if (admins.length === 0 && known?.roles.join() === roles.join()) return []
+    const signingKeys = this.loginRecords.firstSigningKeyEntries()
+    return [accountEntry({ ...account, roles }), ...admins, ...signingKeys]
+  }
+
+  #findExternal({ externalId }: ExternalUser): Account | undefined {
+    const { accounts } = this.#deps
+    return Array.from(accounts.names(), (name) => accounts.find(name)).find(
+      (account) => account?.externalId === externalId && isExternal(account),
+    )
+  }
+
+  #newExternal({ name, externalId }: ExternalUser): Account {
+    if (this.#find(name) !== undefined) {
+      throw new CairnError('permission_denied', `the user name ${name} belongs to another account`)
+    }
+    this.#checkNewName(name)
+    return { name, externalId, password: undefined, stamp: this.#newStamp(), roles: [], keys: [] }
+  }
+
+  #checkNewName(name: AccountName): void {
+    const { accounts } = this.#deps
+    checkDistinctName(name, accounts.names())
+    if (accounts.sizes.accounts >= ACCOUNTS_MAX) throw limitError('accounts', ACCOUNTS_MAX)
   }
 
   /** Changes the password and invalidates all of the account's tokens. Machine keys stay valid. */
@@ -148,6 +205,7 @@ export class AccountAdmin {
     const before = this.#find(name)
     const isSame = await this.#deps.passwords.verify(password, before?.password)
     return this.#updateAccount(grant, 'password_changed', name, name, (account) => {
+      requireLocal(account)
       check?.(account)
       const isKept = isSame && account.stamp === before?.stamp
       const firstStamp = isKept ? passwordIdOf(account) : undefined
@@ -188,6 +246,7 @@ export class AccountAdmin {
       const isUnchanged =
         accounts.administrators !== undefined && accounts.isAdmin(name) === isAdmin
       if (isUnchanged) return { changes: [], outcome: DONE }
+      if (isAdmin) requireLocal(accounts.find(name))
       if (!isAdmin && this.#isLastAdministrator(name)) return LAST_ADMIN
       return { changes: [this.#adminEntry(name, isAdmin)], outcome: DONE }
     })
@@ -204,6 +263,7 @@ export class AccountAdmin {
       const account = this.#find(name)
       if (account === undefined) return NOT_FOUND
       if (account.roles.includes(role)) return EXISTS
+      requireLocal(account)
       if (account.roles.length >= ROLES_PER_ACCOUNT_MAX) {
         throw limitError('roles per account', ROLES_PER_ACCOUNT_MAX)
       }
@@ -243,6 +303,7 @@ export class AccountAdmin {
     const key = { id: generated.id, hash: secretHash(generated.secret), endsAt, note }
     const subject = `${name} ${generated.id}`
     const outcome = await this.#updateAccount(grant, 'key_added', subject, name, (account) => {
+      requireLocal(account)
       // Expired keys stay while there is room, so that the status can name their clients.
       const isFull = account.keys.length >= API_KEYS_MAX
       const keys = account.keys.filter((old) => !isFull || !isKeyExpired(old, clock.wall()))
@@ -367,6 +428,13 @@ export class AccountAdmin {
   #exists(name: AccountName): boolean {
     return this.#deps.accounts.find(name) !== undefined
   }
+}
+
+/** Throws for a single sign-on account, whose access must end when the provider says so. */
+function requireLocal(account: Account | undefined): void {
+  if (account === undefined || !isExternal(account)) return
+  const rule = 'it gets its roles from oidc.roles, and has no password or API key'
+  throw new CairnError('conflict', `${account.name} is a single sign-on account: ${rule}`)
 }
 
 function checkRole(role: RoleName): void {

@@ -218,9 +218,13 @@ const ALL_PERMISSIONS: EffectivePermissions = { isAdmin: true, roles: new Set(),
  * Creates a grant with full access for internal operations. Protocol servers must not import this
  * function.
  */
-export function internalGrant<W extends Action>(action: W, address: string = ''): Grant<W> {
+export function internalGrant<W extends Action>(
+  action: W,
+  address: string = '',
+  account: AccountName = ANONYMOUS,
+): Grant<W> {
   const origin = { address, credentials: NO_CREDENTIALS, sentAfter: Infinity, stalls: undefined }
-  return new AccessGrant(action, origin, ANONYMOUS_CALLER, () => ALL_PERMISSIONS)
+  return new AccessGrant(action, origin, { account }, () => ALL_PERMISSIONS)
 }
 
 function rejectStaleWrite<W extends Action>(grant: Grant<W>): Grant<W> {

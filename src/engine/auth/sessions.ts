@@ -1,17 +1,18 @@
-import type { AccountName } from '../../core/auth/ids.ts'
+import { SSO_ACCOUNT, type AccountName } from '../../core/auth/ids.ts'
 import { isBcrypt, type Account, type SigningKey } from '../../core/auth/state.ts'
 import { sessionId, sessionStart } from '../../core/auth/revoked-sessions.ts'
 import { signToken, verifyToken, type Claims } from '../../core/auth/tokens.ts'
 import { CairnError, ignore, LimitedError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
-import { AUTH_FAILURE_MESSAGES, type Authorizer, type Grant } from './authorizer.ts'
+import { AUTH_FAILURE_MESSAGES, internalGrant, type Authorizer, type Grant } from './authorizer.ts'
 import type { AdminAction, ChangePassword } from './actions.ts'
 import type { AccountAdmin } from './account-admin.ts'
 import type { Accounts } from './accounts.ts'
 import { TokenBucket } from './token-bucket.ts'
 import { NO_CREDENTIALS, type Authenticator } from './authenticator.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
+import type { ExternalUser } from '../../core/auth/external-users.ts'
 
 const HOUR_MS = 3_600_000
 /**
@@ -80,7 +81,7 @@ const ANONYMOUS_SESSION: Session = {
 
 export interface SessionsDeps {
   readonly accounts: Accounts
-  readonly accountAdmin: Pick<AccountAdmin, 'setPassword' | 'loginRecords'>
+  readonly accountAdmin: Pick<AccountAdmin, 'admit' | 'setPassword' | 'loginRecords'>
   readonly logins: Authenticator
   readonly access: Pick<Authorizer, 'countDenial'>
   readonly passwords: Passwords
@@ -131,22 +132,27 @@ export class Sessions {
     if (stamp === undefined)
       throw new CairnError('permission_denied', AUTH_FAILURE_MESSAGES.wrong_password)
     const now = clock.wall()
-    if (kind === 'console') {
-      const secret = this.#deps.passwords.random(CONSOLE_SECRET_BYTES).toHex()
-      const claims = {
-        account,
-        stamp,
-        keyId: machineKey?.id,
-        session: this.#newSessionId(now),
-        secret,
-      }
-      return this.#consoleSession(claims, key)
-    }
+    if (kind === 'console')
+      return this.#startConsoleSession({ account, stamp, keyId: machineKey?.id }, key)
     const endsAt = millis(Math.min(now + TOKEN_TTL_MS, machineKey?.endsAt ?? Infinity))
     const reportedTtlMs = millis(Math.min(loginMs * (1 - TTL_JITTER * rng.f64()), endsAt - now))
     const session = kind === 'browser' ? this.#newSessionId(now) : undefined
     const token = signToken({ account, stamp, endsAt, keyId: machineKey?.id, session }, key)
     return { token, account, isAdmin: accounts.isAdmin(account), ttlMs: reportedTtlMs }
+  }
+
+  /** Starts a console session for a user whom the OpenID provider has authenticated. */
+  async loginExternal(user: ExternalUser, address: string): Promise<Session> {
+    const grant = internalGrant({ action: 'admin' }, address, SSO_ACCOUNT)
+    const { name, stamp } = await this.#deps.accountAdmin.admit(grant, user)
+    return this.#startConsoleSession({ account: name, stamp }, await this.#signingKey())
+  }
+
+  #startConsoleSession(claims: Omit<Claims, 'endsAt'>, key: SigningKey): Session {
+    const { passwords, clock } = this.#deps
+    const secret = passwords.random(CONSOLE_SECRET_BYTES).toHex()
+    const session = this.#newSessionId(clock.wall())
+    return this.#consoleSession({ ...claims, session, secret }, key)
   }
 
   /**

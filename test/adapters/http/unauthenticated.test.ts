@@ -179,7 +179,7 @@ test.each(CALLERS)(
     const answered: string[] = []
     for (const route of fixture.endpoints) {
       const [method = '', path = ''] = route.split(' ')
-      const isLogin = path.endsWith('/login')
+      const isLogin = path.endsWith('/login') || path === '/login/sso'
       if (OPEN.has(route) || isConstant(route) || isLogin || path.includes('*')) continue
       if (who === 'ben' && READING.test(route)) continue
       const query = new URLSearchParams(PARAMS)

@@ -4,17 +4,17 @@ import { splitConsoleToken } from '../../../core/auth/tokens.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
-import type { Session } from '../../../engine/auth/sessions.ts'
 import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { SESSION_COOKIE, sessionTokenOf } from '../credentials.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
-import type { HttpDeps } from '../dependencies.ts'
+import type { HttpDeps, SingleSignOn } from '../dependencies.ts'
 import { CAIRN_ERRORS } from '../errors.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { readsOwnAccount, open } from '../auth-actions.ts'
 import { EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
+import { isExternal } from '../../../core/auth/external-users.ts'
 
 /**
  * Returns the endpoints that start, renew and end a browser session. The session token is stored in
@@ -31,21 +31,30 @@ export function signInEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       username: optionalParam(params, 'username'),
       password: optionalParam(params, 'password'),
       isConsole: optionalParam(params, 'session') === 'console',
+      ticket: optionalParam(params, 'ticket'),
+      query: optionalParam(params, 'query'),
       program: agent,
       isSecure,
     }),
     access: open,
-    async handle({ username, password, isConsole, program, isSecure }, { address, client }) {
-      const kind = isConsole ? 'console' : 'browser'
-      const login = deps.sessions.login(username, password, client, kind)
-      const token = await requireToken(login)
+    async handle(input, { address, client }) {
+      const { username, password, ticket, query, program, isSecure } = input
+      const isSso = ticket !== ''
+      const isConsole = isSso || input.isConsole
+      const { token, ttlMs } = isSso
+        ? await requireSso(deps).finish(ticket, query, address)
+        : await deps.sessions
+            .login(username, password, client, isConsole ? 'console' : 'browser')
+            .catch(rewordDenial)
+      // Signing in requires a valid password even if authentication is disabled.
+      if (token === undefined) throw invalidCredentials()
       const credentials = { token, username: '', password: '', program, front: 'http' } as const
       const grant = await deps.access.authorize(readsOwnAccount(), address, credentials)
-      void deps.audit.log(grant, 'signed_in', 'password', 'done')
+      void deps.audit.log(grant, 'signed_in', isSso ? 'sso' : 'password', 'done')
       const me = await describeCaller(deps, grant)
       if (!isConsole) return withCookie(jsonReply(me), token, isSecure)
       const [value, secret] = splitConsoleToken(token)
-      const session = { secret, expiresInMs: (await login).ttlMs }
+      const session = { secret, expiresInMs: ttlMs }
       return withCookie(jsonReply({ ...me, session }), value, isSecure)
     },
   })
@@ -69,7 +78,27 @@ export function signInEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return withCookie(reply, '', isSecure)
     },
   })
-  return [signIn, renew, signOut]
+  return [signIn, renew, signOut, beginSsoEndpoint(deps)]
+}
+
+function beginSsoEndpoint(deps: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'POST /login/sso',
+    parse: ({ params }) => optionalParam(params, 'returnTo'),
+    access: open,
+    async handle(returnTo, { address }) {
+      const sso = requireSso(deps)
+      // A page at another address would not find its ticket again.
+      if (returnTo !== sso.consoleUrl)
+        throw invalid(`single sign-on returns only to ${sso.consoleUrl} (http.console_url)`)
+      return jsonReply(await sso.begin(address))
+    },
+  })
+}
+
+function requireSso({ sso }: HttpDeps): SingleSignOn {
+  if (sso !== undefined) return sso
+  throw invalid('single sign-on is not configured on this server: see oidc.issuer')
 }
 
 function parseSessionRequest(request: ApiRequest): { token: string; isSecure: boolean } {
@@ -86,18 +115,9 @@ function signOutFailure(error: unknown): HttpReply {
   return CAIRN_ERRORS.toReply(new CairnError(error.code, `${warning}: ${error.message}`))
 }
 
-/**
- * Returns the token of a login, or throws. Signing in requires a valid password even if
- * authentication is disabled.
- */
-async function requireToken(login: Promise<Session>): Promise<string> {
-  const { token } = await login.catch((error: unknown) => {
-    if (error instanceof CairnError && error.code === 'permission_denied')
-      throw invalidCredentials()
-    throw error
-  })
-  if (token === undefined) throw invalidCredentials()
-  return token
+function rewordDenial(error: unknown): never {
+  const isDenial = error instanceof CairnError && error.code === 'permission_denied'
+  throw isDenial ? invalidCredentials() : error
 }
 
 function invalidCredentials(): CairnError {
@@ -141,5 +161,7 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     zone,
     dns: { address, port },
     hasGrpc: deps.hasGrpc,
+    ...(deps.sso !== undefined && { ssoUrl: deps.sso.consoleUrl }),
+    ...(isExternal(deps.accounts.find(grant.account)) && { sso: true }),
   }
 }

@@ -18,6 +18,7 @@ import type { HttpReply } from '../messages/send.ts'
 import { admin } from '../auth-actions.ts'
 import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
+import { isExternal } from '../../../core/auth/external-users.ts'
 
 type UserDeps = Pick<HttpDeps, 'accounts' | 'accountAdmin' | 'sessions' | 'clock'>
 
@@ -166,6 +167,7 @@ function userToJson(account: Account, isAdmin: boolean): User {
     password: password !== undefined,
     passwordVersion: passwordVersionOf(account),
     ...((isImported === true || isBcrypt(account)) && { imported: true }),
+    ...(isExternal(account) && { sso: true }),
     ...(importedSalt !== undefined && { importedSalt }),
     keys: keys.map(({ id, note, endsAt }) => ({ id, note, ends: isoDateOrNull(endsAt) })),
   }

@@ -76,7 +76,7 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
       mustMatch: 'value',
     }),
     consoleUrl: define('http.console_url', CONSOLE_URL, '', {
-      doc: 'Console URL for links in notifications. Empty: the address of this server.',
+      doc: "Console URL for notifications and single sign-on. Empty: this server's address.",
       mustMatch: 'value',
     }),
     ...describeBodies(define, memory),

@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Icon } from '../../components/icon.tsx'
 import { signInTexts } from './texts.ts'
+import { isWeakPassword } from '../../../core/auth/weak-passwords.ts'
 
 type InputProps = Pick<
   JSX.IntrinsicElements['input'],
@@ -59,6 +60,7 @@ export function NewPasswordFields() {
           onType={setPassword}
         />
       </div>
+      <WeakPasswordNote password={password} />
       <div class="asked">
         <label for={`${id}-repeated`}>{texts.repeatPassword}</label>
         <PasswordInput
@@ -70,5 +72,15 @@ export function NewPasswordFields() {
         />
       </div>
     </>
+  )
+}
+
+/** Warns of a very common password, once the password is long enough to be accepted. */
+export function WeakPasswordNote({ password }: { password: string }) {
+  if (password.length < 8 || !isWeakPassword(password)) return null
+  return (
+    <p class="note bad" role="status">
+      {signInTexts().weakPassword}
+    </p>
   )
 }

@@ -1,11 +1,12 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError } from '../../api/client.ts'
-import { me, signIn } from '../../api/me.ts'
+import { me, mustSignIn, signIn } from '../../api/me.ts'
 import { userErrorMessage } from '../../shell/error-toast.ts'
 import { PasswordInput } from './password-fields.tsx'
 import { signInTexts } from './texts.ts'
 import { fillText } from '../../components/fill-text.ts'
+import { SSO_QUERY, ssoError } from '../../api/single-sign-on.ts'
 
 /** The username and password form. `children` appear above the fields. */
 export function SignInForm({ children }: { children: ComponentChildren }) {
@@ -22,6 +23,7 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
   }, [])
   const submit = async (): Promise<void> => {
     setBusy(true)
+    ssoError.value = undefined
     try {
       await signIn(name, password)
     } catch (error) {
@@ -39,6 +41,7 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
       }}
     >
       {children}
+      <SingleSignOnLink />
       <div class="field">
         <label for="name">{texts.name}</label>
         <input
@@ -74,6 +77,27 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
       </button>
       <RecoveryHints name={name} />
     </form>
+  )
+}
+
+function SingleSignOnLink() {
+  const texts = signInTexts()
+  const url = me.value?.ssoUrl
+  // A new tab keeps the page and its input behind the sign-in dialog.
+  const target = mustSignIn.value ? undefined : '_blank'
+  return (
+    <>
+      {url !== undefined && (
+        <a class="button" href={url + SSO_QUERY + location.hash} target={target}>
+          {texts.sso}
+        </a>
+      )}
+      {ssoError.value !== undefined && (
+        <p class="note bad" role="alert">
+          {texts.ssoFailed} {ssoError.value}
+        </p>
+      )}
+    </>
   )
 }
 

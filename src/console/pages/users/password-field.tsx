@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { Copyable } from '../../components/copyable.tsx'
 import { FormField } from '../../components/form-dialog.tsx'
 import { usersTexts } from './texts.ts'
+import { WeakPasswordNote } from '../sign-in/password-fields.tsx'
 
 /** The number of random bytes in a generated password, the same as in `cairn user`. */
 const PASSWORD_BYTES = 15
@@ -25,6 +26,7 @@ export function GeneratedPasswordField() {
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
+      <WeakPasswordNote password={text} />
       <p class="faint">
         {texts.copyNow} <Copyable text={text} isShown />
       </p>

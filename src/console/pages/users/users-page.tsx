@@ -17,6 +17,7 @@ import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { RolesPanel } from './roles-panel.tsx'
 import { roleLabel } from './permission-labels.ts'
 import { usersTexts } from './texts.ts'
+import { signInTexts } from '../sign-in/texts.ts'
 
 /** The account to which unauthenticated requests are attributed. */
 const ANONYMOUS = 'anonymous'
@@ -96,7 +97,7 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
         caption={texts.title}
         heads={[texts.account, texts.roles, [texts.credentials, 'narrow']]}
       >
-        {accounts.map(({ name, roles, password, keys }) => (
+        {accounts.map(({ name, roles, password, keys, sso }) => (
           <tr key={name}>
             <td>
               <a class="name" href={linkTo(['people', name])}>
@@ -113,6 +114,7 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
             <td class="narrow quiet">
               {[
                 password && texts.passwordCredential,
+                sso === true && signInTexts().ssoAccount,
                 keys.length > 0 && texts.keyCount(keys.length),
               ]
                 .filter(Boolean)

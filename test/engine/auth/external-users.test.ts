@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest'
+import { readExternalUser } from '../../../src/core/auth/external-users.ts'
+import { parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
+import type { Session } from '../../../src/engine/auth/sessions.ts'
+import { build, type EngineFixture } from '../build.ts'
+
+const ADMIN = internalGrant({ action: 'admin' })
+const ALICE = parseAccountName('alice')
+const roles = new Map([
+  ['ops', [parseRoleName('admin')]],
+  ['dev', [parseRoleName('reader@public')]],
+])
+
+async function signIn(member: EngineFixture['member'], changes: object = {}): Promise<Session> {
+  const claims = { iss: 'https://id.test', sub: '1', email: 'alice', groups: ['dev'], ...changes }
+  const user = readExternalUser(claims, { usernameClaim: 'email', groupsClaim: 'groups', roles })
+  return await member.sessions.loginExternal(user, '10.0.0.1')
+}
+
+test('each sign-in sets the roles, and writes only if they have changed', async () => {
+  const { member } = build()
+  expect(await signIn(member, { groups: 'ops' })).toMatchObject({ isAdmin: true })
+  expect(await signIn(member)).toMatchObject({ isAdmin: false })
+  expect(await signIn(member, { email: 'renamed' })).toMatchObject({ account: ALICE })
+  expect(member.audit.list(ADMIN).map(({ subject }) => subject)).toEqual([
+    'alice reader@public',
+    'alice admin',
+  ])
+})
+
+test('a user who has lost all groups loses the account and its sessions', async () => {
+  const { member } = build()
+  const { token = '' } = await signIn(member, { groups: ['ops'] })
+  await expect(signIn(member, { groups: ['sales'] })).rejects.toThrow('no group of alice')
+  expect(member.accounts.isAdmin(ALICE)).toBe(false)
+  await expect(member.sessions.renew(token, '')).rejects.toThrow('sign in again')
+})
+
+test.each([
+  [{ sub: '2', email: 'local' }, 'belongs to another account'],
+  [{ sub: '2', email: 'anonymous' }, 'belongs to another account'],
+  [{ sub: '2' }, 'belongs to another account'],
+  [{ iss: 'https://other.test' }, 'belongs to another account'],
+  [{ sub: '2', email: 'ｌｏｃａｌ' }, 'can be mistaken'],
+  [{ sub: '2', email: 'local', groups: [] }, 'no group'],
+  [{ sub: '2', email: 'bob', email_verified: false }, 'not verified'],
+])('the claims %j change no account', async (claims, reason) => {
+  const { member } = build()
+  const local = { name: parseAccountName('local'), password: undefined, roles: [], isAdmin: true }
+  await member.accountAdmin.create(ADMIN, local)
+  await signIn(member)
+  const before = member.accounts.list(ADMIN)
+  await expect(signIn(member, claims)).rejects.toThrow(reason)
+  expect(member.accounts.list(ADMIN)).toEqual(before)
+})
+
+test('a single sign-on account gets no password, key or further role', async () => {
+  const { member } = build()
+  const { accountAdmin } = member
+  await signIn(member)
+  for (const change of [
+    async () => accountAdmin.setPassword(ADMIN, ALICE, 'a long password'),
+    async () => accountAdmin.addKey(ADMIN, ALICE, { endsAt: undefined, note: '' }),
+    async () => accountAdmin.assignRole(ADMIN, ALICE, parseRoleName('writer@public')),
+    async () => accountAdmin.setAdmin(ADMIN, ALICE, true),
+  ])
+    await expect(change()).rejects.toThrow('is a single sign-on account')
+})

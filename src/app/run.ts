@@ -98,12 +98,18 @@ async function runCommand(
       const { withFailover } = await import('./remote/api-client.ts')
       process.exitCode = await withFailover(context.servers, () => command.job(context))
     } else if (command.kind === 'backup') await makeBackup(command, writeLine)
-    else if (command.kind === 'extract') await extractSettings(command, writeLine)
     else {
+      const { BackupIdentity } = await import('../adapters/backup/encryption.ts')
+      const identity = BackupIdentity.at(command.identityFile)
+      if (command.kind === 'extract')
+        return await extractSettings({ ...command, identity }, writeLine)
       const restore = command.withSettings
         ? (await import('./cli/restore-settings.ts')).restoreWithSettings
         : restoreBackup
-      await restore({ ...command, ask: hasTerminal && command.mayAsk ? ask : undefined }, writeLine)
+      await restore(
+        { ...command, identity, ask: hasTerminal && command.mayAsk ? ask : undefined },
+        writeLine,
+      )
     }
   } catch (error) {
     const { text, exitCode } = describeCommandFailure(error)

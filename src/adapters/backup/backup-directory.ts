@@ -7,6 +7,8 @@ import { CairnError } from '../../kernel/errors.ts'
 import { withFiles } from './settings-files.ts'
 import { streamBackup } from './stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from './write-backup.ts'
+import { encryptBackup, type BackupChunks } from './encryption.ts'
+import { isEncrypted, openBackupFile } from './read-backup.ts'
 
 /**
  * Matches Cairn's backup file names; only these files are ever deleted. A `.part` file was left by
@@ -18,6 +20,7 @@ export interface BackupDirectory {
   readonly path: string
   /** Number of most recent backups to retain. */
   readonly keep: number
+  readonly recipients: readonly string[]
 }
 
 /**
@@ -26,14 +29,14 @@ export interface BackupDirectory {
  */
 export async function addBackup(
   store: DurableStore,
-  { path, keep }: BackupDirectory,
+  { path, keep, recipients }: BackupDirectory,
   now: Date,
   files: readonly BackupFile[] = [],
 ): Promise<BackupWriteResult & { readonly file: string }> {
   await mkdir(path, { recursive: true, mode: 0o700 })
   const name = `cairn-${formatFileTimestamp(now)}.backup`
   const file = join(path, name)
-  const written = await writeBackup(streamBackup(store, files), file)
+  const written = await writeBackup(streamBackup(store, files), file, { recipients })
   const others = (await readdir(path)).filter((other) => NAME.test(other) && other !== name)
   const partial = others.filter((other) => other.endsWith('.part'))
   const complete = others.filter((other) => other.endsWith('.backup')).toSorted()
@@ -74,12 +77,26 @@ export async function listBackups(
 
 /**
  * Opens a backup in the directory for reading, without its settings, whose secrets are not for API
- * users. Throws `not_found` if there is no such backup.
+ * users. An encrypted backup stays whole, because the server cannot read it. Throws `not_found` if
+ * there is no such backup.
  */
-export async function openBackup(path: string, name: string): Promise<Readable> {
+export async function openBackup(
+  path: string,
+  name: string,
+  recipients: readonly string[] = [],
+): Promise<Readable> {
   const exists = (await listCompleteNames(path)).includes(name)
   if (!exists) throw new CairnError('not_found', 'the backup does not exist')
-  return Readable.from(withFiles(join(path, name), []))
+  return Readable.from(readForDownload(join(path, name), recipients))
+}
+
+async function* readForDownload(path: string, recipients: readonly string[]): BackupChunks {
+  const file = openBackupFile(path)
+  try {
+    yield* (await isEncrypted(file)) ? file : encryptBackup(withFiles(file, []), recipients)
+  } finally {
+    file.destroy()
+  }
 }
 
 /** Returns the file names of complete backups, newest first. */

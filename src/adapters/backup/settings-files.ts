@@ -15,8 +15,9 @@ import { asOwner } from '../files/server-user.ts'
 import { readFileSync } from '../files/owner-fs.ts'
 import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { readVerifiedLines } from './read-backup.ts'
+import { BackupVerifier } from './backup-verifier.ts'
 import { frameBackup } from './stream-backup.ts'
+import type { BackupChunks } from './encryption.ts'
 
 /** Limits of a settings directory. They stop a backup of, for example, a whole home directory. */
 const FILES_MAX = 10_000
@@ -69,23 +70,21 @@ function fileId(stats: Stats | undefined): string {
   return stats === undefined ? '' : `${stats.dev} ${stats.ino}`
 }
 
-/** Yields the text of the backup at `path`, with `files` in the place of its own. */
+/** Yields the text of a backup, with `files` in the place of its own. */
 export function withFiles(
-  path: string,
+  text: BackupChunks,
   files: readonly BackupFile[],
 ): AsyncGenerator<string, void> {
-  return frameBackup(readEntryPages(path), files)
+  return frameBackup(readEntryPages(text), files)
 }
 
-async function* readEntryPages(path: string): AsyncGenerator<string, void> {
-  let text = ''
-  for await (const line of readVerifiedLines(path)) {
-    if (!isFileLine(line)) text += `${line}\n`
-    if (text.length < 1 << 20) continue
-    yield text
-    text = ''
+async function* readEntryPages(text: BackupChunks): AsyncGenerator<string, void> {
+  const verifier = new BackupVerifier('the data')
+  for await (const chunk of text) {
+    const lines = verifier.push(chunk).filter((line) => !isFileLine(line))
+    if (lines.length > 0) yield `${lines.join('\n')}\n`
   }
-  yield text
+  verifier.end()
 }
 
 /**

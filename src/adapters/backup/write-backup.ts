@@ -1,7 +1,14 @@
+import { createHash } from 'node:crypto'
 import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { asOwnerAsync } from '../files/server-user.ts'
-import { readBackup } from './read-backup.ts'
+import { openBackupFile } from './read-backup.ts'
+import { BackupVerifier } from './backup-verifier.ts'
+import { encryptBackup, type BackupChunks } from './encryption.ts'
+import { withFiles } from './settings-files.ts'
+import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
+import { parseBackupLine, type BackupEntry } from '../../core/store/backup-lines.ts'
+import { CairnError } from '../../kernel/errors.ts'
 
 export interface BackupWriteResult {
   readonly bytes: number
@@ -10,6 +17,16 @@ export interface BackupWriteResult {
    * backup is written, and counted, more than once.
    */
   readonly lines: number
+  readonly isEncrypted: boolean
+}
+
+export interface BackupWriteOptions {
+  /** The public keys to encrypt for. With any, no plain text reaches the disk. */
+  readonly recipients: readonly string[]
+  /** The settings files to include in the place of the backup's own. */
+  readonly files?: readonly BackupFile[] | undefined
+  /** Receives each entry, because the writer cannot read an encrypted file again. */
+  readonly onEntry?: ((entry: BackupEntry) => void) | undefined
 }
 
 /**
@@ -17,9 +34,15 @@ export interface BackupWriteResult {
  * and verified.
  */
 export async function writeBackup(
-  text: AsyncIterable<string | Uint8Array>,
+  text: BackupChunks,
   path: string,
+  { recipients, files, onEntry }: BackupWriteOptions = { recipients: [] },
 ): Promise<BackupWriteResult> {
+  let lines = 0
+  const verified = verify(files === undefined ? text : withFiles(text, files), path, (entry) => {
+    lines++
+    onEntry?.(entry)
+  })
   const [name, tempName] = [basename(path), `${basename(path)}.part`]
   const inDirectory = <T>(action: (alias: string) => Promise<T>): Promise<T> =>
     asOwnerAsync(dirname(path), action)
@@ -27,17 +50,37 @@ export async function writeBackup(
   try {
     await inDirectory(removeTemp)
     await using file = await inDirectory((alias) => open(join(alias, tempName), 'wx', 0o600))
-    for await (const chunk of text) await file.appendFile(chunk)
+    const [written, stored] = [createHash('sha256'), createHash('sha256')]
+    for await (const chunk of encryptBackup(verified, recipients)) {
+      written.update(chunk)
+      await file.appendFile(chunk)
+    }
     await file.sync()
-    let lines = 0
-    for await (const _ of readBackup(`${path}.part`)) lines++
+    const chunks: BackupChunks = openBackupFile(`${path}.part`)
+    for await (const chunk of chunks) stored.update(chunk)
+    if (!stored.digest().equals(written.digest()))
+      throw new CairnError('internal', `${path}.part differs from what was written to it`)
     await inDirectory((alias) => rename(join(alias, tempName), join(alias, name)))
     await inDirectory(syncDirectory)
-    return { bytes: (await file.stat()).size, lines }
+    return { bytes: (await file.stat()).size, lines, isEncrypted: recipients.length > 0 }
   } catch (error) {
     await inDirectory(removeTemp)
     throw error
   }
+}
+
+/** Passes a backup's text on, and throws at its end unless it is complete. */
+async function* verify(
+  text: BackupChunks,
+  path: string,
+  onEntry: (entry: BackupEntry) => void,
+): BackupChunks {
+  const verifier = new BackupVerifier(`${path}.part`)
+  for await (const chunk of text) {
+    for (const line of verifier.push(chunk)) if (!isFileLine(line)) onEntry(parseBackupLine(line))
+    yield chunk
+  }
+  verifier.end()
 }
 
 async function syncDirectory(path: string): Promise<void> {

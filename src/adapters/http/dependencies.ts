@@ -285,7 +285,9 @@ export interface HttpDeps
   /** Returns the web console's files by name: `index.html` and the files in `assets/`. */
   readConsole(): Promise<ReadonlyMap<string, Uint8Array>>
   /** Streams a new backup. Throws `overloaded` while another backup is being sent. */
-  backup(grant: Grant<AdminAction>): Readable
+  backup(grant: Grant<AdminAction>, recipients: readonly string[]): Readable
+  /** The public keys for which backups must be encrypted. */
+  readonly backupRecipients: readonly string[]
   backups(grant: Grant<AdminAction>, limit: number): Promise<BackupsResponse>
   /** Streams one of the stored backups by name. */
   storedBackup(grant: Grant<AdminAction>, name: string): Promise<Readable>

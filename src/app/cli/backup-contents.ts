@@ -26,6 +26,7 @@ import { DEFAULT_SETTINGS, type RegistryService } from '../../core/registry/stat
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { parseGlob } from '../../kernel/glob.ts'
 import { chooseNamespace } from './namespace/lookup.ts'
+import { BackupIdentity } from '../../adapters/backup/encryption.ts'
 
 type Entries = ReadonlyMap<string, string>
 
@@ -39,9 +40,11 @@ interface ConfigFilter {
 export async function readSavedServices(
   backup: string,
   namespace: string | undefined,
+  identityFile?: string,
 ): Promise<readonly RegistryService[]> {
   const entries = await readEntries(
     backup,
+    BackupIdentity.at(identityFile),
     hasPrefix(NAMESPACE_PREFIX, SERVICE_PREFIX, INSTANCE_PREFIX),
   )
   const id = namespace === undefined ? undefined : findNamespace(entries, namespace)
@@ -65,8 +68,10 @@ export async function readSavedServices(
 export async function readSavedConfigs(
   backup: string,
   { namespace, group = '', pattern }: ConfigFilter,
+  identityFile?: string,
 ): Promise<readonly ExportedConfig[]> {
-  const entries = await readEntries(backup, hasPrefix(NAMESPACE_PREFIX, CONFIG_PREFIX))
+  const identity = BackupIdentity.at(identityFile)
+  const entries = await readEntries(backup, identity, hasPrefix(NAMESPACE_PREFIX, CONFIG_PREFIX))
   const criteria = { ...ALL_CONFIGS, dataId: parseGlob(pattern), group: parseGlob(group) }
   const id = findNamespace(entries, namespace)
   const heads = below(entries, `${CONFIG_PREFIX}${id}/`).flatMap(([key, value]) => {
@@ -91,7 +96,7 @@ export async function readSavedConfigs(
   }
   // A second pass keeps the contents of all other versions out of memory.
   const wanted = new Set(heads.map(({ key }) => key))
-  const contents = await readEntries(backup, (key) => wanted.has(key))
+  const contents = await readEntries(backup, identity, (key) => wanted.has(key))
   return heads.map(({ config, release, key }) => {
     const content = contents.get(key)
     if (content === undefined)
@@ -113,11 +118,15 @@ function findNamespace(entries: Entries, text: string): string {
   return parseNamespaceId(chooseNamespace(all, text))
 }
 
-async function readEntries(backup: string, isWanted: (key: string) => boolean): Promise<Entries> {
+async function readEntries(
+  backup: string,
+  identity: BackupIdentity | undefined,
+  isWanted: (key: string) => boolean,
+): Promise<Entries> {
   if (statSync(backup, { throwIfNoEntry: false }) === undefined)
     throw new CairnError('not_found', `${backup} does not exist`)
   const entries = new Map<string, string>()
-  for await (const { key, value } of readBackup(backup)) {
+  for await (const { key, value } of readBackup(backup, identity)) {
     if (value === undefined) entries.delete(key)
     else if (isWanted(key)) entries.set(key, value)
   }

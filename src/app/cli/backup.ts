@@ -7,17 +7,17 @@ import {
   statSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { inDirectoryAsOwner } from '../../adapters/files/reach-directory.ts'
 import { findServerPath } from '../../adapters/files/server-user.ts'
 import { formatFileTimestamp } from '../../adapters/backup/backup-directory.ts'
 import { readBackup, readBackupFiles } from '../../adapters/backup/read-backup.ts'
+import { extractFiles, readSettingsDirectory } from '../../adapters/backup/settings-files.ts'
 import {
-  withFiles,
-  extractFiles,
-  readSettingsDirectory,
-} from '../../adapters/backup/settings-files.ts'
-import { writeBackup, type BackupWriteResult } from '../../adapters/backup/write-backup.ts'
+  writeBackup,
+  type BackupWriteOptions,
+  type BackupWriteResult,
+} from '../../adapters/backup/write-backup.ts'
 import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import { MEMBER_LIST } from '../../adapters/etcd/proto/cluster.ts'
 import { restoreEtcd } from '../../adapters/etcd/restore.ts'
@@ -25,8 +25,13 @@ import { copyStore } from '../../adapters/sqlite/copy-store.ts'
 import { isDamagedError } from '../../adapters/sqlite/database.ts'
 import { isMissingStore } from '../../adapters/sqlite/missing-store.ts'
 import { restoreSqliteStore } from '../../adapters/sqlite/restore.ts'
-import { AUTH_PREFIX, ADMINISTRATORS_KEY } from '../../core/auth/records.ts'
-import { planRestoredAccess, type AccessRecords } from '../../core/auth/restore-guard.ts'
+import type { BackupIdentity } from '../../adapters/backup/encryption.ts'
+import { BACKUP_RESTORED } from '../../core/auth/audit-records.ts'
+import { OPERATOR_ACCOUNT } from '../../core/auth/ids.ts'
+import { planRestoredAudit } from '../../core/auth/restore-audit.ts'
+import { listRevivedAccess } from '../../core/auth/revived-access.ts'
+import { millis } from '../../kernel/brand.ts'
+import { planRestoredAccess } from '../../core/auth/restore-guard.ts'
 import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
 import type { BackupEntry } from '../../core/store/backup-lines.ts'
 import { revision } from '../../core/store/ids.ts'
@@ -38,7 +43,7 @@ import { currentCluster } from '../cluster/member-list.ts'
 import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
-import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../server/storage.ts'
+import { DURABLE_DB_FILE } from '../server/storage.ts'
 import { planRestoredPrimaries } from './restore-primaries.ts'
 import { backUpStoppedStore } from './stopped-store.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -50,6 +55,8 @@ import { FILES_DIRECTORY } from '../settings/secret-files.ts'
 import { confirm } from './changes.ts'
 import type { CommandContext } from './command-types.ts'
 import { retry } from './cluster/cluster-host.ts'
+import { BackupSummary } from './backup-summary.ts'
+import { sanitizeForTerminal } from './format-output.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
 const ETCD_WAIT_MS = 10_000
@@ -61,7 +68,11 @@ interface BackupArgs {
 }
 
 export interface RestoreArgs extends BackupArgs {
-  readonly withSettings?: boolean
+  readonly identity?: BackupIdentity | undefined
+  /** With `--with-settings`, the current settings, which are saved with the replaced data. */
+  readonly replacedFiles?: readonly BackupFile[]
+  /** The data directory that is set together with `cluster.etcd`, before any override. */
+  readonly memberDataDir?: string
   readonly lostFiles?: readonly string[]
   /** Asks the operator. Undefined without a terminal, and with `--yes`. */
   readonly ask?: CommandContext['ask']
@@ -69,7 +80,7 @@ export interface RestoreArgs extends BackupArgs {
 
 type PrintLine = (line: string) => void
 
-interface MakeBackupArgs extends BackupArgs {
+interface MakeBackupArgs extends BackupArgs, Omit<BackupWriteOptions, 'recipients'> {
   /** The servers from `--server`. Without any, the local server is backed up. */
   readonly urls: readonly string[]
   /** The settings directory to include, if any. */
@@ -88,8 +99,8 @@ export async function makeBackup(
     throw new CairnError('not_found', `cannot write the backup: ${dirname(target)} does not exist`)
   }
   if (settingsDir === undefined) {
-    const { source, ...written } = await backUpData(args, target)
-    print(`${target}: backup of ${source}, ${written.bytes} bytes`)
+    const { source, ...written } = await backUpData(args)
+    print(`${target}: ${kindOf(written)} of ${source}, ${written.bytes} bytes`)
     print(`not included: settings and zone files (see --with-settings), ${NEVER_INCLUDED}`)
     return written
   }
@@ -97,9 +108,6 @@ export async function makeBackup(
   // Once the members hold the CA key, the copy from `cairn cluster init` needs no backup.
   const caKey = existsSync(memberPaths(dataDir).caKey) ? [join(settingsDir, 'cluster/ca.key')] : []
   const { files, skipped } = readSettingsDirectory(settingsDir, [dataDir, target, ...caKey])
-  using scratch = makeScratch(target)
-  const dataPath = join(scratch.path, 'data')
-  const { source } = await backUpData(args, dataPath)
   const root = resolve(settingsDir)
   const all = addSharedFiles(files, dataDir).map(({ path, mode, base64 }) => ({
     path,
@@ -107,13 +115,23 @@ export async function makeBackup(
     base64,
     root,
   }))
-  const written = await writeBackup(withFiles(dataPath, all), target)
-  print(`${target}: backup of ${source} and ${settingsDir}, ${written.bytes} bytes`)
+  const { source, ...written } = await backUpData({ ...args, files: all })
+  print(`${target}: ${kindOf(written)} of ${source} and ${settingsDir}, ${written.bytes} bytes`)
   print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
   for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
     print(`not included: ${path}`)
   }
+  if (!written.isEncrypted && findServerPath(dirname(target)) !== undefined) {
+    print(
+      `warning: the server's user owns ${target}, and can read every file of ${settingsDir} in ` +
+        "it, even root's. Write it to another directory, or set backup.recipients.",
+    )
+  }
   return written
+}
+
+function kindOf({ isEncrypted }: BackupWriteResult): string {
+  return isEncrypted ? 'encrypted backup' : 'backup'
 }
 
 /** Adds the secrets that `join` and `sync` have put into the data directory. */
@@ -136,20 +154,19 @@ function pathsOutside(directory: string, { dns, http }: Settings): readonly stri
 
 /**
  * Downloads a backup from the running server, or reads the data directory if no local server is
- * running. Writes the backup to `target`.
+ * running.
  */
 async function backUpData(
   args: MakeBackupArgs,
-  target: string,
 ): Promise<BackupWriteResult & { readonly source: string }> {
   const addKey = (url: string): string => withKey(url, args.settings, process.env)
   if (args.urls.length > 1) {
-    return downloadFromAny(new ServerList(localServerFirst(args.urls, addKey), addKey), target)
+    return downloadFromAny(new ServerList(localServerFirst(args.urls, addKey), addKey), args)
   }
   const [url = localServerUrl(args.settings)] = args.urls
   const isServerGiven = args.urls.length > 0
-  const text = await fetchBackup(addKey(url), url)
-  if (text !== undefined) return { source: url, ...(await writeBackup(text, target)) }
+  const fetched = await fetchBackup(addKey(url), url)
+  if (fetched !== undefined) return { source: url, ...(await saveDownload(fetched, args)) }
   const { dataDir } = args.settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
   if (!isServerGiven) checkDirAccess(dataDir, constants.R_OK | constants.X_OK)
@@ -161,23 +178,35 @@ async function backUpData(
   // A server that runs as root leaves a database that the directory's owner cannot open.
   const isOfRoot = findServerPath(path) !== undefined && statSync(path).uid === 0
   const isReadOnly = !isWritable(dataDir) || !isWritable(path) || isOfRoot
-  using scratch = isReadOnly ? makeScratch(target) : undefined
+  using scratch = isReadOnly ? makeScratch(args) : undefined
   if (scratch !== undefined) await copyStore(path, join(scratch.path, DURABLE_DB_FILE))
-  return { source: dataDir, ...(await backUpStoppedStore(scratch?.path ?? dataDir, target)) }
+  const options = { ...args, recipients: args.settings.backup.recipients }
+  const written = await backUpStoppedStore(scratch?.path ?? dataDir, args.target, options)
+  return { source: dataDir, ...written }
 }
 
-/** Creates a temporary directory beside `target`, unless the server's user could replace it. */
-function makeScratch(target: string): Disposable & { readonly path: string } {
-  const isSafe = findServerPath(dirname(target)) === undefined
+/** Encrypts for the server's recipients, or else for those in this host's settings. */
+function saveDownload(download: BackupDownload, args: MakeBackupArgs): Promise<BackupWriteResult> {
+  const { recipients } = download.recipients.length > 0 ? download : args.settings.backup
+  return writeBackup(download.text, args.target, { ...args, recipients })
+}
+
+/**
+ * Creates a temporary directory beside `target`, unless the server's user could replace it, or that
+ * place is meant only for encrypted data.
+ */
+function makeScratch({ target, settings }: BackupArgs): Disposable & { readonly path: string } {
+  const isSafe =
+    findServerPath(dirname(target)) === undefined && settings.backup.recipients.length === 0
   return mkdtempDisposableSync(isSafe ? `${target}.part-` : join(tmpdir(), 'cairn-backup-'))
 }
 
-function downloadFromAny(servers: ServerList, target: string): ReturnType<typeof backUpData> {
+function downloadFromAny(servers: ServerList, args: MakeBackupArgs): ReturnType<typeof backUpData> {
   const download = async (url: string, signal: AbortSignal): ReturnType<typeof backUpData> => {
     const source = displayUrl(url)
-    const text = await fetchBackup(url, source, signal)
-    if (text === undefined) throw new CairnError('unavailable', `cannot connect to ${source}`)
-    return { source, ...(await writeBackup(text, target)) }
+    const fetched = await fetchBackup(url, source, signal)
+    if (fetched === undefined) throw new CairnError('unavailable', `cannot connect to ${source}`)
+    return { source, ...(await saveDownload(fetched, args)) }
   }
   return servers.run(download, { isIdempotent: true })
 }
@@ -193,11 +222,15 @@ function isWritable(path: string): boolean {
 
 /** Implements `cairn restore FILE --settings-to DIR`, which restores no data. */
 export async function extractSettings(
-  { target, directory }: { readonly target: string; readonly directory: string },
+  {
+    target,
+    identity,
+    directory,
+  }: Pick<RestoreArgs, 'target' | 'identity'> & { readonly directory: string },
   print: PrintLine,
 ): Promise<void> {
   if (isMissing(target)) throw new CairnError('not_found', `${target} does not exist`)
-  const files = await readBackupFiles(target)
+  const files = await readBackupFiles(target, identity)
   if (files.length === 0) {
     throw new CairnError('not_found', `${target} was made without --with-settings`)
   }
@@ -210,16 +243,6 @@ export async function extractSettings(
   if (!files.some(({ path }) => path === 'etcd.yaml')) return
   print('etcd.yaml and the [cluster] settings work only with the data directory of that member.')
   print(`On a new host, do not copy them, but run: cairn restore ${target} --with-settings`)
-}
-
-/**
- * Counts the entries in a backup file. The list of administrators is not counted, because even a
- * new server without data stores it.
- */
-export async function countEntries(target: string): Promise<number> {
-  let count = 0
-  for await (const { key } of readBackup(target)) if (key !== ADMINISTRATORS_KEY) count++
-  return count
 }
 
 /**
@@ -236,27 +259,29 @@ export async function restoreBackup(
     throw new CairnError('not_found', `${args.target} does not exist; nothing was restored`)
   }
   // Reject a damaged or empty backup, such as one of a new server, before changing anything.
-  if ((await countEntries(args.target)) === 0) {
+  const backup = await BackupSummary.read(args.target, args.identity)
+  if (backup.count === 0) {
     throw new CairnError('conflict', `${args.target} contains no entries; nothing was restored`)
   }
   requireMemberFiles(args.settings)
-  requireMemberDirectory(args.settings)
-  if (args.withSettings !== true && (await readBackupFiles(args.target)).length > 0) {
+  requireMemberDirectory(args)
+  if (args.replacedFiles === undefined && backup.hasFiles) {
     print(`the settings in ${args.target} are not restored; see --with-settings`)
   }
   for (const path of args.lostFiles ?? []) {
     print(`warning: the server needs ${path}; use --with-settings, or remove that setting`)
   }
   const access = readEtcdAccess(currentCluster(args.settings))
-  if (access !== undefined) return restoreCluster(args, access, print)
-  const savedPath = await saveReplacedData(dataDir, print)
-  await restoreKeepingAuth(args, savedPath, print, async (backup) => {
+  if (access !== undefined) return restoreCluster(args, backup, access, print)
+  const saved = await saveReplacedData(args, print)
+  const current = saved?.current ?? new BackupSummary()
+  await restoreKeepingAuth(args, { backup, current }, print, async (restored) => {
     const entries = await inDirectoryAsOwner(dataDir, (directory) => {
-      return restoreSqliteStore(join(directory, DURABLE_DB_FILE), backup)
+      return restoreSqliteStore(join(directory, DURABLE_DB_FILE), restored)
     })
     print(`restored ${entries} entries from ${args.target} to ${dataDir}`)
   })
-  return savedPath
+  return saved?.path
 }
 
 /** Returns a path for the backup of the data or settings that a restore replaces now. */
@@ -277,41 +302,51 @@ function requireMemberFiles(settings: Settings): void {
 }
 
 /** Throws if the settings name a cluster, but the data directory is not that of its member. */
-function requireMemberDirectory(settings: Settings): void {
+function requireMemberDirectory({ settings, memberDataDir }: RestoreArgs): void {
   const { server, cluster } = settings
-  if (cluster.etcd.length === 0 || isMemberDirectory(settings)) return
+  if (cluster.etcd.length === 0) return
+  // `cairn cluster` keeps the certificates in the data directory, which tells it from a copy.
+  const dataDir = dirname(dirname(cluster.ca))
+  const isManaged = managedMember({ server: { ...server, dataDir }, cluster }) !== undefined
+  const expected = isManaged ? dataDir : (memberDataDir ?? server.dataDir)
+  if (realPathOf(server.dataDir) === realPathOf(expected)) return
+  const advice = isManaged ? '' : ' To restore the cluster all the same, add --cluster.etcd URL.'
   throw new CairnError(
     'conflict',
     `the settings name a cluster, but ${server.dataDir} is not the data directory of its ` +
-      'member; nothing was restored. On a new member, start Cairn once first.\n' +
+      `member; nothing was restored.${advice}\n` +
       'To get single services or configs back, run ' +
       '`cairn export` or `cairn config export` with --from-backup FILE.',
   )
 }
 
-function isMemberDirectory({ server, cluster }: Settings): boolean {
-  // `cairn cluster` keeps the certificates in the data directory, which tells it from a copy.
-  const dataDir = dirname(dirname(cluster.ca))
-  if (managedMember({ server: { ...server, dataDir }, cluster }) === undefined) {
-    return existsSync(join(server.dataDir, REPLICA_DB_FILE))
-  }
-  return !isMissing(server.dataDir) && realpathSync(server.dataDir) === realpathSync(dataDir)
+function realPathOf(path: string): string {
+  return isMissing(path) ? resolve(path) : realpathSync(path)
 }
 
 /**
- * Backs up the database that a restore is about to replace, and returns the backup's path. If the
+ * Backs up the database that a restore is about to replace, and describes that backup. If the
  * database is missing, empty or damaged, renames any remaining files with a `.damaged-` suffix and
  * returns undefined.
  */
-async function saveReplacedData(dataDir: string, print: PrintLine): Promise<string | undefined> {
+async function saveReplacedData(
+  { settings, replacedFiles }: RestoreArgs,
+  print: PrintLine,
+): Promise<{ readonly path: string; readonly current: BackupSummary } | undefined> {
+  const { dataDir } = settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
   const stamp = formatFileTimestamp(new Date())
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0) {
     try {
       const savedPath = replacedBackupPath(dataDir)
-      const { lines } = await backUpStoppedStore(dataDir, savedPath)
+      const current = new BackupSummary()
+      const { lines } = await backUpStoppedStore(dataDir, savedPath, {
+        recipients: settings.backup.recipients,
+        files: replacedFiles,
+        onEntry: (entry) => current.add(entry),
+      })
       print(`replacing ${lines} entries in ${dataDir}; they are backed up in ${savedPath}`)
-      return savedPath
+      return { path: savedPath, current }
     } catch (error) {
       if (!isDamagedError(error) && !isMissingStore(error)) throw error
     }
@@ -324,13 +359,12 @@ async function saveReplacedData(dataDir: string, print: PrintLine): Promise<stri
 
 /**
  * Restores a backup, keeping authentication enabled if the server currently requires it. Adds the
- * necessary auth and primary records to the backup's entries and passes all of them to `replace`,
- * so that they are written atomically. `kept` is the path of a backup of the current data, from
- * which the current records are read.
+ * necessary auth, audit and primary records to the backup's entries and passes all of them to
+ * `replace`, so that they are written atomically.
  */
 async function restoreKeepingAuth(
-  { settings, target }: BackupArgs,
-  kept: string | undefined,
+  { settings, target, identity }: RestoreArgs,
+  { backup, current }: Readonly<Record<'backup' | 'current', BackupSummary>>,
   print: PrintLine,
   replace: (entries: AsyncIterable<BackupEntry>) => Promise<void>,
 ): Promise<void> {
@@ -338,27 +372,28 @@ async function restoreKeepingAuth(
   const mode = readAccessMode(dataDir)
   // A directory used by a version with logins counts as closed unless it is known to be open.
   const assumeClosed = mode === undefined ? hasOperatorKey(dataDir) : mode === 'closed'
-  const current = kept === undefined ? new Map<string, string>() : await readAccessRecords(kept)
-  const plan = planRestoredAccess(current, await readAccessRecords(target), assumeClosed)
-  const primaries = await planRestoredPrimaries(target, kept)
+  const plan = planRestoredAccess(current.access, backup.access, assumeClosed)
+  const primaries = planRestoredPrimaries(backup, current)
+  const audit = planRestoredAudit(current.audit, backup.audit, {
+    at: millis(Date.now()),
+    account: OPERATOR_ACCOUNT,
+    address: '',
+    what: BACKUP_RESTORED,
+    subject: basename(target),
+  })
+  for (const change of plan.changes) backup.add(change)
+  const revived = listRevivedAccess(current.access, backup.access)
   async function* entries(): AsyncGenerator<BackupEntry, void> {
-    yield* readBackup(target)
-    for (const change of [...plan.changes, ...primaries.changes])
+    yield* readBackup(target, identity)
+    for (const change of [...plan.changes, ...primaries.changes, ...audit])
       yield { ...change, revision: revision(1) }
   }
   await replace(entries())
   if (plan.requiresAuth) saveAccessMode(dataDir, 'closed')
   if (plan.warning !== undefined) print(plan.warning)
   for (const warning of primaries.warnings) print(warning)
-}
-
-async function readAccessRecords(backup: string): Promise<AccessRecords> {
-  const records = new Map<string, string>()
-  for await (const { key, value } of readBackup(backup)) {
-    if (value === undefined) records.delete(key)
-    else if (key.startsWith(AUTH_PREFIX)) records.set(key, value)
-  }
-  return records
+  if (revived.length > 0) print('The restore has brought back this access:')
+  for (const line of revived) print(`  ${sanitizeForTerminal(line)}`)
 }
 
 /**
@@ -366,20 +401,26 @@ async function readAccessRecords(backup: string): Promise<AccessRecords> {
  * data to the restored data without seeing a mixture.
  */
 async function restoreCluster(
-  { settings, target, ask }: RestoreArgs,
+  args: RestoreArgs,
+  backup: BackupSummary,
   access: EtcdClientOptions,
   print: PrintLine,
 ): Promise<string> {
+  const { settings, target, ask, replacedFiles: files } = args
   await confirm({ mayAsk: true }, { ask }, `Replace all data of the cluster with ${target}?`)
   using client = new EtcdClient(access)
   // An etcd that has just been started, as in a rescue, may be slow to answer. Wait before the
   // backup, so that it includes the writes made meanwhile.
   await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
   const savedPath = replacedBackupPath(settings.server.dataDir)
-  const { lines } = await makeBackup({ settings, target: savedPath, urls: [] }, () => undefined)
+  const current = new BackupSummary()
+  const { lines } = await makeBackup(
+    { settings, target: savedPath, urls: [], files, onEntry: (entry) => current.add(entry) },
+    () => undefined,
+  )
   print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
-  await restoreKeepingAuth({ settings, target }, savedPath, print, async (backup) => {
-    const entries = await restoreEtcd(client, backup)
+  await restoreKeepingAuth(args, { backup, current }, print, async (restored) => {
+    const entries = await restoreEtcd(client, restored)
     print(`restored ${entries} entries from ${target} to the cluster`)
   })
   return savedPath
@@ -392,6 +433,12 @@ export function localServerUrl({ server, http }: Settings): string {
   return `http://${formatAddress(host, http.port)}`
 }
 
+interface BackupDownload {
+  readonly text: AsyncIterable<Uint8Array>
+  /** The server's `backup.recipients`, for which the caller must encrypt the text. */
+  readonly recipients: readonly string[]
+}
+
 /**
  * Downloads a backup from a running server as a stream. Returns undefined if the connection is
  * refused. `target` is the server URL with its access key; `url` is the same URL without the key,
@@ -401,16 +448,16 @@ export async function fetchBackup(
   target: string,
   url: string,
   signal: AbortSignal | null = null,
-): Promise<AsyncIterable<Uint8Array> | undefined> {
-  const response = await fetchWithKey(routeUrl(target, '/cairn/v1/backup'), { signal }).catch(
-    (error: unknown) => {
-      if (isConnectionRefused(error)) return undefined
-      throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)
-    },
-  )
+): Promise<BackupDownload | undefined> {
+  const route = routeUrl(target, '/cairn/v1/backup?clientEncrypts=true')
+  const response = await fetchWithKey(route, { signal }).catch((error: unknown) => {
+    if (isConnectionRefused(error)) return undefined
+    throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)
+  })
   if (response === undefined) return undefined
   await rejectForeignResponse(response, response.url)
-  if (response.ok) return streamBody(response, url)
+  const recipients = response.headers.get('cairn-recipients')?.match(/\S+/g) ?? []
+  if (response.ok) return { text: streamBody(response, url), recipients }
   if (response.status === 403) throw await errorWithAdvice(response, target)
   const body = (await response.text()).slice(0, 200)
   throw new CairnError('unavailable', `${url} returned HTTP ${response.status}: ${body}`)

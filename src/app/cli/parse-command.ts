@@ -61,11 +61,17 @@ export type Command =
   | (Runnable<'restore'> & {
       readonly target: string
       readonly withSettings: boolean
+      readonly identityFile: string | undefined
+      readonly memberDataDir: string
       readonly mayAsk: boolean
       readonly lostFiles: readonly string[]
     })
   /** `cairn restore --settings-to`, which must work while the current settings are invalid. */
-  | (Runnable<'extract'> & { readonly target: string; readonly directory: string })
+  | (Runnable<'extract'> & {
+      readonly target: string
+      readonly directory: string
+      readonly identityFile: string | undefined
+    })
   | (Runnable<'job'> & {
       readonly job: CommandJob
       readonly urls: readonly string[]
@@ -98,10 +104,12 @@ export function readCommand(context: CliContext): Command {
   if (typeof restore === 'string') return usageError([restore], command)
   const target = resolvePath(context, args[0]) ?? ''
   const directory = resolvePath(context, restore?.flags.get('settings-to'))
+  const identityFile = resolvePath(context, restore?.flags.get('identity'))
   const path = resolvePath(context, parsed.config ?? (context.env['CAIRN_CONFIG'] || undefined))
   const { mistakes, ...loaded } = loadSettings(context, path, parsed.flags)
   const { settings, rows, warnings, file } = loaded
-  if (directory !== undefined) return { kind: 'extract', ...loaded, target, directory }
+  if (directory !== undefined)
+    return { kind: 'extract', ...loaded, target, directory, identityFile }
   const lostFiles = isRecovery(parsed) ? findLostCopies(mistakes, settings) : []
   const errors = mistakes.filter(({ missingFile = '' }) => !lostFiles.includes(missingFile))
   const spec = COMMAND_SPECS.get(command)
@@ -119,6 +127,8 @@ export function readCommand(context: CliContext): Command {
       ...runnable,
       target,
       lostFiles,
+      identityFile,
+      memberDataDir: findMemberDataDir(context, path, parsed.flags),
       mayAsk: restore.mayAsk,
       withSettings: restore.flags.get('with-settings') === 'true',
     }
@@ -141,6 +151,23 @@ export function readCommand(context: CliContext): Command {
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
   const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
   return { kind: 'check', ...runnable, text: `settings ok (${files.join(', ') || 'no file'})\n` }
+}
+
+/**
+ * Returns the data directory that belongs to `cluster.etcd`. It ignores the sources of settings
+ * that outrank the one that names the cluster, because those may point to a scratch directory.
+ */
+function findMemberDataDir(
+  context: CliContext,
+  path: string | undefined,
+  flags: readonly SettingFlag[],
+): string {
+  const all = loadSettings(context, path, flags)
+  const etcdOriginOf = ({ rows }: typeof all): string | undefined =>
+    rows.find(({ key }) => key === 'cluster.etcd')?.origin
+  const lower = [{ ...context, env: {} }, context].map((each) => loadSettings(each, path, []))
+  const source = lower.find((each) => etcdOriginOf(each) === etcdOriginOf(all)) ?? all
+  return source.settings.server.dataDir
 }
 
 /** Returns true for the commands that bring back the contents of a lost data directory. */

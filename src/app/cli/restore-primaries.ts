@@ -1,14 +1,13 @@
-import { readBackup } from '../../adapters/backup/read-backup.ts'
-import { readServiceKey, SERVICE_PREFIX } from '../../core/registry/records.ts'
+import { readServiceKey } from '../../core/registry/records.ts'
 import { restoredRecord } from '../../core/roles/operator-decisions.ts'
 import {
   readPrimaryRecord,
   serviceKeyOf,
-  PRIMARY_PREFIX,
   type PrimaryRecord,
 } from '../../core/roles/primary-record.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { sanitizeForTerminal } from './format-output.ts'
+import type { BackupSummary } from './backup-summary.ts'
 
 interface RestoredPrimaries {
   /** Entries to write after those of the backup, so that they take precedence. */
@@ -18,21 +17,20 @@ interface RestoredPrimaries {
 
 /**
  * Plans the primary records of a restore, because the databases may have changed their roles since
- * the backup. `replaced` is the path of a backup of the current data, if there is any.
+ * the backup. `replaced` describes the current data.
  */
-export async function planRestoredPrimaries(
-  backup: string,
-  replaced: string | undefined,
-): Promise<RestoredPrimaries> {
-  const { records, services } = await readRecords(backup)
-  const current = replaced === undefined ? undefined : (await readRecords(replaced)).records
+export function planRestoredPrimaries(
+  backup: BackupSummary,
+  replaced: BackupSummary,
+): RestoredPrimaries {
+  const [records, current] = [readRecords(backup), readRecords(replaced)]
   const changes: EntryChange[] = []
   const warnings: string[] = []
   let uncheckedCount = 0
-  for (const key of new Set([...records.keys(), ...(current?.keys() ?? [])])) {
-    const [saved, known] = [records.get(key), current?.get(key)]
+  for (const key of new Set([...records.keys(), ...current.keys()])) {
+    const [saved, known] = [records.get(key), current.get(key)]
     const record = saved === undefined ? known : restoredRecord(saved, known, Date.now())
-    if (record === undefined || !services.has(serviceKeyOf(key))) continue
+    if (record === undefined || !backup.services.has(serviceKeyOf(key))) continue
     changes.push({ key, value: JSON.stringify(record) })
     if (record.contest !== undefined) warnings.push(contestWarning(key, record))
     else if (record.restored !== undefined) uncheckedCount++
@@ -57,23 +55,14 @@ function contestWarning(key: string, { contest }: PrimaryRecord): string {
   )
 }
 
-/** Returns the primary records of a backup, and the keys of its services. */
-async function readRecords(path: string): Promise<{
-  readonly records: ReadonlyMap<string, PrimaryRecord>
-  readonly services: ReadonlySet<string>
-}> {
-  const [records, services] = [new Map<string, PrimaryRecord>(), new Set<string>()]
-  for await (const { key, value } of readBackup(path)) {
-    records.delete(key)
-    services.delete(key)
-    if (value === undefined) continue
-    if (key.startsWith(SERVICE_PREFIX)) services.add(key)
-    if (!key.startsWith(PRIMARY_PREFIX)) continue
+function readRecords({ primaries }: BackupSummary): ReadonlyMap<string, PrimaryRecord> {
+  const records = new Map<string, PrimaryRecord>()
+  for (const [key, value] of primaries) {
     try {
       records.set(key, readPrimaryRecord(value))
     } catch {
       // A damaged record is restored as it is, and the server skips and reports it.
     }
   }
-  return { records, services }
+  return records
 }

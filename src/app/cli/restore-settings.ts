@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { readBackupFiles } from '../../adapters/backup/read-backup.ts'
-import { withFiles } from '../../adapters/backup/settings-files.ts'
 import { frameBackup } from '../../adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../adapters/backup/write-backup.ts'
 import { zoneNameOf } from '../../adapters/dns/zone-files.ts'
@@ -35,26 +34,25 @@ type SavedFiles = ReadonlyMap<string, string>
 
 /** Implements `cairn restore FILE --with-settings`. */
 export async function restoreWithSettings(
-  args: LocalSettings & Pick<RestoreArgs, 'target' | 'ask'>,
+  args: LocalSettings & RestoreArgs,
   print: (line: string) => void,
 ): Promise<void> {
-  const { settings, file, target, ask } = args
+  const { settings, file, target, identity } = args
   if (file === undefined) {
     throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
   }
   if (!existsSync(target))
     throw new CairnError('not_found', `${target} does not exist; nothing was restored`)
-  const saved = readSavedSettings(await readBackupFiles(target), file)
+  const saved = readSavedSettings(await readBackupFiles(target, identity), file)
   const server = { ...settings.server, dataDir: resolve(settings.server.dataDir) }
   const local = { ...args, settings: { ...settings, server } }
-  const install = prepareInstall(keepOwnZones(saved.bundle, local), local)
+  const install = prepareInstall(keepOwnZones(keepRecipients(saved.bundle, local), local), local)
   const replaced = exportSharedSettings(local)
   // The data comes first, because that step refuses to work beside a running standalone server.
-  const dataPath = await restoreBackup({ settings, target, ask, withSettings: true }, print)
+  const dataPath = await restoreBackup({ ...args, lostFiles: [], replacedFiles: replaced }, print)
   if (dataPath !== undefined || args.rows.some(({ shared }) => shared?.isDefault === false)) {
     const path = dataPath ?? replacedBackupPath(server.dataDir)
-    const text = dataPath === undefined ? frameBackup([], replaced) : withFiles(dataPath, replaced)
-    await writeBackup(text, path)
+    if (dataPath === undefined) await writeBackup(frameBackup([], replaced), path, settings.backup)
     print(`the previous shared settings are backed up in ${path}`)
   }
   for (const line of describeRestore(install(), saved, local)) print(line)
@@ -191,6 +189,18 @@ function readZones(saved: SavedFiles, directory: string): readonly BundledZone[]
   return [...groups]
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([zone, group]) => ({ zone, files: Object.fromEntries(group) }))
+}
+
+/** Keeps this host's recipients: an old backup must not end encryption or revive a retired key. */
+function keepRecipients(bundle: SharedBundle, { settings }: LocalSettings): SharedBundle {
+  const { recipients } = settings.backup
+  if (recipients.length === 0) return bundle
+  const values = Object.entries(bundle.values).filter(([key]) => key !== 'backup.recipients')
+  return {
+    ...bundle,
+    values: Object.fromEntries(values),
+    omitted: [...bundle.omitted, 'backup.recipients'],
+  }
 }
 
 /** Exempts the zones that the backup lacks, because the operator may already have copied them. */

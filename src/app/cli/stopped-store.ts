@@ -2,12 +2,17 @@
 // with the identity of the server's user.
 import { join } from 'node:path'
 import { frameBackup } from '../../adapters/backup/stream-backup.ts'
-import { writeBackup, type BackupWriteResult } from '../../adapters/backup/write-backup.ts'
+import {
+  writeBackup,
+  type BackupWriteOptions,
+  type BackupWriteResult,
+} from '../../adapters/backup/write-backup.ts'
 import { inDirectoryAsOwner } from '../../adapters/files/reach-directory.ts'
 import { EntriesFile } from '../../adapters/sqlite/entries-file.ts'
 import { sqlitePageEntries } from '../../adapters/sqlite/worker-messages.ts'
 import { formatBackupEntries } from '../../core/store/backup-lines.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
+import { loadEncryption } from '../../adapters/backup/encryption.ts'
 
 /** Calls `action` with the database of a standalone server. Throws if that server is running. */
 export function withStoppedStore<T>(
@@ -24,8 +29,15 @@ export function withStoppedStore<T>(
   })
 }
 
-export function backUpStoppedStore(dataDir: string, target: string): Promise<BackupWriteResult> {
-  return withStoppedStore(dataDir, (file) => writeBackup(frameBackup(readPages(file)), target))
+export async function backUpStoppedStore(
+  dataDir: string,
+  target: string,
+  options: BackupWriteOptions,
+): Promise<BackupWriteResult> {
+  if (options.recipients.length > 0) await loadEncryption()
+  return withStoppedStore(dataDir, (file) =>
+    writeBackup(frameBackup(readPages(file)), target, options),
+  )
 }
 
 function* readPages(file: EntriesFile): Generator<string, void> {

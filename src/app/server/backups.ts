@@ -21,6 +21,7 @@ import { formatTimeOfDay } from '../settings/sections/backup.ts'
 import type { Settings } from '../settings/settings.ts'
 import { ClusterBackupSchedule } from './backup-schedule.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
+import { encryptBackup } from '../../adapters/backup/encryption.ts'
 
 /** A backup download that has stalled for this long is aborted when another one is requested. */
 const STALL_TIMEOUT_MS = 5_000
@@ -111,18 +112,18 @@ export class BackupManager {
 
   /** Opens a stored backup for reading. */
   open(name: string): Promise<Readable> {
-    return openBackup(this.#directory.path, name)
+    return openBackup(this.#directory.path, name, this.#settings.backup.recipients)
   }
 
   /** Streams a new backup. Only one may run at a time, because each reads the whole store. */
-  stream(): Readable {
+  stream(recipients: readonly string[] = this.#settings.backup.recipients): Readable {
     const previous = this.#stream
     if (previous !== undefined && this.#clock.now() - this.#lastReadAt < STALL_TIMEOUT_MS) {
       throw new CairnError('overloaded', 'another backup is running')
     }
     previous?.destroy()
     this.#lastReadAt = this.#clock.now()
-    const stream = Readable.from(this.#pages())
+    const stream = Readable.from(encryptBackup(this.#pages(), recipients))
     this.#stream = stream
     return stream.once('close', () => {
       if (this.#stream === stream) this.#stream = undefined
@@ -149,7 +150,11 @@ export class BackupManager {
 
   get #directory(): BackupDirectory {
     const { backup, server } = this.#settings
-    return { path: resolve(server.dataDir, backup.dir), keep: backup.keep }
+    return {
+      path: resolve(server.dataDir, backup.dir),
+      keep: backup.keep,
+      recipients: backup.recipients,
+    }
   }
 
   /** Returns no file if the settings cannot be packed, because the data still needs its backup. */

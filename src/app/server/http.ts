@@ -351,11 +351,12 @@ export class HttpListeners {
     }
   }
 
-  #backups(): Pick<HttpDeps, 'backup' | 'backups' | 'storedBackup'> {
-    const { backups, engine } = this.#options
+  #backups(): Pick<HttpDeps, 'backup' | 'backups' | 'storedBackup' | 'backupRecipients'> {
+    const { backups, engine, settings } = this.#options
     return {
-      backup: (grant) => {
-        const stream = backups.stream()
+      backupRecipients: settings.backup.recipients,
+      backup: (grant, recipients) => {
+        const stream = backups.stream(recipients)
         void engine.audit.log(grant, 'backup_read', 'all', 'done')
         return stream
       },

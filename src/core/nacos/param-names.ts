@@ -142,6 +142,7 @@ type ExplainParam =
   | 'exceptNamespaceId'
   | 'queryHolders'
   | 'minutes'
+  | 'clientEncrypts'
 
 /** Parameters that select cluster members, by address, address prefix or state. */
 type MemberParam = 'keyword' | 'address' | 'state'
@@ -331,6 +332,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   exceptNamespaceId: 64,
   queryHolders: SHORT,
   minutes: SHORT,
+  clientEncrypts: SHORT,
   keyword: 270,
   address: 270,
   // An OpenID provider adds these two to the console's URL.

@@ -12,7 +12,11 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { readBackup, readBackupFiles } from '../../../src/adapters/backup/read-backup.ts'
+import {
+  openBackupFile,
+  readBackup,
+  readBackupFiles,
+} from '../../../src/adapters/backup/read-backup.ts'
 import {
   withFiles,
   extractFiles,
@@ -43,7 +47,9 @@ test('settings files keep their contents and modes, and the entries are unchange
   writeFileSync(at('plain'), backupText(['key', 1, 'value']))
   const { files, skipped } = readSettingsDirectory(at('etc'), [at('etc/data')])
   expect(skipped).toEqual([at('etc/data'), at('etc/parent')])
-  expect(await writeBackup(withFiles(at('plain'), files), at('full'))).toMatchObject({ lines: 1 })
+  expect(
+    await writeBackup(withFiles(openBackupFile(at('plain')), files), at('full')),
+  ).toMatchObject({ lines: 1 })
   expect(await Array.fromAsync(readBackup(at('full')))).toEqual([
     { key: 'key', revision: 1, value: 'value' },
   ])

@@ -24,7 +24,11 @@ test('only the newest backups are retained, and other files are untouched', asyn
   await using store = await SqliteStore.open(join(folder, 'durable.db'))
   const path = join(folder, 'backups')
   for (let day = 1; day <= 5; day++) {
-    await addBackup(store, { path, keep: 3 }, new Date(Date.UTC(2026, 11, day, 3, 17)))
+    await addBackup(
+      store,
+      { path, keep: 3, recipients: [] },
+      new Date(Date.UTC(2026, 11, day, 3, 17)),
+    )
     if (day > 1) continue
     writeFileSync(join(path, 'mine.backup'), '')
     writeFileSync(join(path, 'cairn-2026-11-30T03-17-00Z.backup.part'), 'killed')

@@ -313,6 +313,7 @@ export class HttpFixture implements AsyncDisposable {
       owned: () => Promise.resolve(this.owned),
       backup: () => Readable.from(['{"cairn_backup":1}\n']),
       backups: async () => ({ folder: '/data', keep: 7, dailyAt: null, count: 0, backups: [] }),
+      backupRecipients: [],
       storedBackup: async (_, name) => Readable.from([name]),
       metrics: async () => ({ contentType: 'text/plain; version=0.0.4', body: 'cairn_up 1\n' }),
       observe: (route, method, status, seconds) => {

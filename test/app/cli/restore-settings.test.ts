@@ -233,12 +233,21 @@ test("a restore into a cluster needs the member's directory and the operator's c
   const { dir, load, parse } = bareHost(
     `[cluster]\netcd = ["http://127.0.0.1:${await freePort()}"]`,
   )
-  const args = { ...load(), target: await backupOf({}), ask: () => Promise.resolve('') }
-  const restore = () => restoreBackup(args, () => undefined)
-  mkdirSync(join(dir, 'data'))
-  await expect(restore()).rejects.toThrow('is not the data directory of its member')
-  writeFileSync(join(dir, 'data', REPLICA_DB_FILE), '')
+  const target = await backupOf({})
+  const restore = (...flags: string[]) => {
+    const command = parse('restore', target, ...flags)
+    if (command.kind !== 'restore') throw new Error(JSON.stringify(command))
+    return restoreBackup({ ...command, ask: () => Promise.resolve('') }, () => undefined)
+  }
+  // The member has never started.
   await expect(restore()).rejects.toThrow('cancelled')
+  await expect(restore(`--server.data-dir=${dir}/data/`)).rejects.toThrow('cancelled')
+  mkdirSync(join(dir, 'copy'))
+  writeFileSync(join(dir, 'copy', REPLICA_DB_FILE), '')
+  const copy = `--server.data-dir=${dir}/copy`
+  await expect(restore(copy)).rejects.toThrow('is not the data directory of its member')
+  const etcd = `--cluster.etcd=${load().settings.cluster.etcd.join()}`
+  await expect(restore(copy, etcd)).rejects.toThrow('cancelled')
   expect(parse('restore', NAME)).toMatchObject({ mayAsk: true })
   for (const flag of ['-y', '--yes'])
     expect(parse('restore', flag, NAME)).toMatchObject({ mayAsk: false })

@@ -14,12 +14,12 @@ test('a backup that is read after garbage collection is complete', async () => {
   const address = server.address()
   const port = typeof address === 'object' ? address?.port : undefined
   const url = `http://127.0.0.1:${port}`
-  const text = await fetchBackup(url, url)
+  const download = await fetchBackup(url, url)
   for (let i = 0; i < 20; i++) {
     collectGarbage()
     await new Promise((resolve) => void setImmediate(resolve))
   }
   const pieces: Uint8Array[] = []
-  for await (const piece of text ?? []) pieces.push(piece)
+  for await (const piece of download?.text ?? []) pieces.push(piece)
   expect(Buffer.concat(pieces).toString()).toBe('all of it')
 })

@@ -38,7 +38,7 @@ test('backs up a running server or a data directory, and restores with no server
   const restored = await runCairn(['restore', 'all.backup'], { folder })
   expect(restored).toEqual({
     code: 0,
-    stdout: 'restored 2 entries from all.backup to ./data\n',
+    stdout: 'restored 3 entries from all.backup to ./data\n',
     stderr: '',
   })
   await expectReplaced(folder)
@@ -64,8 +64,8 @@ async function expectReplaced(folder: string): Promise<void> {
   expect(restored).toEqual({
     code: 0,
     stdout:
-      `replacing 3 entries in ./data; they are backed up in data/${kept}\n` +
-      'restored 2 entries from one to ./data\n',
+      `replacing 4 entries in ./data; they are backed up in data/${kept}\n` +
+      'restored 4 entries from one to ./data\n',
     stderr: '',
   })
   await using third = await TestServer.start({}, folder)
@@ -139,7 +139,7 @@ test('a backup can include the settings, which a restore only extracts to a new 
 
   writeFileSync(join(folder, 'etc/conf.d/port.toml'), '')
   const restored = await run('restore', 'all')
-  expect(restored.stdout).toMatch(/^the settings in all are not restored.+\nrestored 2 entries/)
+  expect(restored.stdout).toMatch(/^the settings in all are not restored.+\nrestored 3 entries/)
   expect(await run('restore', 'all', '--settings-to=etc')).toMatchObject({
     stderr: expect.stringContaining('etc already exists'),
   })

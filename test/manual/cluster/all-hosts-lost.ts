@@ -1,7 +1,9 @@
 // Destroys all hosts of a cluster on booted Debian machines, and follows the manual to get it back
-// from one scheduled backup. Then replaces the CA and rescues a member, under the real units.
+// from one encrypted scheduled backup. Then replaces the CA and rescues a member, under the real
+// units.
 // Usage: `all-hosts-lost.ts NEW.deb BASE`. See ../trials/README.md.
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,10 +25,10 @@ function on(name: string, script: string): string {
   return machines.do(name, `set -e; cd /root\n${script}`)
 }
 
-function follow(heading: string): void {
+function follow(heading: string, edit = (script: string): string => script): void {
   const block = PAGES.flatMap(readBlocks).find((each) => each.heading === heading)
   assert.ok(block, `no block below "${heading}"`)
-  logStep(`${heading}\n${runBlock({ do: on }, block.script)}`)
+  logStep(`${heading}\n${runBlock({ do: on }, edit(block.script))}`)
 }
 
 async function bootAll(): Promise<void> {
@@ -48,10 +50,18 @@ function expectServing(key: string): void {
       () => on(name, 'cairn cluster status --strict; ls /var/lib/cairn/backups/*.backup'),
       WAIT_MS,
     )
+    assert.equal(
+      on(name, 'head -qn 1 /var/lib/cairn/backups/*.backup | sort -u'),
+      'age-encryption.org/v1\n',
+    )
     assert.equal(on(name, 'find /var/lib/cairn/ -user root; find /run -name "cairn-data.*"'), '')
   }
-  logStep('all members serve the data and the zone, require a key and make backups')
+  logStep('all members serve the data and the zone, require a key and make encrypted backups')
 }
+
+const identity = execFileSync('age-keygen', { encoding: 'utf8', stdio: 'pipe' })
+const [recipient = ''] = /\bage1\w+/.exec(identity) ?? []
+const saveIdentity = `echo ${btoa(identity)} | base64 -d >backup.key`
 
 await bootAll()
 const setUp = on(
@@ -59,7 +69,7 @@ const setUp = on(
   `cairn user add ops --admin --generate; cairn auth enable --yes; cairn user key ops
   cairn register db 10.9.0.1:5432 --persistent
   printf '$TTL 60\\n@ SOA ns admin 1 60 60 60 60\\n@ NS ns\\nns A 192.0.2.1\\n' >/etc/cairn/zones/example.test.zone
-  printf '[backup]\\ntime = "03:17"\\n' >/etc/cairn/conf.d/backup.toml
+  printf '[backup]\\ntime = "03:17"\\nrecipients = ["${recipient}"]\\n' >/etc/cairn/conf.d/backup.toml
   printf '[dns]\\ncookie_secret = ["${'ab'.repeat(16)}"]\\n' >/etc/cairn/conf.d/cookies.toml`,
 )
 const [key = ''] = /\bcairn_\S+/.exec(setUp) ?? []
@@ -72,8 +82,10 @@ const backup = on('c', 'base64 -w 0 /var/lib/cairn/backups/*.backup')
 
 for (const name of NAMES) await machines.destroy(name)
 await bootAll()
-on('a', `echo ${backup} | base64 -d >cairn.backup`)
-follow('All hosts are lost')
+on('a', `echo ${backup} | base64 -d >cairn.backup; ${saveIdentity}`)
+follow('All hosts are lost', (script) =>
+  script.replace('--with-settings', '$& --identity backup.key'),
+)
 expectServing(key)
 
 const ca = on('a', 'cairn cluster replace-ca >/dev/null; base64 -w 0 new-ca.pem')
@@ -83,7 +95,8 @@ for (const name of NAMES) on(name, 'cairn cluster replace-ca --finish')
 follow('Change the other secrets')
 on(
   'b',
-  'cairn cluster sync a; cairn backup /var/lib/cairn/own.backup --with-settings; cairn restore /var/lib/cairn/own.backup',
+  `${saveIdentity}; cairn cluster sync a; cairn backup /var/lib/cairn/own.backup --with-settings
+  cairn restore /var/lib/cairn/own.backup --identity backup.key`,
 )
 for (const name of ['b', 'c']) on(name, 'systemctl stop cairn-etcd')
 retry(() => on('a', 'cairn cluster rescue'), WAIT_MS)

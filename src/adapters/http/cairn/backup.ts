@@ -1,4 +1,4 @@
-import { optionalParam } from '../../../core/nacos/params.ts'
+import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
@@ -15,13 +15,21 @@ export function backupEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const read = endpoint({
     route: 'GET /backup',
     file: BACKUP_TYPE,
-    parse: ({ params }) => optionalParam(params, 'name'),
-    access: admin,
-    handle: async (name, grant) => ({
-      status: 200,
-      type: BACKUP_TYPE,
-      body: await (name === '' ? deps.backup(grant) : deps.storedBackup(grant, name)),
+    parse: ({ params }) => ({
+      name: optionalParam(params, 'name'),
+      // `cairn backup` encrypts by itself, after it has verified the backup and added the settings.
+      clientEncrypts: booleanParam(params, 'clientEncrypts', false),
     }),
+    access: admin,
+    async handle({ name, clientEncrypts }, grant) {
+      const recipients = clientEncrypts && name === '' ? [] : deps.backupRecipients
+      return {
+        status: 200,
+        type: recipients.length > 0 ? 'application/octet-stream' : BACKUP_TYPE,
+        body: await (name === '' ? deps.backup(grant, recipients) : deps.storedBackup(grant, name)),
+        ...(clientEncrypts && { headers: { 'cairn-recipients': deps.backupRecipients.join(' ') } }),
+      }
+    },
   })
   const list = endpoint({
     route: 'GET /backups',

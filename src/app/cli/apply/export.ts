@@ -67,7 +67,11 @@ async function readDefinitions(
   args: ExportArgs,
   zone: string,
 ): Promise<readonly ExportedService[]> {
-  const saved = await readSavedServices(backup, args.flags.get('namespace'))
+  const saved = await readSavedServices(
+    backup,
+    args.flags.get('namespace'),
+    args.flags.get('identity'),
+  )
   const rows = saved.map((each) => {
     const { namespace, group, name: service } = each.ref
     const { definition, omitted } = exportDefinition(each, args.flags.get('owner'))

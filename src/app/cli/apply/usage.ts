@@ -39,7 +39,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
 `,
 })
 
-type ExportFlag = ScopeFlag | 'owner' | 'from-backup'
+type ExportFlag = ScopeFlag | 'owner' | 'from-backup' | 'identity'
 
 export const EXPORT_USAGE: CommandUsage<string, ExportFlag> = defineCommand({
   name: 'export',
@@ -53,6 +53,7 @@ export const EXPORT_USAGE: CommandUsage<string, ExportFlag> = defineCommand({
       'FILE',
       'read this backup instead of a server; also for cairn config export',
     ),
+    identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
   },
   notes: `  Prints the policy and the persistent instances in the format of cairn apply,
   without check passwords. PATTERN is a DNS name or any part of a service name;

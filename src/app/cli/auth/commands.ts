@@ -21,6 +21,7 @@ import {
   revokeRole,
   showRole,
 } from './roles.ts'
+import { isWeakPassword } from '../../../core/auth/weak-passwords.ts'
 
 /**
  * Runs one subcommand. Failure is reported by throwing. A string result describes the change, and
@@ -124,6 +125,10 @@ async function passwordFor({
 }: AccessArgs): Promise<typeof NO_PASSWORD> {
   const shouldPrompt = flags.get('generate') !== 'true'
   const typed = shouldPrompt ? await readPassword(`Password for ${name}`) : ''
+  if (isWeakPassword(typed))
+    process.stderr.write(
+      'warning: this password is very common, and easy to guess; see --generate\n',
+    )
   return typed === ''
     ? { password: randomPassword(), isMade: true }
     : { password: typed, isMade: false }
@@ -207,6 +212,7 @@ const AUDIT_LABELS: ReadonlyMap<string, string> = new Map([
   ['account_created', 'user created'],
   ['account_removed', 'user removed'],
   ['role_given', 'role granted'],
+  ['sso_roles_set', 'roles set by single sign-on'],
   ['role_taken', 'role revoked'],
   ['right_given', 'permission added'],
   ['right_taken', 'permission removed'],

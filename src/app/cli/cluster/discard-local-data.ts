@@ -3,12 +3,13 @@ import { join } from 'node:path'
 import { renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { countEntries, makeBackup } from '../backup.ts'
+import { makeBackup } from '../backup.ts'
 import { memberPaths } from '../../cluster/member-paths.ts'
 import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../../server/storage.ts'
 import type { Settings } from '../../settings/settings.ts'
 import type { ClusterHost } from './cluster-host.ts'
+import { BackupSummary } from '../backup-summary.ts'
 
 /**
  * Backs up the data of a host that is about to join a cluster. Throws if there is such data and
@@ -52,8 +53,12 @@ export function moveEtcdData(dataDir: string): void {
 
 async function backUpAndCount(settings: Settings, target: string): Promise<number> {
   try {
-    await makeBackup({ settings, target, urls: [] }, () => undefined)
-    return await countEntries(target)
+    const summary = new BackupSummary()
+    await makeBackup(
+      { settings, target, urls: [], onEntry: (entry) => summary.add(entry) },
+      () => undefined,
+    )
+    return summary.count
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return 0
     throw error

@@ -151,7 +151,11 @@ async function exportFromBackup(
 ): Promise<number> {
   const { readSavedConfigs } = await import('../backup-contents.ts')
   const { packConfigs } = await import('../../../adapters/config-archive/pack.ts')
-  const configs = await readSavedConfigs(backup, { ...args, pattern: args.positionals[1] })
+  const configs = await readSavedConfigs(
+    backup,
+    { ...args, pattern: args.positionals[1] },
+    args.identityFile,
+  )
   const [file] = args.positionals
   if (existsSync(file) && realpathSync(file) === realpathSync(backup))
     throw invalid(`${file} is the backup; name another file for the export`)

@@ -44,6 +44,7 @@ type ConfigFlag =
   | 'type'
   | 'policy'
   | 'from-backup'
+  | 'identity'
 
 export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
   name: 'config',
@@ -69,7 +70,10 @@ export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
     export: {
       synopsis: 'FILE [PATTERN]',
       summary: 'write a zip file that Nacos can also import',
-      flags: { 'from-backup': valueFlag('BACKUP', 'read this backup file instead of a server') },
+      flags: {
+        'from-backup': valueFlag('BACKUP', 'read this backup file instead of a server'),
+        identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
+      },
     },
     import: {
       synopsis: 'FILE',
@@ -135,6 +139,7 @@ export interface ConfigArgs {
   readonly policy: string
   /** The backup file that `export` reads instead of a server. */
   readonly backup: string | undefined
+  readonly identityFile: string | undefined
   /** The values of `--description`, `--app` and `--labels`. */
   readonly attributes: Readonly<Record<string, string>>
   readonly mayAsk: boolean
@@ -177,6 +182,7 @@ export function parseConfigCommand(
     type: flags.get('type'),
     policy: flags.get('policy') ?? 'abort',
     backup: flags.get('from-backup'),
+    identityFile: flags.get('identity'),
     sync,
     gray,
     output: args.output,

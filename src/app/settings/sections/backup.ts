@@ -11,11 +11,14 @@ import {
 import type { DefineSetting } from '../define-setting.ts'
 import { isOff } from '../../../kernel/keywords.ts'
 import { parseTimeOfDay } from '../../../kernel/time.ts'
+import { AGE_RECIPIENT } from '../age-recipient.ts'
+import { listType } from '../collection-types.ts'
 
 export interface BackupSettings {
   readonly time: TimeOfDay | 'off'
   readonly dir: string
   readonly keep: number
+  readonly recipients: readonly string[]
 }
 
 const TIME: SettingType<TimeOfDay | 'off'> = {
@@ -46,6 +49,10 @@ export function describeBackup(define: DefineSetting): BackupSettings {
     }),
     keep: define('backup.keep', integer(1, 10_000), 7, {
       doc: 'Number of scheduled backups to keep. Older ones are deleted.',
+    }),
+    recipients: define('backup.recipients', listType(AGE_RECIPIENT, 0), [], {
+      doc: 'Public age keys for which all backups are encrypted. Empty: no encryption.',
+      mustMatch: 'value',
     }),
   }
 }

@@ -1,0 +1,41 @@
+import type { BackupIdentity } from '../../adapters/backup/encryption.ts'
+import { readVerifiedLines } from '../../adapters/backup/read-backup.ts'
+import { AUDIT_PREFIX } from '../../core/auth/audit-records.ts'
+import { ADMINISTRATORS_KEY, AUTH_PREFIX } from '../../core/auth/records.ts'
+import { SERVICE_PREFIX } from '../../core/registry/records.ts'
+import { PRIMARY_PREFIX } from '../../core/roles/primary-record.ts'
+import { isFileLine } from '../../core/store/backup-files.ts'
+import { parseBackupLine } from '../../core/store/backup-lines.ts'
+import type { EntryChange } from '../../core/store/write.ts'
+
+/** The parts of a backup from which a restore is planned, collected in one pass. */
+export class BackupSummary {
+  /** The number of entries, without the list of administrators, which even a new server stores. */
+  count = 0
+  hasFiles = false
+  readonly access: Map<string, string> = new Map()
+  readonly audit: Map<string, string> = new Map()
+  readonly primaries: Map<string, string> = new Map()
+  /** The keys of the services. */
+  readonly services: Set<string> = new Set()
+
+  /** Reads and verifies a whole backup. */
+  static async read(path: string, identity: BackupIdentity | undefined): Promise<BackupSummary> {
+    const summary = new BackupSummary()
+    for await (const line of readVerifiedLines(path, identity)) {
+      if (isFileLine(line)) summary.hasFiles = true
+      else summary.add(parseBackupLine(line))
+    }
+    return summary
+  }
+
+  add({ key, value }: EntryChange): void {
+    if (key !== ADMINISTRATORS_KEY) this.count++
+    if (value === undefined) {
+      for (const part of [this.access, this.audit, this.primaries, this.services]) part.delete(key)
+    } else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)
+    else if (key.startsWith(AUDIT_PREFIX)) this.audit.set(key, value)
+    else if (key.startsWith(PRIMARY_PREFIX)) this.primaries.set(key, value)
+    else if (key.startsWith(SERVICE_PREFIX)) this.services.add(key)
+  }
+}

@@ -35,6 +35,8 @@ jobs:
     timeout-minutes: 15
     permissions:
       contents: write
+      id-token: write
+      attestations: write
     env:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
@@ -43,6 +45,18 @@ jobs:
         with:
           name: packages
       - run: sha256sum --check SHA256SUMS
+      - uses: actions/attest-build-provenance@v2
+        with:
+          subject-path: '*'
+      - id: sbom
+        run: echo "path=cairn-${GITHUB_REF_NAME#v}.cdx.json" >>"$GITHUB_OUTPUT"
+      - uses: actions/attest-sbom@v2
+        with:
+          subject-path: |
+            cairn*.deb
+            cairn*.rpm
+            cairn*gz
+          sbom-path: ${{ steps.sbom.outputs.path }}
       - name: Attach the files to the tag's release
         run: |
           tag=$GITHUB_REF_NAME

@@ -12,6 +12,7 @@ import { readGitCommit } from '../app/build.ts'
 import { leanBuiltins, omitUnused } from './lean-bundle.ts'
 import { licencesOf } from './licences.ts'
 import { renderManPage } from './manual.ts'
+import { sbomOf } from './sbom.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /**
@@ -156,7 +157,9 @@ for (const file of listDocumentation(ROOT)) emit(join('doc', file), readFileSync
 const pages = await bundleConsole()
 for (const [name, content] of pages.files) emit(join('console', name), content)
 chmodSync(join(OUT_DIR, 'cairn'), 0o755)
-emit('LICENCES.txt', licencesOf(ROOT, [...Object.keys(metafile.inputs), ...pages.inputs]))
+const inputs = [...Object.keys(metafile.inputs), ...pages.inputs]
+emit('LICENCES.txt', licencesOf(ROOT, inputs))
+emit('sbom.cdx.json', sbomOf(ROOT, inputs))
 emit('cairn.1', renderManPage(version))
 emit('completion.bash', completionScript('bash', COMMANDS))
 // The commit is not hashed, so `cairn deploy` skips a host that already has identical files.

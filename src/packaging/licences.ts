@@ -6,11 +6,13 @@ const PACKAGE = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//
 
 /** Returns the licence texts of all packages to which the given files belong. */
 export function licencesOf(root: string, files: readonly string[]): string {
+  return packageDirsOf(root, files).map(licenceOf).join('\n')
+}
+
+/** Returns the directories of the packages to which the given files belong, sorted. */
+export function packageDirsOf(root: string, files: readonly string[]): readonly string[] {
   const dirs = new Set(files.flatMap((file) => PACKAGE.exec(file)?.[1] ?? []))
-  return [...dirs]
-    .toSorted()
-    .map((dir) => licenceOf(join(root, dir)))
-    .join('\n')
+  return [...dirs].toSorted().map((dir) => join(root, dir))
 }
 
 function licenceOf(dir: string): string {

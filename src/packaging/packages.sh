@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds a release from one build output into the directory `packages` (or $PACKAGES): the Debian
-# packages, RPMs, tarballs and npm packages, and their checksums in SHA256SUMS.
-#   packages.sh [KIND...]    builds only these kinds: npm, client, [cli-]amd64, [cli-]arm64,
+# packages, RPMs, tarballs and npm packages, the SBOM, and their checksums in SHA256SUMS.
+#   packages.sh [KIND...]    builds only these kinds: sbom, npm, client, [cli-]amd64, [cli-]arm64,
 #                            rpm-[cli-]x86_64, rpm-[cli-]aarch64, tar-x86_64 or tar-aarch64
 # The Debian packages and tarballs need apt and dpkg-deb, and the RPMs only rpmbuild.
 # COMPRESS=no builds faster, for tests. Builds are reproducible. SOURCE_DATE_EPOCH, the commit
@@ -214,7 +214,7 @@ build_tarball() {
 }
 
 if [ $# = 0 ]; then
-  set -- npm client amd64 arm64 cli-amd64 cli-arm64 tar-x86_64 tar-aarch64
+  set -- sbom npm client amd64 arm64 cli-amd64 cli-arm64 tar-x86_64 tar-aarch64
   if command -v rpmbuild >/dev/null; then
     set -- "$@" rpm-x86_64 rpm-aarch64 rpm-cli-x86_64 rpm-cli-aarch64
   else
@@ -224,6 +224,7 @@ fi
 mkdir -p "$packages" "$out"
 for kind in "$@"; do
   case "$kind" in
+  sbom) cp "$work/tree/sbom.cdx.json" "$out/cairn-$release.cdx.json" ;;
   npm) npm pack "$work/tree" --pack-destination "$out" --silent >/dev/null ;;
   client) sh "$root/src/launcher/node" "$root/src/packaging/client.ts" "$out/nacos-client-$release.tgz" ;;
   tar-x86_64) build_tarball x86_64 x64 amd64 ;;
@@ -233,7 +234,7 @@ for kind in "$@"; do
   rpm-x86_64 | rpm-aarch64) build_rpm cairn "${kind#rpm-}" ;;
   rpm-cli-x86_64 | rpm-cli-aarch64) build_rpm cairn-cli "${kind#rpm-cli-}" ;;
   *)
-    echo "cairn: unknown package type $kind; expected npm, client, [cli-]amd64, [cli-]arm64, rpm-[cli-]x86_64, rpm-[cli-]aarch64, tar-x86_64 or tar-aarch64" >&2
+    echo "cairn: unknown package type $kind; expected sbom, npm, client, [cli-]amd64, [cli-]arm64, rpm-[cli-]x86_64, rpm-[cli-]aarch64, tar-x86_64 or tar-aarch64" >&2
     exit 2
     ;;
   esac

@@ -8,16 +8,38 @@ export interface HostListResponse {
 /** An address or host name, with the number of its instances in each state. */
 interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
   readonly ip: string
+  /** How many of the `off` instances a drain has disabled. Absent if none. */
+  readonly offDrained?: number | undefined
 }
 
 export interface HostResponse {
   /** The number of instances, including those beyond the limit. */
   readonly count: number
   readonly instances: readonly HostInstanceJson[]
+  /** The addresses that the host's drain still covers, although their instances are gone. */
+  readonly kept?: readonly HostAddressJson[]
+}
+export type HostAddressJson = Pick<
+  HostInstanceJson,
+  'namespace' | 'group' | 'name' | 'ip' | 'port' | 'cluster' | 'isEphemeral'
+>
+export interface HostDrainResponse {
+  readonly changed: boolean
+  /** Milliseconds until the instance has expired from DNS caches. */
+  readonly clearInMs?: number
 }
 export interface HostInstanceJson extends Pick<
   InstanceJson,
-  'ip' | 'port' | 'cluster' | 'isEphemeral' | 'state' | 'reason' | 'drain' | 'role' | 'copiedFrom'
+  | 'ip'
+  | 'port'
+  | 'cluster'
+  | 'isEphemeral'
+  | 'state'
+  | 'reason'
+  | 'drain'
+  | 'isDrained'
+  | 'role'
+  | 'copiedFrom'
 > {
   readonly namespace: string
   readonly group: string

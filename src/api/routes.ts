@@ -53,6 +53,8 @@ export interface ApiResponses {
   'DELETE /instance/override': services.OverrideResponse
   'GET /hosts': hosts.HostListResponse
   'GET /host': hosts.HostResponse
+  'POST /host/drain': hosts.HostDrainResponse
+  'DELETE /host/drain': hosts.HostDrainResponse
   'GET /targets': readonly { targets: readonly string[]; labels: Record<string, string> }[]
   'GET /changes': history.ChangesResponse
   'GET /service/history': history.HistoryResponse | history.ServiceHistoryResponse

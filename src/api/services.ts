@@ -28,6 +28,8 @@ export interface ServiceSummaryJson {
   readonly pending?: number | undefined
   readonly draining: number
   readonly off: number
+  /** How many of the `off` instances a drain has disabled. Absent if none. */
+  readonly offDrained?: number | undefined
   /** The number of clients on this member. */
   readonly clients: number
   readonly changedAt: string | null
@@ -117,6 +119,8 @@ export interface InstanceJson {
   readonly metadata: Readonly<Record<string, string>>
   readonly state: InstanceStateCode
   readonly reason: StateReason | null
+  /** Present if the state is `off` because a drain also covers Nacos clients. */
+  readonly isDrained?: true | undefined
   readonly error: string | null
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.
@@ -252,6 +256,8 @@ export interface RegisterResponse extends InstanceIdentityJson {
 }
 export interface DrainResponse extends InstanceIdentityJson {
   readonly drain: string
+  /** After `nacos=true`: whether the drain covers Nacos clients. False for an import. */
+  readonly nacos?: boolean | undefined
   readonly changed?: boolean
   readonly by?: string | undefined
   readonly owner?: string | undefined

@@ -24,10 +24,16 @@ import { connectSystemd } from './server/systemd.ts'
 import type { Settings } from './settings/settings.ts'
 import { DRAIN_MAX_MS } from '../adapters/grpc/gradual-drain.ts'
 import { formatSettingsErrors } from './settings/show.ts'
+import { createSafeOutput } from './cli/safe-output.ts'
 
 const PACKAGE_JSON = new URL('../../package.json', import.meta.url)
 /** Time allowed for shutdown after draining. The process then exits with an error. */
 const STOP_MAX_MS = 10_000
+
+const { write, writeStderr, writeContent } = createSafeOutput(
+  (text) => process.stdout.write(text),
+  (text) => process.stderr.write(text),
+)
 
 /**
  * Entry point of the process: parses the command line, runs the command and sets the exit code.
@@ -50,14 +56,6 @@ export async function run(): Promise<void> {
   } else {
     await runCommand(command)
   }
-}
-
-function write(text: string): void {
-  process.stdout.write(text)
-}
-
-function writeStderr(text: string): void {
-  process.stderr.write(text)
 }
 
 function writeLine(line: string): void {
@@ -89,6 +87,7 @@ async function runCommand(
       const { createCommandContext } = await import('./cli/command-context.ts')
       const context = createCommandContext(command, process.env, {
         write,
+        writeContent,
         writeStderr,
         waitForSignal,
         ask: hasTerminal ? ask : undefined,
@@ -148,12 +147,12 @@ async function check(command: Extract<Command, { kind: 'check' }>): Promise<void
   const { warnings, mistakes: zoneErrors, summary } = await checkZones(settings)
   const files = checkFiles(settings, rows)
   const errors = [...files.errors, ...zoneErrors]
-  process.stderr.write(formatSettingsErrors(command.warnings))
+  writeStderr(formatSettingsErrors(command.warnings))
   for (const { name, url, template } of settings.notify) {
     const warning = templateWarning({ url, template })
-    if (warning !== undefined) process.stderr.write(`notify.${name}: ${warning}\n`)
+    if (warning !== undefined) writeStderr(`notify.${name}: ${warning}\n`)
   }
-  for (const line of [...files.warnings, ...warnings, ...errors]) process.stderr.write(`${line}\n`)
+  for (const line of [...files.warnings, ...warnings, ...errors]) writeStderr(`${line}\n`)
   if (errors.length > 0) process.exitCode = EXIT.BAD_SETTINGS
   else process.stdout.write(text.replace(/\n$/, `, ${summary}\n`))
 }
@@ -291,7 +290,7 @@ function exitWithError(log: Log, error: unknown): never {
  * shows it.
  */
 function printError(text: string): void {
-  process.stderr.write(isJournal() ? text.replaceAll(/^(?=.)/gm, '<3>') : text)
+  writeStderr(isJournal() ? text.replaceAll(/^(?=.)/gm, '<3>') : text)
 }
 
 /**

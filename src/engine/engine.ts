@@ -416,7 +416,12 @@ export function createEngine(
     history,
     health,
     probes,
-    checkTests: new CheckTests({ naming, probes, clock }),
+    checkTests: new CheckTests({
+      naming,
+      probes,
+      clock,
+      mayCheck: (host) => switches.current.healthCheckEnabled && !ports.prober.isProhibited?.(host),
+    }),
     roles,
     connections,
     deliveries,

@@ -170,6 +170,8 @@ export interface Prober {
    * timeout of the first check. Never rejects. Returns undefined if the check needs neither.
    */
   prepare?(check: HealthCheck): Promise<void> | undefined
+  /** Returns true for an IP address that no check may connect to. */
+  isProhibited?(host: string): boolean
 }
 
 /** A health check in progress. */

@@ -1,3 +1,5 @@
+import type { ErrorReason } from './error-reasons.ts'
+
 /**
  * All error codes. Each protocol server maps every code to its own error format, so a new code does
  * not compile until all of them handle it. See `docs/reference/errors.md`.
@@ -26,11 +28,18 @@ export type ErrorCode = (typeof ERROR_CODES)[number]
  */
 export class CairnError extends Error {
   readonly code: ErrorCode
+  /** Set if clients must tell this failure from others with the same code. */
+  declare readonly reason?: ErrorReason
 
-  constructor(code: ErrorCode, message: string, options?: ErrorOptions) {
+  constructor(
+    code: ErrorCode,
+    message: string,
+    options?: ErrorOptions & { readonly reason?: ErrorReason | undefined },
+  ) {
     super(message, options)
     this.name = 'CairnError'
     this.code = code
+    if (options?.reason !== undefined) this.reason = options.reason
   }
 }
 
@@ -90,8 +99,5 @@ export function invalid(message: string): CairnError {
 /** A handler for errors that are reported elsewhere, or do not matter. */
 export function ignore(): void {}
 
-/**
- * The end of the message of a `late` error. Commands and the console retry on these exact words,
- * because the Nacos error formats have no code for `late`.
- */
+/** The end of the message of a `late` error. Commands of 0.5.0 retry on these exact words. */
 export const LATE_ADVICE = 'nothing was changed, send it again'

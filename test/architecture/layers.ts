@@ -229,6 +229,8 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     imports: [
       'src/kernel/address.ts',
       'src/core/auth/weak-passwords.ts',
+      'src/kernel/command-line.ts',
+      'src/kernel/error-reasons.ts',
       // The tables from which pages take their options and texts.
       'src/core/registry/check-failures.ts',
       'src/core/registry/checkers/check-options.ts',

@@ -272,7 +272,7 @@ export class EtcdStore implements DurableStore, Disposable {
     }
     if (code !== 'unavailable') throw error
     const reason = `${WRITE_REFUSED} (${message})`
-    throw new CairnError('unavailable', reason, { cause: error })
+    throw new CairnError('unavailable', reason, { cause: error, reason: 'write_refused' })
   }
 
   /**

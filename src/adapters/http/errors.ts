@@ -14,6 +14,7 @@ import {
   type HttpReply,
 } from './messages/send.ts'
 import { STATUS_CODES } from './messages/status-text.ts'
+import { REASON_HEADER } from '../../kernel/error-reasons.ts'
 
 /** The HTTP status for each error code. */
 export const HTTP_STATUS_BY_CODE: Readonly<Record<ErrorCode, number>> = {
@@ -115,6 +116,8 @@ export function createErrorHandler(deps: HttpDeps, format: ErrorFormat): HttpErr
     if (thrown instanceof CairnError) deps.onRefusal?.(thrown, exchange.route)
     const error =
       thrown instanceof CairnError ? thrown : toCairnError(deps, format, thrown, exchange)
+    const reason = error.code === 'late' ? error.code : error.reason
+    if (reason !== undefined) response.setHeader(REASON_HEADER, reason)
     const isForbidden = format.isNacos && error.code === 'permission_denied'
     sendReply(
       response,
@@ -139,7 +142,12 @@ export function createConfigErrorHandler(deps: HttpDeps): HttpErrorHandler {
       error.code !== 'permission_denied' &&
       !error.message.endsWith('\n')
     const message = isWrapped ? `caused: ${error.message.slice(0, MESSAGE_MAX)};` : ''
-    handle(isWrapped ? new CairnError(error.code, message, { cause: error }) : error, exchange)
+    handle(
+      isWrapped
+        ? new CairnError(error.code, message, { cause: error, reason: error.reason })
+        : error,
+      exchange,
+    )
   }
   return Object.assign(wrapped, { style: handle.style })
 }

@@ -20,7 +20,7 @@ export function parsePrecondition(params: RequestParams): Precondition {
     const fields = Object.keys(expected)
     if (current !== undefined && fields.every((key) => isSame(current[key], expected[key]))) return
     const problem = 'the object has changed or was removed since you read it'
-    throw new CairnError('conflict', `${problem}: nothing was changed`)
+    throw new CairnError('conflict', `${problem}: nothing was changed`, { reason: 'stale_write' })
   }
 }
 

@@ -46,8 +46,7 @@ export class ProbeEgressPolicy {
    */
   denialReason(literal: string): string | undefined {
     const address = canonicalHost(literal)
-    // The zone ID of a link-local address names a local interface, which no network list covers.
-    if (address.includes('%') || !this.#isAllowed(address)) return FORBIDDEN
+    if (!this.isAllowed(address)) return FORBIDDEN
     const second = Math.floor(this.#clock.now() / 1_000)
     if (second !== this.#second) this.#counts.clear()
     this.#second = second
@@ -57,7 +56,10 @@ export class ProbeEgressPolicy {
     return undefined
   }
 
-  #isAllowed(address: string): boolean {
+  /** Returns true if the networks permit checks of a canonical IP address. */
+  isAllowed(address: string): boolean {
+    // The zone ID of a link-local address names a local interface, which no network list covers.
+    if (address.includes('%')) return false
     const target = unwrapNat64(address)
     if (UNSPECIFIED.has(target) || this.#except.has(address)) return false
     return this.#allowed.has(target) && !this.#except.has(target)

@@ -77,6 +77,11 @@ export class NetworkProber implements Prober {
     }
   }
 
+  isProhibited(host: string): boolean {
+    const address = canonicalHost(host)
+    return isIP(address) !== 0 && !this.#policy.isAllowed(address)
+  }
+
   /** Starts a check on those of the candidate addresses that the egress policy allows. */
   #start(
     { checker, ip, port, reportsRole }: HealthCheck,

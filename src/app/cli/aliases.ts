@@ -61,6 +61,7 @@ export const FORMER_SPELLINGS: readonly (readonly [former: string, current: stri
   ['deregister', 'instance delete'],
   ['drain', 'instance drain'],
   ['drain --undo', 'instance undrain'],
+  ['undrain', 'instance undrain'],
   ['override', 'instance set'],
   ['override --undo', 'instance set --reset'],
   ['namespace alias', 'namespace set --alias'],

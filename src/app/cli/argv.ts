@@ -137,6 +137,8 @@ class CommandLineParser {
   #server: string | undefined
   readonly #args: string[] = []
   readonly #options = new Map<string, string>()
+  /** Each option as it was typed, such as `-f` for `follow`. */
+  readonly #spellings = new Map<string, string>()
 
   constructor(argv: readonly string[], table: readonly SettingInfo[]) {
     for (const row of [...table, ...deprecatedFlags(), ...formerFlags(table)]) {
@@ -193,10 +195,10 @@ class CommandLineParser {
     if (this.#server !== undefined && (SETTINGS_COMMANDS.has(command) || command === 'restore')) {
       this.#errors.push(`--server does not apply to ${command}`)
     }
-    for (const option of this.#options.keys()) {
+    for (const [option, typed] of this.#spellings) {
       if (commandsWith(option).includes(command)) continue
       const advice = suggestCommandFlag(command, this.#args[0] ?? '', option)
-      this.#errors.push(`--${option} does not apply to ${command}${advice}`)
+      this.#errors.push(`${typed} does not apply to ${command}${advice}`)
     }
   }
 
@@ -206,6 +208,7 @@ class CommandLineParser {
     else if (token.name === 'config') this.#config = this.#valueOf(token, 'a file')
     else if (token.name === 'server') this.#server = this.#valueOf(token, 'a URL')
     else if (commandsWith(token.name).length > 0) {
+      this.#spellings.set(token.name, token.rawName)
       const isBare = token.value === undefined && this.#switchFlags.has(token.name)
       this.#options.set(
         token.name,

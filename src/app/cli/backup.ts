@@ -57,6 +57,7 @@ import type { CommandContext } from './command-types.ts'
 import { retry } from './cluster/cluster-host.ts'
 import { BackupSummary } from './backup-summary.ts'
 import { sanitizeForTerminal } from './format-output.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
 const ETCD_WAIT_MS = 10_000
@@ -242,7 +243,8 @@ export async function extractSettings(
   print(`extracted the settings from ${target} to ${directory}; no data was restored`)
   if (!files.some(({ path }) => path === 'etcd.yaml')) return
   print('etcd.yaml and the [cluster] settings work only with the data directory of that member.')
-  print(`On a new host, do not copy them, but run: cairn restore ${target} --with-settings`)
+  const command = formatCommand('restore', [target], { 'with-settings': true })
+  print(`On a new host, do not copy them, but run: ${command}`)
 }
 
 /**

@@ -26,7 +26,7 @@ const UNRELATED_SECTION = /^(?!http\.|server\.)[a-z]+\./
 export function createCommandContext(
   { settings, rows, file, urls, mistakes }: CommandInput,
   env: Env,
-  io: Pick<CommandContext, 'write' | 'writeStderr' | 'waitForSignal' | 'ask'>,
+  io: Pick<CommandContext, 'write' | 'writeContent' | 'writeStderr' | 'waitForSignal' | 'ask'>,
 ): CommandContext {
   // Resolve now, because the command may change the working directory.
   const server = { ...settings.server, dataDir: resolve(settings.server.dataDir) }

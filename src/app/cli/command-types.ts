@@ -26,6 +26,8 @@ export interface ClientCommandContext {
   /** The first zone in the `dns.zone` setting, under which services have their DNS names. */
   readonly zone: string
   readonly write: (text: string) => void
+  /** Writes a config's content unchanged, whereas `write` may escape control characters. */
+  readonly writeContent?: (text: string) => void
   /**
    * Writes a human-readable message to stderr, so that programs reading the output do not see it.
    */

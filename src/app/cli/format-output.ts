@@ -1,6 +1,7 @@
 import type { Format } from './flags.ts'
 import { formatTerminalTable } from './terminal-table.ts'
 import { findTerminal, humanize, paint, wrapText } from './terminal.ts'
+import { CONTROL_CHARACTERS } from '../../kernel/command-line.ts'
 
 /** One record of command output, printed as a table row or as an item of a JSON or YAML list. */
 export type OutputRow = Readonly<
@@ -61,12 +62,9 @@ function formatCell(value: OutputRow[string]): string {
   return value.map((item) => (typeof item === 'string' ? item : JSON.stringify(item))).join()
 }
 
-/**
- * Replaces control characters with `?`, so that the terminal does not interpret escape sequences in
- * untrusted text such as a config.
- */
+/** Replaces control characters with `?`, so that a text stays on one line and keeps its width. */
 export function sanitizeForTerminal(text: string): string {
-  return text.replaceAll(/\p{Cc}/gu, '?')
+  return text.replaceAll(CONTROL_CHARACTERS, '?')
 }
 
 function formatLine(line: readonly string[], widths: readonly number[]): string {

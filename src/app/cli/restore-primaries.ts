@@ -8,6 +8,7 @@ import {
 import type { EntryChange } from '../../core/store/write.ts'
 import { sanitizeForTerminal } from './format-output.ts'
 import type { BackupSummary } from './backup-summary.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 interface RestoredPrimaries {
   /** Entries to write after those of the backup, so that they take precedence. */
@@ -48,7 +49,7 @@ export function planRestoredPrimaries(
 function contestWarning(key: string, { contest }: PrimaryRecord): string {
   const { namespace, group, name } = readServiceKey(serviceKeyOf(key))
   const rivals = contest?.rivals.map(({ address }) => address).join(' and ')
-  const command = `cairn primary ${name} --namespace ${namespace} --group ${group}`
+  const command = formatCommand('primary', [name], { namespace, group })
   return sanitizeForTerminal(
     `warning: the primary of ${name} is contested between ${rivals}. DNS returns none until the ` +
       `others are replicas or you name one. See: ${command}`,

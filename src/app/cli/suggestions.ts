@@ -1,13 +1,14 @@
 import { FORMER_SPELLINGS, resolveCommand, resolveSubcommand } from './aliases.ts'
 import { COMMAND_NAMES, COMMANDS, COMMAND_SPECS } from './command-table.ts'
 import { guessNoun, suggestForGuess, suggestSpelling } from './guesses.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 /** Returns the end of the message about an unknown command, given the words after that command. */
 export function suggestCommand(word: string, [next = '', ...rest]: readonly string[]): string {
   const noun = resolveCommand(guessNoun(next))
   const isList = ['get', 'show'].includes(word) && rest.length === 0
   const verb = findVerb(noun, isList ? 'list' : word)
-  if (verb !== undefined) return `, did you mean cairn ${[noun, verb, ...rest].join(' ')}?`
+  if (verb !== undefined) return `, did you mean ${formatCommand(`${noun} ${verb}`, rest)}?`
   const guess = suggestSubcommand(guessNoun(word), next) || suggestForGuess(word)
   if (guess !== '') return guess
   const commands = COMMAND_NAMES.flatMap((name) => {

@@ -16,12 +16,10 @@ const DEFAULTS: Readonly<Record<string, string>> = {
 const STATUS_FIELDS: ReadonlySet<string> = new Set(['status', 'health', 'answered'])
 /** The fields that a narrow terminal omits, in this order. A `show` command or a pipe has them. */
 const OPTIONAL_FIELDS = ['md5', 'dns']
-/** Sentences are wrapped down to this width before any name is. */
+/** Sentences are wrapped down to this width first. */
 const SENTENCE_WIDTH = 22
-/** Narrower columns would be harder to read than overlong lines. */
-const WIDTH_MIN = 8
 
-/** Formats a table for people. Cells that do not fit are wrapped, so that no text is lost. */
+/** Formats a table for people. Cells that do not fit are wrapped, but no word is broken. */
 export function formatTerminalTable(all: readonly Column[], screen: Screen): string {
   let columns = all
     .filter(({ field, cells }, i) => {
@@ -40,12 +38,32 @@ export function formatTerminalTable(all: readonly Column[], screen: Screen): str
   columns = columns.filter((column) => !shared.includes(column))
   while (excess() > 0) {
     const byWidth = columns.toSorted((a, b) => b.width - a.width)
-    const widest = byWidth.find(({ width, softMin }) => width > softMin) ?? byWidth[0]
-    if (widest === undefined || widest.width <= WIDTH_MIN) break
+    const widest =
+      byWidth.find(({ width, softMin }) => width > softMin) ??
+      byWidth.find(({ width, longestWord }) => width > longestWord)
+    if (widest === undefined) return [...captions, ...formatRecords(columns, screen)].join('')
     widest.width--
   }
   const rows = (columns[0]?.lines ?? []).map((_, row) => formatRow(columns, row, screen))
   return [...captions, ...rows].join('')
+}
+
+/** Formats each row as its first cell, followed by the others with their headings. */
+function formatRecords(
+  [first, ...rest]: readonly MeasuredColumn[],
+  screen: Screen,
+): readonly string[] {
+  return (first?.lines ?? []).slice(1).map((title, row) => {
+    const lines: string[] = []
+    for (const { field, lines: cells } of rest) {
+      const [heading = '', cell = ''] = [cells[0], cells[row + 1]]
+      if (['', '-', DEFAULTS[field]].includes(cell)) continue
+      const pair = `${heading.toLowerCase()}: ${cell}`
+      const fits = lines.length > 0 && widthOf(GAP + lines.at(-1) + GAP + pair) <= screen.width
+      lines.push(...(fits ? [lines.pop() + GAP + pair] : wrapText(pair, screen.width - GAP.length)))
+    }
+    return `${[title, ...lines].join(`\n${GAP}`)}\n`
+  })
 }
 
 function isSharedScope({ field, lines }: MeasuredColumn): boolean {
@@ -56,7 +74,8 @@ interface MeasuredColumn {
   readonly field: string
   /** The heading, followed by the cells. */
   readonly lines: readonly string[]
-  /** The least width that breaks no word. */
+  readonly longestWord: number
+  /** The least width at which sentences are easy to read. */
   readonly softMin: number
   width: number
 }
@@ -76,7 +95,13 @@ function measure(
   const lines = [heading, ...texts]
   const width = widestOf(lines)
   const longestWord = widestOf(lines.flatMap((line) => line.split(' ')))
-  return { field, lines, width, softMin: Math.min(width, Math.max(SENTENCE_WIDTH, longestWord)) }
+  return {
+    field,
+    lines,
+    width,
+    longestWord,
+    softMin: Math.min(width, Math.max(SENTENCE_WIDTH, longestWord)),
+  }
 }
 
 function widestOf(texts: readonly string[]): number {

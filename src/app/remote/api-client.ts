@@ -4,11 +4,13 @@ import type { Me, VisibleNamespace } from '../../api/administration.ts'
 import type { Unvalidated } from '../../kernel/json.ts'
 import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
-import { CairnError, errorMessage, LATE_ADVICE, type ErrorCode } from '../../kernel/errors.ts'
+import { CairnError, errorMessage, type ErrorCode, systemErrorCode } from '../../kernel/errors.ts'
 import { didYouMean } from '../settings/suggest.ts'
 import { foreignResponseError, rejectForeignResponse } from './foreign-response.ts'
 import type { ServerList } from './server-list.ts'
 import { routeOn, routeUrl, serverOf } from './server-url.ts'
+import { REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -33,6 +35,21 @@ const CODE_BY_NACOS_CODE: Readonly<Record<number, ErrorCode>> = {
   20005: 'conflict',
   21003: 'not_found',
 }
+
+/** The fields that commands read from a config of Nacos' v3 API. */
+export type RawConfig = Unvalidated<
+  Record<
+    | 'dataId'
+    | 'groupName'
+    | 'content'
+    | 'md5'
+    | 'type'
+    | 'appName'
+    | 'modifyTime'
+    | 'encryptedDataKey',
+    unknown
+  >
+>
 
 /** An HTTP client for the configs in one namespace and group of a running server. */
 export class ConfigApi {
@@ -59,7 +76,7 @@ export class ConfigApi {
   }
 
   /** Fetches a config, or returns undefined if it does not exist. */
-  async find(dataId: string): Promise<JsonObject | undefined> {
+  async find(dataId: string): Promise<RawConfig | undefined> {
     try {
       return asObject(await this.get('config', { dataId }))
     } catch (error) {
@@ -176,6 +193,8 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'PUT /cairn/v1/instance',
   'POST /cairn/v1/instance/drain',
   'DELETE /cairn/v1/instance/drain',
+  'POST /cairn/v1/host/drain',
+  'DELETE /cairn/v1/host/drain',
   'POST /cairn/v1/instance/override',
   'DELETE /cairn/v1/instance/override',
   'PUT /cairn/v1/service/check',
@@ -184,7 +203,7 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'DELETE /cairn/v1/service/definition',
 ])
 
-const LATE_TRIES_MAX = 3
+const TRIES_MAX = 3
 
 const activeList = new AsyncLocalStorage<ServerList | undefined>()
 
@@ -197,6 +216,7 @@ export function withFailover<T>(list: ServerList | undefined, command: () => T):
  * Sends a request and throws unless the status is successful. `explain` builds the error from the
  * response. A request with its own `explain` is for another registry, and is sent only once.
  * Any other is repeated if the server refuses it as `late`, because the command still waits.
+ * So is an idempotent request whose connection the server has closed, as it does after a stall.
  */
 export async function requestOrThrow(
   url: string | URL,
@@ -208,22 +228,34 @@ export async function requestOrThrow(
     try {
       return await requestBestMember(url, init)
     } catch (error) {
-      if (tries === LATE_TRIES_MAX || !isLate(error)) throw error
+      const mayRepeat = isLate(error) || (isClosedByServer(error) && isIdempotent(url, init))
+      if (tries === TRIES_MAX || !mayRepeat) throw error
     }
   }
 }
 
+function isClosedByServer(error: unknown): boolean {
+  return (
+    error instanceof CairnError &&
+    ['UND_ERR_SOCKET', 'ECONNRESET'].includes(systemErrorCode(error.cause))
+  )
+}
+
+function isIdempotent(url: string | URL, { method = 'GET' }: RequestInit): boolean {
+  const target = new URL(url)
+  const route = routeOn(activeList.getStore()?.servers ?? [String(serverOf(target))], target)
+  return method === 'GET' || IDEMPOTENT_WRITES.has(`${method} ${route}`)
+}
+
 function isLate(error: unknown): boolean {
   if (!(error instanceof CairnError)) return false
-  return error.code === 'unavailable' && error.message.includes(LATE_ADVICE)
+  return error.code === 'unavailable' && error.reason === 'late'
 }
 
 function requestBestMember(url: string | URL, init: RequestInit): Promise<Response> {
   const list = activeList.getStore()
   const route = list && routeOn(list.servers, new URL(url))
   if (list === undefined || route === undefined) return requestOnce(url, init, errorWithAdvice)
-  const { method = 'GET' } = init
-  const isIdempotent = method === 'GET' || IDEMPOTENT_WRITES.has(`${method} ${route}`)
   const attempt = async (server: string, signal: AbortSignal): Promise<Response> => {
     const target = routeUrl(server, route + new URL(url).search)
     const response = await requestOnce(target, { ...init, signal }, errorWithAdvice)
@@ -236,7 +268,7 @@ function requestBestMember(url: string | URL, init: RequestInit): Promise<Respon
       })
     return response
   }
-  return list.run(attempt, { isIdempotent, signal: init.signal })
+  return list.run(attempt, { isIdempotent: isIdempotent(url, init), signal: init.signal })
 }
 
 async function requestOnce(
@@ -317,7 +349,7 @@ export async function checkNamespace(
   if (named !== undefined) {
     throw new CairnError('not_found', `unknown namespace ${id}; use its ID, ${named.id}`)
   }
-  const advice = didYouMean(id, ids) || `; create it with cairn namespace add ${id}`
+  const advice = didYouMean(id, ids) || `; create it with ${formatCommand('namespace add', [id])}`
   throw new CairnError('not_found', `namespace ${id} does not exist${advice}`)
 }
 
@@ -350,7 +382,8 @@ async function explainDenial(message: string, url: URL, init: RequestInit): Prom
   if (denial !== 'authorization failed!') return `the API key in CAIRN_KEY is invalid. ${NEW_KEY}`
   const name = await fetchAccountName(url)
   const account = name === '' ? 'the user of CAIRN_KEY' : `user ${name}`
-  const advice = `An administrator can grant a role: cairn role grant ${name || 'USER'} ROLE`
+  const command = formatCommand('role grant', [name || 'USER', 'ROLE'])
+  const advice = `An administrator can grant a role: ${command}`
   const namespace = requestedNamespace(url, init)
   const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
   const roles = `reader@${namespace}, client@${namespace} or writer@${namespace}`
@@ -380,7 +413,7 @@ async function fetchAccountName(url: URL): Promise<string> {
 
 /** Converts an error response to a `CairnError` with the server's message. */
 export async function errorFromResponse(response: Response): Promise<CairnError> {
-  return toError(response.status, await response.text())
+  return toError(response, await response.text())
 }
 
 const NACOS_DENIAL = /(?:unknown user|token invalid|token expired|authorization failed)!/
@@ -411,15 +444,16 @@ async function dataOf(response: Response): Promise<unknown> {
   if (json === undefined && text !== '') throw foreignResponseError(response.status, response.url)
   const { code, data } = asObject(json)
   // Nacos rejects some requests with status 200 and an error code. Codes 0 and 200 mean success.
-  if (typeof code === 'number' && code !== 0 && code !== 200) throw toError(response.status, text)
+  if (typeof code === 'number' && code !== 0 && code !== 200) throw toError(response, text)
   return data
 }
 
-function toError(status: number, text: string): CairnError {
+function toError({ status, headers }: Response, text: string): CairnError {
   const body = asObject(parseJson(text))
   const message = asString(body['data']) || asString(body['message']) || text.slice(0, 200)
   const code = CODE_BY_NACOS_CODE[Number(body['code'])] ?? CODE_BY_STATUS[status] ?? 'internal'
-  return new CairnError(code, message === '' ? `the server returned HTTP ${status}` : message)
+  const reason = readErrorReason(headers.get(REASON_HEADER), message)
+  return new CairnError(code, message || `the server returned HTTP ${status}`, { reason })
 }
 
 /**

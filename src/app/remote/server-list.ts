@@ -6,7 +6,6 @@ import { get as getHttp, type IncomingMessage } from 'node:http'
 import { get as getHttps } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Me } from '../../api/administration.ts'
-import { WRITE_REFUSED } from '../../core/store/write.ts'
 import { CairnError, errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import { asObject, parseJson } from '../../kernel/json.ts'
 import { displayUrl, routeUrl } from './server-url.ts'
@@ -274,8 +273,8 @@ function isServerFailure(error: unknown): error is CairnError {
 }
 
 /** The status 503 alone proves nothing, because a proxy also sends it after losing the server. */
-function mayBeApplied({ cause, code, message }: CairnError): boolean {
-  if (code === 'unavailable' && message.includes(WRITE_REFUSED)) return false
+function mayBeApplied({ cause, code, reason }: CairnError): boolean {
+  if (code === 'unavailable' && reason === 'write_refused') return false
   const isConnect = cause instanceof Error && 'syscall' in cause && cause.syscall === 'connect'
   return !isConnect && !UNSENT_CODES.has(systemErrorCode(cause))
 }

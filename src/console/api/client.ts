@@ -1,20 +1,23 @@
 import { signal } from '@preact/signals'
 import { sessionSecret } from './session.ts'
+import { type ErrorReason, REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
 
 /** A failed API request, with the HTTP status and the server's error message. */
 export class ApiRequestError extends Error {
   /** The HTTP status, or 0 if no response arrived. */
   readonly status: number
+  readonly reason: ErrorReason | undefined
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, reason?: ErrorReason) {
     super(message)
+    this.reason = reason
     this.status = status
   }
 }
 
 /** Returns true if the server rejected a write because its parameter `expected` did not match. */
 export function isStaleWrite(error: unknown): boolean {
-  return error instanceof ApiRequestError && error.message.includes('since you read it')
+  return error instanceof ApiRequestError && error.reason === 'stale_write'
 }
 
 export const ME_API = 'cairn/v1/me'
@@ -132,12 +135,6 @@ export function serverNow(): number {
   return Date.now() + clockOffsetMs
 }
 
-/**
- * The text that identifies an error as safe to retry. The server includes it when it rejects a
- * request without processing it, because the request was queued while the server process was
- * paused.
- */
-const NOTHING_CHANGED = 'nothing was changed, send it again'
 const TRIES_MAX = 3
 /**
  * Header that marks a request as coming from the console, even behind a proxy that rewrites the
@@ -172,8 +169,10 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   const status =
     response.status === 403 && isOfSession && isSignedOut.peek() ? 401 : response.status
   const message = errorMessageOf(await response.text())
-  if (tries > 1 && message.includes(NOTHING_CHANGED)) return call(url, init, tries - 1)
-  throw new ApiRequestError(status, message)
+  const reason = readErrorReason(response.headers.get(REASON_HEADER), message)
+  // The server has not processed a request that was queued while its process was paused.
+  if (tries > 1 && reason === 'late') return call(url, init, tries - 1)
+  throw new ApiRequestError(status, message, reason)
 }
 
 async function parseResponse<Result>(response: Response): Promise<Result> {

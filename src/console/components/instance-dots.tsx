@@ -14,14 +14,14 @@ const SEGMENT_PX_MIN = 5
  * Draws one dot per instance of a service, or a proportional bar if there are many. Health states
  * differ in shape and label as well as colour.
  */
-export function InstanceDots(counts: Pick<ServiceSummaryJson, InstanceStateCode>) {
+export function InstanceDots(counts: Pick<ServiceSummaryJson, InstanceStateCode | 'offDrained'>) {
   const texts = stateTexts()
-  const { well, unhealthy, draining, off } = counts
+  const { well, unhealthy, draining, off, offDrained = 0 } = counts
   const kinds = [
     { count: well, variant: '', label: texts.well },
     { count: unhealthy, variant: 'bad', label: texts.unhealthy },
-    { count: draining, variant: 'away', label: texts.draining },
-    { count: off, variant: 'off', label: texts.off },
+    { count: draining + offDrained, variant: 'away', label: texts.drained },
+    { count: off - offDrained, variant: 'off', label: texts.off },
   ].filter(({ count }) => count > 0)
   const total = totalInstances(counts)
   const summary = kinds.map(({ count, label }) => `${number(count)} ${label}`).join(', ')

@@ -1,18 +1,8 @@
-/** Matches the words that no shell interprets. */
-const PLAIN_WORD = /^\w[\w.:@/-]*$/
-
-/** Quotes a word for a POSIX shell, unless it needs no quotes. */
-function quoteWord(word: string): string {
-  return PLAIN_WORD.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
-}
+import { formatCommand, formatScopedCommand, quoteWord } from '../../kernel/command-line.ts'
 
 /** Returns a command that registers an example instance. An empty namespace ID means `public`. */
 export function registerCommand(name: string, group: string, namespaceId: string): string {
-  return [
-    `cairn register ${quoteWord(name)} 10.0.0.7:8080`,
-    ...(group === 'DEFAULT_GROUP' ? [] : [`--group ${quoteWord(group)}`]),
-    ...(namespaceId === '' ? [] : [`--namespace ${quoteWord(namespaceId)}`]),
-  ].join(' ')
+  return formatScopedCommand('register', { name, group, namespace: namespaceId }, ['10.0.0.7:8080'])
 }
 
 /** Returns the arguments with which `dig` queries a name. */
@@ -25,8 +15,8 @@ export function digArguments(name: string, type?: string): string {
 /** Returns the commands that replace the member `name` through the member at `address`. */
 export function replaceCommands(name: string, address: string): readonly [string, string, string] {
   return [
-    `cairn cluster remove ${quoteWord(name)}`,
-    `cairn cluster token ${quoteWord(name)}`,
-    `cairn cluster join ${quoteWord(address)} --token TOKEN`,
+    formatCommand('cluster remove', [name]),
+    formatCommand('cluster token', [name]),
+    formatCommand('cluster join', [address], { token: 'TOKEN' }),
   ]
 }

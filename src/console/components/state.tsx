@@ -1,17 +1,48 @@
 import type { ComponentChildren } from 'preact'
-import type { InstanceStateCode } from '../../api/services.ts'
+import type { InstanceStateCode, InstanceJson } from '../../api/services.ts'
 import { defineTexts } from '../i18n.ts'
 import { Icon } from './icon.tsx'
 
-export const stateTexts = defineTexts<Readonly<Record<InstanceStateCode, string>>>(
-  { well: 'healthy', unhealthy: 'unhealthy', draining: 'draining', off: 'offline' },
-  { well: '健康', unhealthy: '不健康', draining: '摘流中', off: '已下线' },
+export const stateTexts = defineTexts<
+  Readonly<Record<InstanceStateCode | 'drained' | 'pending', string>>
+>(
+  {
+    well: 'healthy',
+    unhealthy: 'unhealthy',
+    draining: 'draining',
+    off: 'offline',
+    drained: 'drained',
+    pending: 'pending',
+  },
+  {
+    well: '健康',
+    unhealthy: '不健康',
+    draining: '摘流中',
+    off: '已下线',
+    drained: '已摘流',
+    pending: '待检查',
+  },
 )
 
-const ICONS = { well: 'well', unhealthy: 'bad', draining: 'away', off: 'off' } as const
+const ICONS = {
+  well: 'well',
+  unhealthy: 'bad',
+  draining: 'away',
+  off: 'off',
+  drained: 'away',
+  pending: 'clock',
+} as const
 const ICON_CLASSES = { well: '', warn: 'warn', away: 'warn', clock: 'warn', bad: 'bad', off: 'off' }
 
-export function StateLabel({ state }: { state: InstanceStateCode }) {
+type InstanceState = Pick<InstanceJson, 'state' | 'reason' | 'isDrained'>
+
+function shownStateOf({ state, reason, isDrained }: InstanceState): keyof typeof ICONS {
+  if (isDrained || reason === 'safe_to_stop') return 'drained'
+  return reason === 'pending' ? reason : state
+}
+
+export function StateLabel({ instance }: { instance: InstanceState }) {
+  const state = shownStateOf(instance)
   const icon = ICONS[state]
   return (
     <StatusBadge

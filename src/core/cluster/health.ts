@@ -12,6 +12,7 @@ import { listNames, type ListedProblem, type Problem } from './problems.ts'
 import { findServerProblems } from './server-problems.ts'
 import { findServiceProblems, LISTED_SERVICES_MAX } from './service-problems.ts'
 import type { RaftMember, RaftView } from './raft-status.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 export interface ClusterHealth {
   /** `failing` means that durable writes fail on all members. See `isDegrading`. */
@@ -339,7 +340,10 @@ function findVersionProblems(servers: readonly ServerFacts[]): readonly Problem[
       subjects: groups.map(([version]) => version),
       message: `The members run different versions: ${list.join('; ')}.`,
       advice: 'Install the same package on each member. If they have no package, run',
-      command: `cairn deploy --cluster ${known.map(({ host }) => host).join(' ')}`,
+      command: formatCommand(
+        'deploy --cluster',
+        known.map(({ host }) => host),
+      ),
     },
   ]
 }

@@ -2,6 +2,7 @@ import type { ServerFacts } from './facts.ts'
 import type { ServerProblemCode } from './problem-codes.ts'
 import { listNames, type Problem } from './problems.ts'
 import { CRASH_WINDOW_MS, NO_SERVER_IN_FILE, type ServerFault } from './server-faults.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 /** Words a fault. `on` lists the servers that have the fault. */
 type Describe = (
@@ -58,12 +59,12 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     command: 'cairn auth status',
   }),
   config_unencrypted: ({ subject }) => {
-    const [namespace, group, dataId] = subject.split('/')
+    const [namespace, group, dataId = ''] = subject.split('/')
     return {
       severity: 'warning',
       message: `Plain text has replaced the encrypted config ${subject}.`,
       advice: 'Publish it from a client with the encryption plugin, or roll it back. Its versions',
-      command: `cairn config history --namespace=${namespace} --group=${group} -- ${dataId}`,
+      command: formatCommand('config history', [dataId], { namespace, group }),
     }
   },
   crash_loop: ({ on, detail }) => ({
@@ -154,7 +155,7 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     severity: 'warning',
     message: `Webhook ${subject} is failing: ${detail}`,
     advice: 'Repair the receiver, and then run',
-    command: `cairn webhook test ${subject}`,
+    command: formatCommand('webhook test', [subject]),
   }),
 }
 

@@ -1,6 +1,6 @@
-import type { ServiceRef } from '../registry/state.ts'
 import type { FailedHost, MissedInstances, ServiceFacts } from './facts.ts'
 import { listNames, type Problem } from './problems.ts'
+import { formatScopedCommand } from '../../kernel/command-line.ts'
 
 /** The number of services that one problem lists. */
 export const LISTED_SERVICES_MAX = 100
@@ -22,7 +22,7 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
       services: [ref],
       message: `The health check of ${ref.name} cannot log in to ${listNames(addresses)}.`,
       advice: "Correct the check's account on that database server. For the error",
-      command: `cairn primary ${formatServiceArguments(ref)}`,
+      command: formatScopedCommand('primary', ref),
     })),
     ...facts.blindMonitors.map(({ ref, addresses }): Problem => ({
       code: 'monitor_lacks_grant',
@@ -43,7 +43,7 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
       detail: obstacle,
       message: `Server ${address} of ${ref.name} stays superseded: ${cause}.`,
       advice: 'Repair its replication, or rebuild it from the primary. To compare the servers',
-      command: `cairn primary ${formatServiceArguments(ref)}`,
+      command: formatScopedCommand('primary', ref),
     })),
   ]
 }
@@ -58,7 +58,7 @@ function describeUnchecked({ ref, addresses, cause }: MissedInstances): Problem 
     detail: cause,
     message: `The health check of ${ref.name} cannot run for ${listNames(addresses)}: ${cause}.`,
     advice: "Repair the name, or the resolver and the routes of Cairn's hosts. For the results",
-    command: `cairn service show ${formatServiceArguments(ref)}`,
+    command: formatScopedCommand('service show', ref),
   }
 }
 
@@ -73,7 +73,7 @@ function describeUnreached({ ref, addresses, members, cause }: MissedInstances):
     detail: cause,
     message: `The health check of ${ref.name} passes for ${to}, but not from ${from}: ${cause}.`,
     advice: `Admit ${from} in the firewalls and access rules. For the results`,
-    command: `cairn service show ${formatServiceArguments(ref)}`,
+    command: formatScopedCommand('service show', ref),
   }
 }
 
@@ -89,17 +89,6 @@ function describeFailedHost({ host, down, degraded }: FailedHost): readonly Prob
     detail: count,
     message: `Host ${host} has no healthy instance left, which affects ${count} services.`,
     advice: 'Check the host and its network. To see how an instance failed',
-    command: `cairn history ${formatServiceArguments(first)}`,
+    command: formatScopedCommand('history', first),
   }))
-}
-
-/** Returns the arguments that select a service. Clients choose names, so these are quoted. */
-export function formatServiceArguments(ref: Readonly<Record<keyof ServiceRef, string>>): string {
-  return [
-    ref.name,
-    ...(ref.group === 'DEFAULT_GROUP' ? [] : ['--group', ref.group]),
-    ...(ref.namespace === 'public' ? [] : ['--namespace', ref.namespace]),
-  ]
-    .map((word) => (/^[\w.:@/-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))
-    .join(' ')
 }

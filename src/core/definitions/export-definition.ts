@@ -15,6 +15,7 @@ import { omitKeys } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
+import { DRAIN_MARKS } from '../registry/drain-marks.ts'
 
 export interface ExportedDefinition {
   /** Applying it to the same service changes nothing. */
@@ -126,7 +127,7 @@ export function instanceOptions(
     weight: weight === 1 ? undefined : weight,
     standby: isStandby(instance) || undefined,
     enabled: enabled ? undefined : false,
-    metadata: tableOf([...omitKeys(metadata, OWNER_KEY, DRAIN_KEY, ...standby)]),
+    metadata: tableOf([...omitKeys(metadata, OWNER_KEY, DRAIN_KEY, ...DRAIN_MARKS, ...standby)]),
   })
 }
 

@@ -66,6 +66,7 @@ export function parseDefinition(json: unknown, limits: MetadataLimits): ParsedDe
 
 /** Returns the message for an unknown key, with the closest known key or else all of them. */
 export function unknownKeyMessage(key: string, known: readonly string[]): string {
+  if (key === 'namespace') return 'namespace belongs at the top of the file, before the first table'
   const close = closestName(key.toLowerCase(), known, Math.max(1, Math.floor(key.length / 3)))
   const hint =
     close === undefined ? `; the keys are ${known.join(', ')}` : `, did you mean ${close}?`

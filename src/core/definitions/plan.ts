@@ -1,7 +1,7 @@
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../routing/metadata-errors.ts'
-import { findSelectorWarnings } from '../routing/selector-warnings.ts'
+import { findSelectorWarnings, rejectNewNegation } from '../routing/selector-warnings.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import {
@@ -29,12 +29,15 @@ import {
 } from './policy.ts'
 import { declaredSplitOf, SPLIT_POLICY_KEY } from './overruled-split.ts'
 import { checkNotes } from './check-notes.ts'
+import { DRAIN_MARKS } from '../registry/drain-marks.ts'
+import { formatScopedCommand } from '../../kernel/command-line.ts'
 
 /** Maximum stored size of a service's owners in characters, because they share one record. */
 const OWNERS_LENGTH_MAX = 200_000
 /** The name of the entry that holds the policy of owners that have left. */
 const DEPARTED = ''
 const CONFLICTS_LISTED = 10
+const UNLISTED_NAMED = 20
 
 export interface DefinitionRequest {
   /** Undefined if the owner no longer lists the service. */
@@ -169,7 +172,11 @@ class Planner {
     const pruned = prunable ? declared : this.#prunePolicy(declared, removals.length)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
     if (definition !== undefined) {
-      this.#notes.push(...checkNotes(pruned), ...this.#selectorNotes(pruned, puts, removals))
+      this.#notes.push(
+        ...this.#unownedNotes(definition),
+        ...checkNotes(pruned),
+        ...this.#selectorNotes(pruned, puts, removals),
+      )
     }
     if (this.#differences.length === 0 && pruned !== before) {
       const action = definition === undefined ? 'remove' : 'change'
@@ -190,11 +197,15 @@ class Planner {
     puts: Plan['puts'],
     removals: Plan['removals'],
   ): readonly string[] {
-    // The notes would reveal selectors and metadata that the caller may not read.
-    if (this.#request.isWriteOnly === true || routingOf(settings) === DEFAULT_ROUTING) return []
+    if (routingOf(settings) === DEFAULT_ROUTING) return []
     const gone = new Set([...removals, ...puts.map(({ before }) => before?.key)])
     const staying = this.#service?.instances.list.filter(({ key }) => !gone.has(key)) ?? []
     const instances = [...staying, ...puts.map(({ to }) => to)]
+    // One part of a larger request lacks the other parts' instances.
+    if (this.#request.prunable === undefined)
+      rejectNewNegation(this.#service?.settings ?? DEFAULT_SETTINGS, settings, instances)
+    // The notes would reveal selectors and metadata that the caller may not read.
+    if (this.#request.isWriteOnly === true) return []
     return findSelectorWarnings(settings, instances).map(({ message }) => message)
   }
 
@@ -253,8 +264,10 @@ class Planner {
     const metadata = new Map(instance.metadata)
     // A new `cluster` makes a new instance, which must not bring the address back into DNS.
     const previous = before ?? this.#outOfService.get(addressKeyOf(instance))
-    const drain = previous?.metadata.get(DRAIN_KEY)
-    if (drain !== undefined) metadata.set(DRAIN_KEY, drain)
+    for (const key of [DRAIN_KEY, ...(instance.enabled === undefined ? DRAIN_MARKS : [])]) {
+      const value = previous?.metadata.get(key)
+      if (value !== undefined) metadata.set(key, value)
+    }
     const label = owner ?? previousOwner
     if (label !== undefined) metadata.set(OWNER_KEY, label)
     const to = { ...instance, metadata, enabled: instance.enabled ?? previous?.enabled ?? true }
@@ -285,6 +298,28 @@ class Planner {
       else this.#noteUnlisted(name)
     }
     return isPrune ? unlisted.map(({ key }) => key) : []
+  }
+
+  /** Names the instances that the definition omits, and that no `--prune` would remove. */
+  #unownedNotes(definition: ServiceDefinition): readonly string[] {
+    const { isWriteOnly, isByOwnUnit, prunable } = this.#request
+    if (this.#service === undefined || isWriteOnly || isByOwnUnit || prunable) return []
+    const { ref, instances } = this.#service
+    const listed = new Set(definition.instances.map(keyOf))
+    const unlisted = instances.list.filter(({ key, kind, copiedFrom, metadata }) => {
+      // An owner's file is not expected to list the instances of other owners.
+      if (metadata.has(OWNER_KEY) && this.#request.owner !== undefined) return false
+      return kind === 'persistent' && copiedFrom === undefined && !listed.has(key)
+    })
+    const notes = unlisted.slice(0, UNLISTED_NAMED).map((instance) => {
+      const { ip, port, cluster } = instance
+      const isAlone = instances.atAddress(instance).length === 1
+      const flags = isAlone ? {} : { cluster, persistent: true as const }
+      const command = formatScopedCommand('instance delete', ref, [formatAddress(ip, port)], flags)
+      return `${nameOf(instance)} is not listed, but stays; to remove it: ${command}`
+    })
+    const more = unlisted.length - notes.length
+    return more > 0 ? [...notes, `${more} more instances are not listed, but stay`] : notes
   }
 
   #noteUnlisted(name: string): void {

@@ -157,7 +157,7 @@ type UserParam = 'admin' | 'days' | SessionParam
 type SessionParam = 'session' | 'sessionSecret' | 'ticket' | 'query' | 'returnTo'
 
 /** Cairn-specific parameters for health checks, policy and drains. */
-type CheckParam = 'check' | 'dryRun' | 'pending' | 'owner'
+type CheckParam = 'check' | 'dryRun' | 'pending' | 'pendingIfChecked' | 'owner' | 'nacos' | 'keep'
 
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
@@ -225,6 +225,9 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   prune: SHORT,
   force: SHORT,
   pending: SHORT,
+  pendingIfChecked: SHORT,
+  nacos: SHORT,
+  keep: SHORT,
   owner: 128,
   ownUnit: SHORT,
   valid: SHORT,

@@ -212,11 +212,19 @@ export function pruneAddressOverride(
   current: ClientFields,
 ): AddressOverride | undefined {
   const kept = matchingFields(rule.set, current)
-  const ends = rule.ends.filter(([field]) => kept.has(field))
+  return pickAddressOverride(rule, (field) => kept.has(field))
+}
+
+/** Returns the selected fields of an address override, or undefined if there are none. */
+export function pickAddressOverride(
+  rule: AddressOverride,
+  isSelected: (field: string) => boolean,
+): AddressOverride | undefined {
+  const ends = rule.ends.filter(([field]) => isSelected(field))
   if (ends.length === rule.ends.length) return rule
   if (ends.length === 0) return undefined
   const until = millis(Math.max(...ends.map(([, end]) => end)))
-  return { ...rule, ends, until, set: pick(rule.set, (field) => kept.has(field)) }
+  return { ...rule, ends, until, set: pick(rule.set, isSelected) }
 }
 
 /** Returns the override for an instance's address, preferring the instance's own spelling. */

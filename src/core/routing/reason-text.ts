@@ -17,7 +17,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   silent: 'heartbeats have stopped',
   check_failed: 'health checks are failing',
   unhealthy: 'marked unhealthy through the API',
-  disabled: 'disabled by an operator',
+  disabled: 'drained or disabled by an operator',
   weight_zero: 'weight is 0',
   drained: 'drained: not returned until you run cairn instance undrain',
   no_address: 'the host is not an IP address and cannot be returned as a CNAME',

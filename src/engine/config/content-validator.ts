@@ -55,9 +55,8 @@ export class ContentValidator {
   validate(ref: ConfigRef, publication: ConfigPublication): Promise<void> | undefined {
     const { checks, namespaces } = this.#deps
     const { isStrict } = namespaces.rulesOf(ref.namespace)
-    // A strict namespace infers a missing type from the name, such as JSON for `app.json`.
-    const type =
-      TYPES.has(publication.type) || !isStrict ? publication.type : typeFromExtension(ref.dataId)
+    // Infer a missing type from the name, such as JSON for `app.json`.
+    const type = TYPES.has(publication.type) ? publication.type : typeFromExtension(ref.dataId)
     const isEncrypted = (publication.encryptedDataKey ?? '') !== ''
     if (checks === undefined || !TYPES.has(type) || isEncrypted) return undefined
     const result = this.#findError(checks, ref, { ...publication, type })

@@ -53,6 +53,11 @@ export class ConfigQuota {
     this.#namespaces = namespaces
   }
 
+  /** Returns the namespaces that have configs. */
+  namespaces(): readonly NamespaceId[] {
+    return [...this.#configs].flatMap(([id, count]) => (count > 0 ? [id] : []))
+  }
+
   get configs(): number {
     return this.#count
   }

@@ -532,6 +532,10 @@ export class ConfigStore {
     return this.#quota.capacityOf(namespace)
   }
 
+  usedNamespaces(_grant: Grant<ReadOwnAccount>): readonly NamespaceId[] {
+    return this.#quota.namespaces()
+  }
+
   count(): ConfigCounts {
     const { waiting, bytes: watchedBytes } = this.watches
     const { bytes: cachedBytes, loads } = this.#cache

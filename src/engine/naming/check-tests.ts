@@ -42,6 +42,8 @@ interface CheckTestReport {
 interface Deps {
   readonly naming: Pick<Naming, 'find'>
   readonly probes: Pick<ProbeDriver, 'test'>
+  /** Returns false if the settings or Nacos' switch prevent checks of a host. */
+  readonly mayCheck: (host: string) => boolean
   readonly clock: Pick<EngineClock, 'now'>
 }
 
@@ -55,6 +57,16 @@ export class CheckTests {
 
   constructor(deps: Deps) {
     this.#deps = deps
+  }
+
+  /** Returns true if somebody has set a check for a new instance, and that check may run. */
+  willCheck(
+    grant: Grant<WriteService>,
+    { ip, cluster }: Pick<Instance, 'ip' | 'cluster'>,
+  ): boolean {
+    const settings = this.#deps.naming.find(grant)?.settings ?? DEFAULT_SETTINGS
+    const checker = checkerAt(settings, cluster) ?? settings.check
+    return checker !== undefined && checker.type !== 'NONE' && this.#deps.mayCheck(ip)
   }
 
   async run(grant: Grant<WriteService>, request: CheckTestRequest): Promise<CheckTestReport> {

@@ -8,6 +8,9 @@ import {
   type Drain,
   type Instance,
   type Metadata,
+  type DrainOptions,
+  type InstancePatch,
+  keepsDrain,
 } from '../../core/registry/instance.ts'
 import {
   serviceId,
@@ -18,6 +21,15 @@ import {
 import type { Registry } from '../registry/registry.ts'
 import type { EnginePorts } from '../ports.ts'
 import { InstanceTimers } from './instance-timers.ts'
+import {
+  type DrainMark,
+  HOST_MARK,
+  INSTANCE_MARK,
+  isDisabledByDrain,
+  planMark,
+  planUnmark,
+} from '../../core/registry/drain-marks.ts'
+import { applyInstancePatch } from './patches.ts'
 
 /**
  * Time allowed for a change to take effect in DNS, including answers that are still on their way to
@@ -35,6 +47,11 @@ const TTL_MAX_MS = 3_600_000
  * Maximum number of services whose recent TTL reduction is remembered. The oldest entry is evicted.
  */
 const LOWERED_MAX = 10_000
+
+export interface DrainRequest extends DrainOptions {
+  /** If set, the drain also disables the instance for Nacos clients. */
+  readonly mark?: DrainMark | undefined
+}
 
 /**
  * Removes (drains) instances from DNS answers on a predictable schedule. First the service's TTL is
@@ -71,12 +88,43 @@ export class Drains implements Disposable {
    * drain.
    */
   next(ref: ServiceRef, before: Instance | undefined, metadata: Metadata): Drain | undefined {
-    const isRequested = metadata.size > 0 && metadata.get(DRAIN_KEY)?.toLowerCase() === 'true'
     const drain = before?.drain
     // An operator's drain survives re-registration and ends only with the instance.
     if (drain?.by === 'operator') return drain
-    if (!isRequested) return undefined
+    if (!requestsDrain(metadata)) return undefined
     return drain ?? this.plan(ref, 'metadata')
+  }
+
+  /** Returns the instance after the operator `by` has drained it, or `before` without a change. */
+  begin(ref: ServiceRef, before: Instance, request: DrainRequest, by: string): Instance {
+    const { owner, isClusterOnly, mark } = request
+    const patch = mark && planMark(before, mark, owner)
+    // A host drain's label on a disabled instance would make the drain's end enable it.
+    const isLeftAlone = mark === HOST_MARK && !before.enabled && !isDisabledByDrain(before)
+    if (isLeftAlone || keepsDrain(before.drain, request)) return this.#patch(before, patch, by)
+    const schedule = before.drain ?? this.plan(ref, 'operator')
+    const drain: Drain = { ...schedule, by: 'operator', owner, isClusterOnly }
+    return withInstanceFields(this.#patch(before, patch, by), { drain }, this.#ports.clock.wall())
+  }
+
+  /** Undoes `begin`. With an `owner`, it undoes only what a request with that label did. */
+  end(before: Instance, { owner, mark = INSTANCE_MARK }: DrainRequest, by: string): Instance {
+    const after = this.#patch(before, planUnmark(before, mark, owner), by)
+    const { drain } = before
+    if (drain === undefined || drain.owner !== (owner ?? drain.owner)) return after
+    const metadata = new Map(after.metadata)
+    // The client's own request to drain outlasts the drain of its host.
+    if (mark !== HOST_MARK) metadata.delete(DRAIN_KEY)
+    const rest: Drain | undefined = requestsDrain(metadata)
+      ? { ...drain, by: 'metadata', owner: undefined }
+      : undefined
+    return withInstanceFields(after, { metadata, drain: rest }, this.#ports.clock.wall())
+  }
+
+  #patch(before: Instance, patch: InstancePatch | undefined, by: string): Instance {
+    if (patch === undefined) return before
+    const at = this.#ports.clock.wall()
+    return withInstanceFields(before, applyInstancePatch(before, patch, { by, at }), at)
   }
 
   /** Returns the schedule of a drain that starts now. */
@@ -152,4 +200,8 @@ export class Drains implements Disposable {
  */
 function clearAfter(outAt: number): Millis {
   return millis(outAt + DRAINING_TTL * 1_000 + PROPAGATION_MS + ROUNDING_MS)
+}
+
+function requestsDrain(metadata: Metadata): boolean {
+  return metadata.size > 0 && metadata.get(DRAIN_KEY)?.toLowerCase() === 'true'
 }

@@ -10,6 +10,7 @@ import type { WriteService } from '../auth/actions.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import type { Naming } from './naming.ts'
 import { metadataConflictError } from './write-errors.ts'
+import { rejectNewNegation } from '../../core/routing/selector-warnings.ts'
 
 interface MetadataChange {
   /** The instance to change, or undefined for the service itself. */
@@ -44,9 +45,10 @@ export class MetadataEdits {
     const error = findRejectedMetadata(from, to, key === undefined ? 'service' : 'instance')
     if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
     if (key === undefined) {
-      return naming.updateService(grant, { metadata: to }, ({ metadata }) =>
-        checkUnchanged(metadata, from),
-      )
+      return naming.updateService(grant, { metadata: to }, ({ metadata }) => {
+        checkUnchanged(metadata, from)
+        rejectNewNegation({ metadata }, { metadata: to }, naming.find(grant)?.instances.list ?? [])
+      })
     }
     return naming.patchMany(
       grant,

@@ -17,14 +17,10 @@ import {
   type InstanceKind,
 } from '../../core/registry/ids.ts'
 import {
-  DRAIN_KEY,
-  withInstanceFields,
   isClosed,
   isSameInstance,
-  keepsDrain,
   leaseKindOf,
   type Drain,
-  type DrainOptions,
   type Instance,
   type InstancePatch,
 } from '../../core/registry/instance.ts'
@@ -44,7 +40,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
-import type { Drains } from './drains.ts'
+import type { Drains, DrainRequest } from './drains.ts'
 import {
   authorOf,
   type StoreClient,
@@ -74,6 +70,7 @@ import {
 import { registryEntriesOf } from '../registry/registry-entries.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import { instanceRecordKey } from '../../core/registry/records.ts'
+import type { DrainMark } from '../../core/registry/drain-marks.ts'
 
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
@@ -339,22 +336,14 @@ export class Naming {
   drain(
     grant: Grant<WriteService>,
     key: InstanceKey,
-    { owner, isClusterOnly }: DrainOptions = {},
+    request: DrainRequest = {},
   ): MaybePromise<Drain | undefined> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
-      if (before === undefined || keepsDrain(before.drain, { owner, isClusterOnly })) {
-        return { outcome: before?.drain }
-      }
-      const schedule = before.drain ?? this.#deps.drains.plan(ref, 'operator')
-      const drain: Drain = { ...schedule, by: 'operator', owner, isClusterOnly }
-      return put(
-        ref,
-        withInstanceFields(before, { drain }, this.#deps.clock.wall()),
-        'draining',
-        drain,
-      )
+      if (before === undefined) return { outcome: undefined }
+      const after = this.#deps.drains.begin(ref, before, request, authorOf(grant) ?? '')
+      return after === before ? { outcome: after.drain } : put(ref, after, 'draining', after.drain)
     })
   }
 
@@ -366,21 +355,15 @@ export class Naming {
     grant: Grant<WriteService>,
     key: InstanceKey,
     owner?: string,
+    mark?: DrainMark,
   ): MaybePromise<'undrained' | 'not_draining' | 'kept' | 'no_instance'> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
       if (before === undefined) return { outcome: 'no_instance' }
-      if (before.drain === undefined) return { outcome: 'not_draining' }
-      if (owner !== undefined && before.drain.owner !== owner) return { outcome: 'kept' }
-      const metadata = new Map(before.metadata)
-      metadata.delete(DRAIN_KEY)
-      const after = withInstanceFields(
-        before,
-        { metadata, drain: undefined },
-        this.#deps.clock.wall(),
-      )
-      return put(ref, after, 'undrained', 'undrained')
+      const after = this.#deps.drains.end(before, { owner, mark }, authorOf(grant) ?? '')
+      if (after === before) return { outcome: before.drain ? 'kept' : 'not_draining' }
+      return put(ref, after, 'undrained', after.drain ? 'kept' : 'undrained')
     })
   }
 

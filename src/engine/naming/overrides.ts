@@ -29,6 +29,15 @@ import type { InstanceBuilder } from './instance-builder.ts'
 import { InstanceTimers } from './instance-timers.ts'
 import type { Naming } from './naming.ts'
 import { applyInstancePatch } from './patches.ts'
+import {
+  HOST_MARK,
+  isDisabledByDrain,
+  keptUntil,
+  planMark,
+  withKeptDrain,
+  withoutKeptDrain,
+  isHostDrained,
+} from '../../core/registry/drain-marks.ts'
 
 /** An operator's request to override instance fields, with its scope and duration. */
 export interface InstanceOverrideRequest {
@@ -112,7 +121,14 @@ export class InstanceOverrides implements Disposable {
         by: authorOf(grant) ?? '',
         at: wall,
       })
-      await this.#setRule(grant, key, toAddressOverride(after))
+      const [stored, rule] = [this.#findRule(grant, key), toAddressOverride(after)]
+      // A host's drain does not expire on the instance, so `rule` lacks it.
+      const kept = after.enabled ? undefined : keptUntil(stored)
+      await this.#setRule(
+        grant,
+        key,
+        stored && kept ? withKeptDrain(rule, rule ?? stored, kept) : rule,
+      )
     }
     await this.patch(grant, key, change)
     return this.#registry.find(grant.action.service, key)
@@ -134,7 +150,10 @@ export class InstanceOverrides implements Disposable {
     const before = service?.instances.get(key)
     const rule = findAddressOverride(service?.settings.overrides, key)
     if (rule === undefined || before === undefined) return change()
-    const remaining = pruneAddressOverride(rule, { ...before, ...makePatch(before) })
+    const remaining = pruneAddressOverride(
+      rule,
+      applyInstancePatch(before, makePatch(before), rule),
+    )
     // The durable write can fail, so it goes first.
     return remaining === rule ? change() : this.#setRule(grant, key, remaining).then(change)
   }
@@ -148,8 +167,9 @@ export class InstanceOverrides implements Disposable {
     key: InstanceKey,
   ): Promise<'ended' | 'nothing_set' | 'no_instance'> {
     // Rules for addresses are durable: another member may have just stored one.
-    const scope = this.#registry.find(grant.action.service, key)?.override?.scope
-    if (scope !== 'instance') await this.#naming.afterSync(grant, () => undefined)
+    const known = this.#registry.find(grant.action.service, key)
+    if (known?.override?.scope !== 'instance' || isHostDrained(known))
+      await this.#naming.afterSync(grant, () => undefined)
     const service = this.#naming.find(grant)
     const before = service?.instances.get(key)
     const hasRule = findAddressOverride(service?.settings.overrides, key) !== undefined
@@ -163,6 +183,41 @@ export class InstanceOverrides implements Disposable {
     return 'ended'
   }
 
+  /**
+   * Drains an instance as part of its host, for DNS and Nacos clients. With `keeps`, the drain also
+   * covers the next instances at an ephemeral address. Returns true if anything has changed.
+   */
+  async beginHostDrain(
+    grant: Grant<WriteService>,
+    before: Instance,
+    keeps: boolean,
+  ): Promise<boolean> {
+    const { key, kind, copiedFrom } = before
+    if (!before.enabled && !isDisabledByDrain(before)) return false
+    const [rule, at] = [this.#findRule(grant, key), this.#clock.wall()]
+    const mayRestart = kind === 'ephemeral' && copiedFrom === undefined
+    const addsRule = keeps && mayRestart && (keptUntil(rule) ?? 0) <= at
+    // The durable write can fail, so it goes first.
+    if (addsRule) {
+      const origin = { key, by: authorOf(grant) ?? '', at }
+      await this.#setRule(grant, key, withKeptDrain(rule, origin, millis(at + ADDRESS_DEFAULT_MS)))
+    }
+    await this.#naming.drain(grant, key, { owner: HOST_MARK, mark: HOST_MARK })
+    return addsRule || before.drain === undefined || planMark(before, HOST_MARK) !== undefined
+  }
+
+  /** Undoes `beginHostDrain`, even if the instance is gone. Returns true if anything changed. */
+  async endHostDrain(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
+    const before = this.#registry.find(grant.action.service, key)
+    const rule = this.#findRule(grant, key)
+    const isDrained =
+      keptUntil(rule) !== undefined || (before !== undefined && isHostDrained(before))
+    if (!isDrained) return false
+    if (rule !== undefined) await this.#setRule(grant, key, withoutKeptDrain(rule))
+    await this.#naming.undrain(grant, key, HOST_MARK, HOST_MARK)
+    return true
+  }
+
   /** Returns a service's overridden instances, or none if the caller may not read the service. */
   list(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly Instance[] {
     if (!grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
@@ -172,6 +227,10 @@ export class InstanceOverrides implements Disposable {
 
   [Symbol.dispose](): void {
     this.#timers[Symbol.dispose]()
+  }
+
+  #findRule(grant: Grant<WriteService>, key: InstanceKey): AddressOverride | undefined {
+    return findAddressOverride(this.#naming.find(grant)?.settings.overrides, key)
   }
 
   async #setRule(

@@ -74,11 +74,11 @@ export function weightConflictError(key: InstanceKey): CairnError {
   const { ip, port } = splitInstanceKey(key)
   const address = formatAddress(ip, port)
   const problem = `${address} was removed, or its weight has changed since you read it`
-  return new CairnError('conflict', `${problem}: nothing was changed`)
+  return new CairnError('conflict', `${problem}: nothing was changed`, { reason: 'stale_write' })
 }
 
 export function metadataConflictError(): CairnError {
   const problem =
     'the service or instance was removed, or its metadata has changed since you read it'
-  return new CairnError('conflict', `${problem}: nothing was changed`)
+  return new CairnError('conflict', `${problem}: nothing was changed`, { reason: 'stale_write' })
 }

@@ -313,7 +313,8 @@ function refusalError(refusal: WinnerRefusal, address: string, record: PrimaryRe
     already_named: `${operator} has already named ${record.primary}; to replace it, use --force`,
     primary_works: `${record.primary} is the working primary; to replace it, use --force`,
   }
-  return new CairnError('conflict', messages[refusal])
+  const mayForce = refusal === 'already_named' || refusal === 'primary_works'
+  return new CairnError('conflict', messages[refusal], mayForce ? { reason: 'needs_force' } : {})
 }
 
 export function serviceFields(ref: ServiceRef): LogFields {

@@ -16,9 +16,13 @@ import { canonicalHost } from '../../kernel/address.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { listNamesAtRisk } from './names-at-risk.ts'
 import type { ServiceViews } from './service-views.ts'
+import type { HostAddressJson } from '../../api/hosts.ts'
+import { findAddressOverride } from '../../core/registry/override.ts'
+import { isDisabledByDrain, keptUntil } from '../../core/registry/drain-marks.ts'
+import { splitInstanceKey } from '../../core/registry/ids.ts'
 
 /** The number of instances on one address, by state. */
-type HostCounts = Record<InstanceStateCode, number>
+type HostCounts = Record<InstanceStateCode, number> & { offDrained?: number }
 
 interface HostList {
   /** The number of matching hosts, including those beyond the limit. */
@@ -34,6 +38,8 @@ export interface HostInstanceView {
   readonly role: InstanceRole | undefined
   /** True if no other host has a healthy instance of the service. */
   readonly isLast: boolean
+  /** True if the host's drain also covers the next instance at this address. */
+  readonly isKept: boolean
   /** The DNS names, without the zone, that would have no healthy instance without the host. */
   readonly namesAtRisk: readonly string[]
 }
@@ -42,6 +48,7 @@ interface HostView {
   /** The number of instances on the host, including those beyond the limit. */
   readonly count: number
   readonly instances: readonly HostInstanceView[]
+  readonly kept: readonly HostAddressJson[]
 }
 
 interface Deps {
@@ -71,6 +78,7 @@ export class HostViews {
         if (!ip.includes(host) && !instance.ip.toLowerCase().includes(needle)) continue
         const counts = hosts.get(ip) ?? { well: 0, unhealthy: 0, draining: 0, off: 0 }
         counts[instanceStateOf(instance)]++
+        if (isDisabledByDrain(instance)) counts.offDrained = (counts.offDrained ?? 0) + 1
         hosts.set(ip, counts)
       }
     })
@@ -84,9 +92,18 @@ export class HostViews {
     const isOnHost = (instance: Instance): boolean => canonicalHostOf(instance) === address
     const wall = this.#deps.clock.wall()
     const instances: HostInstanceView[] = []
+    const kept: HostAddressJson[] = []
     let count = 0
     await this.#visit(grant, (service) => {
       const { ref } = service
+      const rules = service.settings.overrides?.filter((rule) => (keptUntil(rule) ?? 0) > wall)
+      for (const { key } of rules ?? []) {
+        const { ip, port, cluster } = splitInstanceKey(key)
+        if (canonicalHost(ip) !== address || service.instances.get(key) !== undefined) continue
+        const { namespace, group, name } = ref
+        if (kept.length < limit)
+          kept.push({ namespace, group, name, ip, port, cluster, isEphemeral: true })
+      }
       if (!service.instances.list.some(isOnHost)) return
       const list = describedInstances(service)
       const local = list.filter(isOnHost)
@@ -97,10 +114,11 @@ export class HostViews {
       for (const instance of local.slice(0, limit - instances.length)) {
         const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
         const role = allRolesOf(service)?.get(instance.key)
-        instances.push({ ref, instance, state, reason, role, isLast, namesAtRisk })
+        const isKept = findAddressOverride(rules, instance.key) !== undefined
+        instances.push({ ref, instance, state, reason, role, isLast, isKept, namesAtRisk })
       }
     })
-    return { count, instances }
+    return { count, instances, kept }
   }
 
   #visit(grant: Grant<ListNamespaces>, visit: (service: RegistryService) => void): Promise<void> {

@@ -21,7 +21,7 @@ interface Deps {
 
 /**
  * Lists the namespaces visible to a caller, including those that were never created explicitly but
- * contain services.
+ * contain services or configs.
  */
 export class NamespaceListView {
   readonly #deps: Deps
@@ -33,9 +33,9 @@ export class NamespaceListView {
   }
 
   async list(grant: Grant<ReadOwnAccount>): Promise<readonly VisibleNamespace[]> {
-    const { registry, namespaces } = this.#deps
+    const { registry, namespaces, configs } = this.#deps
     const names = new Map(namespaces.list(grant).map(({ id, name }) => [id, name]))
-    for (const id of registry.snapshot.namespaces.keys()) {
+    for (const id of [...registry.snapshot.namespaces.keys(), ...configs.usedNamespaces(grant)]) {
       if (!names.has(id) && grant.mayEnter(id)) names.set(id, id)
     }
     const visible: VisibleNamespace[] = []

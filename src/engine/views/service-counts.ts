@@ -3,11 +3,14 @@ import type { BridgeName } from '../../core/registry/ids.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import { instanceStateOf } from './instance-state.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
+import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
 
 /** How many instances of a service are in each state. */
 export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, number>> {
   /** Number of instances, in any state, that have an operator override. */
   readonly overridden: number
+  /** How many of the `off` instances a drain has disabled. Absent if none. */
+  readonly offDrained?: number | undefined
   /** Number of unhealthy instances that are pending. Undefined if none is. */
   readonly pending?: number | undefined
   /** Number of healthy instances that are superseded primaries. Undefined if none is. */
@@ -29,6 +32,7 @@ export function countStates(service: RegistryService): InstanceStateCounts {
   const roles = allRolesOf(service)
   const counts = { well: 0, unhealthy: 0, draining: 0, off: 0 }
   let overridden = 0
+  let offDrained: number | undefined
   let pending: number | undefined
   let superseded: number | undefined
   let changedAt: number | undefined
@@ -36,6 +40,7 @@ export function countStates(service: RegistryService): InstanceStateCounts {
   for (const instance of instances.list) {
     const state = instanceStateOf(instance)
     counts[state]++
+    if (isDisabledByDrain(instance)) offDrained = (offDrained ?? 0) + 1
     if (state === 'unhealthy' && instance.pending === true) pending = (pending ?? 0) + 1
     if (state === 'well' && roles?.get(instance.key) === 'superseded') {
       superseded = (superseded ?? 0) + 1
@@ -47,5 +52,5 @@ export function countStates(service: RegistryService): InstanceStateCounts {
     }
     if (changedAt === undefined || instance.since > changedAt) changedAt = instance.since
   }
-  return { ...counts, overridden, pending, superseded, changedAt, copiedFrom }
+  return { ...counts, overridden, offDrained, pending, superseded, changedAt, copiedFrom }
 }

@@ -191,9 +191,11 @@ test.each([
   ['key frob', 'unknown subcommand key frob; use one of list, add, delete'],
   ['get services', 'unknown command get, did you mean cairn service list?'],
   ['rm config a', 'unknown command rm, did you mean cairn config delete a?'],
+  ['drain vm1', 'usage: cairn drain SERVICE ADDRESS:PORT, or cairn host drain HOST'],
+  ['diff a.toml', 'unknown command diff, did you mean cairn apply FILE --dry-run?'],
   [
-    'undrain web :80',
-    'unknown command undrain, did you mean cairn instance undrain SERVICE ADDRESS:PORT?',
+    'config set a -f a',
+    '-f does not apply to config; FILE is an argument: cairn config set DATAID [FILE]',
   ],
   [
     'unregister',
@@ -203,7 +205,10 @@ test.each([
   ['node uncordon a', 'unknown command node, did you mean cairn host undrain HOST?'],
   ['get nodes', 'unknown command get, did you mean cairn host list?'],
   ['apikey revoke a', 'unknown command apikey, did you mean cairn key delete ID?'],
-  ['service ls --unhealthy', 'unknown flag --unhealthy, did you mean --status down,degraded?'],
+  [
+    'service ls --unhealthy',
+    '--unhealthy does not apply to service, did you mean --status down,degraded?',
+  ],
   [
     'config put a --file a',
     'unknown flag --file; FILE is an argument: cairn config set DATAID [FILE]',

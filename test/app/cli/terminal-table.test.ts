@@ -27,7 +27,7 @@ test.each([80, 120])('long names fit in %i columns and lose no text', (width) =>
   }
   const lines = table(row, { width }).split('\n')
   expect(lines.filter(({ length }) => length > width)).toEqual([])
-  expect(lines.map((line) => line.split(' ')[0]).join('')).toBe(`SERVICE${DUBBO}`)
+  for (const word of [DUBBO, UUID, 'down', 'unhealthy']) expect(lines.join('\n')).toContain(word)
 })
 
 test('empty and default columns are hidden, and wide characters stay aligned', () => {

@@ -93,7 +93,7 @@ describe.skipIf(!HAS_CHROMIUM || !hasOpenssl)(
           await new NacosApi(server.url).register('orders', '10.0.0.4', 80, `&${login}`)
           const row = page.getByRole('row', { name: '10.0.0.4:80' })
           await row.getByRole('button', { name: 'Drain' }).click()
-          await row.getByText('Draining').waitFor()
+          await row.getByText(/^drain(?:ing|ed)$/i).waitFor()
           await page.getByRole('button', { name: 'Stop draining' }).click()
           await row.getByRole('button', { name: 'Drain' }).waitFor()
           await page.goto(`${base()}/#/configs/shop/orders.yaml`)

@@ -252,7 +252,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       await button(page, 'Drain host').click()
       await page.getByText('No healthy instance would remain for single.').waitFor()
       await submit(page, 'Drain host')
-      await page.getByText('5 instances taken out of traffic.').waitFor()
+      await page.getByText('5 instances drained.').waitFor()
       expect(await api().listed(SPRING_SERVICE)).not.toContain(SHARED_HOST)
       await page.getByText('All instances are out of traffic.').waitFor()
       await page.getByText('1 instance went offline without a drain').waitFor()
@@ -274,7 +274,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       const drain = async (): Promise<void> => {
         await button(page, 'Drain host').click()
         await submit(page, 'Drain host')
-        await page.getByText('2 instances taken out of traffic.').waitFor()
+        await page.getByText('2 instances drained.').waitFor()
       }
       await drain()
       await page.getByRole('button', { name: 'Undo' }).click()

@@ -1,6 +1,6 @@
-import { writeFileSync } from 'node:fs'
+import { writeFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi, onTestFinished } from 'vitest'
 import { parseCommandLine } from '../../../src/app/cli/argv.ts'
 import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import type { CommandContext } from '../../../src/app/cli/command-types.ts'
@@ -348,4 +348,74 @@ test('a failed forward names its upstream server and is not taken for a typo', a
   const probe = await probeName({ host: '127.0.0.1', port: server.dns }, 'a.nacs')
   expect(checkName(probe, 'nacos', []).advice).toBe('For the cause, run: cairn why a.nacs')
   expect(await server.logged('dns_forward_failed')).toMatchObject({ upstreams: '127.0.0.1:9' })
+})
+
+test('an added instance is pending only under a configured check that may run', async () => {
+  await using checking = await TestServer.start({
+    flags: ['--health.checks=true', '--health.check-networks=127.0.9.2/32'],
+  })
+  const send = (line: string): Promise<CairnRunResult> => run(line, { url: checking.url })
+  expect((await send('instance add fresh 127.0.9.1:9')).stderr).not.toContain('pending')
+  await send('service set fresh check=tcp')
+  for (const host of ['127.0.9.2', '127.0.9.3'])
+    expect(await send(`instance add fresh ${host}:9`)).toMatchObject({ code: 0 })
+  const { stdout } = await send('instance list --unhealthy')
+  expect(stdout).toMatch(/fresh +127.0.9.2:9 +pending/)
+  expect(stdout).not.toContain('127.0.9.3')
+})
+
+test('apply names what stays, keeps a drain, and refuses a negation', async () => {
+  const file = '[service.left]\ncheck = { type = "none" }\ninstances = ["127.0.8.1:80"]\n'
+  writeFileSync(join(server.folder, 'left.toml'), file)
+  const apply = 'apply @/left.toml'
+  await cairn(apply, 'instance add left 127.0.8.2:80', 'instance drain left 127.0.8.1:80 --nacos')
+  expect(await cairn(apply)).toContain('cairn instance delete left 127.0.8.2:80\nno changes')
+  expect(await cairn('instance list left')).toMatch(/8.1:80 +drained/)
+  expect(await cairn('undrain left 127.0.8.1:80', 'instance list left')).toMatch(/8.1:80 +healthy/)
+  writeFileSync(join(server.folder, 'left.toml'), `${file}route = "v!=2"`)
+  expect(await run(apply)).toMatchObject({ code: 78 })
+  expect((await run('service set left route=v!=2')).stderr).toContain('no operator !=')
+  await cairn('instance set left 127.0.8.2:80 --metadata v!=2', apply)
+  await eventually(async () => expect(await cairn('history left --since 1h')).toContain('joined'))
+  expect(await json('history left --since 2999-01-01T00:00Z')).toMatchObject({ changes: [] })
+})
+
+test('a change of a config names its gray releases, and only --gray stops them', async () => {
+  writeFileSync(join(server.folder, 'g'), 'a: 1\n')
+  await cairn('config set g.yml @/g', 'config gray start g.yml @/g --tag blue')
+  expect(await json('config show g.yml')).toMatchObject({ type: 'yaml' })
+  for (const line of ['set g.yml @/g', 'rollback g.yml 1', 'delete g.yml'])
+    expect(await cairn(`config ${line}`)).toContain('cairn config gray stop g.yml --tag blue')
+  expect(await cairn('config delete g.yml --gray')).toBe('stopped the gray release tag:blue\n')
+})
+
+test('config edit keeps the draft if the config has changed meanwhile', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  writeFileSync(join(server.folder, 'e'), 'a: 1\n')
+  vi.stubEnv('TMPDIR', server.folder).stubEnv('VISUAL', 'echo "b: 2" >>')
+  expect(await cairn('config set e.yml @/e', 'config edit e.yml', 'config get e.yml')).toBe(
+    'a: 1\nb: 2\n',
+  )
+  expect((await run('config diff e.yml @/e')).stdout).toContain('@@ -1,2 +1,1 @@\n a: 1\n-b: 2\n')
+  vi.stubEnv('VISUAL', 'echo "c: [" >>')
+  const ask = (): Promise<string> => cairn('config set e.yml @/e').then(() => 'y')
+  const { code, stderr } = await run('config edit e.yml', { ask })
+  expect([code, await cairn('config get e.yml')]).toEqual([1, 'a: 1\n'])
+  expect(readFileSync(/draft is in (.+)/.exec(stderr)?.[1] ?? '', 'utf8')).toContain('c: [')
+})
+
+test("the ID of a namespace with only configs wins over another namespace's name", async () => {
+  await cairn('namespace add 51ab --name live')
+  for (const id of ['live', '51ab'])
+    await callNacosApi(admin, 'POST', 'admin/cs/config', {
+      namespaceId: id,
+      groupName: 'DEFAULT_GROUP',
+      dataId: 'n',
+      content: id,
+    })
+  expect(await cairn('config get n -n live')).toBe('live')
+})
+
+test('a flag that a release ignored gives a warning', async () => {
+  expect(await cairn('cluster status --discard')).toContain('warning: --discard does not apply')
 })

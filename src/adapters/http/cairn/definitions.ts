@@ -20,6 +20,7 @@ import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
+import { noServiceError } from './instance-params.ts'
 
 /** A definition is parsed and compared on the main thread, so its size is limited. */
 const [BODY_BYTES_MAX, VALUES_MAX] = [4 * 1_024 * 1_024, 100_000]
@@ -36,7 +37,7 @@ function exportEndpoint({ naming }: HttpDeps): AnyEndpoint {
     access: readsService,
     handle({ owner }, grant) {
       const service = naming.find(grant)
-      if (service === undefined) throw new CairnError('not_found', 'no such service')
+      if (service === undefined) throw noServiceError()
       return jsonReply(exportDefinition(service, owner) satisfies DefinitionResponse)
     },
   })

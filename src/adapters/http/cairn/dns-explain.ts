@@ -107,7 +107,9 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const { client } = grant
     const total = costs.values().reduce((sum, cost) => sum + cost, 0)
     if ((costs.get(client) ?? 0) >= COST_PER_CLIENT_MAX || total >= COST_MAX)
-      throw new CairnError('overloaded', 'too many DNS explain requests: try again later')
+      throw new CairnError('overloaded', 'too many DNS explain requests: try again later', {
+        reason: 'explain_limit',
+      })
     const explanation = deps.explain(request.question, grant)
     // Charge upstream lookups in advance, because many can start before the first one ends.
     if (explanation instanceof Promise) charge(client, HINT_COST)

@@ -1,7 +1,7 @@
 import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../../api/services.ts'
-import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
+import { optionalParam, type RequestParams, booleanParam } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
-import { keepsDrain, type Drain } from '../../../core/registry/instance.ts'
+import { keepsDrain, type Drain, type Instance } from '../../../core/registry/instance.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -13,6 +13,8 @@ import {
   instanceIdentityToJson,
 } from './instance-params.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
+import type { DrainRequest } from '../../../engine/naming/drains.ts'
+import { INSTANCE_MARK, planMark, planUnmark } from '../../../core/registry/drain-marks.ts'
 
 /** The outcome to report for several instances at one address is the first that occurs. */
 const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
@@ -31,7 +33,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
         const instances = requireInstances(service, address)
         const inAllClusters = requireInstances(service, { ...address, cluster: undefined })
         const isClusterOnly = inAllClusters.length > instances.length || undefined
-        const options = { owner: address.owner, isClusterOnly }
+        const options = { owner: address.owner, isClusterOnly, mark: address.mark }
         const drains: Drain[] = []
         for (const instance of instances) {
           const pending = naming.drain(grant, instance.key, options)
@@ -45,7 +47,8 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
           ...instanceIdentityToJson(address.ref, instances[0]),
           ...drainToJson(last),
           clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
-          changed: instances.some(({ drain }) => !keepsDrain(drain, options)),
+          changed: instances.some((instance) => changesDrain(instance, options)),
+          nacos: address.mark && instances.every(({ copiedFrom }) => copiedFrom === undefined),
         })
       }),
   })
@@ -71,7 +74,11 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
         return jsonReply({
           ...instanceIdentityToJson(address.ref, instances[0]),
           drain,
-          changed: drain === 'undrained',
+          changed:
+            drain === 'undrained' ||
+            instances.some(
+              (one) => !kept.includes(one) && planUnmark(one, INSTANCE_MARK, address.owner),
+            ),
           keptClusters:
             kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
         } satisfies DrainResponse)
@@ -80,9 +87,19 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
   return [begin, cancel]
 }
 
-function parseDrainRequest(params: RequestParams): InstanceAddress & Pick<Drain, 'owner'> {
+function changesDrain(instance: Instance, request: DrainRequest): boolean {
+  const patch = request.mark && planMark(instance, request.mark, request.owner)
+  return patch !== undefined || !keepsDrain(instance.drain, request)
+}
+
+function parseDrainRequest(params: RequestParams): InstanceAddress & DrainRequest {
   const owner = optionalParam(params, 'owner')
-  return { ...parseInstanceAddress(params), owner: owner === '' ? undefined : parseOwner(owner) }
+  const mark = booleanParam(params, 'nacos', false) ? INSTANCE_MARK : undefined
+  return {
+    ...parseInstanceAddress(params),
+    mark,
+    owner: owner === '' ? undefined : parseOwner(owner),
+  }
 }
 
 /** Serializes the drain of a listed instance. */

@@ -28,11 +28,11 @@ import { groupedName, type ServiceRef, type ServiceSettings } from '../../../cor
 import { addressOf } from '../../../core/roles/primary-record.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
 import type { CheckRequest } from '../../../engine/naming/naming.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { parseJson } from '../../../kernel/json.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { requireInstance } from './instance-params.ts'
+import { requireInstance, noServiceError } from './instance-params.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
@@ -76,7 +76,7 @@ function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
     access: readsService,
     async handle({ limit }, grant) {
       const service = naming.find(grant)
-      if (service === undefined) throw new CairnError('not_found', 'no such service')
+      if (service === undefined) throw noServiceError()
       const { list } = service.instances
       const unhealthyFirst = list.toSorted((a, b) => Number(a.healthy) - Number(b.healthy))
       const listed = unhealthyFirst.slice(0, limit)

@@ -8,6 +8,8 @@ import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceDrainToJson } from './drain.ts'
 import { listReply, stringifyRows } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
+import { HOST_MARK, isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
+import { hostDrainEndpoints } from './host-drain.ts'
 
 /** Returns the endpoints that list the hosts, and the instances on one host. */
 export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -33,22 +35,22 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     }),
     access: listsNamespaces,
     async handle({ ip, limit }, grant) {
-      const { count, instances } = await hostViews.get(grant, ip, limit)
+      const { count, instances, kept } = await hostViews.get(grant, ip, limit)
       const { zone } = deps.dns()
       const rows = await stringifyRows(clock, instances, (view) => instanceToJson(view, zone))
-      return listReply<HostResponse>({ count }, 'instances', rows)
+      return listReply<HostResponse>({ count, kept }, 'instances', rows)
     },
   })
-  return [list, get]
+  return [list, get, ...hostDrainEndpoints(deps)]
 }
 
 function instanceToJson(
-  { ref, instance, reason, ...status }: HostInstanceView,
+  { ref, instance, reason, isKept, ...status }: HostInstanceView,
   zone: string,
 ): HostInstanceJson {
   const { namespace, group, name } = ref
   const { ip, port, cluster, kind, drain, copiedFrom, override } = instance
-  const isKeptOffline = override?.scope === 'address' && reason === 'switched_off'
+  const isKeptOffline = (isKept || override?.scope === 'address') && reason === 'switched_off'
   return {
     namespace,
     group,
@@ -61,7 +63,8 @@ function instanceToJson(
     ...status,
     namesAtRisk: status.namesAtRisk.map((dns) => `${dns}.${zone}`),
     isKeptOffline: isKeptOffline || undefined,
-    hasHostDrainKey: instance.metadata.has('host-drain') || undefined,
+    hasHostDrainKey: instance.metadata.has(HOST_MARK) || undefined,
+    isDrained: isDisabledByDrain(instance) || undefined,
     reason: reason ?? null,
     drain: instanceDrainToJson(drain),
   }

@@ -54,3 +54,7 @@ export function requireInstance(
   if (instance === undefined) throw instanceNotFound(address)
   return instance
 }
+
+export function noServiceError(): CairnError {
+  return new CairnError('not_found', 'no such service', { reason: 'no_service' })
+}

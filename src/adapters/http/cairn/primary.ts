@@ -21,6 +21,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
+import { noServiceError } from './instance-params.ts'
 
 const SERVERS_MAX = 1_000
 
@@ -36,7 +37,7 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
     access: readsService,
     async handle({ ref }, grant) {
       const found = naming.find(grant)
-      if (found === undefined) throw new CairnError('not_found', 'no such service')
+      if (found === undefined) throw noServiceError()
       if (!usesRoles(found.settings)) {
         throw new CairnError('not_found', 'the service has no route that selects by role')
       }
@@ -160,7 +161,7 @@ function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
       const outcome = await roles.records.name(grant, address, isForced, ({ primary }) =>
         check({ recordedPrimary: primary || null }),
       )
-      if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
+      if (outcome === 'not_found') throw noServiceError()
       return jsonReply({
         namespace: ref.namespace,
         service: groupedName(ref),
@@ -179,7 +180,7 @@ function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
     access: writesService,
     async handle({ ref, ...address }, grant) {
       const outcome = await roles.records.reinstate(grant, address)
-      if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
+      if (outcome === 'not_found') throw noServiceError()
       return jsonReply({
         namespace: ref.namespace,
         service: groupedName(ref),

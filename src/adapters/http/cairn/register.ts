@@ -11,19 +11,24 @@ import { parsePrecondition } from '../precondition.ts'
 import { registeredSpelling } from '../../../core/nacos/find-instance.ts'
 
 /** Returns the endpoint that registers a persistent instance and reports whether it changed. */
-export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEndpoint {
+export function persistentInstanceEndpoint({ naming, checkTests, limits }: HttpDeps): AnyEndpoint {
   return endpoint({
     route: 'PUT /instance',
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
       instance: parseInstance(params, limits.metadata, 'persistent'),
       isPending: booleanParam(params, 'pending', false),
+      isPendingIfChecked: booleanParam(params, 'pendingIfChecked', false),
       check: parsePrecondition(params),
     }),
     access: writesService,
-    async handle({ ref, instance, isPending, check }, grant) {
+    async handle({ ref, instance, isPending, isPendingIfChecked, check }, grant) {
       const ip = registeredSpelling(naming.find(grant), instance)
-      const spec = { ...instance, ip, pending: isPending || undefined }
+      // Another member may have just stored the check.
+      const isChecked =
+        isPendingIfChecked &&
+        (await naming.afterSync(grant, () => checkTests.willCheck(grant, instance)))
+      const spec = { ...instance, ip, pending: isPending || isChecked || undefined }
       const outcome = await naming.register(grant, spec, { check: (exists) => check({ exists }) })
       return jsonReply({
         ...instanceIdentityToJson(ref, spec),

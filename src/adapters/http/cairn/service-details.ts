@@ -27,6 +27,7 @@ import { overrideToJson, addressOverrideToJson } from './override.ts'
 import { serviceRowToJson } from './service-list.ts'
 import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
+import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -126,6 +127,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     since: isoDate(since),
     heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
+    isDrained: isDisabledByDrain(view.instance) || undefined,
     drain: instanceDrainToJson(drain),
     override: overrideToJson(view.instance),
     share: view.share,

@@ -98,6 +98,7 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
     pending: row.pending,
     draining,
     off,
+    offDrained: row.offDrained,
     overridden,
     clients,
     changedAt: isoDateOrNull(changedAt),

@@ -52,7 +52,7 @@ async function fetchDefinitions(
     const query = { namespaceId: namespace, groupName: group, serviceName: service, owner }
     const response = await getCairnApi(url, 'service/definition', query).catch((error: unknown) => {
       // The service was removed after it was listed.
-      if (error instanceof CairnError && error.message === 'no such service') return {}
+      if (error instanceof CairnError && error.reason === 'no_service') return {}
       throw error
     })
     const { definition, omitted } = asObject<DefinitionResponse>(response)

@@ -28,13 +28,13 @@ export function formatReport(
   }
   const lines = results.flatMap(({ dns, changes, notes }) => {
     const items = [
-      ...asObjects<DifferenceJson>(changes).map(formatDifference),
+      ...asObjects<DifferenceJson>(changes).map(formatDifference).map(shorten),
       ...asStrings(notes).map((note) => `! ${note}`),
     ]
     return items.length === 0 ? [] : [asString(dns), ...items.map((item) => `  ${item}`)]
   })
   const summary = count === 0 ? 'no changes' : `${count} ${isDryRun ? 'to change' : 'changed'}`
-  return [...lines, summary].map((line) => `${shorten(sanitizeForTerminal(line))}\n`).join('')
+  return [...lines, summary].map((line) => `${sanitizeForTerminal(line)}\n`).join('')
 }
 
 function shorten(line: string): string {

@@ -12,6 +12,7 @@ import { isLocalServerUrl } from '../../server/operator-key.ts'
 import type { AccessArgs } from './usage.ts'
 import { displayUrl } from '../../remote/server-url.ts'
 import { describeLeftoverGrants } from './leftover-grants.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 type RawAccess = Unvalidated<AccessResponse>
 type RawRecord = Unvalidated<AccessRecordJson>
@@ -86,7 +87,7 @@ const SERVER_ONLY_MESSAGE =
 function describeGap({ role, namespaces }: Unvalidated<AccessResponse['gaps'][number]>): string {
   const where = asStrings(namespaces).join(' ')
   const name = asString(role)
-  const fix = `cairn role revoke anonymous ${name}`
+  const fix = formatCommand('role revoke', ['anonymous', name])
   return `\nThe role ${name} still allows anonymous access to ${where}. To remove it: ${fix}`
 }
 

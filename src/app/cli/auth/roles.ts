@@ -15,6 +15,7 @@ import { ChangeReport, confirm, notFoundError } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatObject, formatRows } from '../format-output.ts'
 import type { AccessArgs } from './usage.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 export async function grantRole(args: AccessArgs, context: ClientCommandContext): Promise<string> {
   const [username = '', role = ''] = args.positionals
@@ -169,7 +170,8 @@ function emptyRoleWarning(name: string, roles: readonly Unvalidated<RoleJson>[])
     .filter(({ rights }) => asObjects(rights).length > 0)
     .map(({ role }) => asString(role))
   const suggestion = didYouMean(name, [...new Set([...builtIn, ...defined])])
-  const advice = suggestion || `. To add one: cairn role allow ${name} 'NAMESPACE:*:*' r`
+  const advice =
+    suggestion || `. To add one: ${formatCommand('role allow', [name, 'NAMESPACE:*:*', 'r'])}`
   return `warning: the role ${name} has no permissions${advice}\n`
 }
 

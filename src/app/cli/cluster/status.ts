@@ -17,6 +17,7 @@ import { serviceParams } from '../services/instance-params.ts'
 import { resolveService } from '../services/resolve-service.ts'
 import type { ClusterArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
+import { suggestionOf } from '../status/format.ts'
 
 const MIB = 2 ** 20
 const POLL_INTERVAL_MS = 1_000
@@ -101,20 +102,19 @@ function findUnstable({ states }: Unvalidated<ClusterResponse>): string | undefi
 }
 
 function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): string {
-  const paragraphs = asObjects<ClusterProblemJson>(problems).map(
-    ({ message, effect, advice, command }) => {
-      const lines = [
-        `- ${asString(message)}`,
-        asString(effect),
-        `${asString(advice)}:`,
-        `  ${asString(command)}`,
-      ]
-      return lines
-        .filter((line) => line !== '')
-        .map(sanitizeForTerminal)
-        .join('\n  ')
-    },
-  )
+  const paragraphs = asObjects<ClusterProblemJson>(problems).map((problem) => {
+    const { message, effect, advice } = problem
+    const lines = [
+      `- ${asString(message)}`,
+      asString(effect),
+      `${asString(advice)}:`,
+      `  ${suggestionOf(problem)}`,
+    ]
+    return lines
+      .filter((line) => line !== '')
+      .map(sanitizeForTerminal)
+      .join('\n  ')
+  })
   return [asString(verdict), ...paragraphs].join('\n\n')
 }
 

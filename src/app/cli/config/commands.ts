@@ -1,7 +1,11 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
-import { diff } from 'node:util'
-import type { ConfigVersions, ConfigVersion, ConfigVersionResponse } from '../../../api/configs.ts'
+import type {
+  ConfigVersions,
+  ConfigVersion,
+  ConfigVersionResponse,
+  ConfigText,
+} from '../../../api/configs.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
@@ -12,14 +16,23 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { assert } from '../../../kernel/assert.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { fetchAllPages, ConfigApi, type Form } from '../../remote/api-client.ts'
+import { fetchAllPages, ConfigApi, type Form, type RawConfig } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'
 import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-output.ts'
 import { runGray } from './gray.ts'
 import type { ConfigArgs } from './usage.ts'
 import { syncToFile, watchConfig } from './watch.ts'
-import { ChangeReport, existsError, notFoundError } from '../changes.ts'
-import { deleteConfig, showConfig, updateAttributes } from './details.ts'
+import { ChangeReport, existsError, notFoundError, confirm } from '../changes.ts'
+import {
+  deleteConfig,
+  showConfig,
+  updateAttributes,
+  fetchConfig,
+  warnOfGrayReleases,
+} from './details.ts'
+import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
+import { editContent } from './editor.ts'
+import { formatHunks } from './unified-diff.ts'
 import { warnOfPlainText } from './plain-text-warning.ts'
 
 const PAGE_SIZE = 500
@@ -32,6 +45,7 @@ const PRESERVED_FIELDS = ['type', 'desc', 'use', 'effect', 'schema'] as const
 type ConfigContext = Omit<ClientCommandContext, 'zone'>
 
 interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr' | 'ask'> {
+  readonly writeContent: ConfigContext['write']
   readonly api: ConfigApi
   readonly args: ConfigArgs
   readonly print: (rows: readonly OutputRow[]) => void
@@ -41,19 +55,22 @@ interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr' | 'ask
 export function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
   if (args.verb === 'watch' && args.sync !== undefined) return syncToFile(args, args.sync, context)
   if (args.backup !== undefined) return exportFromBackup(args.backup, args, context)
-  const { url, write, writeStderr, ask } = context
+  const { url, write, writeContent = write, writeStderr, ask } = context
   const api = new ConfigApi(url, args.namespace, args.group)
   const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output, HEADINGS))
-  return HANDLERS[args.verb]({ api, args, write, writeStderr, ask, print }, ...args.positionals)
+  return HANDLERS[args.verb](
+    { api, args, write, writeContent, writeStderr, ask, print },
+    ...args.positionals,
+  )
 }
 
 type VerbHandler = (context: VerbContext, first: string, second: string) => Promise<number>
 
 const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
-  async get({ api, args, write, print }, dataId) {
+  async get({ api, args, writeContent, print }, dataId) {
     const config = await requireConfig(api, dataId)
-    const content = asString(config['content'])
-    if (args.output === 'table') write(content)
+    const content = asString(config.content)
+    if (args.output === 'table') writeContent(content)
     else print([{ ...rowOf(config), content }])
     return 0
   },
@@ -72,7 +89,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const { type } = context.args
     const content = readUtf8File(file)
     const published = await publish(context, dataId, content, type === undefined ? {} : { type })
-    await warnOfSyntax(context, { dataId, file }, asString(published['type']), content)
+    await warnOfSyntax(context, { dataId, file }, asString(published.type), content)
     for (const change of await updateAttributes(context, dataId))
       context.writeStderr(`${sanitizeForTerminal(change)}\n`)
     return 0
@@ -85,12 +102,13 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     return 0
   },
   async diff({ api, write }, dataId, file) {
-    return printDiff(
-      asString((await requireConfig(api, dataId))['content']),
-      readUtf8File(file),
-      write,
-    )
+    const { content } = await requireConfig(api, dataId)
+    const hunks = formatHunks(asString(content), readUtf8File(file))
+    if (hunks !== '')
+      write(`--- ${dataId}\n+++ ${file}\n${hunks}`.replaceAll(/[^\n\t]+/g, sanitizeForTerminal))
+    return hunks === '' ? 0 : 1
   },
+  edit,
   async history({ api, print }, dataId) {
     const entries = await history(api, dataId)
     // The config may exist even though its history has expired.
@@ -139,9 +157,23 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     assert(gray !== undefined, 'config gray has its own arguments')
     const warn = (type: string, text: string): Promise<void> =>
       warnOfSyntax(context, gray, type, text)
-    await runGray({ ...context, warnOfSyntax: warn }, gray)
+    await runGray({ ...context, write: context.writeContent, warnOfSyntax: warn }, gray)
     return 0
   },
+}
+
+async function edit(context: VerbContext, dataId: string): Promise<number> {
+  const { content, md5, type, encryptedDataKey } = await requireConfig(context.api, dataId)
+  if (encryptedDataKey) throw invalid(`${dataId} is encrypted, so only its clients can change it`)
+  await editContent({ dataId, content: asString(content) }, context, async (draft) => {
+    const syntaxError = await findSyntaxError(asString(type), dataId, draft)
+    if (syntaxError !== undefined) {
+      context.writeStderr(`warning: ${dataId}:${syntaxError}\n`)
+      await confirm(context.args, context, 'Publish it anyway?')
+    }
+    await publish(context, dataId, draft, {}, asString(md5))
+  })
+  return 0
 }
 
 async function exportFromBackup(
@@ -221,7 +253,7 @@ async function warnOfSyntax(
     writeStderr(`warning: ${source}:${syntaxError}; the config was published anyway\n`)
 }
 
-async function requireConfig(api: ConfigApi, dataId: string): Promise<JsonObject> {
+async function requireConfig(api: ConfigApi, dataId: string): Promise<RawConfig> {
   const config = await api.find(dataId)
   if (config !== undefined) return config
   throw notFoundError('config', dataId, ` in ${api.scopeLabel}`)
@@ -229,30 +261,43 @@ async function requireConfig(api: ConfigApi, dataId: string): Promise<JsonObject
 
 /**
  * Publishes a config with compare-and-set on its MD5. Attributes that are not in `overrides` keep
- * their values.
+ * their values. `baseMd5` is that of the content from which `content` was made, if known.
  */
 async function publish(
-  { api, args, print, writeStderr }: VerbContext,
+  context: VerbContext,
   dataId: string,
   content: string,
   overrides: Form,
-): Promise<JsonObject> {
+  baseMd5?: string,
+): Promise<RawConfig> {
+  const { api, args, print, writeStderr } = context
   if (content.trim() === '') throw invalid('a config cannot be empty')
   const existing = (await api.find(dataId)) ?? {}
-  const all = { ...existing, ...(await api.getDetails(dataId)) }
+  const all: JsonObject = { ...existing, ...(await api.getDetails(dataId)) }
   const preserved = Object.fromEntries(PRESERVED_FIELDS.map((name) => [name, asString(all[name])]))
-  const casMd5 = asString(existing['md5'])
+  const casMd5 = asString(existing.md5)
+  if (casMd5 !== (baseMd5 ?? casMd5)) {
+    const advice = 'nothing was published. Compare your draft with cairn config diff'
+    throw new CairnError('conflict', `${dataId} has changed since you opened it; ${advice}`)
+  }
+  const implied = CONTENT_TYPES.find(
+    (type) => dataId.includes('.') && type === typeFromExtension(dataId),
+  )
+  const type = asString(existing.type ?? implied)
   // A data key belongs to one ciphertext.
   const formerKey = asString(all['encryptedDataKey'])
-  const encryptedDataKey = existing['content'] === content ? formerKey : ''
-  const form = { ...preserved, encryptedDataKey, ...overrides, dataId, content }
+  const encryptedDataKey = existing.content === content ? formerKey : ''
+  const form = { ...preserved, type, encryptedDataKey, ...overrides, dataId, content }
   await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
   const published = await requireConfig(api, dataId)
   print([rowOf(published)])
-  const isSame = casMd5 === published['md5'] && existing['type'] === published['type']
+  const isSame = casMd5 === published.md5 && existing.type === published.type
   const change = casMd5 === '' ? `created ${dataId}` : `updated ${dataId}`
   const outcome = isSame ? `the content of ${dataId} is unchanged` : change
-  if (args.output === 'table') writeStderr(`${outcome}\n`)
+  const details = await fetchConfig(api, dataId)
+  const version = Number(asObject<ConfigText>(details.published).number)
+  if (args.output === 'table') writeStderr(`${outcome} (version ${version})\n`)
+  warnOfGrayReleases(context, dataId, details.gray)
   if (form.encryptedDataKey === '') warnOfPlainText({ writeStderr }, dataId, formerKey)
   return published
 }
@@ -376,19 +421,7 @@ function whyLeftOut(name: string): string {
   return name.split('/').length === 2 ? 'empty or missing file' : 'not named GROUP/DATAID'
 }
 
-/**
- * Prints the lines that differ between two texts. Returns 0 if the texts are equal, otherwise 1.
- */
-function printDiff(current: string, proposed: string, write: VerbContext['write']): number {
-  if (current === proposed) return 0
-  const signs = { '1': '-', '-1': '+', '0': '' }
-  for (const [side, line] of diff(current.split('\n'), proposed.split('\n'))) {
-    if (side !== 0) write(`${signs[side]}${line.split('\t').map(sanitizeForTerminal).join('\t')}\n`)
-  }
-  return 1
-}
-
-function rowOf(config: JsonObject): OutputRow {
+function rowOf(config: RawConfig): OutputRow {
   const { dataId, groupName, type, md5, appName, modifyTime } = config
   return {
     name: asString(dataId),

@@ -5,6 +5,7 @@ import { ChangeReport, confirm, countOf, describeChanges, notFoundError, warn } 
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatObject } from '../format-output.ts'
 import type { ConfigArgs } from './usage.ts'
+import { formatScopedCommand } from '../../../kernel/command-line.ts'
 
 interface DetailsContext extends Pick<ClientCommandContext, 'write' | 'writeStderr' | 'ask'> {
   readonly api: ConfigApi
@@ -38,11 +39,19 @@ export async function showConfig(
 export async function deleteConfig(context: DetailsContext, dataId: string): Promise<number> {
   const { api, args } = context
   const { published, gray } = await fetchConfig(api, dataId)
-  if (!published) throw notFoundError('config', dataId, ', apart from gray releases')
+  if (!published && !args.stopsGray)
+    throw notFoundError('config', dataId, ', apart from gray releases, which --gray stops')
   const { length } = await fetchListeners(api, dataId)
   if (length > 0) warn(context, `${dataId} has ${countOf(length, 'listener')}`)
-  await confirm(args, context, `Delete the config ${dataId}?`)
-  await api.delete('config', { dataId })
+  if (gray.length > 0 && !args.stopsGray)
+    warn(context, `${dataId} has ${countOf(gray.length, 'gray release')}, which --gray also stops`)
+  const others = args.stopsGray ? ` and ${countOf(gray.length, 'gray release')}` : ''
+  await confirm(args, context, `Delete the config ${dataId}${others}?`)
+  for (const tag of args.stopsGray ? gray.map(tagOf) : []) {
+    if (tag === undefined) await api.delete('config/beta', { dataId })
+    else await api.delete('config', { dataId, tag })
+  }
+  if (published) await api.delete('config', { dataId })
   const kept =
     gray.length === 0
       ? []
@@ -50,15 +59,33 @@ export async function deleteConfig(context: DetailsContext, dataId: string): Pro
           (rest) => rest.gray,
           () => [],
         )
-  for (const release of kept)
-    warn(context, `the gray release ${release} stays; see cairn config gray stop`)
+  warnOfGrayReleases(context, dataId, kept)
   const stopped = new Set(gray).difference(new Set(kept))
   return new ChangeReport(args, context)
     .add(
-      `deleted the config ${dataId}`,
+      published ? `deleted the config ${dataId}` : undefined,
       ...Array.from(stopped, (release) => `stopped the gray release ${release}`),
     )
     .finish()
+}
+
+/** Warns that the clients of gray releases have missed a change of the formal release. */
+export function warnOfGrayReleases(
+  context: DetailsContext,
+  name: string,
+  releases: readonly string[],
+): void {
+  const { namespace, group = '' } = context.args
+  for (const release of releases) {
+    const tag = tagOf(release)
+    const flags = tag === undefined ? { beta: true as const } : { tag }
+    const stop = formatScopedCommand('config gray stop', { name, group, namespace }, [], flags)
+    warn(context, `the gray release ${release} stays in effect for its clients; to end it: ${stop}`)
+  }
+}
+
+function tagOf(release: string): string | undefined {
+  return release === 'beta' ? undefined : release.slice('tag:'.length)
 }
 
 /** Stores `--description`, `--app` and `--labels`, and returns a line for each change. */
@@ -84,13 +111,13 @@ interface ConfigDetails {
   readonly gray: readonly string[]
 }
 
-async function fetchConfig(api: ConfigApi, dataId: string): Promise<ConfigDetails> {
+export async function fetchConfig(api: ConfigApi, dataId: string): Promise<ConfigDetails> {
   const { group, about, published, trial, tagged } = await api.getCairn<ConfigResponse>('', {
     dataId,
   })
   const gray = [
     ...(trial ? ['beta'] : []),
-    ...asObjects(tagged).map(({ tag }) => `tag:${asString(tag)}`),
+    ...asObjects<ConfigResponse['tagged'][number]>(tagged).map(({ tag }) => `tag:${asString(tag)}`),
   ]
   if (!published && gray.length === 0) {
     await api.checkNamespace()

@@ -27,7 +27,7 @@ const RELEASED_VERBS = [
   'watch',
   'gray',
 ] as const
-type Verb = (typeof RELEASED_VERBS)[number] | 'show' | 'add' | 'delete'
+type Verb = (typeof RELEASED_VERBS)[number] | 'show' | 'add' | 'edit' | 'delete'
 
 const TYPE = { type: { value: 'TYPE', text: CONTENT_TYPES.join(', '), choices: CONTENT_TYPES } }
 const ATTRIBUTES = {
@@ -43,6 +43,7 @@ type ConfigFlag =
   | (typeof SYNC_FLAGS)[number]
   | 'type'
   | 'policy'
+  | 'gray'
   | 'from-backup'
   | 'identity'
 
@@ -63,7 +64,16 @@ export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
       summary: 'publish a file, or change only attributes',
       flags: { ...TYPE, ...ATTRIBUTES },
     },
-    delete: { synopsis: 'DATAID', summary: 'delete a config; its history stays', flags: YES_FLAG },
+    edit: {
+      synopsis: 'DATAID',
+      summary: 'edit in $EDITOR, and publish unless the config has changed meanwhile',
+      flags: { yes: switchFlag('publish despite a syntax error') },
+    },
+    delete: {
+      synopsis: 'DATAID',
+      summary: 'delete a config; its history stays',
+      flags: { gray: switchFlag('also stop its gray releases'), ...YES_FLAG },
+    },
     diff: { synopsis: 'DATAID FILE', summary: 'show what publishing the file would change' },
     history: { synopsis: 'DATAID', summary: 'list versions with author, time and message' },
     rollback: { synopsis: 'DATAID VERSION', summary: 'republish an earlier version' },
@@ -142,6 +152,8 @@ export interface ConfigArgs {
   readonly identityFile: string | undefined
   /** The values of `--description`, `--app` and `--labels`. */
   readonly attributes: Readonly<Record<string, string>>
+  /** True if `delete` also stops the gray releases. */
+  readonly stopsGray: boolean
   readonly mayAsk: boolean
   readonly sync: SyncOptions | undefined
   readonly gray: GrayArgs | undefined
@@ -158,6 +170,7 @@ export function parseConfigCommand(
   // Ignoring such a flag would publish to all clients what was meant for a few.
   const grayFlag = GRAY_FLAGS.find((flag) => gray === undefined && flags.has(flag))
   if (grayFlag !== undefined) return `--${grayFlag} applies only to config gray`
+  if (flags.has('gray') && name !== 'delete') return '--gray applies only to config delete'
   if (flags.has('from-backup') && name !== 'export')
     return '--from-backup applies only to config export'
   if (name === 'rollback' && positionals.length === 1) {
@@ -174,6 +187,7 @@ export function parseConfigCommand(
   const [first = '', second = ''] = positionals
   return {
     verb: args.verb,
+    stopsGray: flags.get('gray') === 'true',
     mayAsk: args.mayAsk,
     attributes: Object.fromEntries(attributes),
     positionals: [first, second],

@@ -2,8 +2,8 @@ import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
-import { asString, type JsonObject } from '../../../kernel/json.ts'
-import { ConfigApi } from '../../remote/api-client.ts'
+import { asString } from '../../../kernel/json.ts'
+import { ConfigApi, type RawConfig } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
@@ -47,7 +47,7 @@ export async function watchConfig(
 ): Promise<never> {
   for (let lastMd5: string | undefined; ;) {
     const config = (await api.find(args.positionals[0])) ?? {}
-    const md5 = asString(config['md5'])
+    const md5 = asString(config.md5)
     if (md5 !== lastMd5) print(changeRow(args, config))
     lastMd5 = md5
     await waitForChange(api, args, md5)
@@ -81,7 +81,7 @@ export async function syncToFile(
     let isUnproven = lastMd5 === undefined
     try {
       const config = (await request(RESPONSE_MS, (api) => api.find(args.positionals[0]))) ?? {}
-      const md5 = asString(config['md5'])
+      const md5 = asString(config.md5)
       const isNew = md5 !== lastMd5
       // After a failover, such a member could take the file back to an older version.
       if (isNew && lastMd5 !== undefined && context.servers?.isDegraded === true) {
@@ -117,7 +117,7 @@ export async function syncToFile(
 }
 
 async function updateFile(
-  { content, encryptedDataKey }: JsonObject,
+  { content, encryptedDataKey }: RawConfig,
   { file, check, command, timeoutMs }: SyncOptions,
   { writeStderr }: WatchContext,
   signal: AbortSignal,
@@ -144,9 +144,9 @@ async function updateFile(
   return failure === undefined ? 'written' : 'command_failed'
 }
 
-function changeRow({ positionals: [name] }: ConfigArgs, config: JsonObject): OutputRow {
-  const changed = new Date(Number(config['modifyTime'] ?? Date.now())).toISOString()
-  return { changed, name, md5: asString(config['md5']) || 'absent' }
+function changeRow({ positionals: [name] }: ConfigArgs, config: RawConfig): OutputRow {
+  const changed = new Date(Number(config.modifyTime ?? Date.now())).toISOString()
+  return { changed, name, md5: asString(config.md5) || 'absent' }
 }
 
 async function waitForChange(

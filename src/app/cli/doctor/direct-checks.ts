@@ -3,6 +3,7 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { describeResponse, hasRecords, queryDns } from './dns-query.ts'
 import type { DnsAddress, DnsQuery, DnsResponse } from './dns-query.ts'
 import { describeCause, fail, ok, type Finding } from './finding.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** A query that the server answers with records, against which the resolvers are compared. */
 export interface Probe {
@@ -61,5 +62,5 @@ export function checkName(
   const isUnknown = response.rcode === 'NXDOMAIN' || response.rcode === 'REFUSED'
   const hint =
     !isUnknown || name.endsWith(`.${zone}`) ? '' : `The names of services end with .${zone}. `
-  return fail('name', message, `${hint}For the cause, run: cairn why ${name}`)
+  return fail('name', message, `${hint}For the cause, run: ${formatCommand('why', [name])}`)
 }

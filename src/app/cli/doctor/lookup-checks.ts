@@ -55,9 +55,10 @@ export function checkFailover({ host, members }: DnsSetup, isCluster: boolean): 
   const message = `if ${nameOf(first)} stops responding, ${effect}`
   // Another address may be a floating one, and a single server leaves no choice.
   if (!isCluster || !isMember) {
-    return second === undefined
-      ? skip('failover', `there is no second resolver: ${message}`)
-      : ok('failover', message)
+    return ok(
+      'failover',
+      second === undefined ? `there is no second resolver: ${message}` : message,
+    )
   }
   return warn('failover', message, `Use a floating address or a local dnsmasq. ${GUIDE}`)
 }

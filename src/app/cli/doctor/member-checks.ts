@@ -4,6 +4,7 @@ import { asObject, asObjects, asString, isObject, type Unvalidated } from '../..
 import { queryDns, type DnsAddress } from './dns-query.ts'
 import { fail, ok, warn, type Finding } from './finding.ts'
 import { checkExpiry } from './port-checks.ts'
+import { suggestionOf } from '../status/format.ts'
 
 export const SEE_STATUS = 'Run cairn cluster status, and start the stopped members.'
 
@@ -16,7 +17,7 @@ export function checkCluster({
   const { verdict, problems } = asObject<ClusterHealthJson>(health)
   const findings = asObjects<ClusterHealthJson['problems'][number]>(problems).map((problem) => {
     const check = asString(problem.code).startsWith('certificate') ? 'certificate' : 'members'
-    const advice = `${asString(problem.advice)}: ${asString(problem.command)}`
+    const advice = `${asString(problem.advice)}: ${suggestionOf(problem)}`
     // These do not keep this host from using the server, so they fail no check.
     if (problem.area === 'server' || problem.area === 'service') {
       return warn(

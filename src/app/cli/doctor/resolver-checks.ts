@@ -7,6 +7,7 @@ import { describeResponse, hasRecords, queryDns } from './dns-query.ts'
 import type { DnsAddress, DnsResponse } from './dns-query.ts'
 import { describeCause, fail, ok, skip, warn, type Finding } from './finding.ts'
 import type { HostConfig } from './host-config.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const SYSTEMD_RESOLVED = '127.0.0.53'
 const RECIPES = 'See docs/dns/integrations.md.'
@@ -222,7 +223,7 @@ function outsideAdvice({ rcode, isRecursive }: DnsResponse, name: string, isOwn:
   return rcode !== undefined && !isRecursive
     ? 'Cairn does not forward queries for this host. Set dns.forward to your upstream DNS ' +
         'servers, and check that dns.recursion_allow includes this host.'
-    : `The servers in dns.forward do not respond; cairn why ${name} has details.`
+    : `The servers in dns.forward do not respond; ${formatCommand('why', [name])} has details.`
 }
 
 function isCairn({ host, port }: DnsAddress, { server, members }: DnsSetup): boolean {

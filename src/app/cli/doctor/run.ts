@@ -1,5 +1,5 @@
 import { lookup } from 'node:dns/promises'
-import type { Me } from '../../../api/administration.ts'
+import type { Me, VisibleNamespace } from '../../../api/administration.ts'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
@@ -137,7 +137,9 @@ async function probeService(
   me: Unvalidated<Me> | undefined,
   server: DnsAddress,
 ): Promise<Probe | undefined> {
-  const namespaces = asObjects(me?.namespaces).filter(({ services }) => Number(services) > 0)
+  const namespaces = asObjects<VisibleNamespace>(me?.namespaces).filter(
+    ({ services }) => Number(services) > 0,
+  )
   const lists = await Promise.all(
     namespaces.slice(0, NAMESPACES_MAX).map(async ({ id }) => {
       const query = new URLSearchParams({ namespaceId: asString(id), limit: '200' }).toString()

@@ -14,6 +14,7 @@ import { describeCause, fail, failureCause, ok, skip, TIMEOUT_MS, warn } from '.
 import type { Finding } from './finding.ts'
 import { checkCluster, SEE_STATUS } from './member-checks.ts'
 import type { DoctorArgs } from './usage.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
 const SKEW_WARN_SECONDS = 5
@@ -69,7 +70,7 @@ export async function checkStatus(url: string, name: string): Promise<readonly F
   const message = `${name} is ${describeStatus(status)}`
   if (status.status === 'ok') return [ok('status', message)]
   const report = status.status === 'down' ? fail : warn
-  return [report('status', message, `For the instances, run: cairn why ${name}`)]
+  return [report('status', message, `For the instances, run: ${formatCommand('why', [name])}`)]
 }
 
 /** Returns the JSON body of a route, or an empty object if the request is denied. */

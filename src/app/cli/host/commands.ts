@@ -1,11 +1,14 @@
-/** A host drain has the same label and mark as in the console, so that either can end it. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { HostInstanceJson, HostListResponse, HostResponse } from '../../../api/hosts.ts'
-import type { DrainResponse } from '../../../api/services.ts'
+import type {
+  HostInstanceJson,
+  HostListResponse,
+  HostResponse,
+  HostAddressJson,
+} from '../../../api/hosts.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, callNacosApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
 import { ChangeReport, countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { describeCommandFailure } from '../exit-codes.ts'
@@ -13,17 +16,21 @@ import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { fetchNamespaceLabels } from '../namespace/lookup.ts'
 import { confirmOutages } from '../services/impact.ts'
-import { describeState, removeMetadata } from '../services/instance-state.ts'
+import { describeState } from '../services/instance-state.ts'
 import type { HostArgs } from './usage.ts'
+import {
+  type HostInstance,
+  hasOtherDrain,
+  isHostDrained,
+  isOnline,
+  sendHostDrain,
+  sendHostUndrain,
+} from './drain-requests.ts'
+import type { Me, VisibleNamespace } from '../../../api/administration.ts'
 
-/** The label of the drains, and the metadata key of an instance that cannot keep that label. */
-const LABEL = 'host-drain'
-const MARK = JSON.stringify({ [LABEL]: 'true' })
 /** The most rows that the server lists. */
 const LIMIT = '10000'
 const CONCURRENCY = 4
-
-type HostInstance = Unvalidated<HostInstanceJson>
 
 /** Runs `cairn host`, and returns the exit code. */
 export function runHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
@@ -40,15 +47,19 @@ async function list(
   const { compare } = new Intl.Collator('en', { numeric: true })
   const rows = asObjects<HostListResponse['hosts'][number]>(hosts).map((host) => {
     const [healthy, unhealthy] = [Number(host.well), Number(host.unhealthy)]
-    const [ifUp, ifOut] = unhealthy > 0 ? ['degraded', 'down'] : ['ok', 'stopped']
+    // JSON and YAML keep their released meaning, in which a host's drain counts as disabled.
+    const offDrained = output === 'table' ? Number(host.offDrained ?? 0) : 0
+    const drained = Number(host.draining) + offDrained
+    const idle = output === 'table' && drained > 0 ? 'drained' : 'stopped'
+    const [ifUp, ifOut] = unhealthy > 0 ? ['degraded', 'down'] : ['ok', idle]
     const status = healthy > 0 ? ifUp : ifOut
     return {
       host: asString(host.ip),
       status,
       healthy,
       unhealthy,
-      drained: Number(host.draining),
-      disabled: Number(host.off),
+      drained,
+      disabled: Number(host.off) - offDrained,
     }
   })
   context.write(
@@ -64,11 +75,11 @@ async function list(
 }
 
 async function show(args: HostArgs, { url, write }: ClientCommandContext): Promise<number> {
-  const instances = await fetchInstances(args, url)
+  const { instances, kept } = await fetchHost(args, url)
   const labelOf = await fetchNamespaceLabels(url)
-  const rows = instances.map((instance) => ({
+  const rows = [...instances, ...kept].map((instance) => ({
     service: asString(instance.name),
-    status: describeState(instance),
+    status: kept.includes(instance) ? 'drained, not registered' : describeState(instance),
     port: Number(instance.port),
     role: asString(instance.role),
     cluster: asString(instance.cluster),
@@ -79,49 +90,44 @@ async function show(args: HostArgs, { url, write }: ClientCommandContext): Promi
   write(
     args.output === 'table'
       ? formatRows(rows, 'table')
-      : formatObject({ host: args.positionals[0], instances }, args.output),
+      : formatObject({ host: args.positionals[0], instances, kept }, args.output),
   )
   return 0
 }
 
 async function drainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
   const { url } = context
-  const all = await fetchInstances(args, url)
+  const { instances: all } = await fetchHost(args, url)
   await confirmOutages(args, context, all.flatMap(namesAtRiskOf))
   const report = new ChangeReport(args, context)
   let clearInMs = 0
-  const targets = all.filter((instance) => isOnline(instance) || isHostDrained(instance))
-  const exitCode = await changeEach(targets, context, async (instance, params) => {
-    const isLocal = instance.copiedFrom === undefined
-    // The label comes first, so that an interrupted drain can be ended too.
-    const drain = hasOtherDrain(instance)
-      ? {}
-      : asObject<DrainResponse>(
-          await callCairnApi(url, 'POST', 'instance/drain', { ...params, owner: LABEL }),
-        )
-    clearInMs = Math.max(clearInMs, Number(drain.clearInMs ?? remainingMsOf(instance)))
-    const keeps =
-      args.flags.get('keep') === 'true' &&
-      isLocal &&
-      instance.isEphemeral === true &&
-      !instance.isKeptOffline
-    const form = {
-      ...params,
-      enabled: 'false',
-      ...((keeps || hasOtherDrain(instance)) && { metadata: MARK }),
-    }
-    const disables = isLocal && isOnline(instance)
-    if (keeps) await callCairnApi(url, 'POST', 'instance/override', { ...form, scope: 'address' })
-    else if (disables) await callNacosApi(url, 'PUT', 'admin/ns/instance/partial', form)
-    if (keeps || disables || drain.changed === true) report.add(`drained ${nameOf(instance)}`)
-    if (!isLocal) warn(context, `${nameOf(instance)} is imported, so Nacos clients keep using it`)
+  const targets = all.filter((one) => isOnline(one) || isHostDrained(one) || one.isDrained === true)
+  const exitCode = await changeEach(targets, context, async (instance) => {
+    const outcome = await sendHostDrain(url, instance, args.flags.get('keep') === 'true')
+    clearInMs = Math.max(clearInMs, Number(outcome.clearInMs ?? 0))
+    if (outcome.changed === true) report.add(`drained ${nameOf(instance)}`)
+    if (instance.copiedFrom !== undefined)
+      warn(context, `${nameOf(instance)} is imported, so Nacos clients keep using it`)
   })
   report.finish()
+  const isWhole = await checkCoverage(context)
+  const subject = isWhole ? 'the host' : 'that part of the host'
   if (exitCode !== 0) return exitCode
-  if (args.flags.get('wait') === 'true') await waitForCaches(args, context, clearInMs)
-  else if (clearInMs > 0)
-    context.writeStderr(`the host expires from DNS caches in ${Math.ceil(clearInMs / 1_000)} s\n`)
+  if (args.flags.get('wait') === 'true') {
+    await waitForCaches(args, context, clearInMs)
+    context.writeStderr(`${subject} has expired from DNS caches\n`)
+  } else if (clearInMs > 0)
+    context.writeStderr(`${subject} expires from DNS caches in ${Math.ceil(clearInMs / 1_000)} s\n`)
   return 0
+}
+
+/** Returns true if the caller sees every instance. Otherwise, warns of what it does see. */
+async function checkCoverage(context: ClientCommandContext): Promise<boolean> {
+  const { isAdmin, namespaces } = asObject<Me>(await getCairnApi(context.url, 'me'))
+  if (isAdmin === true) return true
+  const ids = asObjects<VisibleNamespace>(namespaces).map(({ id }) => asString(id) || 'public')
+  warn(context, `this covers only what you may read in ${ids.join(', ')}; the host may have more`)
+  return false
 }
 
 /** Waits for the drains of a host. Throws if an instance has returned to DNS meanwhile. */
@@ -131,44 +137,34 @@ async function waitForCaches(
   clearInMs: number,
 ): Promise<void> {
   await sleep(clearInMs)
-  const back = (await fetchInstances(args, context.url, true)).find(
+  const back = (await fetchHost(args, context.url, true)).instances.find(
     (instance) => instance.drain === null && isOnline(instance),
   )
   if (back !== undefined)
     throw new CairnError('conflict', `${nameOf(back)} is not drained; DNS may return it`)
-  context.writeStderr('the host has expired from DNS caches\n')
 }
 
 async function undrainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
   const { url } = context
-  const all = await fetchInstances(args, url)
+  const { instances: all, kept } = await fetchHost(args, url)
   const report = new ChangeReport(args, context)
-  const exitCode = await changeEach(
-    all.filter(isHostDrained),
-    context,
-    async (instance, params) => {
-      if (instance.copiedFrom === undefined) {
-        // Only a different value removes the mark from the override of the address.
-        const unmark = instance.hasHostDrainKey === true && { metadata: `${LABEL}=false` }
-        await callNacosApi(url, 'PUT', 'admin/ns/instance/partial', {
-          ...params,
-          ...unmark,
-          enabled: 'true',
-        })
-      }
-      await callCairnApi(url, 'DELETE', 'instance/drain', { ...params, owner: LABEL })
-      if (instance.hasHostDrainKey === true) await removeMetadata(url, params, [LABEL])
-      report.add(`${hasOtherDrain(instance) ? 'enabled' : 'undrained'} ${nameOf(instance)}`)
-    },
-  )
-  for (const instance of all) {
-    if (hasOtherDrain(instance)) {
+  const targets = [...all.filter(isHostDrained), ...kept]
+  const exitCode = await changeEach(targets, context, async (instance) => {
+    await sendHostUndrain(url, instance)
+    report.add(
+      `${hasOtherDrain(instance) ? 'ended the host drain of' : 'undrained'} ${nameOf(instance)}`,
+    )
+  })
+  for (const instance of (await fetchHost(args, url, true)).instances) {
+    if (isHostDrained(instance)) continue
+    if (hasOtherDrain(instance) || instance.isDrained === true) {
       warn(context, `${nameOf(instance)} has a drain of its own; see cairn instance undrain`)
-    } else if (!isHostDrained(instance) && !isOnline(instance)) {
+    } else if (!isOnline(instance)) {
       warn(context, `${nameOf(instance)} stays disabled; see cairn instance set --enabled true`)
     }
   }
   report.finish()
+  await checkCoverage(context)
   return exitCode
 }
 
@@ -176,20 +172,11 @@ async function undrainHost(args: HostArgs, context: ClientCommandContext): Promi
 async function changeEach(
   instances: readonly HostInstance[],
   { writeStderr }: ClientCommandContext,
-  change: (instance: HostInstance, params: Form) => Promise<void>,
+  change: (instance: HostInstance) => Promise<void>,
 ): Promise<number> {
   let exitCode = 0
   await forEachConcurrent(instances, CONCURRENCY, async (instance) => {
-    const params = {
-      namespaceId: asString(instance.namespace),
-      groupName: asString(instance.group),
-      serviceName: asString(instance.name),
-      ip: asString(instance.ip),
-      port: String(instance.port),
-      clusterName: asString(instance.cluster),
-      ephemeral: String(instance.isEphemeral),
-    }
-    await change(instance, params).catch((error: unknown) => {
+    await change(instance).catch((error: unknown) => {
       writeStderr(`cairn: ${sanitizeForTerminal(`${nameOf(instance)}: ${errorMessage(error)}`)}\n`)
       exitCode ||= describeCommandFailure(error).exitCode
     })
@@ -197,18 +184,19 @@ async function changeEach(
   return exitCode
 }
 
-async function fetchInstances(
+async function fetchHost(
   { positionals: [ip = ''] }: HostArgs,
   url: string,
   mayBeEmpty = false,
-): Promise<readonly HostInstance[]> {
+): Promise<Readonly<Record<'instances' | 'kept', readonly HostInstance[]>>> {
   const response = asObject<HostResponse>(await getCairnApi(url, 'host', { ip, limit: LIMIT }))
   const [instances, count] = [
     asObjects<HostInstanceJson>(response.instances),
     Number(response.count),
   ]
-  if (count === 0 && !mayBeEmpty) throw notFoundError('host', ip)
-  if (count === instances.length) return instances
+  const kept = asObjects<HostAddressJson>(response.kept)
+  if (count + kept.length === 0 && !mayBeEmpty) throw notFoundError('host', ip)
+  if (count === instances.length) return { instances, kept }
   throw new CairnError(
     'too_large',
     `host ${ip} has ${countOf(count, 'instance')}; the limit is ${LIMIT}`,
@@ -223,20 +211,4 @@ function nameOf({ name, ip, port, namespace }: HostInstance): string {
 /** A server of 0.4.0 tells only whether another host has a healthy instance. */
 function namesAtRiskOf({ namesAtRisk, isLast, state, name }: HostInstance): readonly string[] {
   return asStrings(namesAtRisk ?? (isLast === true && state === 'well' ? [name] : []))
-}
-
-function remainingMsOf({ drain }: HostInstance): number {
-  return Date.parse(asString(asObject(drain)['clearAt'])) - Date.now() || 0
-}
-
-function isOnline({ reason }: HostInstance): boolean {
-  return reason !== 'switched_off'
-}
-
-function isHostDrained({ drain, hasHostDrainKey }: HostInstance): boolean {
-  return asObject(drain)['owner'] === LABEL || hasHostDrainKey === true
-}
-
-function hasOtherDrain({ drain }: HostInstance): boolean {
-  return drain !== null && asObject(drain)['owner'] !== LABEL
 }

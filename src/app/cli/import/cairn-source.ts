@@ -1,9 +1,10 @@
-import type { VisibleNamespace } from '../../../api/administration.ts'
-import type { ServiceChecksResponse } from '../../../api/services.ts'
+import type { VisibleNamespace, Me } from '../../../api/administration.ts'
+import type { ServiceChecksResponse, InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString } from '../../../kernel/json.ts'
 import type { RemoteServiceName } from '../../remote/nacos-forms.ts'
 import { undefinedIfNotFound, type NacosHttpReader } from '../../remote/nacos-http.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** The check options that Nacos' API carries, by check type. */
 const NACOS_OPTIONS: ReadonlyMap<unknown, readonly string[]> = new Map([
@@ -30,8 +31,10 @@ export async function checkCopyable(
   )
   if ((checks.check ?? null) !== null) throw cannotCopy("the service's health check")
   if (!asObjects(checks.clusters).every(isNacosCheck)) throw cannotCopy("a cluster's health check")
-  const { instances } = asObject(await read('service'))
-  const stored = asObjects(instances).filter(({ isEphemeral }) => isEphemeral === false)
+  const { instances } = asObject<ServiceResponse>(await read('service'))
+  const stored = asObjects<InstanceJson>(instances).filter(
+    ({ isEphemeral }) => isEphemeral === false,
+  )
   if (stored.some(({ state }) => state === 'draining')) throw cannotCopy('the drain of an instance')
   if (stored.some(({ reason }) => reason === 'pending')) throw cannotCopy('a pending instance')
 }
@@ -41,13 +44,15 @@ export async function findAliasWarnings(
   source: NacosHttpReader,
   ids: readonly string[],
 ): Promise<readonly string[]> {
-  const { namespaces } = asObject(await source.read('/cairn/v1/me', {}).catch(undefinedIfNotFound))
+  const { namespaces } = asObject<Me>(
+    await source.read('/cairn/v1/me', {}).catch(undefinedIfNotFound),
+  )
   return asObjects<VisibleNamespace>(namespaces)
     .map(({ id, dnsLabel }) => [asString(id), asString(dnsLabel)] as const)
     .filter(([id, alias]) => alias !== '' && ids.includes(id))
     .map(
       ([id, alias]) =>
-        `a DNS alias is not imported; run: cairn namespace set ${id} --alias ${alias}`,
+        `a DNS alias is not imported; run: ${formatCommand('namespace set', [id], { alias })}`,
     )
 }
 

@@ -17,6 +17,7 @@ import { fetchAllPages } from '../../remote/api-client.ts'
 import { totalOf, undefinedIfNotFound, type NacosHttpSession } from '../../remote/nacos-http.ts'
 import type { ImportKind, ImportReport } from './report.ts'
 import { importedRoleName } from './role-names.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const PAGE_SIZE = 100
 
@@ -144,7 +145,8 @@ class AccountCopier {
     this.#seenAssignments.add(`${shownRole} ${username}`)
     if (held.includes(shownRole)) return 'same'
     if (existing !== undefined && isNative(existing) && !held.includes(ADMIN_ROLE)) {
-      const advice = `If both are the same user, run: cairn role grant ${username} ${shownRole}`
+      const command = formatCommand('role grant', [username, shownRole])
+      const advice = `If both are the same user, run: ${command}`
       throw new CairnError('conflict', `Cairn has its own user ${username}. ${advice}`)
     }
     await this.#to.send('POST', KINDS.roles[0], { role, username })
@@ -175,12 +177,12 @@ class AccountCopier {
     for (const [name, { imported, roles }] of this.#users) {
       if (imported !== true) continue
       if (!this.#initial.sourceUsers.has(name)) {
-        this.#report.warnOfSurplus(`imported user ${name}`, `cairn user delete ${name}`)
+        this.#report.warnOfSurplus(`imported user ${name}`, formatCommand('user delete', [name]))
         continue
       }
       for (const role of asStrings(roles)) {
         if (this.#seenAssignments.has(`${role} ${name}`)) continue
-        const command = `cairn role revoke ${name} ${role}`
+        const command = formatCommand('role revoke', [name, role])
         this.#report.warnOfSurplus(`role ${role} of user ${name}`, command)
       }
     }
@@ -193,8 +195,8 @@ class AccountCopier {
     for (const item of this.#initial.permissions) {
       const [role, name] = [asString(item['role']), nameOf('permissions', item)]
       if (!roles.has(role) || this.#seenPermissions.has(name)) continue
-      const right = `'${asString(item['resource'])}' ${asString(item['action'])}`
-      this.#report.warnOfSurplus(`permission ${name}`, `cairn role disallow ${role} ${right}`)
+      const right = [role, asString(item['resource']), asString(item['action'])]
+      this.#report.warnOfSurplus(`permission ${name}`, formatCommand('role disallow', right))
     }
   }
 
@@ -244,7 +246,7 @@ async function createUser(
   const isLdap = username.startsWith(LDAP_PREFIX)
   const hash = isLdap ? '' : sourceHash
   await to.postCairn('users', { username, hash, imported: 'true' })
-  const command = `cairn user set ${username} --password`
+  const command = formatCommand('user set', [username], { password: true })
   if (hash === '') {
     const why = isLdap ? 'Cairn does not support LDAP' : 'Nacos did not return its hash'
     report.warn(`user ${username} has no password, because ${why}. Set one: ${command}`)
@@ -258,10 +260,11 @@ function warnOfNewPassword(user: Unvalidated<User>, hash: string, report: Import
   const salt = bcryptSaltOf(hash)
   if (salt === undefined || salt === user.importedSalt) return
   const name = asString(user.name)
+  const command = formatCommand('user set', [name], { password: true })
   const change = user.importedSalt === undefined ? 'may have' : 'has'
   report.warn(
     `user ${name} ${change} a newer password in Nacos, which is not imported. ` +
-      `Unless you have set it in Cairn, do so: cairn user set ${name} --password`,
+      `Unless you have set it in Cairn, do so: ${command}`,
   )
 }
 
@@ -275,7 +278,8 @@ function warnOfLdapPasswords(users: readonly Unvalidated<User>[], report: Import
     if (!name.startsWith(LDAP_PREFIX) || user['password'] !== true) continue
     report.warn(
       `user ${name} may have the default password of Nacos from an earlier import. ` +
-        `Unless you have changed it, do so: cairn user set ${name} --password`,
+        `Unless you have changed it, do so: ` +
+        formatCommand('user set', [name], { password: true }),
     )
   }
 }

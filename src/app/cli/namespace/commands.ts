@@ -24,6 +24,7 @@ import { resolveNamespace } from './lookup.ts'
 import type { NamespaceVerb, NamespaceArgs } from './usage.ts'
 import { flagsToObject } from '../flags.ts'
 import { describeGrantsFor } from '../auth/leftover-grants.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const ROUTE = 'admin/core/namespace'
 
@@ -83,7 +84,9 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     if (id === 'public') throw invalid('the namespace public is built in and cannot be deleted')
     if (services + configs > 0) {
       const content = `${countOf(services, 'service')} and ${countOf(configs, 'config')}`
-      const list = `cairn ${services > 0 ? 'service' : 'config'} list --namespace ${id}`
+      const list = formatCommand(services > 0 ? 'service list' : 'config list', [], {
+        namespace: id,
+      })
       throw new CairnError(
         'conflict',
         `namespace ${name} has ${content}; delete them first: ${list}`,

@@ -1,7 +1,13 @@
 import type { Me, VisibleNamespace } from '../../../api/administration.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects } from '../../../kernel/json.ts'
-import { checkNamespace, fetchVisibleNamespaces, getCairnApi } from '../../remote/api-client.ts'
+import {
+  checkNamespace,
+  fetchVisibleNamespaces,
+  getCairnApi,
+  callCairnApi,
+} from '../../remote/api-client.ts'
+import type { ConfigListResponse } from '../../../api/configs.ts'
 
 /** Returns the ID of the namespace with this ID, name or DNS alias, or else the text itself. */
 export async function resolveNamespace(
@@ -10,7 +16,23 @@ export async function resolveNamespace(
   signal: AbortSignal | null = null,
 ): Promise<string> {
   if (text === '' || text === 'public') return text
-  return chooseNamespace(await fetchVisibleNamespaces(url, signal), text)
+  const id = chooseNamespace(await fetchVisibleNamespaces(url, signal), text)
+  return id === text || (await hasConfigs(url, text, signal)) ? text : id
+}
+
+/**
+ * A server of 0.5.0 does not list an undeclared namespace that has only configs. Only an
+ * administrator asks for them, because the server would count and log a denied request.
+ */
+async function hasConfigs(
+  url: string,
+  namespaceId: string,
+  signal: AbortSignal | null,
+): Promise<boolean> {
+  if (!/^[\w-]{1,64}$/.test(namespaceId)) return false
+  if (asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, signal)).isAdmin !== true) return false
+  const list = await callCairnApi(url, 'GET', 'configs', { namespaceId, limit: '1' }, signal)
+  return asObjects(asObject<ConfigListResponse>(list).configs).length > 0
 }
 
 /** Like `resolveNamespace`, among the given namespaces. */

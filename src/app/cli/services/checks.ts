@@ -25,6 +25,7 @@ import { humanize } from '../terminal.ts'
 import { warnOfOwnedKeys } from './impact.ts'
 import { findService } from './resolve-service.ts'
 
+type RawSetting = Pick<RawChecks, 'check' | 'hasPassword'>
 type RawChecks = Unvalidated<ServiceChecksResponse>
 type RawInstance = Unvalidated<ServiceChecksResponse['instances'][number]>
 type RawResult = Unvalidated<ChecksResponse['results'][number]>
@@ -122,29 +123,33 @@ async function fetchCheck(
   const response = asObject<ServiceChecksResponse>(
     await getCairnApi(url, 'service/checks', query).catch(() => undefined),
   )
-  const setting: JsonObject | undefined =
+  const setting: RawSetting | undefined =
     cluster === ''
       ? response
-      : asObjects(response.clusters).find((each) => each['cluster'] === cluster)
-  return setting !== undefined && isObject(setting['check']) ? describeCheck(setting) : undefined
+      : asObjects<ServiceChecksResponse['clusters'][number]>(response.clusters).find(
+          (each) => each.cluster === cluster,
+        )
+  return setting !== undefined && isObject(setting.check) ? describeCheck(setting) : undefined
 }
 
 /** Returns the check of the service and the checks of single clusters, by display name. */
 export function checkSettingsOf(response: RawChecks): readonly (readonly [string, string])[] {
-  const clusters = asObjects(response.clusters).map((cluster) => {
-    return [`check of cluster ${asString(cluster['cluster'])}`, describeCheck(cluster)] as const
-  })
+  const clusters = asObjects<ServiceChecksResponse['clusters'][number]>(response.clusters).map(
+    (cluster) => {
+      return [`check of cluster ${asString(cluster.cluster)}`, describeCheck(cluster)] as const
+    },
+  )
   return response.check === null ? clusters : [['check', describeCheck(response)], ...clusters]
 }
 
-function warningsOf(settings: readonly JsonObject[]): readonly string[] {
+function warningsOf(settings: readonly RawSetting[]): readonly string[] {
   const warnings = settings.flatMap(({ check, hasPassword }) => {
     return passwordWarning(asObject(check), hasPassword === true) ?? []
   })
   return [...new Set(warnings)].map((warning) => `warning: ${warning}`)
 }
 
-function describeCheck({ check, hasPassword }: JsonObject): string {
+function describeCheck({ check, hasPassword }: RawSetting): string {
   return formatCheck(asObject(check)) + (hasPassword === true ? ',password=(set)' : '')
 }
 
@@ -166,7 +171,10 @@ export function checkingLines(response: RawChecks): readonly string[] {
   const { owner, isCurrent, recordedPrimary } = response
   const superseded = asStrings(response.superseded).join(', ')
   const lines = [
-    ...warningsOf([response, ...asObjects(response.clusters)]),
+    ...warningsOf([
+      response,
+      ...asObjects<ServiceChecksResponse['clusters'][number]>(response.clusters),
+    ]),
     typeof owner === 'string' && `checked by member ${owner}`,
     isCurrent === false && 'that member did not respond, so results are missing or old',
     typeof recordedPrimary === 'string' && `recorded primary: ${recordedPrimary}`,
@@ -207,7 +215,10 @@ function healthOf({ healthy, pending, downBy }: RawInstance): string {
 
 /** Returns a text such as `got no response on a, passed on b`, or '' if no peer was asked. */
 function describeMembers({ members }: Partial<RawResult>): string {
-  const byResult = Map.groupBy(asObjects(members), ({ result }) => asString(result))
+  const byResult = Map.groupBy(
+    asObjects<NonNullable<ChecksResponse['results'][number]['members']>[number]>(members),
+    ({ result }) => asString(result),
+  )
   return Array.from(byResult, ([result, all]) => {
     const names = all.map(({ member }) => asString(member)).toSorted()
     return `${result === 'silent' ? 'got no response' : result} on ${names.join(' and ')}`

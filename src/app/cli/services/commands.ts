@@ -40,6 +40,7 @@ const HANDLERS: Readonly<Record<ServiceVerb, VerbHandler>> = {
   register: resolving(runRegister),
   deregister: resolving(deregister),
   drain: resolving(runDrain),
+  undrain: resolving(runDrain),
   override: resolving(runOverride),
   policy: resolving(runPolicy),
   primary: resolving(runPrimary),

@@ -1,4 +1,4 @@
-import type { InstanceJson } from '../../../api/services.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString } from '../../../kernel/json.ts'
@@ -32,7 +32,7 @@ export async function deleteService(
   warnOfOwners(
     context,
     'the service',
-    asObjects(service?.owners).map(({ name }) => asString(name)),
+    asObjects<ServiceResponse['owners'][number]>(service?.owners).map(({ name }) => asString(name)),
   )
   warnOfOutages(context, await fetchImpact(args, url, { all: 'true' }))
   const content = instances.length === 0 ? '' : ` and ${countOf(instances.length, 'instance')}`
@@ -54,7 +54,8 @@ export async function deleteService(
 
 function isLive({ isEphemeral, copiedFrom, client }: RawInstance): boolean {
   return (
-    copiedFrom !== undefined || (isEphemeral === true && asObject(client)['isConnected'] !== false)
+    copiedFrom !== undefined ||
+    (isEphemeral === true && asObject<InstanceJson['client']>(client).isConnected !== false)
   )
 }
 

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { shellQuote } from '../../../adapters/ssh/remote-host.ts'
 import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { DEFAULT_CLUSTER, type InstanceKind } from '../../../core/registry/ids.ts'
 import { isSameHost, formatAddress } from '../../../kernel/address.ts'
@@ -15,6 +14,7 @@ import { ChangeReport, confirm } from '../changes.ts'
 import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
 import { ownerOf } from './instance-state.ts'
 import { requireInstances } from './resolve-service.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /**
  * Maximum number of polls to confirm a deregistration. In a cluster, the removal takes a moment to
@@ -103,18 +103,15 @@ export async function deregister(
   return 1
 }
 
-/** Returns the warning that a client holds an instance, with the commands that stop traffic. */
+/** Returns the warning that a client holds an instance, with the command that stops traffic. */
 function describeHolder(form: Form): string {
   const { serviceName = '', ip = '', port = '', namespaceId, groupName, clusterName } = form
-  const scope = Object.entries({ namespace: namespaceId, group: groupName, cluster: clusterName })
-  const flags = scope.flatMap(([flag, value]) => (value ? [`--${flag}`, value] : []))
-  const target = [serviceName, formatAddress(ip, port), ...flags]
-    .map((word) => (/^[\w.:@/-]+$/.test(word) ? word : shellQuote(word)))
-    .join(' ')
+  const scope = { namespace: namespaceId, group: groupName, cluster: clusterName }
+  const target = [serviceName, formatAddress(ip, port)]
+  const drain = formatCommand('instance drain', target, { ...scope, nacos: true })
   return (
     'warning: a connected gRPC client holds the instance, so it stays until that client stops.\n' +
-    `To remove it from DNS:      cairn instance drain ${target}\n` +
-    `From Nacos clients as well: cairn instance set ${target} --enabled false\n`
+    `To take it out of traffic: ${drain}\n`
   )
 }
 
@@ -205,7 +202,7 @@ async function findRegistrations(
         ip: asString(ip),
         kind: isEphemeral === true ? 'ephemeral' : 'persistent',
         cluster: asString(cluster),
-        isHeld: asObject(client)['isConnected'] === true,
+        isHeld: asObject<InstanceJson['client']>(client).isConnected === true,
       }))
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return []

@@ -1,18 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
+import type { DrainResponse, InstanceJson, ServiceClientsResponse } from '../../../api/services.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
 import { stringifyFields } from './override.ts'
-import { findService } from './resolve-service.ts'
+import { findService, findInstances } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { rejectOldServer } from './lookups.ts'
 import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
-import { warn } from '../changes.ts'
+import { warn, countOf } from '../changes.ts'
+import { CairnError, ignore } from '../../../kernel/errors.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -20,7 +21,11 @@ type RawDrain = Unvalidated<DrainResponse>
 export async function runDrain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const { flags, output } = args
   const method = args.verb === 'undrain' || flags.get('undo') === 'true' ? 'DELETE' : 'POST'
-  const form = { ...instanceParams(args), owner: flags.get('owner') ?? '' }
+  const form = {
+    ...instanceParams(args),
+    owner: flags.get('owner') ?? '',
+    nacos: flags.get('nacos') ?? 'false',
+  }
   if (form.owner !== '') await rejectOldServer(context.url, serviceParams(args))
   if (method === 'POST') {
     await confirmOutages(
@@ -32,7 +37,7 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   const response = asObject<DrainResponse>(
     await callCairnApi(context.url, method, 'instance/drain', form),
   )
-  const { changed, clearInMs: _clearInMs, keptClusters, ...fields } = response
+  const { changed, clearInMs: _clearInMs, keptClusters, nacos, ...fields } = response
   const writeText = output === 'table' ? context.write : context.writeStderr
   const { service, ip, port } = response
   const instance = `${humanize(asString(service))} ${formatAddress(asString(ip), Number(port))}`
@@ -45,6 +50,14 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
     context.writeStderr(`${sanitizeForTerminal(note)}\n`)
   }
   if (args.verb === 'undrain') await warnIfDisabled(args, context, response)
+  if (method === 'POST' && form.nacos !== 'true') await warnOfSubscribers(args, context)
+  else if (method === 'POST' && nacos !== true) {
+    const cause =
+      nacos === false
+        ? 'it is imported; disable it in its own registry'
+        : 'the server is too old for --nacos; use cairn instance set with --enabled false'
+    throw new CairnError('conflict', `Nacos clients keep using the instance, because ${cause}`)
+  }
   if (flags.get('wait') !== 'true') return 0
   if (await waitForCaches(args, context, response)) {
     writeText(`${instance} has expired from DNS caches\n`)
@@ -52,6 +65,19 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   }
   context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
   return 1
+}
+
+/** The warning is advice, so a failed lookup is no error. */
+async function warnOfSubscribers(args: ServiceArgs, context: ClientCommandContext): Promise<void> {
+  const instances = await findInstances(args, context.url).catch(() => [])
+  if (instances.every(({ state }) => state === 'off')) return
+  const response = await getCairnApi(context.url, 'service/clients', serviceParams(args)).catch(
+    ignore,
+  )
+  const { length } = asObjects(asObject<ServiceClientsResponse>(response).clients)
+  if (length === 0) return
+  const subscribers = countOf(length, 'Nacos subscriber')
+  warn(context, `${subscribers} can still use the instance; to prevent that, add --nacos`)
 }
 
 /** A host's drain also disables its instances, so ending one instance's drain is not enough. */
@@ -65,7 +91,7 @@ async function warnIfDisabled(
     (other) => other.ip === ip && other.port === port && other.reason === 'switched_off',
   )
   if (!isDisabled) return
-  const advice = 'to enable it, use cairn instance set with --enabled true'
+  const advice = 'use cairn host undrain, or cairn instance set with --enabled true'
   warn(context, `the instance is disabled, so it gets no traffic; ${advice}`)
 }
 
@@ -73,7 +99,11 @@ function describeDrain({ drain, changed, clearOfCachesAt, keptClusters }: RawDra
   if (keptClusters !== undefined) {
     return drain === 'kept' ? 'stays drained; nothing changed' : 'is drained in fewer clusters'
   }
-  if (drain === 'kept') return 'stays drained, because the drain has another owner; nothing changed'
+  if (drain === 'kept')
+    return (
+      'stays drained, because the drain has another owner' +
+      (changed === true ? '' : '; nothing changed')
+    )
   if (drain === 'not_draining') return 'is not drained; nothing changed'
   if (clearOfCachesAt === undefined) return 'is no longer drained'
   const state = changed === false ? 'was already drained' : 'is drained'
@@ -97,7 +127,7 @@ async function waitForCaches(
     const service = await findService(context.url, serviceParams(args))
     const drains = asObjects<InstanceJson>(service?.instances)
       .filter((other) => other.ip === ip && other.port === port && other.cluster === cluster)
-      .map(({ drain }) => asString(asObject(drain)['clearAt']))
+      .map(({ drain }) => asString(asObject<InstanceJson['drain']>(drain).clearAt))
     if (drains.includes('')) return false
     // A stall of the server, or a new drain, postpones the time.
     remainingMs = Math.max(0, ...drains.map((at) => Date.parse(at) - clearAt))

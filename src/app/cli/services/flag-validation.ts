@@ -25,6 +25,7 @@ const VALIDATORS: Readonly<Record<string, (text: string) => unknown>> = {
     if (!isTime) throw formatError('--for must be a duration such as 90m, 8h or 7d', text)
   },
   at: (text) => parseTimeFlag(text, Temporal.Now.instant()),
+  since: (text) => parseTimeFlag(text, Temporal.Now.instant(), '--since'),
   status(text) {
     const isKnown = new Set(text.split(',')).isSubsetOf(new Set(NAME_STATUSES))
     if (!isKnown) throw formatError(`--status must list some of ${NAME_STATUSES.join()}`, text)
@@ -49,16 +50,17 @@ export function validateServiceFlags(flags: FlagValues<never>): string | undefin
   return undefined
 }
 
-/** Parses an `--at` value. Returns undefined if `text` is undefined. */
+/** Parses the time in a flag. Returns undefined if `text` is undefined. */
 export function parseTimeFlag(
   text: string | undefined,
   now: Temporal.Instant,
+  flag: string = '--at',
 ): Temporal.Instant | undefined {
   if (text === undefined) return undefined
   const at = parseTime(text, now.epochMilliseconds)
   if (at !== undefined) return Temporal.Instant.fromEpochMilliseconds(at)
   const examples = '14:03 (UTC), 2026-12-24T14:03+01:00 or "20m ago"'
-  throw invalid(`--at must be a time such as ${examples}; got ${text}`)
+  throw invalid(`${flag} must be a time such as ${examples}; got ${text}`)
 }
 
 /** Parses a `--metadata` value such as `version=2,zone=a`. */

@@ -5,7 +5,7 @@ import type {
   PastChangeJson,
   PastInstanceJson,
 } from '../../../api/history.ts'
-import type { JsonObject, Unvalidated } from '../../../kernel/json.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import type { FieldEdit } from '../../../core/history/change-types.ts'
 import { ROLE_FIELD } from '../../../core/history/routing-fields.ts'
@@ -22,13 +22,19 @@ import type { ServiceArgs } from './usage.ts'
 import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
 import { followHistory } from './follow-history.ts'
 import { resolveService } from './resolve-service.ts'
+import type { Format } from '../flags.ts'
+import { findTerminal, wrapText } from '../terminal.ts'
+import { warn } from '../changes.ts'
 
 const DEFAULT_LIMIT = '50'
+const DEFAULT_LIMIT_WITH_SINCE = '10000'
 const FOLLOW_BACKLOG = 10
 /** The default number of changes that `cairn history --at TIME` lists from before that time. */
 const DEFAULT_LIMIT_WITH_AT = '5'
 /** Maximum requests per command. The server scans only part of its history for each request. */
 const PAGES_MAX = 100
+/** The largest page that the server allows. */
+const PAGE_SIZE = 1_000
 const HEADINGS = { what: 'event', why: 'reason' }
 
 /** Runs `cairn history`, which lists changes or, with `--at`, shows the DNS answer at that time. */
@@ -40,41 +46,85 @@ export async function showHistory(
   if (flags.get('follow') === 'true') return follow(await resolveService(args, context), context)
   const at = parseTimeFlag(flags.get('at'), Temporal.Now.instant())
   const isPointInTime = name !== '' && at !== undefined
-  const limit = flags.get('limit') ?? (isPointInTime ? DEFAULT_LIMIT_WITH_AT : DEFAULT_LIMIT)
-  const { found, hint } = await findHistory(args, context, { limit, at: at?.toString() ?? '' })
+  const since = sinceOf(args)
+  const usual = isPointInTime ? DEFAULT_LIMIT_WITH_AT : DEFAULT_LIMIT
+  const limit = flags.get('limit') ?? (flags.has('since') ? DEFAULT_LIMIT_WITH_SINCE : usual)
+  const { found: all, hint } = await findHistory(args, context, {
+    limit,
+    since,
+    at: at?.toString() ?? '',
+  })
+  const found = { ...all, changes: changesSince(all, since) }
+  if (flags.has('since') && all.next)
+    warn(context, 'older changes may be missing; see --limit and --at')
   const { changes } = found
   if (output === 'json') context.write(formatJson(found))
   else if (!isPointInTime)
-    context.write(
-      formatRows(asObjects(changes).map(name === '' ? fullRowOf : rowOf), output, HEADINGS),
-    )
+    context.write(formatChanges(changes.map(name === '' ? fullRowOf : rowOf), output))
   else if (output === 'yaml') context.write(formatRows(answerRows(found), output))
   else context.write(formatPointInTime(args, at, found))
-  if (hasHistory(found)) return 0
+  if (flags.has('since') && hasHistory(all) && changes.length === 0 && output === 'table')
+    context.writeStderr('no changes in that time\n')
+  if (hasHistory(all)) return 0
   if (output === 'table') context.writeStderr(`no history for ${name || 'that time'}${hint}\n`)
   return name === '' ? 0 : 4
 }
 
 function follow(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   process.stdout.once('error', () => process.exit())
-  const read = async (limit: number): Promise<readonly JsonObject[]> =>
-    asObjects((await fetchHistory(args, context.url, { limit: String(limit), at: '' })).changes)
-  const format = (change: JsonObject): string => {
+  const since = sinceOf(args)
+  const backlog = args.flags.has('since') ? DEFAULT_LIMIT_WITH_SINCE : FOLLOW_BACKLOG
+  const read = async (limit: number): Promise<readonly Unvalidated<PastChangeJson>[]> =>
+    changesSince(
+      await fetchHistory(args, context.url, { limit: String(limit), at: '', since }),
+      since,
+    )
+  const format = (change: Unvalidated<PastChangeJson>): string => {
     if (args.output === 'json') return `${JSON.stringify(change)}\n`
     if (args.output === 'yaml') return formatRows([fullRowOf(change)], 'yaml')
-    const cells = Object.values(fullRowOf(change))
-      .map(asString)
-      .filter((cell) => cell !== '' && cell !== 'DEFAULT_GROUP')
-    return `${sanitizeForTerminal(cells.join('  '))}\n`
+    return formatLogLine(fullRowOf(change))
   }
   return followHistory(
-    { backlog: Number(args.flags.get('limit') ?? FOLLOW_BACKLOG), read, format },
+    { backlog: Number(args.flags.get('limit') ?? backlog), read, format },
     context,
   )
 }
 
+/** Returns the time of `--since` in wall-clock ms, or 0. */
+function sinceOf({ flags }: ServiceArgs): number {
+  return parseTimeFlag(flags.get('since'), Temporal.Now.instant())?.epochMilliseconds ?? 0
+}
+
+function changesSince(
+  { changes }: RawHistory,
+  since: number,
+): readonly Unvalidated<PastChangeJson>[] {
+  return asObjects<PastChangeJson>(changes).filter(({ at }) => Date.parse(asString(at)) >= since)
+}
+
+/** A terminal gets log lines, because the columns would not fit. */
+function formatChanges(rows: readonly OutputRow[], output: Format): string {
+  const isLog = output === 'table' && findTerminal() !== undefined
+  return isLog ? rows.map(formatLogLine).join('') : formatRows(rows, output, HEADINGS)
+}
+
+function formatLogLine(row: OutputRow): string {
+  const screen = findTerminal()
+  const { time, kind, by } = row
+  const short = screen && {
+    time: asString(time).replace(/\.\d+Z$/, 'Z'),
+    kind: kind === 'service' ? '' : kind,
+    by: by && `by ${asString(by)}`,
+  }
+  const cells = Object.values({ ...row, ...short })
+    .map(asString)
+    .filter((cell) => cell !== '' && cell !== 'DEFAULT_GROUP')
+  const lines = wrapText(sanitizeForTerminal(cells.join('  ')), (screen?.width ?? Infinity) - 4)
+  return `${lines.join('\n    ')}\n`
+}
+
 type RawHistory = Unvalidated<ServiceHistoryResponse>
-type Bounds = Readonly<Record<'limit' | 'at', string> & { extraName?: string }>
+type Bounds = Readonly<Record<'limit' | 'at', string> & { since: number; extraName?: string }>
 
 /**
  * Fetches a service's change history. The argument is tried as a service name first, and then as a
@@ -154,9 +204,7 @@ function formatPointInTime(
     `${name} at ${at.toString({ smallestUnit: 'second' })}: ${summary}\n`,
     ...routeLines(result.route).map((line) => `${line}\n`),
     formatRows(answerRows(result), 'table', { ...INSTANCE_HEADINGS, at: 'members' }),
-    before.length === 0
-      ? ''
-      : `\nPreceding changes:\n${formatRows(before.map(rowOf), 'table', HEADINGS)}`,
+    before.length === 0 ? '' : `\nPreceding changes:\n${formatChanges(before.map(rowOf), 'table')}`,
   ].join('')
 }
 
@@ -215,7 +263,7 @@ function fullRowOf(change: Unvalidated<PastChangeJson>): OutputRow {
 async function fetchHistory(
   { name, flags }: ServiceArgs,
   url: string,
-  { limit, at, extraName = '' }: Bounds,
+  { limit, at, since, extraName = '' }: Bounds,
 ): Promise<RawHistory> {
   const path = name === '' ? 'history' : 'service/history'
   const scope = { namespaceId: flags.get('namespace') ?? '', groupName: flags.get('group') ?? '' }
@@ -223,12 +271,13 @@ async function fetchHistory(
   let first: RawHistory | undefined
   let before = ''
   for (let page = 0; page < PAGES_MAX; page++) {
-    const remaining = String(Number(limit) - changes.length)
+    const remaining = String(Math.min(PAGE_SIZE, Number(limit) - changes.length))
     const query = { serviceName: name, ...scope, at, extraName, before, limit: remaining }
     const response = asObject<HistoryResponse>(await getCairnApi(url, path, query))
     first ??= response
     changes.push(...asObjects(response.changes))
-    before = asString(response.next)
+    const isPastStart = changesSince(response, since).length < asObjects(response.changes).length
+    before = isPastStart ? '' : asString(response.next)
     if (before === '' || changes.length >= Number(limit)) break
   }
   return { ...first, changes, next: before || null }

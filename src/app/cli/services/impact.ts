@@ -81,7 +81,9 @@ export function warnOfOwnedKeys(
   changed: readonly string[],
 ): void {
   for (const key of changed) {
-    const owners = asObjects(service?.owners).filter(({ keys }) => asStrings(keys).includes(key))
+    const owners = asObjects<ServiceResponse['owners'][number]>(service?.owners).filter(
+      ({ keys }) => asStrings(keys).includes(key),
+    )
     warnOfOwners(
       context,
       key,

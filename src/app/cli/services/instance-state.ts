@@ -5,6 +5,7 @@ import { isSameHost } from '../../../kernel/address.ts'
 import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { callNacosApi, type Form } from '../../remote/api-client.ts'
 import type { ServiceArgs } from './usage.ts'
+import { DRAIN_MARKS } from '../../../core/registry/drain-marks.ts'
 
 export type RawInstance = Unvalidated<InstanceJson>
 
@@ -19,7 +20,11 @@ const STATES: Readonly<Record<string, string>> = {
   weight_zero: 'disabled',
 } satisfies Record<StateReason, string>
 
-export function describeState({ reason }: Pick<RawInstance, 'reason'>): string {
+export function describeState({
+  reason,
+  isDrained,
+}: Pick<RawInstance, 'reason' | 'isDrained'>): string {
+  if (isDrained === true) return 'drained'
   return typeof reason === 'string' ? (STATES[reason] ?? reason) : 'healthy'
 }
 
@@ -49,9 +54,11 @@ const KEY_NAMES: ReadonlyMap<string, string> = new Map([
 
 /** Returns the values of an instance that commands can change. */
 export function valuesOf({ weight, reason, metadata }: RawInstance): Form {
-  const pairs = Object.entries(asObject(metadata)).map(([key, value]) => {
-    return [KEY_NAMES.get(key) ?? `metadata.${key}`, asString(value)] as const
-  })
+  const pairs = Object.entries(asObject(metadata))
+    .filter(([key]) => !DRAIN_MARKS.includes(key))
+    .map(([key, value]) => {
+      return [KEY_NAMES.get(key) ?? `metadata.${key}`, asString(value)] as const
+    })
   return {
     weight: String(weight),
     enabled: String(reason !== 'switched_off'),

@@ -4,6 +4,7 @@ import type {
   NameStatusJson,
   ServiceListResponse,
   ServiceSummaryJson,
+  CanaryPartJson,
 } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
@@ -32,6 +33,9 @@ export interface ServiceRow extends OutputRow {
   readonly namespace: string
   /** The number of instances that have an operator override. */
   readonly overridden: number
+  /** The number of drained instances, and of those among them that the drain has disabled. */
+  readonly drained: number
+  readonly offDrained: number
   /** The number of instances that have not passed their first health check. */
   readonly pending: number
   /**
@@ -101,7 +105,8 @@ async function describeServices(
         text.replace(':', ': ').replace(/\w+$/, (code) => describeStatusReasons([code])),
       ),
       ...row.canary.map((part) => `canary ${part}%`),
-      ...(row.overridden > 0 ? [`${row.overridden} overridden`] : []),
+      ...(row.drained > 0 ? [`${row.drained} drained`] : []),
+      ...(row.overridden > row.offDrained ? [`${row.overridden - row.offDrained} overridden`] : []),
       ...row.from.map((bridge) => `from ${bridge}`),
     ].join('; '),
   }))
@@ -123,6 +128,8 @@ export async function listServices(
     return 0
   }
   const unused = [
+    'drained',
+    'offDrained',
     ...(rows.some(({ from }) => from.length > 0) ? [] : ['from']),
     ...(rows.some(({ status }) => status !== '') ? [] : ['status', 'reasons']),
     ...(rows.some(({ pending }) => pending > 0) ? [] : ['pending']),
@@ -307,11 +314,13 @@ function toRow(
     namespace,
     // Older servers omit this field.
     overridden: Number(counts.overridden ?? 0),
+    drained: Number(counts.draining) + Number(counts.offDrained ?? 0),
+    offDrained: Number(counts.offDrained ?? 0),
     pending: Number(counts.pending ?? 0),
     from: asStrings(copiedFrom),
     status: asString(asObject<NameStatusJson>(status).status),
     reasons: reasonsOf(asObjects(statuses ?? [status])),
-    canary: asObjects(canary).map(
+    canary: asObjects<CanaryPartJson>(canary).map(
       ({ selector, percent }) => `${asString(selector)}:${Number(percent)}`,
     ),
   }

@@ -50,8 +50,7 @@ export async function requestExplanation(
     try {
       return asObject(await getCairnApi(url, 'dns/explain', query))
     } catch (error) {
-      const isLimited =
-        error instanceof CairnError && error.message.includes('too many DNS explain')
+      const isLimited = error instanceof CairnError && error.reason === 'explain_limit'
       if (!isLimited || attempt === EXPLAIN_ATTEMPTS_MAX) throw error
     }
     await sleep(EXPLAIN_RETRY_MS)

@@ -77,7 +77,11 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb> = defineCommand({
   name: 'instance',
   summary: 'the addresses of a service, with weights and drains',
   subcommands: {
-    list: { synopsis: 'SERVICE', summary: 'list the instances of a service' },
+    list: {
+      synopsis: '[SERVICE]',
+      summary: 'list the instances of a service, or all unhealthy instances',
+      flags: { unhealthy: switchFlag('only unhealthy and pending ones; needs no SERVICE') },
+    },
     add: {
       synopsis: TARGET,
       summary: 'add a persistent instance, and its service if necessary',
@@ -112,8 +116,9 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb> = defineCommand({
     },
     drain: {
       synopsis: TARGET,
-      summary: 'remove an instance from DNS; Nacos clients keep using it',
+      summary: 'remove an instance from DNS, and with --nacos from Nacos clients',
       flags: {
+        nacos: switchFlag('also hide it from Nacos clients, until undrain'),
         wait: switchFlag('return only when DNS caches have expired'),
         owner: valueFlag('LABEL', 'label the drain'),
         ...YES_FLAG,
@@ -121,7 +126,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb> = defineCommand({
     },
     undrain: {
       synopsis: TARGET,
-      summary: 'return a drained instance to DNS',
+      summary: 'return a drained instance to traffic',
       flags: { owner: valueFlag('LABEL', 'end only a drain that has this label') },
     },
   },
@@ -144,6 +149,13 @@ export function parseServiceNoun<Verb extends string>(
 ): ServiceArgs<Verb> | string {
   const args = parseArguments(noun, words, flags)
   if (typeof args === 'string') return args
+  if (
+    noun.name === 'instance' &&
+    args.positionals.length === 0 &&
+    flags.get('unhealthy') !== 'true'
+  ) {
+    return 'usage: cairn instance list SERVICE, or cairn instance list --unhealthy'
+  }
   if (flags.get('reset') === 'true' && EDITS.some((flag) => flags.has(flag))) {
     return '--reset cannot be combined with new values'
   }

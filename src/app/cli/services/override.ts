@@ -100,7 +100,7 @@ async function confirmEdit(
   if (!edit.reset) {
     warnOfOwners(context, 'the instance', [ownerOf(instance)])
     if (
-      asObject(instance.override)['scope'] === 'address' &&
+      asObject<OverrideJson>(instance.override).scope === 'address' &&
       args.flags.get('address') !== 'true'
     ) {
       warn(context, 'without --address, later instances at this address do not get the new values')

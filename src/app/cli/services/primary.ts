@@ -11,6 +11,8 @@ import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../
 import { humanize } from '../terminal.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
+import { flagsToObject } from '../flags.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const HEADINGS = { order: 'was primary', last: 'last check', systemId: 'id', evidenceAt: 'as of' }
 
@@ -53,7 +55,7 @@ async function namePrimary(
   else {
     const outcome = `${primary} is ${changed ? 'now' : 'already'} the primary of ${service}`
     const state = await getCairnApi(url, 'service/primary', serviceParams(args)).catch(() => {})
-    const servers = asObjects<PrimaryServerJson>(asObject(state)['servers'])
+    const servers = asObjects<PrimaryServerJson>(asObject<PrimaryResponse>(state).servers)
     write(formatLines([outcome, ...describeNaming(primary, superseded, servers)]))
   }
   return 0
@@ -111,10 +113,8 @@ function describeMissingPrimary({
 
 /** Returns the command that names a primary of the same service. */
 function commandFor({ name, flags }: ServiceArgs): string {
-  const scope = (['namespace', 'group'] as const).flatMap((flag) => {
-    return flags.get(flag) ? [`--${flag}`, flags.get(flag)] : []
-  })
-  return ['cairn primary', name, 'ADDRESS:PORT', ...scope].join(' ')
+  const { namespace, group } = flagsToObject(flags)
+  return formatCommand('primary', [name, 'ADDRESS:PORT'], { namespace, group })
 }
 
 /** Returns a summary of the state, followed by the lines that tell the operator what to do. */

@@ -45,6 +45,7 @@ import { rejectMissingNamespace } from '../namespace/lookup.ts'
 import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
 import { instancesAt, ownerOf, valuesOf, type RawInstance } from './instance-state.ts'
 import { flagsToObject } from '../flags.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const RESPONSE_MS = 5_000
 const LOOKUP_MS = 1_000
@@ -108,7 +109,7 @@ export async function runRegister(
       ...instanceParams(args),
       weight,
       metadata: JSON.stringify(pairs),
-      ...(args.verb === 'add' && { expected: '{"exists":false}' }),
+      ...(args.verb === 'add' && { expected: '{"exists":false}', pendingIfChecked: 'true' }),
     }
     await report(await registerPersistent(context.url, form, check !== undefined))
     return 0
@@ -177,11 +178,12 @@ async function printResult(
     warnOfOwners(context, 'the instance', [ownerOf(before)])
   }
   if (found !== undefined && found.drain !== null) {
-    writeStderr(
-      `the instance is still drained; to end that: cairn instance undrain ${dns} ${address}\n`,
-    )
+    const command = formatCommand('instance undrain', [dns, address])
+    writeStderr(`the instance is still drained; to end that: ${command}\n`)
   } else if (found?.reason === 'pending') {
-    writeStderr(`the instance is pending until a check passes; see cairn service show ${dns}\n`)
+    writeStderr(
+      `the instance is pending until a check passes; see ${formatCommand('service show', [dns])}\n`,
+    )
   }
   if (/^[\w-]+\.[\w-]+$/.test(args.name) && !args.flags.has('group')) {
     const example = `${args.name}.${zone.replace(/\.$/, '')}`

@@ -1,5 +1,5 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
-import type { ServiceResponse } from '../../../api/services.ts'
+import type { ServiceResponse, ServiceSearchResponse } from '../../../api/services.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { invalid } from '../../../kernel/errors.ts'
@@ -13,9 +13,9 @@ import type { ServiceArgs, ScopedName } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import { notFoundError } from '../changes.ts'
-import { sanitizeForTerminal } from '../format-output.ts'
 import { isNamespaceMissing, rejectMissingNamespace } from '../namespace/lookup.ts'
 import { instancesAt, type RawInstance } from './instance-state.ts'
+import { formatCommand, quoteWord } from '../../../kernel/command-line.ts'
 
 const LOOKUP_MS = 2_000
 
@@ -58,7 +58,8 @@ export async function resolveService<Args extends ServiceName>(
 function rejectExtraName({ name, verb, policy, address }: ServiceName, service: string): void {
   const problem = `${name} is an extra name of the service ${service}`
   if (verb === 'delete' && address === undefined) {
-    throw invalid(`${problem}; to remove the name, run cairn service set ${service} names.LABEL=`)
+    const command = formatCommand('service set', [service, 'names.LABEL='])
+    throw invalid(`${problem}; to remove the name, run ${command}`)
   }
   if (verb === 'register' || verb === 'add')
     throw invalid(`${problem}; register the instance in ${service}`)
@@ -127,11 +128,12 @@ export async function requireService(
     search: args.name,
     limit: '100',
   }).catch(() => undefined)
-  const other = asObjects(asObject(found)['services']).find(({ name }) => name === args.name)
-  const { namespace, group } = other ?? {}
-  const scope = `--namespace ${asString(namespace)} --group ${asString(group)}`
-  const place =
-    other === undefined ? describeScope(args) : ` here, but with ${sanitizeForTerminal(scope)}`
+  const other = asObjects<ServiceSearchResponse['services'][number]>(
+    asObject<ServiceSearchResponse>(found).services,
+  ).find(({ name }) => name === args.name)
+  const [namespace, group] = [other?.namespace, other?.group].map(asString).map(quoteWord)
+  const scope = `--namespace ${namespace} --group ${group}`
+  const place = other === undefined ? describeScope(args) : ` here, but with ${scope}`
   throw notFoundError('service', args.name, place)
 }
 

@@ -3,6 +3,7 @@ import type {
   NameStatusJson,
   ServiceChecksResponse,
   ServiceResponse,
+  AddressOverrideJson,
 } from '../../../api/services.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
@@ -21,10 +22,14 @@ import { formatJson, formatObject, formatRows, type OutputRow } from '../format-
 import { checkingLines, checkRows, checkSettingsOf } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
 import { describeState, valuesOf, type RawInstance } from './instance-state.ts'
-import { requireService } from './resolve-service.ts'
+import { requireService, findService } from './resolve-service.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import { describeStatus } from './status-text.ts'
 import type { ServiceArgs } from './usage.ts'
+import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace/lookup.ts'
+import { fetchServices } from './list.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 type RawService = Unvalidated<ServiceResponse>
 
@@ -56,7 +61,8 @@ export async function showService(
   write(formatObject(summarize(service, checks), 'table'))
   if (rows.length > 0) write(`\n${formatRows(rows, 'table')}`)
   const more = totalOf(service) - rows.length
-  if (more > 0) write(`For ${more} more: cairn instance list ${asString(service.dns)}\n`)
+  if (more > 0)
+    write(`For ${more} more: ${formatCommand('instance list', [asString(service.dns)])}\n`)
   return 0
 }
 
@@ -77,7 +83,11 @@ function summarize(service: RawService, checks: Unvalidated<ServiceChecksRespons
     status: statuses.map((status) => {
       return describeStatus(status) + (status.extraName ? ` (${asString(status.extraName)})` : '')
     }),
-    names: [...new Set(asObjects(service.names).map(({ name }) => name))],
+    names: [
+      ...new Set(
+        asObjects<ServiceResponse['names'][number]>(service.names).map(({ name }) => name),
+      ),
+    ],
     policy: [
       ...Object.entries(asObject(service.metadata)).map(([key, value]) => {
         return `${pathOfMetadata(key).join('.')}=${asString(value)}`
@@ -92,9 +102,20 @@ function summarize(service: RawService, checks: Unvalidated<ServiceChecksRespons
       ),
       ...checkingLines(checks),
     ],
-    owners: asObjects(service.owners).map(({ name }) => name),
+    owners: asObjects<ServiceResponse['owners'][number]>(service.owners).map(({ name }) => name),
+    overrides: asObjects<AddressOverrideJson>(service.overrides).map(describeAddressOverride),
     warnings: invalidMetadataLines(service.invalidMetadata),
   }
+}
+
+function describeAddressOverride({ ip, port, ends }: Unvalidated<AddressOverrideJson>): string {
+  const times = asObject(ends)
+  const effect =
+    `metadata.${HOST_MARK}` in times
+      ? 'are drained'
+      : `get another ${Object.keys(times).join(', ')}`
+  const until = Object.values(times).map(asString).toSorted().at(-1)
+  return `new instances at ${formatAddress(asString(ip), Number(port))} ${effect} until ${until}`
 }
 
 /** Runs `cairn instance list`. */
@@ -102,12 +123,14 @@ export async function listInstances(
   args: ServiceArgs,
   context: ClientCommandContext,
 ): Promise<number> {
+  if (args.name === '') return listUnhealthy(args, context)
   const service = await requireService(args, context.url)
   const all = asObjects<InstanceJson>(service.instances)
-  const instances = all.filter(({ cluster }) => cluster === (args.flags.get('cluster') ?? cluster))
+  const instances = selectInstances(service, args)
   const rows = Array.from(instances, (instance) => {
     return {
-      ...instanceRow(instance),
+      // YAML keeps the released status `disabled`.
+      ...instanceRow(args.output === 'yaml' ? { ...instance, isDrained: false } : instance),
       kind: instance.isEphemeral === true ? 'ephemeral' : 'persistent',
       metadata: metadataOf(instance),
     }
@@ -116,6 +139,41 @@ export async function listInstances(
   if (rows.length === 0 && args.output === 'table') context.writeStderr('no instances found\n')
   if (all.length < totalOf(service))
     warn(context, `showing ${all.length} of ${totalOf(service)} instances`)
+  return 0
+}
+
+function selectInstances(
+  { instances }: RawService,
+  { flags }: ServiceArgs,
+): readonly RawInstance[] {
+  return asObjects<InstanceJson>(instances)
+    .filter(({ cluster }) => cluster === (flags.get('cluster') ?? cluster))
+    .filter(({ state }) => flags.get('unhealthy') !== 'true' || state === 'unhealthy')
+}
+
+/** Lists the unhealthy instances of all services that the caller may read. */
+async function listUnhealthy(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
+  const { url } = context
+  await rejectMissingNamespace(url, args.flags.get('namespace'))
+  const services = (await fetchServices(args, url)).filter(
+    (row) => row.healthy + row.drained < row.instances,
+  )
+  const found: (RawInstance & Record<'service' | 'group' | 'namespace', string>)[] = []
+  for (const { service, group, namespace } of services) {
+    const params = { serviceName: service, groupName: group, namespaceId: namespace }
+    const details = (await findService(url, params)) ?? {}
+    for (const instance of selectInstances(details, args))
+      found.push({ service, group, namespace, ...instance })
+    if (asObjects(details.instances).length < Number(details.unhealthy))
+      warn(context, `${service} has more unhealthy instances than the server lists`)
+  }
+  const labelOf = await fetchNamespaceLabels(url)
+  const rows = found.map(({ service, group, namespace, ...instance }) => {
+    const { address = '', status = '', note = '' } = instanceRow(instance)
+    return { service, address, status, group, namespace: labelOf(namespace), note }
+  })
+  context.write(args.output === 'json' ? formatJson(found) : formatRows(rows, args.output))
+  if (rows.length === 0 && args.output === 'table') context.writeStderr('no unhealthy instances\n')
   return 0
 }
 
@@ -137,7 +195,7 @@ function instanceRow(instance: RawInstance): OutputRow {
     reason === 'told_unhealthy' && 'marked unhealthy',
     typeof error === 'string' && (describeFailure(error) ?? error),
     valuesOf(instance)['standby'] === 'true' && 'standby',
-    Boolean(override) && 'overridden',
+    Boolean(override) && instance.isDrained !== true && 'overridden',
     copiedFrom !== undefined && `from ${asString(copiedFrom)}`,
   ]
   return {

@@ -26,6 +26,7 @@ export const SERVICE_VERBS = [
   'register',
   'deregister',
   'drain',
+  'undrain',
   'override',
   'policy',
   'primary',
@@ -66,9 +67,15 @@ export const SERVICE_USAGES: Readonly<Record<ServiceVerb, CommandUsage>> = {
     flags: {
       undo: switchFlag(''),
       wait: switchFlag(''),
+      nacos: switchFlag(''),
       owner: valueFlag('LABEL', ''),
       ...INSTANCE,
     },
+  }),
+  undrain: defineCommand({
+    name: 'undrain',
+    synopsis: 'SERVICE ADDRESS:PORT',
+    flags: { owner: valueFlag('LABEL', ''), ...INSTANCE },
   }),
   override: defineCommand({
     name: 'override',
@@ -111,8 +118,9 @@ export const SERVICE_USAGES: Readonly<Record<ServiceVerb, CommandUsage>> = {
     summary: 'show past changes and past DNS responses',
     flags: {
       at: valueFlag('TIME', 'show the instances that DNS returned at TIME'),
+      since: valueFlag('TIME', 'only changes from TIME on'),
       follow: switchFlag('print new changes until interrupted, oldest first'),
-      limit: valueFlag('NUMBER', 'maximum number of changes; default: 50'),
+      limit: valueFlag('NUMBER', 'maximum number of changes; default: 50, or 10000 with --since'),
       ...COMMON,
     },
     notes: `  SERVICE is a service name or a DNS name. Without SERVICE, all changes in the
@@ -181,13 +189,16 @@ export type ServiceFlag =
   | 'force'
   | 'limit'
   | 'metadata'
+  | 'nacos'
   | 'owner'
   | 'persistent'
   | 'reset'
+  | 'since'
   | 'standby'
   | 'status'
   | 'type'
   | 'undo'
+  | 'unhealthy'
   | 'wait'
   | 'weight'
 
@@ -219,6 +230,9 @@ export function parseServiceCommand(
   positionals: readonly string[],
   flags: FlagValues<ServiceFlag>,
 ): ServiceArgs<ServiceVerb> | string {
+  if (verb.endsWith('drain') && positionals.length === 1) {
+    return `usage: cairn ${verb} SERVICE ADDRESS:PORT, or cairn host ${verb} HOST`
+  }
   const args = parseArguments(SERVICE_USAGES[verb], positionals, flags)
   if (typeof args === 'string') return args
   const error = verb === 'override' ? checkOverrideFlags(flags) : undefined

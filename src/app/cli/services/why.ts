@@ -18,6 +18,7 @@ import { describeStatus } from './status-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { humanize } from '../terminal.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
 
@@ -231,6 +232,7 @@ function headline(explanation: RawExplanation): string {
   const { by, servers, isStale } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
   const upstreams = asStrings(servers).join(' or ')
   const isEmpty = decided !== undefined && asObjects(instances).length === 0
+  const command = formatCommand('history', [asString(name).replace(/\.$/, '')])
   return [
     `${asString(name)} ${asString(type)}: ${asString(rcode)}`,
     service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
@@ -238,9 +240,7 @@ function headline(explanation: RawExplanation): string {
     by === undefined ? upstreams && `, forwarded to ${upstreams}` : `, from ${asString(by)}`,
     isStale === true ? ' (an expired answer from the cache)' : '',
     asString(hint) === '' ? '' : `: ${asString(hint)}`,
-    isEmpty
-      ? `: the service has no instances. See cairn history ${asString(name).replace(/\.$/, '')}`
-      : '',
+    isEmpty ? `: the service has no instances. See ${command}` : '',
   ].join('')
 }
 

@@ -1,11 +1,12 @@
 import type { ClusterProblemJson } from '../../../api/cluster.ts'
 import { listNames } from '../../../core/cluster/problems.ts'
-import { formatServiceArguments } from '../../../core/cluster/service-problems.ts'
 import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
 import { asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import type { StatusReport, TroubledName } from './report.ts'
 import { formatAge, paint, wrapText, type Screen } from '../terminal.ts'
+import type { ServiceRef } from '../../../core/registry/state.ts'
+import { formatScopedCommand } from '../../../kernel/command-line.ts'
 
 /** These limits keep the report on one screen. Further problems get one line each. */
 const [EXPLAINED_MAX, NAMES_MAX] = [3, 8]
@@ -61,7 +62,7 @@ function explainProblem(
   problem: Unvalidated<ClusterProblemJson>,
   screen: Screen,
 ): readonly string[] {
-  const names = asObjects(problem.services).map(({ name }) => asString(name))
+  const names = asObjects<ServiceRef>(problem.services).map(({ name }) => asString(name))
   const affected = names.length === 0 ? '' : ` Affected: ${listNames(names)}.`
   return [
     formatMessage(problem, screen),
@@ -69,7 +70,7 @@ function explainProblem(
       .filter((text) => text !== '')
       .map((text) => INDENT + wrap(text, LABEL_WIDTH, screen)),
     // A command stays on one line, so that it can be copied.
-    `${INDENT}  ${sanitizeForTerminal(asString(problem.command))}`,
+    `${INDENT}  ${suggestionOf(problem)}`,
   ]
 }
 
@@ -94,7 +95,7 @@ function formatNames({ names, services }: StatusReport, screen: Screen): readonl
     `${heading}REASON`,
     ...rows,
     ...(more > 0 ? [`For ${more} more: cairn service list`] : []),
-    sanitizeForTerminal(`For the instances: cairn why ${formatServiceArguments(first)}`),
+    `For the instances: ${formatScopedCommand('why', first)}`,
   ]
 }
 
@@ -110,4 +111,17 @@ function labelOf({ name, group, namespace, namespaceName, extraName }: TroubledN
 /** Breaks a text that starts in column `indent` at spaces, and indents the further lines. */
 function wrap(text: string, indent: number, { width }: Screen): string {
   return wrapText(sanitizeForTerminal(text), width - indent).join(`\n${' '.repeat(indent)}`)
+}
+
+/** Returns a problem's command. A server of 0.5.0 lets a service's name pass for a flag. */
+export function suggestionOf({ command, services }: Unvalidated<ClusterProblemJson>): string {
+  const [, verb] = /^cairn (history|primary) '?-/.exec(asString(command)) ?? []
+  const ref = asObjects<ServiceRef>(services).find(({ name }) => asString(name).startsWith('-'))
+  if (verb === undefined || ref === undefined) return sanitizeForTerminal(asString(command))
+  const [name, group, namespace] = [
+    asString(ref.name),
+    asString(ref.group),
+    asString(ref.namespace),
+  ]
+  return formatScopedCommand(verb, { name, group, namespace })
 }

@@ -76,7 +76,7 @@ function lacksEncryption(dataId: string, draft: ConfigDraft): boolean {
 /** Checks content by the rules that the server applies on publish. */
 async function check(dataId: string, text: ConfigDraft | DraftBase): Promise<SyntaxResult> {
   const isStrict = namespace.value?.isStrict === true
-  const type = isStrict && !CHECKED_TYPES.has(text.type) ? typeFromFileName(dataId) : text.type
+  const type = CHECKED_TYPES.has(text.type) ? text.type : typeFromFileName(dataId)
   const dataKey = 'base' in text ? dataKeyOf(text) : text.encryptedDataKey
   if (!CHECKED_TYPES.has(type) || dataKey)
     return { isChecked: false, mistakes: [], isTooLarge: false, isRejected: false }

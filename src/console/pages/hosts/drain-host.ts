@@ -1,15 +1,11 @@
-import type { HostInstanceJson } from '../../../api/hosts.ts'
+import type { HostInstanceJson, HostAddressJson, HostResponse } from '../../../api/hosts.ts'
 import { apiSend } from '../../api/client.ts'
 import { runBulkJob } from '../../shell/bulk-job.tsx'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { instanceParamsOf, type ServiceIdParams } from '../service-detail/instance-params.ts'
-import {
-  INSTANCE_API,
-  sendInstanceAction,
-  sendKeepOffline,
-} from '../service-detail/instance-requests.ts'
+import { sendInstanceAction } from '../service-detail/instance-requests.ts'
 import { listOf } from '../service-list/texts.ts'
 import { hostTexts } from './texts.ts'
 
@@ -18,11 +14,7 @@ import { hostTexts } from './texts.ts'
  * so an instance that was drained or taken offline for another reason stays out of traffic.
  */
 const DRAIN_OWNER = 'host-drain'
-/**
- * Marks an instance that already had a drain when a host drain took it offline. That drain stays
- * untouched, so that its owner can still end it.
- */
-const MARK = JSON.stringify({ 'host-drain': 'true' })
+const HOST_DRAIN_API = 'cairn/v1/host/drain'
 
 type Instances = readonly HostInstanceJson[]
 
@@ -60,29 +52,25 @@ export async function drainHost(
 ): Promise<void> {
   const texts = hostTexts()
   const { done, failure } = await run(texts.draining, targets, async (id, instance) => {
-    if (hasOtherDrain(instance)) {
-      const params = { ...instanceParamsOf(id, instance), enabled: false, metadata: MARK }
-      await apiSend('PUT', `${INSTANCE_API}/partial`, params)
-    } else {
-      // The label comes first, so that an interrupted drain can be ended too.
-      await sendInstanceAction(id, instance, 'drain', DRAIN_OWNER)
-      await sendInstanceAction(id, instance, 'off')
-    }
-    const mayRestart = instance.isEphemeral && instance.copiedFrom === undefined
-    if ((keepsOffline || instance.isKeptOffline) && mayRestart) await sendKeepOffline(id, instance)
+    await apiSend('POST', HOST_DRAIN_API, { ...instanceParamsOf(id, instance), keep: keepsOffline })
   })
   refetch()
   if (done.length === 0) throw new Error(failure)
-  toast(sentences(texts.drained(done.length), failure), () => void restore(done, refetch, 0))
+  const imported = done.filter(({ copiedFrom }) => copiedFrom !== undefined).length
+  const note = imported > 0 ? texts.stillImported(imported) : ''
+  toast(sentences(texts.drained(done.length), note, failure), () => void restore(done, refetch, 0))
 }
 
 /** Ends the host drain of a host's instances. */
-export async function restoreHost(all: Instances, refetch: () => void): Promise<void> {
+export async function restoreHost(
+  { instances: all, kept }: HostResponse,
+  refetch: () => void,
+): Promise<void> {
   const offline = all.filter((instance) => !isHostDrained(instance) && !isOnline(instance))
-  await restore(all.filter(isHostDrained), refetch, offline.length)
+  await restore(all.filter(isHostDrained), refetch, offline.length, kept)
 }
 
-/** Brings instances online after confirmation. An instance loses its label when it restarts. */
+/** Brings instances online after confirmation. */
 export async function confirmAndBringOnline(
   offline: Instances,
   refetch: () => void,
@@ -97,42 +85,43 @@ export async function confirmAndBringOnline(
   toast(sentences(texts.areOnline(done.length), failure))
 }
 
-async function restore(targets: Instances, refetch: () => void, offline: number): Promise<void> {
+async function restore(
+  targets: Instances,
+  refetch: () => void,
+  offline: number,
+  kept: readonly HostAddressJson[] = [],
+): Promise<void> {
   const texts = hostTexts()
-  const { done, failure } = await run(texts.restoring, targets, async (id, instance) => {
-    // Only its remote registry can take an imported instance offline, so only its drain ends.
-    if (instance.copiedFrom === undefined) await sendInstanceAction(id, instance, 'on')
-    await sendInstanceAction(id, instance, 'undrain', DRAIN_OWNER)
-    if (instance.hasHostDrainKey || hasOtherDrain(instance)) await removeMark(id, instance)
-  })
+  const { done: ended, failure } = await run(
+    texts.restoring,
+    [...targets, ...kept],
+    (id, instance) => apiSend('DELETE', HOST_DRAIN_API, instanceParamsOf(id, instance)),
+  )
+  const done = targets.filter((target) => ended.includes(target))
   refetch()
   const draining = done.filter(hasOtherDrain).length
   const text = sentences(
-    texts.restored(done.length - draining),
+    texts.restored(ended.length - draining),
     failure,
     draining > 0 ? texts.stillDrained(draining) : '',
     offline > 0 ? texts.stillOffline(offline) : '',
   )
-  const undo = (): void => void toastOnError(drainHost(done, false, refetch))
+  const undo = (): void =>
+    void toastOnError(
+      drainHost(
+        done,
+        done.some(({ isKeptOffline }) => isKeptOffline),
+        refetch,
+      ),
+    )
   toast(text, done.length === 0 ? undefined : undo)
 }
 
-async function removeMark(id: ServiceIdParams, instance: HostInstanceJson): Promise<void> {
-  const { ip, port, cluster: clusterName, isEphemeral: ephemeral } = instance
-  if (instance.isKeptOffline) {
-    // Only a different value removes the mark from the override of the address.
-    const params = { ...instanceParamsOf(id, instance), metadata: 'host-drain=false' }
-    await apiSend('PUT', `${INSTANCE_API}/partial`, params)
-  }
-  const instances = JSON.stringify([{ ip, port, clusterName, ephemeral }])
-  await apiSend('DELETE', `${INSTANCE_API}/metadata/batch`, { ...id, instances, metadata: MARK })
-}
-
-async function run(
+async function run<Target extends HostAddressJson>(
   progress: string,
-  targets: Instances,
-  change: (serviceId: ServiceIdParams, instance: HostInstanceJson) => Promise<unknown>,
-): Promise<{ readonly done: Instances; readonly failure: string }> {
+  targets: readonly Target[],
+  change: (serviceId: ServiceIdParams, instance: Target) => Promise<unknown>,
+): Promise<{ readonly done: readonly Target[]; readonly failure: string }> {
   const { done, error = '' } = await runBulkJob(progress, targets, async (instance) => {
     const { namespace: namespaceId, group: groupName, name: serviceName } = instance
     await change({ namespaceId, groupName, serviceName }, instance)

@@ -61,8 +61,8 @@ export function HostPage({ host }: { host: string }) {
         note={value && texts.hostSummary(value.count)}
       >
         <div class="actions">
-          {writable.some(isHostDrained) && (
-            <Button text={texts.restore} onClick={() => restoreHost(instances, refetch)} />
+          {value && (writable.some(isHostDrained) || Boolean(value.kept?.length)) && (
+            <Button text={texts.restore} onClick={() => restoreHost(value, refetch)} />
           )}
           {offline.length > 0 && !writable.some(isHostDrained) && (
             <Button text={texts.online} onClick={() => confirmAndBringOnline(offline, refetch)} />
@@ -71,7 +71,7 @@ export function HostPage({ host }: { host: string }) {
             <Button
               variant="main"
               text={texts.drain}
-              onClick={() => setTargets(instances.filter(isOnline))}
+              onClick={() => setTargets(instances.filter((one) => isOnline(one) || one.isDrained))}
             />
           )}
         </div>
@@ -175,7 +175,7 @@ function InstanceTable({ count, instances }: HostResponse) {
 }
 
 function Row({ instance }: { instance: HostInstanceJson }) {
-  const { namespace, group, name, port, cluster, isEphemeral, state, role, isLast } = instance
+  const { namespace, group, name, port, cluster, isEphemeral, role, isLast } = instance
   const namespaceName = namespaceLabel(namespace)
   const { copiedFrom } = instance
   const { ephemeral, persistent, imported } = detailTexts()
@@ -198,7 +198,7 @@ function Row({ instance }: { instance: HostInstanceJson }) {
       <td class="wide long quiet">{cluster}</td>
       <td class="wide quiet nowrap">{isEphemeral ? ephemeral : persistent}</td>
       <td>
-        <StateLabel state={state} />
+        <StateLabel instance={instance} />
       </td>
     </tr>
   )

@@ -16,6 +16,7 @@ import {
   sendKeepOffline,
   sendRemoval,
   OVERRIDE_API,
+  sendNacosDrain,
 } from './instance-requests.ts'
 import {
   instanceRowKey,
@@ -94,6 +95,18 @@ export class InstanceActions {
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
+    )
+  }
+
+  /** Extends a drain to Nacos clients, so that the drain's end also brings the instance online. */
+  async extendDrain(instance: InstanceJson): Promise<void> {
+    // A script or client must still be able to end its own drain, and only that.
+    const isManual = instance.drain?.by === 'operator' && instance.drain.owner === undefined
+    if (!isManual || instance.copiedFrom !== undefined) return this.setEnabled(instance, false)
+    if (!(await this.#run(sendNacosDrain(this.#serviceId, instance)))) return
+    toast(
+      serviceTexts().isOffline(formatInstanceEndpoint(instance)),
+      () => void this.setEnabled(instance, true),
     )
   }
 

@@ -163,7 +163,7 @@ function Results(props: Pick<ServiceTabProps, 'service'> & { checks: ServiceChec
                   <Copyable text={formatInstanceEndpoint(row)} />
                   {instance && <InstanceTags service={service} instance={instance} />}
                 </td>
-                <td class="narrow">{instance && <StateLabel state={instance.state} />}</td>
+                <td class="narrow">{instance && <StateLabel instance={instance} />}</td>
                 <td class="narrow quiet">{checker === 'NONE' ? '–' : checker}</td>
                 <td>{checker === 'NONE' ? unchecked : <CheckResults results={results} />}</td>
               </tr>

@@ -23,18 +23,16 @@ export const INVERSE_ACTION: Readonly<Record<InstanceAction, InstanceAction>> = 
 
 /**
  * Drains, undrains, disables or enables an instance. After a drain, `clearOfCachesAt` is the time
- * by which cached DNS answers that contain the instance will have expired. `owner` labels a drain,
- * and limits an undrain to a drain with that label.
+ * by which cached DNS answers that contain the instance will have expired.
  */
 export async function sendInstanceAction(
   serviceId: ServiceIdParams,
   instance: InstanceId,
   action: InstanceAction,
-  owner?: string,
 ): Promise<{ readonly clearOfCachesAt?: string }> {
   const params = instanceParamsOf(serviceId, instance)
-  if (action === 'drain') return apiSend('POST', DRAIN_API, { ...params, owner })
-  if (action === 'undrain') return apiSend('DELETE', DRAIN_API, { ...params, owner })
+  if (action === 'drain') return apiSend('POST', DRAIN_API, params)
+  if (action === 'undrain') return apiSend('DELETE', DRAIN_API, params)
   await apiSend('PUT', `${INSTANCE_API}/partial`, { ...params, enabled: action === 'on' })
   return {}
 }
@@ -57,6 +55,13 @@ export async function sendRemoval(
     if (error instanceof ApiRequestError && error.status === 404) return undefined
     throw error
   }
+}
+
+export async function sendNacosDrain(
+  serviceId: ServiceIdParams,
+  instance: InstanceId,
+): Promise<void> {
+  await apiSend('POST', DRAIN_API, { ...instanceParamsOf(serviceId, instance), nacos: true })
 }
 
 /** Keeps an ephemeral instance offline when its client registers it anew. */

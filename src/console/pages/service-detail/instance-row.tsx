@@ -78,7 +78,7 @@ export function InstanceTableRow(props: Props) {
           )}
         </td>
         <td class="nowrap">
-          <StateLabel state={instance.state} />{' '}
+          <StateLabel instance={instance} />{' '}
           <small class="narrow faint">{texts.since(<Time at={instance.since} />)}</small>
         </td>
         <td class="narrow">{!isPhone.value && field}</td>
@@ -235,7 +235,7 @@ function isOfflineByOverride({ override, copiedFrom, isEphemeral }: InstanceJson
 }
 
 function OfflineNote({ instance, actions, disabledReason }: ButtonProps) {
-  if (!isOfflineByOverride(instance)) return null
+  if (instance.isDrained || !isOfflineByOverride(instance)) return null
   const texts = detailTexts()
   const until = instance.override?.scope === 'address' && instance.override.ends['enabled']
   if (typeof until === 'string') return <p class="note">{texts.offlineUntil(shortTime(until))}</p>
@@ -263,7 +263,7 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
           <ActionButton
             text={texts.takeOffline}
             disabledReason={disabledReason}
-            act={() => actions.setEnabled(instance, false)}
+            act={() => actions.extendDrain(instance)}
           />
         )}
         <ActionButton

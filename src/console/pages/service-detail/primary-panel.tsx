@@ -129,7 +129,7 @@ function NamePrimaryDialog(props: ServiceTabProps & Choice & { onClose: () => vo
     try {
       await apiSend('PUT', PRIMARY_API, { ...serviceId, ip, port, force, expected })
     } catch (error) {
-      const isDecided = error instanceof ApiRequestError && error.message.includes('--force')
+      const isDecided = error instanceof ApiRequestError && error.reason === 'needs_force'
       if (!isDecided && !isStaleWrite(error)) throw error
       const now = await apiGet<PrimaryResponse>(PRIMARY_API, { ...serviceId })
       throw new Error(texts.alreadyNamed(now.recordedPrimary ?? '', now.namedBy), { cause: error })

@@ -123,7 +123,7 @@ function ServiceHeader({
   const answered = service?.instances.filter(({ share }) => share > 0).length ?? 0
   const note = service && (
     <>
-      <Copyable text={service.dns} isShown />{' '}
+      <Copyable text={service.dns} isShown /> {service.status.status === 'down' && texts.isDown}
       {texts.answersWith(answered, service.instances.length)}
     </>
   )

@@ -15,6 +15,7 @@ const NAME_KINDS_EN: Readonly<Record<NameKind, string>> = {
 export const serviceTexts = defineTexts(
   {
     services: 'Services',
+    isDown: 'is down, and ',
     answersWith: (some: number, all: number) =>
       `resolves to ${number(some)} of ${plural(all, 'instance', 'instances')}`,
     tabs: {
@@ -89,6 +90,7 @@ export const serviceTexts = defineTexts(
   },
   {
     services: '服务管理',
+    isDown: '不可用，',
     answersWith: (some, all) => `可解析实例 ${number(some)}/${number(all)}`,
     tabs: {
       '': '实例',

@@ -40,7 +40,7 @@ test.each([
   ],
   [
     'disabled',
-    'disabled by an operator',
+    'drained or disabled by an operator',
     PERSISTENT,
     put({ ...PERSISTENT, enabled: false }, 'updated'),
   ],

@@ -50,7 +50,8 @@ class Fixture extends HttpFixture {
     const { changes, notes = [], message } = JSON.parse(text) as JsonObject
     if (status !== 200) return [`${status} ${asString(message)}`]
     const lines = asObjects(changes).map((c) => `${asString(c['action'])} ${asString(c['name'])}`)
-    return [...lines, ...(notes as string[])]
+    // Most cases send only part of a service, and so leave instances unlisted.
+    return [...lines, ...(notes as string[]).filter((note) => !note.includes('but stays'))]
   }
 
   get service(): RegistryService | undefined {
@@ -415,8 +416,8 @@ test('a selector that looks like a pattern gets a note only while it matches not
   await using http = new Fixture()
   const instances = [{ address: '10.0.0.1:80', metadata: { path: '/api/*' } }]
   expect(await http.apply({ instances, route: 'path=/api/*' })).toHaveLength(2)
-  const warning = expect.stringContaining('path!=/api matches no instance')
-  expect(await http.apply({ route: 'path!=/api' })).toEqual(['change route', warning])
+  const warning = expect.stringContaining('path~=/api matches no instance')
+  expect(await http.apply({ route: 'path~=/api' })).toEqual(['change route', warning])
   expect(await http.json('GET /cairn/v1/service?serviceName=db')).toMatchObject({
     invalidMetadata: [{ key: 'dns.route', message: warning, isWarning: true }],
   })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { HttpFixture } from '../fixture.ts'
+import type { InstanceJson } from '../../../../src/api/services.ts'
 
 const API = '/nacos/v3/admin/ns/instance'
 const MARK = 'metadata={"host-drain":"true"}'
@@ -35,3 +36,68 @@ test.for([
     expect(await fixture.text('GET /cairn/v1/service?serviceName=a')).not.toContain('host-drain')
   },
 )
+
+const ID = 'serviceName=a&ip=127.0.0.1&port=1'
+const STEPS: Readonly<Record<string, string>> = {
+  start: `POST ${API}?${ID}`,
+  stop: `DELETE ${API}?${ID}`,
+  selfDisable: `POST ${API}?${ID}&enabled=false`,
+  disable: `PUT ${API}/partial?${ID}&enabled=false`,
+  enable: `PUT ${API}/partial?${ID}&enabled=true`,
+  weigh: `POST /cairn/v1/instance/override?${ID}&weight=2&scope=address`,
+  host: `POST /cairn/v1/host/drain?${ID}`,
+  keep: `POST /cairn/v1/host/drain?${ID}&keep=true`,
+  endHost: `DELETE /cairn/v1/host/drain?${ID}`,
+  dns: `POST /cairn/v1/instance/drain?${ID}`,
+  nacos: `POST /cairn/v1/instance/drain?${ID}&nacos=true`,
+  script: `POST /cairn/v1/instance/drain?${ID}&nacos=true&owner=ci`,
+  end: `DELETE /cairn/v1/instance/drain?${ID}`,
+  endScript: `DELETE /cairn/v1/instance/drain?${ID}&owner=ci`,
+}
+
+async function play(fixture: HttpFixture, steps: string): Promise<InstanceJson | undefined> {
+  for (const step of steps.split(' ')) await fixture.text(STEPS[step] ?? step)
+  return JSON.parse(await fixture.text('GET /cairn/v1/service?serviceName=a')).instances[0]
+}
+
+test.for([
+  ['host', 'drained'],
+  ['host endHost', 'well'],
+  ['nacos start', 'drained'],
+  ['nacos end', 'well'],
+  ['host dns endHost', 'draining'],
+  ['host end', 'drained'],
+  ['host end endHost', 'well'],
+  ['nacos host endHost', 'drained'],
+  ['host nacos end', 'drained'],
+  ['host nacos end endHost', 'well'],
+  ['dns script endScript', 'draining'],
+  ['nacos script endScript', 'drained'],
+  ['disable host endHost', 'off'],
+  ['disable nacos end', 'off'],
+  ['nacos enable disable end', 'off'],
+  ['host selfDisable endHost', 'off'],
+  ['keep stop start', 'drained'],
+  ['keep weigh stop start', 'drained'],
+  ['keep stop start endHost', 'well'],
+  ['keep stop endHost start', 'well'],
+  ['keep enable stop start', 'well'],
+] as const)('after "%s", an instance is %s', async ([steps, state]) => {
+  await using fixture = new HttpFixture()
+  const instance = await play(fixture, `start ${steps}`)
+  expect(instance?.isDrained ? 'drained' : instance?.state).toBe(state)
+  expect(Object.keys(instance?.metadata ?? {}).length > 0).toBe(state === 'drained')
+  const listed = await fixture.text('GET /nacos/v1/ns/instance/list?serviceName=a')
+  expect(listed.includes('127.0.0.1')).toBe(state === 'well' || state === 'draining')
+})
+
+test('a kept drain has no expiry on the running instance, and spares other overrides', async () => {
+  await using fixture = new HttpFixture()
+  const drained = await play(fixture, 'start weigh keep')
+  expect(Object.keys(drained?.override?.ends ?? {})).toEqual(['weight'])
+  await play(fixture, 'stop')
+  expect(JSON.parse(await fixture.text('GET /cairn/v1/host?ip=127.0.0.1'))).toMatchObject({
+    kept: [{ name: 'a', port: 1 }],
+  })
+  expect(await play(fixture, 'endHost start')).toMatchObject({ state: 'well', weight: 2 })
+})

@@ -58,7 +58,9 @@ test('a config is set, read, compared, listed and rolled back', async () => {
   expect(await cairn(`set app.yaml ${first}`, { type: 'yaml' })).toContain('app.yaml')
   expect(await cairn('get app.yaml')).toBe('a: 1\nb: ü\r\n')
   expect(await cairn(`diff app.yaml ${first}`)).toBe('')
-  expect(await cairn(`diff app.yaml ${second}`)).toBe('-a: 1\n+a: 2\nexit 1')
+  expect(await cairn(`diff app.yaml ${second}`)).toMatch(
+    /^--- app.yaml\n.*@@\n-a: 1\n.*\+a: 2\n.*exit 1$/s,
+  )
   await cairn(`set app.yaml ${second}`)
   expect(await rows('list app*')).toMatchObject([{ name: 'app.yaml', type: 'yaml' }])
   const history = await rows('history app.yaml')
@@ -117,7 +119,7 @@ test('syntax errors are reported, based on the config type or file extension', a
 
 test('escape sequences in a config are not passed to the terminal', async () => {
   await cairn(`set esc ${fileOf('esc', '\u001b[2J')}`)
-  expect(await cairn(`diff esc ${fileOf('plain', 'a\tb')}`)).toBe('-?[2J\n+a\tb\nexit 1')
+  expect(await cairn(`diff esc ${fileOf('plain', 'a\tb')}`)).toMatch(/\n-\?\[2J\n.*\+a\tb\n/s)
 })
 
 test('an archive exported from one namespace can be imported into another', async () => {

@@ -64,8 +64,7 @@ test('deregister warns that a connected client holds the instance, and succeeds'
     'deregistered orders 10.0.0.7:80 (persistent, cluster DEFAULT)\n' +
       'note: orders 10.0.0.7:80 is still registered (ephemeral, cluster DEFAULT)\n' +
       'note: warning: a connected gRPC client holds the instance, so it stays until that client stops.\n' +
-      'To remove it from DNS:      cairn instance drain orders 10.0.0.7:80\n' +
-      'From Nacos clients as well: cairn instance set orders 10.0.0.7:80 --enabled false\n',
+      'To take it out of traffic: cairn instance drain orders 10.0.0.7:80 --nacos\n',
   )
   fixture.member.connections.close(connection)
   expect(await deregister('10.0.0.7:80')).toBe(
@@ -86,7 +85,7 @@ test('the commands that deregister offers name the same instance', async () => {
   await fixture.text(`${REGISTER}&ip=fd00::7&groupName=shop&clusterName=west`)
   const output = await deregister('[fd00::7]:80', { group: 'shop', cluster: 'east' })
   expect(output).toContain(
-    "cairn instance drain orders '[fd00::7]:80' --group shop --cluster east\n",
+    "cairn instance drain orders '[fd00::7]:80' --group shop --cluster east --nacos\n",
   )
 })
 

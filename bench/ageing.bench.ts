@@ -12,9 +12,10 @@ import { buildServer, readMemoryMib } from './built-server.ts'
 const ROUNDS = 26
 const ROUND_MS = 14 * DAY_MS
 /** Enough to fill the audit log before half time. */
-const OPERATORS = 4
+const OPERATORS = 5
 const STARTS = 3
 const GROWTH_MAX = 0.1
+const STEP_CPU_MAX_MS = 1_000
 const MIB = 2 ** 20
 /** On SIGUSR2, the server collects garbage and writes the size of its heap to a file. */
 const PROBE = `
@@ -56,6 +57,11 @@ for (const [name, value] of Object.entries(end)) {
   )
   if (!(growth <= GROWTH_MAX)) process.exitCode = 1
 }
+const cpuBeforeMs = readCpuMs(site.serverAt(0))
+await site.jump(3_650 * DAY_MS)
+const stepMs = readCpuMs(site.serverAt(0)) - cpuBeforeMs
+console.log(`clock step of ten years, CPU ms: ${stepMs.toFixed(0)}`)
+if (stepMs > STEP_CPU_MAX_MS) process.exitCode = 1
 
 async function measureServer(server: TestServer): Promise<Record<string, number>> {
   const { folder, pid } = server

@@ -1,6 +1,8 @@
 /**
  * Runs a year of clients and operators, and compares the sizes at its end with those at half time.
- * Usage: `bench/ageing.bench.ts [--members 3] [--clients 100000] [--dist DIR]`. Needs Linux and cc.
+ * Usage: `bench/ageing.bench.ts [--members 3] [--clients 100000] [--rounds 26] [--dist DIR]`.
+ * A round is two weeks. With fewer clients or rounds, bounded buffers still grow after half time.
+ * Needs Linux and cc.
  */
 import { cpSync, globSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +11,6 @@ import { AgeingSite, DAY_MS } from '../test/ageing/ageing-site.ts'
 import { eventually, makeDirectory, TestServer } from '../test/support/server.ts'
 import { buildServer, readMemoryMib } from './built-server.ts'
 
-const ROUNDS = 26
 const ROUND_MS = 14 * DAY_MS
 /** Enough to fill the audit log before half time. */
 const OPERATORS = 5
@@ -30,9 +31,12 @@ const { values } = parseArgs({
   options: {
     members: { type: 'string', default: '1' },
     clients: { type: 'string', default: '100000' },
+    rounds: { type: 'string', default: '26' },
     dist: { type: 'string' },
   },
 })
+
+const ROUNDS = 2 * Math.ceil(Number(values.rounds) / 2)
 
 using build = await buildServer(values.dist)
 await using site = new AgeingSite()
@@ -70,8 +74,6 @@ async function measureServer(server: TestServer): Promise<Record<string, number>
     Number(JSON.parse(readFileSync(join(folder, 'heap'), 'utf8'))),
   )
   rmSync(join(folder, 'heap'))
-  const sizeOf = (paths: readonly string[]): number =>
-    paths.reduce((sum, path) => sum + (statSync(path, { throwIfNoEntry: false })?.size ?? 0), 0)
   const files = globSync(join(folder, 'data/**'))
   return {
     'resident memory, MiB': readMemoryMib(pid, 'VmRSS'),
@@ -125,6 +127,13 @@ async function measureStart(): Promise<number> {
   server.signal('SIGCONT')
   await using copy = await TestServer.start(options, folder)
   return readCpuMs(copy)
+}
+
+function sizeOf(paths: readonly string[]): number {
+  return paths.reduce(
+    (sum, path) => sum + (statSync(path, { throwIfNoEntry: false })?.size ?? 0),
+    0,
+  )
 }
 
 function readCpuMs({ pid }: TestServer): number {

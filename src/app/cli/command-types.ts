@@ -54,7 +54,7 @@ export interface CommandContext extends ClientCommandContext {
 /** Runs a parsed command and resolves to its exit code. */
 export type CommandJob = (context: CommandContext) => Promise<number>
 
-export interface Subcommand {
+interface Subcommand {
   /** The positional arguments. Those in brackets are optional, and `...` repeats the last. */
   readonly synopsis: string
   /** Absent for a former spelling, which help and completion omit. */

@@ -82,7 +82,6 @@ export interface CallerIdentity {
 const EPOCH = millis(0)
 /** Maximum number of cached password check results. */
 const CACHED_CHECKS_MAX = 20_000
-const FAILED_CHECK_TTL_MS = 600_000
 
 /**
  * Maximum number of queued password checks. A full queue takes about two minutes to process. Some
@@ -96,7 +95,6 @@ const encoder = new TextEncoder()
 
 interface CachedCheck {
   readonly isCorrect: boolean
-  readonly until: Millis
 }
 
 export interface AuthenticatorDeps {
@@ -216,7 +214,7 @@ export class Authenticator {
       return Promise.reject(error)
     }
     const cached = this.#checkCache.get(guess.digest)
-    if (cached !== undefined && cached.until > now) {
+    if (cached !== undefined) {
       if (!cached.isCorrect || account === undefined)
         return this.#recordResult(guess, this.#fail('wrong', username, client))
       this.#count('remembered')
@@ -355,8 +353,7 @@ export class Authenticator {
   }
 
   #cacheResult(cacheKey: string, isCorrect: boolean): void {
-    const until = isCorrect ? Infinity : this.#deps.clock.now() + FAILED_CHECK_TTL_MS
-    this.#checkCache.set(cacheKey, { isCorrect, until: millis(until) })
+    this.#checkCache.set(cacheKey, { isCorrect })
     evictOldest(this.#checkCache, CACHED_CHECKS_MAX)
   }
 

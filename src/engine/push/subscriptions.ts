@@ -130,7 +130,9 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
 
   updateGrant(grant: Grant<ReadService>): void {
     const { account } = grant
-    if (account !== ANONYMOUS && account !== this.#grant.account) this.#grant = grant
+    const isOtherAccount = account !== ANONYMOUS && account !== this.#grant.account
+    // The same account may come back with a new password or key.
+    if (isOtherAccount || !this.#grant.isValid) this.#grant = grant
   }
 
   /**

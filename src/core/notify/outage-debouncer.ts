@@ -29,6 +29,8 @@ export interface Outage<About> {
 interface TrackedOutage<About> extends Outage<About> {
   /** Time at which the current state began. */
   readonly since: number
+  /** True if this outage is to be reported, although an earlier one has had no recovery. */
+  readonly isRenewed?: boolean
 }
 
 /** A change to down or up that has lasted long enough to be reported. */
@@ -107,13 +109,25 @@ export class Outages<About> {
     for (const [id, outage] of this.#outages) {
       if (transitions.length >= max) break
       const { isDown, since, about, times } = outage
-      if (isDown !== outage.isToldDown) {
+      if (isDown !== outage.isToldDown || outage.isRenewed === true) {
         if (now - since < settleMsOf(outage) || isHeld?.(outage) === true) continue
-        this.#put(id, { ...outage, isToldDown: isDown, times: isDown ? times + 1 : times })
+        this.#put(id, {
+          isDown,
+          since,
+          about,
+          isToldDown: isDown,
+          times: isDown ? times + 1 : times,
+        })
         transitions.push({ isDown, about })
       } else if (!isDown && (times === 0 || now - since >= RESET_MS)) this.#remove(id)
     }
     return transitions
+  }
+
+  /** Counts the current outage as the first. A reported one still gets its recovery. */
+  renew(id: string, about: About, now: number): void {
+    if (!this.isToldDown(id)) return this.#remove(id)
+    this.#put(id, { isDown: true, since: now, about, isToldDown: true, times: 0, isRenewed: true })
   }
 
   /** Drops an outage without a notification, so that the next one counts as the first. */

@@ -173,10 +173,11 @@ export class OutageWatcher {
   }
 
   /** Handles a removed name that may be in use again. Its first failure is a new outage. */
-  #checkReuse(id: string, ref: ServiceRef, name: NameStatus): void {
-    const size = findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0
-    if (isUp(name)) this.#removedAt.delete(id)
-    else if (name.status === 'down' && size > 0) this.#outages.forget(id)
+  #checkReuse(id: string, about: ServiceEventDetails, name: NameStatus): void {
+    const size = findService(this.#deps.registry.snapshot, about)?.instances.size ?? 0
+    const isFailing = name.status === 'down' && size > 0
+    if (isFailing) this.#outages.renew(id, about, this.#deps.clock.now())
+    if (isFailing || isUp(name)) this.#removedAt.delete(id)
   }
 
   #hasExtraNames(ref: ServiceRef): boolean {
@@ -248,7 +249,7 @@ export class OutageWatcher {
     // `version` tells the names apart, also for members of older releases.
     const about = { ...details, extraName, version: extraName, status, statusReason }
     const id = outageId(about)
-    if (this.#removedAt.has(id)) this.#checkReuse(id, details, name)
+    if (this.#removedAt.has(id)) this.#checkReuse(id, about, name)
     this.#outages.amend(id, (known) => {
       // `no_instances` means that the loss was forgotten, not that the outage has ended.
       if (isUp(name) || statusReason === 'no_instances') return known

@@ -122,7 +122,7 @@ export async function makeBackup(
   for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
     print(`not included: ${path}`)
   }
-  if (!written.isEncrypted && findServerPath(dirname(target)) !== undefined) {
+  if (settings.backup.recipients.length === 0 && findServerPath(dirname(target)) !== undefined) {
     print(
       `warning: the server's user owns ${target}, and can read every file of ${settingsDir} in ` +
         "it, even root's. Write it to another directory, or set backup.recipients.",
@@ -186,9 +186,14 @@ async function backUpData(
   return { source: dataDir, ...written }
 }
 
-/** Encrypts for the server's recipients, or else for those in this host's settings. */
+/**
+ * Encrypts for the server's recipients, or else for those in this host's settings. With settings
+ * files, the host's come first, because the server must not choose who can read root's files.
+ */
 function saveDownload(download: BackupDownload, args: MakeBackupArgs): Promise<BackupWriteResult> {
-  const { recipients } = download.recipients.length > 0 ? download : args.settings.backup
+  const lists = [download.recipients, args.settings.backup.recipients]
+  if (args.settingsDir !== undefined) lists.reverse()
+  const recipients = lists.find(({ length }) => length > 0) ?? []
   return writeBackup(download.text, args.target, { ...args, recipients })
 }
 

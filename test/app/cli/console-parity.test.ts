@@ -56,6 +56,7 @@ const NO_SESSION = 'Commands use a key instead of a session.'
 /** Why the other requests have no command. */
 const REASONS: Readonly<Record<string, string>> = {
   'POST login': NO_SESSION,
+  'POST login/sso': NO_SESSION,
   'PUT login': NO_SESSION,
   'DELETE login': NO_SESSION,
   'POST service/impact': 'It changes nothing, and commands send it before their changes.',

@@ -108,6 +108,8 @@ test("after a change of owners, a peer's failure from disk is listed as unknown"
   const { clock, sent } = fixture
   using member = fixture.member
   becomeStable(fixture, 'trust_owners')
+  // A list is complete only once the read barrier has resolved.
+  await new Promise(setImmediate)
   put(member, [{ ...HOST, ...DEAD }], 'restored')
   member.cluster?.state.apply({ kind: 'owners_changed' })
   sent.length = 0

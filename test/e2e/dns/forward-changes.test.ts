@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { FakeUpstream, respondWith } from '../../adapters/dns/forward/fake-upstream.ts'
+import { FakeUpstream, respondWith, WELL_BEHAVED } from '../../adapters/dns/forward/fake-upstream.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
@@ -44,5 +44,12 @@ test('a reload enables forwarding beside an unroutable server, and a flush drops
   expect(server.log.filter(({ event }) => event === 'dns_upstream_down')).toMatchObject([
     { upstream: UNROUTABLE, failure: 'unreachable' },
   ])
+  const types: unknown[] = []
+  upstream.behaviour = (query, reply) => {
+    if (/^new\./i.test(query.name)) types.push(query.type)
+    WELL_BEHAVED(query, reply)
+  }
+  await runCairn(['why', 'new.example', '--server', server.url])
+  expect(new Set(types).size, 'the types that `why` asks upstream').toBe(1)
   expect(server.log.filter(({ level }) => level === 'error')).toEqual([])
 })

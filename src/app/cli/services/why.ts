@@ -281,7 +281,9 @@ function isHidden(explanation: RawExplanation): boolean {
  */
 async function explain(args: ServiceArgs, url: string): Promise<RawExplanation> {
   const typed = { name: args.name, typed: 'true' }
-  const explanation = await fetchExplanation(args, url, typed)
+  // Some upstream servers deny a name that lacks SRV records, and the cache would keep that denial.
+  const forward = String(args.flags.has('type'))
+  const explanation = await fetchExplanation(args, url, { ...typed, forward })
   const { kind } = asObject<DnsExplainResponse['place']>(explanation.place)
   const isFinal = args.flags.has('type') || kind === 'service' || kind === 'none'
   return isFinal ? explanation : fetchExplanation(args, url, { type: 'A', ...typed })

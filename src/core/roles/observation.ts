@@ -82,6 +82,8 @@ export function observe(
   if (result.outcome === 'untried' && isCurrent && isInformative) return before
   const { role, isManaged, evidence, denial, detachedUptimeMs } = result
   const last = before?.untried === undefined ? before : before.untried.last
+  // The last changes from a lost source must not look like progress from an archive.
+  const hasDetached = before?.isReplicating === true && result.isReplicating === false
   return {
     role,
     hasFailed: result.outcome !== 'passed',
@@ -97,7 +99,7 @@ export function observe(
     source: result.source,
     isApplying: result.isApplying,
     position: result.replication?.position,
-    previousPosition: before?.role === role ? before?.position : undefined,
+    previousPosition: before?.role === role && !hasDetached ? before?.position : undefined,
     hasReplicas: result.hasReplicas,
     lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
     untried: result.outcome === 'untried' ? { last } : undefined,

@@ -1,6 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { FakeUpstream, respondWith, WELL_BEHAVED } from '../../adapters/dns/forward/fake-upstream.ts'
+import {
+  FakeUpstream,
+  respondWith,
+  WELL_BEHAVED,
+} from '../../adapters/dns/forward/fake-upstream.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'

@@ -27,7 +27,6 @@ export class RequestErrors {
     for (const [protocol, causes] of Object.entries(this.#deps.refusals())) {
       const counts = new Map(Array.from(causes, ([cause, count]) => [cause, Number(count)]))
       this.#failures.recordCount(counts.get('connections') ?? 0, protocol, now)
-      this.#failures.recordCount(counts.get('client') ?? 0, `${protocol}, for one address`, now)
     }
     if (hasKnownCause) this.#failures.dropExplained()
     return this.#failures.findLasting(now)

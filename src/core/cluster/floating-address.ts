@@ -23,7 +23,9 @@ export const STOPPING_PRIORITY = 50
  * Members in the same condition are equal, so one that returns does not take the address back.
  */
 export function floatingPriority(member: MemberFitness): number {
-  if (!member.answersDns) return SILENT_PRIORITY
+  // Silent members keep their order, because a firewall rule may silence all of them.
+  if (!member.answersDns)
+    return SILENT_PRIORITY + floatingPriority({ ...member, answersDns: true }) / 10
   if (member.isStopping) return STOPPING_PRIORITY
   const { isReady, hasMajority, reachesEtcd, forwardsWorse } = member
   const base = forwardsWorse ? 90 : 100

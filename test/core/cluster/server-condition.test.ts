@@ -1,6 +1,5 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { SILENT_PRIORITY } from '../../../src/core/cluster/floating-address.ts'
 import { assessCondition, type ConditionFacts } from '../../../src/core/cluster/server-condition.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 
@@ -58,7 +57,7 @@ test('a server that does not answer itself stays ready, and yields the floating 
   expect(assess({ dnsFailure: 'no response' })).toMatchObject({
     reasons: [],
     faults: [{ code: 'dns_failing' }],
-    floatingPriority: SILENT_PRIORITY,
+    floatingPriority: 34,
   })
 })
 

@@ -51,6 +51,8 @@ test('readiness counts most, and stopping or silent members rank last', () => {
     { isReady: false },
     { isReady: false, hasMajority: false, reachesEtcd: false },
     { isStopping: true },
+    { answersDns: false },
+    { answersDns: false, isStopping: true },
   ].map((change) => floatingPriority({ ...WELL, ...change }))
   const priorities = [255, ...ranking, SILENT_PRIORITY, 0]
   expect([...new Set(priorities)].toSorted((a, b) => b - a)).toEqual(priorities)

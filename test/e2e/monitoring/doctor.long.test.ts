@@ -243,7 +243,7 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     const { findings, problems } = doctor({ args: ['orders'] })
     expect(problems).toEqual([])
     expect(findings.find(({ check }) => check === 'failover')).toMatchObject({
-      status: 'skip',
+      status: 'ok',
       message: expect.stringMatching(/lookups fail$/),
     })
   })

@@ -131,7 +131,7 @@ describe.skipIf(!HAS_CHROMIUM)('dialogs in two browsers (skipped without Chromiu
     await page.getByRole('button', { name: 'Drain host' }).click()
     await page.getByLabel('Keep offline after restarts').check()
     await submit(page.getByRole('dialog'))
-    await page.getByText('2 instances taken out of traffic').waitFor()
+    await page.getByText('2 instances drained.').waitFor()
     await page.getByText('All instances are').waitFor()
     await page.getByRole('button', { name: 'Return to service' }).click()
     await page.getByText('1 instance returned to service. 1 instance drained separately').waitFor()

@@ -12,6 +12,16 @@ const RELEASED = fileURLToPath(new URL('../../released/', import.meta.url))
 const RELEASES = globSync('*/stored.tar.gz', { cwd: RELEASED }).map(dirname).toSorted()
 const FLAGS = ['--config.history-days=36500', '--history.days=3650']
 
+/** Returns a response without the audit record that the restore itself has added. */
+async function read(url: string, isText: boolean): Promise<unknown> {
+  const [, audit, limit] = /^(.*access\/changes)\?limit=(\d+)$/.exec(url) ?? []
+  const text = await (await sendRequest(audit ?? url)).text()
+  if (audit === undefined) return isText ? text : JSON.parse(text)
+  const { changes } = JSON.parse(text) as { changes: { what: string }[] }
+  const stored = changes[0]?.what === 'backup_restored' ? changes.slice(1) : changes
+  return { changes: stored.slice(0, Number(limit)) }
+}
+
 /** Checks each line of `found.txt`: the data source, a request path and part of the response. */
 async function expectAll(server: TestServer, release: string, place: string): Promise<void> {
   const lines = readFileSync(join(RELEASED, release, 'found.txt'), 'utf8')
@@ -23,8 +33,7 @@ async function expectAll(server: TestServer, release: string, place: string): Pr
     const expected: unknown = JSON.parse(expectedJson)
     // An instance that drops out of the answers does so shortly after startup.
     await eventually(async () => {
-      const text = await (await sendRequest(server.url + path)).text()
-      const answer: unknown = typeof expected === 'string' ? text : JSON.parse(text)
+      const answer = await read(server.url + path, typeof expected === 'string')
       expect({ path, answer }).toMatchObject({ path, answer: expected })
     })
   }

@@ -96,7 +96,10 @@ async function readReplica(session: PostgresSession): Promise<void> {
   const isReplicating = typeof isConnected === 'boolean' ? isConnected : undefined
   // A diverged server also streams for a moment at each attempt, but is beyond its source's log.
   // A server that does not stream may restore from an archive, which its positions show.
-  const isApplying = isPaused === true ? false : parseLsn(sent) >= parseLsn(replayed) || undefined
+  const isStreaming = parseLsn(sent) >= parseLsn(replayed)
+  // Replaying what a lost source has sent is no such progress.
+  const hasBacklog = isConnected === false && parseLsn(received) > parseLsn(replayed)
+  const isApplying = isPaused === true || hasBacklog ? false : isStreaming || undefined
   connection.record({ isReplicating, isApplying, source: readSourceAddress(host, port) })
 }
 

@@ -58,8 +58,10 @@ export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): Prima
     if (seen?.role !== 'replica' || seen.startedAt < recordSince) continue
     if ((marks.has(address) || trials.has(address)) && isReplica(address, input)) {
       const following = judgeFollowing(replica, primary, candidates)
-      if (following === 'level') trials.add(address)
-      if (following === 'follows') trials.delete(address)
+      // The applier of a diverged server also runs, until it meets its first conflict.
+      const isFirstSign = following === 'follows' && seen.isApplying === true && marks.has(address)
+      if (following === 'level' || isFirstSign) trials.add(address)
+      else if (following === 'follows') trials.delete(address)
       if (!isObstacle(following)) marks.delete(address)
       else if (isUpgraded && findObstacle(replica, record, candidates)) marks.add(address)
     }

@@ -83,7 +83,9 @@ export function observe(
   const { role, isManaged, evidence, denial, detachedUptimeMs } = result
   const last = before?.untried === undefined ? before : before.untried.last
   // The last changes from a lost source must not look like progress from an archive.
-  const hasDetached = before?.isReplicating === true && result.isReplicating === false
+  const hasDetached =
+    result.isReplicating === false &&
+    (before?.isReplicating === true || before?.isApplying === false)
   return {
     role,
     hasFailed: result.outcome !== 'passed',

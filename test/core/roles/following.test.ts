@@ -63,6 +63,27 @@ test('a level server is on trial until it applies or misses a change', () => {
   expect(withUpdatedMarks(trial, inputOf(5, server('b', { role: undefined })))).toBe(trial)
 })
 
+test('an applier that runs for one check only does not clear a mark', () => {
+  const primary = primaryAt(5)
+  const inputOf = (isApplying: boolean) => {
+    const replica = server('a', { isReplicating: true, isApplying })
+    return { candidates: [replica, primary], recordSince: 0, isUpgraded: true }
+  }
+  const marked = { primary: 'b', term: 2, superseded: ['a'] }
+  const trial = withUpdatedMarks(marked, inputOf(true))
+  expect(trial.superseded).toEqual([])
+  expect(withUpdatedMarks(trial, inputOf(false))).toEqual(marked)
+  expect(withUpdatedMarks(trial, inputOf(true))).toEqual({ ...marked, superseded: [] })
+})
+
+test('the end of the backlog from a lost source is no progress', () => {
+  const { seen } = server('a', { isReplicating: false, isApplying: false, position: { log: 1 } })
+  const result = { ...PASSED, isReplicating: false, replication: { position: { log: 2 } } }
+  const times = { intervalMs: 1_000, timeoutMs: 1_000, startedAt: 2, now: 3 }
+  const replica = server('a', observe(seen, { ...result, role: 'replica' }, times))
+  expect(judgeFollowing(replica, 'b', [replica, primaryAt(5)])).toBe('detached')
+})
+
 test.each([
   [1_500, 5],
   [1_500, 1_300],

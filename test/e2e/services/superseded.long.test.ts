@@ -167,7 +167,7 @@ test.skipIf(!HAS_MYSQL)(
     await b.run('create schema twice')
     await a.run('create schema twice')
     await b.follow(a, 'named')
-    expect(await names.readAfter('applier_stopped|diverged')).toEqual([])
+    await expect.poll(() => names.readAfter('applier_stopped|diverged')).toEqual([])
     await b.run("drop schema twice; start replica for channel 'named'")
     await whileWriting(a, names.waitFor(a, b))
 

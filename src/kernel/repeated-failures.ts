@@ -22,8 +22,8 @@ export class RepeatedFailures<T> {
     this.#quietMs = quietMs
   }
 
-  clear(): void {
-    this.#series.clear()
+  delete(key: string): void {
+    this.#series.delete(key)
   }
 
   record(key: string, last: T, now: number): void {

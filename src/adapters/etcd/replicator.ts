@@ -20,7 +20,7 @@ const ALL: KeyRange = { from: '', to: undefined }
 const DATA_LOST =
   'etcd has lost the cluster data, but this member still has a replica: to restore the data, run ' +
   '`cairn backup copy.backup` on this member to save the replica, ' +
-  'then `cairn restore copy.backup` to write it to etcd'
+  'then `cairn restore copy.backup` to write it to etcd, with --identity if backups are encrypted'
 
 export interface EtcdReplicatorDeps {
   readonly client: Etcd

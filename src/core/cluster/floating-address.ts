@@ -38,16 +38,18 @@ export function floatingPriority(member: MemberFitness): number {
  */
 export const FORWARDS_WORSE_MS = 80_000
 
-/** Returns true if a member reports a route without a working server, and another reports none. */
+/** Returns true if another member has lost only some of the routes that a member has lost. */
 export function isForwardingWorse(self: string, servers: readonly ServerFacts[]): boolean {
-  return (
-    servers.some((server) => server.name === self && isForwardingDown(server) === true) &&
-    servers.some((server) => isForwardingDown(server) === false)
-  )
+  const own = lostUpstreamsOf(servers.find(({ name }) => name === self)) ?? new Set()
+  return servers
+    .map(lostUpstreamsOf)
+    .some((lost) => lost !== undefined && lost.size < own.size && lost.isSubsetOf(own))
 }
 
-function isForwardingDown({ report }: ServerFacts): boolean | undefined {
-  return report?.faults.some(({ code }) => code === 'forwarding_down')
+/** Returns the servers of a member's dead routes, or undefined if it has not reported. */
+function lostUpstreamsOf(server: ServerFacts | undefined): ReadonlySet<string> | undefined {
+  const faults = server?.report?.faults.filter(({ code }) => code === 'forwarding_down')
+  return faults && new Set(faults.map(({ subject }) => subject))
 }
 
 export interface FloatingAddressHolders {

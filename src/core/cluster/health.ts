@@ -43,10 +43,14 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   const servers = facts.servers.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const sorted = { ...facts, servers }
   const outage = findOutage(sorted)
+  // A member that knows that it cannot write reports only the errors with other causes.
+  const unaware = outage === undefined ? [] : namesWhere(servers, ({ canWrite }) => canWrite)
+  const isExplained = ({ code, members }: Problem): boolean =>
+    code === 'requests_failing' && members.every((name) => unaware.includes(name))
   const problems = [
     ...(outage === undefined ? [] : [outage]),
     // These precede the problems of etcd and the members, which they may cause.
-    ...findServerProblems(servers).filter(({ code }) => !outage || code !== 'requests_failing'),
+    ...findServerProblems(servers).filter((problem) => !isExplained(problem)),
     ...(outage === undefined ? findCutOffMembers(servers) : []),
     ...findStoppedServers(servers, outage === undefined),
     ...findLostPeers(servers),
@@ -163,7 +167,7 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
       members: holders,
       subjects: [],
       message: `etcd has lost the cluster's data. A replica remains on ${listNames(holders)}.`,
-      advice: `Restore etcd from that replica, as root on ${holders[0]}`,
+      advice: `Restore etcd from that replica, with --identity if backups are encrypted. As root on ${holders[0]}`,
       command: 'cairn backup copy.backup && cairn restore copy.backup',
     }
   }

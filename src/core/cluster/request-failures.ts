@@ -27,14 +27,16 @@ export class RequestFailures {
 
   /** Takes a sample of a counter of refused connections. */
   recordCount(count: number, source: string, now: number): void {
-    const hasGrown = count > (this.#counts.get(source) ?? 0)
+    const growth = count - (this.#counts.get(source) ?? 0)
     this.#counts.set(source, count)
-    if (hasGrown) this.#retried.record(source, describe(source, 'too many connections'), now)
+    // Two samples suffice for a series if they stand for several refusals.
+    for (let i = 0; i < Math.min(growth, 2); i++)
+      this.#retried.record(source, describe(source, 'too many connections'), now)
   }
 
   /** Forgets the refusals that another problem explains, such as a lost quorum. */
   dropExplained(): void {
-    this.#retried.clear()
+    this.#retried.delete('')
   }
 
   /** Returns the last error, if requests keep failing. */

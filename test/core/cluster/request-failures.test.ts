@@ -32,3 +32,10 @@ test('refused connections are a problem only while their count grows', () => {
   })
   expect(listed).toEqual([0, 0, 0, 0, 0, 1, 1, 0])
 })
+
+test('many refused connections show at the second sample, also beside a known cause', () => {
+  const failures = new RequestFailures()
+  for (const sample of [1, 2]) failures.recordCount(sample * 20, 'HTTP', sample * 10_000)
+  failures.dropExplained()
+  expect(failures.findLasting(20_000)).toBe('HTTP: too many connections')
+})

@@ -15,14 +15,12 @@ import { questionKey, type ForwardQuestion } from '../../../core/dns/forward/que
 import type { ForwardRoute } from '../../../core/dns/forward/routes.ts'
 import type { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { latin1 } from '../../../core/dns/name.ts'
-import { evictOldest } from '../../../kernel/evict-oldest.ts'
 import { ABORTED, ResolutionDriver, type ResolutionDriverDeps } from './resolution-driver.ts'
 
 /** How long a client waits for a refresh before it is served stale data (RFC 8767 §5). */
 const CLIENT_TIMER_MS = 1_800
 /** Maximum total client queries waiting for upstream lookups, to bound memory. */
 const WAITERS_MAX = 10_000
-const SHED_DOMAINS_MAX = 1_000
 /**
  * Placeholder client address for cache prefetches, so that the per-client lookup limit applies to
  * them too. No real client has an empty address.
@@ -39,7 +37,7 @@ export interface ForwarderDeps extends ResolutionDriverDeps {
   readonly onMiss: (upstream: Upstream, question: ForwardQuestion) => void
   /** Reports a lookup that no upstream answered. */
   readonly onFailure: (question: ForwardQuestion, route: ForwardRoute) => void
-  /** Reports that a query was dropped at a limit although its domain works. */
+  /** Reports that a query was dropped at a limit that healthy lookups had filled. */
   readonly onHealthyShed: () => void
 }
 
@@ -58,6 +56,8 @@ interface Lookup extends LookupOwner {
   readonly driver: ResolutionDriver
   readonly waiting: LookupCallback[]
   isCacheable: boolean
+  /** True if a query was dropped while this was the oldest lookup within the limit. */
+  hasBlocked: boolean
   /** Timer that serves stale data to the waiting clients. */
   staleTimer: NodeJS.Timeout | undefined
 }
@@ -71,8 +71,6 @@ export class Forwarder {
   readonly #lookups = new Map<string, Lookup>()
   readonly #admission: ForwardAdmission<Lookup>
   #waiters = 0
-  /** When each domain last lost a query that was not overdue. */
-  readonly #shedDomains = new Map<string, number>()
 
   constructor(deps: ForwarderDeps) {
     this.#deps = deps
@@ -132,10 +130,7 @@ export class Forwarder {
     }
     const running = this.#lookups.get(key)
     const lookup = running ?? this.#admit(key, pending, client)
-    if (lookup === undefined) {
-      this.#noteShed(domainOf(pending.question.name, pending.route))
-      return this.#deliver([done], this.#shed(key, pending.question))
-    }
+    if (lookup === undefined) return this.#deliver([done], this.#shed(key, pending.question))
     lookup.waiting.push(done)
     this.#waiters++
     if (pending.hasStale) this.#offerStale(lookup)
@@ -145,7 +140,10 @@ export class Forwarder {
   /** Returns a new lookup, which the caller must start, or undefined if there is no room. */
   #admit(key: string, { question, route }: PendingQuestion, client: string): Lookup | undefined {
     const domain = domainOf(question.name, route)
-    if (!this.#admission.hasCapacity(client)) {
+    const blocker = this.#admission.findBlocker(client)
+    if (blocker !== undefined) {
+      // If even the oldest lookup gets its answer, dead names are not the cause.
+      blocker.hasBlocked ||= client !== PREFETCH_CLIENT && !blocker.driver.resolution.isOverdue
       const displaced = this.#admission.chooseDisplaced({ client, domain })
       if (displaced === undefined) return undefined
       if (client === PREFETCH_CLIENT && displaced.waiting.length > 0) return undefined
@@ -164,6 +162,7 @@ export class Forwarder {
       ),
       waiting: [],
       isCacheable: true,
+      hasBlocked: false,
       staleTimer: undefined,
     }
     this.#admission.add(lookup)
@@ -171,14 +170,7 @@ export class Forwarder {
     return lookup
   }
 
-  #noteShed(domain: string): void {
-    this.#shedDomains.set(domain, this.#deps.now())
-    evictOldest(this.#shedDomains, SHED_DOMAINS_MAX)
-  }
-
   #displace(lookup: Lookup): void {
-    if (lookup.waiting.length > 0 && !lookup.driver.resolution.isOverdue)
-      this.#noteShed(lookup.domain)
     this.#end(lookup, () => this.#shed(lookup.key, lookup.question))
   }
 
@@ -202,7 +194,7 @@ export class Forwarder {
       onFailure(question, route)
     } else if (!this.#isOutranked(question, outcome.entry)) {
       if (lookup.isCacheable) cache.put(question, outcome.entry, now())
-      if (since <= (this.#shedDomains.get(lookup.domain) ?? -1)) this.#deps.onHealthyShed()
+      if (lookup.hasBlocked) this.#deps.onHealthyShed()
       failures.delete(question)
       return { key, outcome }
     }

@@ -30,8 +30,9 @@ export class ForwardAdmission<T extends LookupOwner> {
     this.#isOverdue = isOverdue
   }
 
-  hasCapacity(client: string): boolean {
-    return this.#fullSetOf(client) === undefined
+  /** Returns the oldest lookup that fills a limit of the client, or undefined if there is room. */
+  findBlocker(client: string): T | undefined {
+    return this.#fullSetOf(client)?.values().next().value
   }
 
   /**

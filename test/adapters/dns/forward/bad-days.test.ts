@@ -177,6 +177,20 @@ describe('at a limit', () => {
     expect(problemsOf(site).filter((problem) => !problem.includes(VPN))).toEqual([])
   })
 
+  test.each([
+    ['h#.example.com', true],
+    ['www.d#', true],
+    ['h#.dead.net', false],
+    ['x.dead.d#', false],
+  ])('bursts of %s beyond it are reported: %s', async (name, isReported) => {
+    const site = await SimulatedSite.start(LIMITS)
+    for (let burst = 0; burst < 4; burst++) {
+      for (let i = 0; i < 50; i++) void site.ask(name)
+      await pass(3)
+    }
+    expect(site.forwarding.failure !== undefined).toBe(isReported)
+  })
+
   test('a slow name outlives younger lookups in a dead domain', async () => {
     const site = await SimulatedSite.start(LIMITS)
     void site.stream(100, 5, 'h#.dead.net')

@@ -13,7 +13,7 @@ import { FIRST, problemsOf, settle, SimulatedSite } from './simulated-site.ts'
 
 test.each<[string, { prototype: object }, string]>([
   ['reading the cache', ForwardCache, 'find'],
-  ['admitting a lookup', ForwardAdmission, 'hasCapacity'],
+  ['admitting a lookup', ForwardAdmission, 'findBlocker'],
   ['displacing a lookup', ForwardAdmission, 'chooseDisplaced'],
   ['starting a lookup', Resolution, 'start'],
   ['opening a socket', SimulatedSite, 'send'],

@@ -1,13 +1,16 @@
-import { parseAccountName, type AccountName, type RoleName } from './ids.ts'
+import type { RoleName } from './ids.ts'
 import type { Account } from './state.ts'
 import { invalid } from '../../kernel/errors.ts'
+
+/** Bounds a name in messages. It is longer than any valid one. */
+const CLAIMED_NAME_MAX = 256
 
 /** A person whom the OpenID provider has authenticated. */
 export interface ExternalUser {
   /** Only the issuer and subject identify a person (OpenID Connect Core §5.7). */
   readonly externalId: string
-  /** The name for a new account. */
-  readonly name: AccountName
+  /** The name for a new account. A known user keeps the old one, so this may be invalid. */
+  readonly name: string
   /** The roles of the person's groups, which may include `admin`. */
   readonly roles: readonly RoleName[]
 }
@@ -25,7 +28,7 @@ export interface VerifiedClaims {
   readonly [claim: string]: unknown
 }
 
-/** Maps a provider's claims to a user. Throws `invalid_argument` if they hold no usable name. */
+/** Maps a provider's claims to a user. Throws `invalid_argument` if they hold no name. */
 export function readExternalUser(claims: VerifiedClaims, rules: ClaimRules): ExternalUser {
   const name = claims[rules.usernameClaim]
   if (typeof name !== 'string') {
@@ -39,7 +42,7 @@ export function readExternalUser(claims: VerifiedClaims, rules: ClaimRules): Ext
   const roles = new Set(groups.flatMap((group) => rules.roles.get(group) ?? []))
   return {
     externalId: `${claims.iss} ${claims.sub}`,
-    name: parseAccountName(name),
+    name: name.slice(0, CLAIMED_NAME_MAX),
     roles: [...roles].toSorted(),
   }
 }

@@ -25,8 +25,11 @@ export interface Account {
    */
   readonly password: string | undefined
   readonly stamp: SecurityStamp
-  /** The first `stamp` of the current password, if the same password was set again since. */
-  readonly firstStamp?: string | undefined
+  /**
+   * The `first` stamp of the current password, if that was set again. Holds only while `last` is
+   * the account's stamp, because release 0.5 keeps this field when it changes the password.
+   */
+  readonly samePassword?: { readonly first: string; readonly last: string } | undefined
   readonly roles: readonly RoleName[]
   readonly keys: readonly ApiKey[]
   /** Revoked browser sessions. Undefined if no session has signed out. */
@@ -83,6 +86,6 @@ export const PERMISSIONS_MAX = 1_000
 export const ROLES_PER_ACCOUNT_MAX = 100
 
 /** Returns a value that changes only when an account gets a different password. */
-export function passwordIdOf({ firstStamp, stamp }: Account): string {
-  return firstStamp ?? stamp
+export function passwordIdOf({ samePassword, stamp }: Account): string {
+  return samePassword?.last === stamp ? samePassword.first : stamp
 }

@@ -1,6 +1,7 @@
 import {
   ANONYMOUS,
   checkDistinctName,
+  parseAccountName,
   securityStamp,
   type AccountName,
   type RoleName,
@@ -178,7 +179,8 @@ export class AccountAdmin {
     )
   }
 
-  #newExternal({ name, externalId }: ExternalUser): Account {
+  #newExternal({ name: claimed, externalId }: ExternalUser): Account {
+    const name = parseAccountName(claimed)
     if (this.#find(name) !== undefined) {
       throw new CairnError('permission_denied', `the user name ${name} belongs to another account`)
     }
@@ -208,8 +210,8 @@ export class AccountAdmin {
       requireLocal(account)
       check?.(account)
       const isKept = isSame && account.stamp === before?.stamp
-      const firstStamp = isKept ? passwordIdOf(account) : undefined
-      return { ...account, password: hash, stamp, firstStamp, signedOut: undefined }
+      const samePassword = isKept ? { first: passwordIdOf(account), last: stamp } : undefined
+      return { ...account, password: hash, stamp, samePassword, signedOut: undefined }
     })
   }
 

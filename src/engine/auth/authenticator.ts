@@ -80,7 +80,7 @@ export interface CallerIdentity {
 
 /** A time at which no token or key has expired. */
 const EPOCH = millis(0)
-/** Maximum number of cached password check results. */
+/** Maximum number of cached correct passwords, and of wrong ones. */
 const CACHED_CHECKS_MAX = 20_000
 
 /**
@@ -92,10 +92,6 @@ const QUEUED_CHECKS_MAX = 2_000
 const CHECK_TIMEOUT_MS = millis(3_000)
 
 const encoder = new TextEncoder()
-
-interface CachedCheck {
-  readonly isCorrect: boolean
-}
 
 export interface AuthenticatorDeps {
   readonly accounts: {
@@ -112,9 +108,9 @@ export interface AuthenticatorDeps {
 /** Identifies the caller from a token, a machine key, or a username and password. */
 export class Authenticator {
   readonly #deps: AuthenticatorDeps
-  readonly #checkCache = new Map<string, CachedCheck>()
-  /** The stamps of the accounts whose correct password has been cached. */
-  readonly #cachedStamps = new Set<SecurityStamp>()
+  /** The digests of correct passwords, which are kept apart so that guesses cannot evict them. */
+  readonly #correct = new Map<SecurityStamp, string>()
+  readonly #wrong = new Set<string>()
   readonly #expired = new RepeatedFailures<readonly [AccountName, address: string]>()
   readonly #tokens = new TokenCache()
   /**
@@ -213,18 +209,17 @@ export class Authenticator {
       this.#fail('limited', username, client)
       return Promise.reject(error)
     }
-    const cached = this.#checkCache.get(guess.digest)
-    if (cached !== undefined) {
-      if (!cached.isCorrect || account === undefined)
-        return this.#recordResult(guess, this.#fail('wrong', username, client))
+    if (this.#wrong.has(guess.digest))
+      return this.#recordResult(guess, this.#fail('wrong', username, client))
+    const correct = account && this.#correct.get(account.stamp)
+    if (account !== undefined && correct === guess.digest) {
       this.#count('remembered')
       return this.#recordResult(guess, identityOf(account))
     }
     const rank = this.#throttle.rankOf(guess, now)
     this.#throttle.begin(guess, now)
     // Missing the cache has already shown that the guess is wrong, even if its check never runs.
-    if (account !== undefined && this.#cachedStamps.has(account.stamp))
-      this.#throttle.recordFailure(guess, now)
+    if (correct !== undefined) this.#throttle.recordFailure(guess, now)
     // The rank is part of the key, so a client that guesses does not get others delayed or
     // rejected.
     const checkKey = `${rank} ${guess.digest}`
@@ -328,11 +323,11 @@ export class Authenticator {
     const account = this.#find(username)
     // The password may have changed during the check.
     if (account?.stamp !== before?.stamp) return anonymousIdentity('wrong_password')
-    const isAccepted = isCorrect && account !== undefined
-    this.#cacheResult(guess.digest, isAccepted)
-    if (!isAccepted) return this.#fail('wrong', username, client)
-    this.#cachedStamps.add(account.stamp)
-    evictOldest(this.#cachedStamps, CACHED_CHECKS_MAX)
+    if (!isCorrect || account === undefined) {
+      evictOldest(this.#wrong.add(guess.digest), CACHED_CHECKS_MAX)
+      return this.#fail('wrong', username, client)
+    }
+    evictOldest(this.#correct.set(account.stamp, guess.digest), CACHED_CHECKS_MAX)
     this.#count('ok')
     return identityOf(account)
   }
@@ -350,11 +345,6 @@ export class Authenticator {
 
   #count(result: LoginResult): void {
     this.#counts.set(result, (this.#counts.get(result) ?? 0) + 1)
-  }
-
-  #cacheResult(cacheKey: string, isCorrect: boolean): void {
-    this.#checkCache.set(cacheKey, { isCorrect })
-    evictOldest(this.#checkCache, CACHED_CHECKS_MAX)
   }
 
   /**

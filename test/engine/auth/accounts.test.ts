@@ -301,3 +301,16 @@ test('the operator key of the current start grants admin access', async () => {
     'token invalid!',
   )
 })
+
+test('only a different password revokes the subscriptions of the old one', async () => {
+  const { member } = build()
+  await enableAuth(member)
+  await withShop(member)
+  const { token = '' } = await member.sessions.login('shop', RIGHT, 'a')
+  const grant = await member.access.authorize(write('prod'), 'a', withToken(token))
+  for (const password of [RIGHT, RIGHT, 'new secret']) {
+    await member.accountAdmin.setPassword(ADMIN, shop, password)
+    const may = grant.mayStill({ verb: 'read', subject: 'naming', ...grant.action.service })
+    expect(may).toBe(password === RIGHT)
+  }
+})

@@ -22,7 +22,8 @@ test('each sign-in sets the roles, and writes only if they have changed', async 
   const { member } = build()
   expect(await signIn(member, { groups: 'ops' })).toMatchObject({ isAdmin: true })
   expect(await signIn(member)).toMatchObject({ isAdmin: false })
-  expect(await signIn(member, { email: 'renamed' })).toMatchObject({ account: ALICE })
+  for (const email of ['renamed', 'no\tname'])
+    expect(await signIn(member, { email })).toMatchObject({ account: ALICE })
   expect(member.audit.list(ADMIN).map(({ subject }) => subject)).toEqual([
     'alice reader@public',
     'alice admin',

@@ -76,7 +76,9 @@ export class OutageWatcher {
   constructor(deps: OutageWatcherDeps) {
     this.#deps = deps
     this.#outages = new Outages((details, outage) => {
-      if (outage === undefined) this.#removedAt.delete(outageId(details))
+      // A name that fails again before its recovery is reported still counts as reused.
+      const isOver = outage === undefined || !(outage.isDown || outage.isToldDown)
+      if (isOver) this.#removedAt.delete(outageId(details))
       deps.copy.put(outageKey(details), outage && (() => writeOutage(outage)))
     })
     this.#checker = new TimeSlicer(deps.clock, () => this.#checkBatch())
@@ -175,9 +177,9 @@ export class OutageWatcher {
   /** Handles a removed name that may be in use again. Its first failure is a new outage. */
   #checkReuse(id: string, about: ServiceEventDetails, name: NameStatus): void {
     const size = findService(this.#deps.registry.snapshot, about)?.instances.size ?? 0
-    const isFailing = name.status === 'down' && size > 0
-    if (isFailing) this.#outages.renew(id, about, this.#deps.clock.now())
-    if (isFailing || isUp(name)) this.#removedAt.delete(id)
+    if (name.status !== 'down' || size === 0) return
+    this.#outages.renew(id, about, this.#deps.clock.now())
+    this.#removedAt.delete(id)
   }
 
   #hasExtraNames(ref: ServiceRef): boolean {

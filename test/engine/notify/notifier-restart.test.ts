@@ -137,6 +137,20 @@ test('a deliberately removed service does not count as down', async () => {
   expect(await downAfter(2)).toBe(1)
 })
 
+test('a reused name that fails right after its start is reported', async () => {
+  const fixture = new NotifierFixture()
+  fixture.put(ONE, 'registered')
+  fixture.remove(ONE)
+  await fixture.pass(60)
+  fixture.registry.commit([{ kind: 'service_removed', ref: ref('orders'), isIdle: true }])
+  await fixture.pass(3_600)
+  fixture.put(ONE, 'registered')
+  await fixture.pass(3)
+  fixture.put({ ...ONE, healthy: false }, 'silent')
+  await fixture.pass(60)
+  expect(textsOf(fixture).filter((text) => text.includes('has no healthy'))).toHaveLength(2)
+})
+
 test('in a cluster, a batch larger than one peer message is still sent once', async () => {
   const fixture = new NotifierFixture([])
   for (const name of ['a', 'b']) {

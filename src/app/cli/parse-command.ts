@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { EXIT } from './exit-codes.ts'
 import { checkTopics, helpText } from './help.ts'
@@ -166,8 +167,15 @@ function findMemberDataDir(
   const etcdOriginOf = ({ rows }: typeof all): string | undefined =>
     rows.find(({ key }) => key === 'cluster.etcd')?.origin
   const lower = [{ ...context, env: {} }, context].map((each) => loadSettings(each, path, []))
-  const source = lower.find((each) => etcdOriginOf(each) === etcdOriginOf(all)) ?? all
-  return source.settings.server.dataDir
+  const directories = lower
+    .filter((each) => etcdOriginOf(each) === etcdOriginOf(all))
+    .map(({ settings }) => settings.server.dataDir)
+  // The container image names its only data directory in the environment.
+  return (
+    directories.find((each) => existsSync(each)) ??
+    directories.at(-1) ??
+    all.settings.server.dataDir
+  )
 }
 
 /** Returns true for the commands that bring back the contents of a lost data directory. */

@@ -52,7 +52,7 @@ async function backupOf(texts: Record<string, string | Buffer | undefined>): Pro
   return path
 }
 
-function bareHost(extra = '') {
+function bareHost(extra = '', env: Record<string, string> = {}) {
   const dir = newTempDir()
   const file = join(dir, 'cairn.toml')
   mkdirSync(join(dir, 'zones'))
@@ -74,7 +74,7 @@ function bareHost(extra = '') {
   const parse = (...argv: string[]) =>
     readCommand({
       argv: [...argv, '--config', file],
-      env: {},
+      env,
       host: { name: 'new', cores: 2 },
       baseDir: '',
       build: { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' },
@@ -251,4 +251,12 @@ test("a restore into a cluster needs the member's directory and the operator's c
   expect(parse('restore', NAME)).toMatchObject({ mayAsk: true })
   for (const flag of ['-y', '--yes'])
     expect(parse('restore', flag, NAME)).toMatchObject({ mayAsk: false })
+})
+
+test("the environment may name a member's only data directory, as in the container image", () => {
+  const env = { CAIRN_SERVER_DATA_DIR: newTempDir() }
+  const { dir, parse } = bareHost('[cluster]\netcd = ["http://127.0.0.1:1"]', env)
+  expect(parse('restore', NAME)).toMatchObject({ memberDataDir: env.CAIRN_SERVER_DATA_DIR })
+  mkdirSync(join(dir, 'data'))
+  expect(parse('restore', NAME)).toMatchObject({ memberDataDir: join(dir, 'data') })
 })

@@ -47,8 +47,10 @@ export function hostDrainEndpoints({
     route: 'DELETE /host/drain',
     parse: ({ params }) => parseInstanceAddress(params),
     access: writesService,
-    handle: (address, grant) =>
-      naming.withTargets(grant, [address], async (service) => {
+    async handle(address, grant) {
+      // A lagging member would miss the rule of `--keep`. Other drains also end without a quorum.
+      await Promise.allSettled([naming.afterSync(grant, () => undefined)])
+      return await naming.withTargets(grant, [address], async (service) => {
         const { ref, kind, ip, port } = address
         const cluster = resolveCluster(service, address)
         const key =
@@ -57,7 +59,8 @@ export function hostDrainEndpoints({
         const pending = overrides.endHostDrain(grant, key)
         const changed = await audit.log(grant, 'instance_undrained', subject, pending)
         return jsonReply({ changed } satisfies HostDrainResponse)
-      }),
+      })
+    },
   })
   return [begin, end]
 }

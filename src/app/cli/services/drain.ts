@@ -57,7 +57,7 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
         ? 'it is imported; disable it in its own registry'
         : 'the server is too old for --nacos; use cairn instance set with --enabled false'
     throw new CairnError('conflict', `Nacos clients keep using the instance, because ${cause}`)
-  }
+  } else if (method === 'POST') await warnIfLeftDisabled(args, context)
   if (flags.get('wait') !== 'true') return 0
   if (await waitForCaches(args, context, response)) {
     writeText(`${instance} has expired from DNS caches\n`)
@@ -78,6 +78,16 @@ async function warnOfSubscribers(args: ServiceArgs, context: ClientCommandContex
   if (length === 0) return
   const subscribers = countOf(length, 'Nacos subscriber')
   warn(context, `${subscribers} can still use the instance; to prevent that, add --nacos`)
+}
+
+/** A drain leaves a disabled instance unmarked, so that its end does not enable the instance. */
+async function warnIfLeftDisabled(args: ServiceArgs, context: ClientCommandContext): Promise<void> {
+  const instances = await findInstances(args, context.url).catch(() => [])
+  if (instances.some(({ state, isDrained }) => state === 'off' && isDrained !== true))
+    warn(
+      context,
+      'the instance was already disabled; Nacos clients use it again once it is enabled',
+    )
 }
 
 /** A host's drain also disables its instances, so ending one instance's drain is not enough. */

@@ -101,3 +101,10 @@ test('a kept drain has no expiry on the running instance, and spares other overr
   })
   expect(await play(fixture, 'endHost start')).toMatchObject({ state: 'well', weight: 2 })
 })
+
+test('an export leaves out a drain, so that applying it does not disable the instance', async () => {
+  await using fixture = new HttpFixture()
+  for (const step of ['start', 'nacos']) await fixture.text(`${STEPS[step]}&ephemeral=false`)
+  const exported = await fixture.text('GET /cairn/v1/service/definition?serviceName=a')
+  expect(exported).toContain('"instances":["127.0.0.1:1"]')
+})

@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { PROTOS } from '../../core/dns/counters.ts'
+import { SELF_TEST_SOURCE } from '../../kernel/self-test-source.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import { listenOn } from './listen.ts'
 import { TcpConnection } from './tcp-connection.ts'
@@ -77,6 +78,10 @@ export class DnsTcpServer {
 
   protected open(handlers: ConnectionHandlers): Server {
     return createServer({ allowHalfOpen: true }, (socket) => {
+      if (socket.remoteAddress === SELF_TEST_SOURCE) {
+        socket.destroy()
+        return
+      }
       handlers.admit(socket)
       handlers.serve(socket)
     })

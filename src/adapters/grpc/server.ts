@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
 import { millis } from '../../kernel/brand.ts'
+import { SELF_TEST_SOURCE } from '../../kernel/self-test-source.ts'
 import type { Certificate } from '../http2/certificate.ts'
 import { createHttp2Transport } from '../http2/choose-engine.ts'
 import type {
@@ -70,6 +71,10 @@ export class GrpcServer {
   /** Opens a listener and returns its port. Rejects with the system error. */
   async listen(host: string, port: number): Promise<number> {
     const listener = createServer({ noDelay: true }, (socket) => {
+      if (socket.remoteAddress === SELF_TEST_SOURCE) {
+        socket.destroy()
+        return
+      }
       socket.on('error', () => socket.destroy())
       if (this.#proxyProtocol === undefined) this.#accept(socket)
       else this.#proxyProtocol.accept(socket, () => this.#accept(socket))

@@ -22,6 +22,8 @@ import { CairnError, isResourceShortage } from '../../kernel/errors.ts'
 import { isReplacingCa, readMemberAuthority } from '../cluster/member-certificates.ts'
 import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import type { Settings } from '../settings/settings.ts'
+import type { BoundAddresses } from './banner.ts'
+import { findUnreachableListener } from './self-connection.ts'
 import type { FloatingAddress } from './floating-address.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
@@ -34,7 +36,7 @@ const REFRESH_MS = millis(10_000)
 const PATIENCE_MS = millis(250)
 
 interface ClusterHealthDeps extends FaultSources {
-  readonly dns: Pick<DnsWorkerPool, 'findFailure'>
+  readonly dns: Pick<DnsWorkerPool, 'findFailure' | 'listening' | 'port'>
   readonly forwarding: Pick<DnsForwarding, 'read'>
   readonly raft: Pick<RaftStatusReader, 'read'>
   readonly sharedSettings: Pick<SharedSettingsSource, 'digests'>
@@ -51,6 +53,7 @@ export class ClusterHealthMonitor {
   #refreshing: Promise<unknown> | undefined
   #caState: MemberReport['ca'] = 'ready'
   #selfTest: SelfTestResult = {}
+  #listenerFailure: string | undefined
   #forwardsWorseSince: number | undefined
   #testingDns: Promise<void> | undefined
   #upstreamFaults: readonly ServerFault[] = []
@@ -78,10 +81,13 @@ export class ClusterHealthMonitor {
     return { dnsFailure: this.#selfTest.failure, forwardsWorse: worseMs >= FORWARDS_WORSE_MS }
   }
 
-  /** Refreshes `latest` periodically. */
-  start(): Disposable {
+  /** Refreshes `latest` and tests the TCP listeners periodically. */
+  start(grpc: BoundAddresses | undefined): Disposable {
     void this.#refresh()
-    return this.#deps.clock.every(REFRESH_MS, () => void this.#refresh())
+    return this.#deps.clock.every(REFRESH_MS, () => {
+      void this.#testListeners(grpc)
+      void this.#refresh()
+    })
   }
 
   /** Like `read`, but returns the previous result instead of waiting for a silent member. */
@@ -141,6 +147,17 @@ export class ClusterHealthMonitor {
     await this.#testingDns
   }
 
+  async #testListeners(grpc: BoundAddresses | undefined): Promise<void> {
+    const { dns, condition } = this.#deps
+    // `dns_failing` already reports a server whose DNS fails altogether.
+    const isDnsUp = this.#selfTest.failure === undefined
+    const failure = await findUnreachableListener({
+      gRPC: grpc,
+      'DNS over TCP': isDnsUp ? { addresses: dns.listening, port: dns.port } : undefined,
+    })
+    if (condition.phase === 'serving') this.#listenerFailure = failure
+  }
+
   #lostPeers(): readonly string[] {
     const { cluster } = this.#deps.engine
     if (cluster === undefined) return []
@@ -152,6 +169,7 @@ export class ClusterHealthMonitor {
   #report(): MemberReport {
     const { settings, storage, sharedSettings } = this.#deps
     const store = storage.shared?.store.stats()
+    const socketError = this.#selfTest.socketError ?? this.#listenerFailure
     this.#caState = readCaState(settings) ?? this.#caState
     return {
       name: settings.server.name,
@@ -161,7 +179,7 @@ export class ClusterHealthMonitor {
       certificates: this.#certificates(),
       ca: this.#caState,
       floating: this.#deps.floating?.report(),
-      faults: [...readLocalFaults(this.#deps, this.#selfTest.socketError), ...this.#upstreamFaults],
+      faults: [...readLocalFaults(this.#deps, socketError), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),
       ...sharedSettings.digests(),
     }

@@ -68,13 +68,13 @@ export function* readLocalFaults(
 /** Lists the work for users that fails, whether or not its cause is known. */
 function* readFailingJobs(
   { engine, requestErrors }: FaultSources,
-  { faults, explainsRefusals }: ServerCondition,
+  condition: ServerCondition,
   socketError: string | undefined,
 ): Iterable<ServerFault> {
-  yield* faults
+  yield* condition.faults
   if (engine.registry.snapshot.memory >= engine.limits.memoryMax)
     yield serverFault('registry_full', 'naming.memory_max')
-  const lasting = requestErrors.sample(explainsRefusals) ?? socketError
+  const lasting = requestErrors.sample(condition) ?? socketError
   if (lasting !== undefined) yield serverFault('requests_failing', '', lasting)
   const { unreadable } = engine.durable
   if (unreadable > 0) yield serverFault('entries_unreadable', '', String(unreadable))

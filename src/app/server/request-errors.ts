@@ -1,4 +1,5 @@
 import { RequestFailures } from '../../core/cluster/request-failures.ts'
+import type { ServerCondition } from '../../core/cluster/server-condition.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { errorMessage, InvariantError, type CairnError } from '../../kernel/errors.ts'
 
@@ -9,6 +10,7 @@ interface RequestErrorsDeps {
   readonly clock: Pick<EngineClock, 'now'>
   /** Returns the refusals of each protocol, as the metrics count them. */
   readonly refusals: () => Readonly<Record<string, CountsByCause>>
+  readonly countUnsentResponses: () => number
   readonly onFatalError: (error: unknown) => void
 }
 
@@ -22,13 +24,15 @@ export class RequestErrors {
   }
 
   /** Samples the counters, and returns the last error if requests keep failing. */
-  sample(hasKnownCause: boolean): string | undefined {
+  sample({ faults, explainsRefusals }: ServerCondition): string | undefined {
     const now = this.#deps.clock.now()
     for (const [protocol, causes] of Object.entries(this.#deps.refusals())) {
       const counts = new Map(Array.from(causes, ([cause, count]) => [cause, Number(count)]))
       this.#failures.recordCount(counts.get('connections') ?? 0, protocol, now)
     }
-    if (hasKnownCause) this.#failures.dropExplained()
+    const isDnsFailing = faults.some(({ code }) => code === 'dns_failing')
+    this.#failures.recordUnsent(this.#deps.countUnsentResponses(), isDnsFailing, now)
+    if (explainsRefusals) this.#failures.dropExplained()
     return this.#failures.findLasting(now)
   }
 

@@ -170,7 +170,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   grpc.balance(http.cluster, condition)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
-  const healthRefresh = http.health.start()
+  const healthRefresh = http.health.start(grpc.listening)
   const { listening: addresses, port, ports } = dns.workers
   return {
     http: http.listening,
@@ -349,6 +349,8 @@ function createSubsystems(
     log,
     clock,
     onFatalError,
+    countUnsentResponses: () =>
+      readScalar(dns.workers.counters, 'drop_send').reduce((a, b) => a + b, 0),
     refusals: () => ({
       HTTP: admission.stats().refused,
       gRPC: subsystems.grpc?.read().refused ?? [],

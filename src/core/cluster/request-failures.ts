@@ -27,11 +27,22 @@ export class RequestFailures {
 
   /** Takes a sample of a counter of refused connections. */
   recordCount(count: number, source: string, now: number): void {
+    this.#recordGrowth(count, source, 'too many connections', now)
+  }
+
+  /** Takes a sample of the counter of DNS responses that the host has not sent. */
+  recordUnsent(count: number, isExplained: boolean, now: number): void {
+    const source = 'DNS over UDP'
+    this.#recordGrowth(count, source, 'cannot send responses; check the firewall and routes', now)
+    if (isExplained) this.#retried.delete(source)
+  }
+
+  #recordGrowth(count: number, source: string, message: string, now: number): void {
     const growth = count - (this.#counts.get(source) ?? 0)
     this.#counts.set(source, count)
     // Two samples suffice for a series if they stand for several refusals.
     for (let i = 0; i < Math.min(growth, 2); i++)
-      this.#retried.record(source, describe(source, 'too many connections'), now)
+      this.#retried.record(source, describe(source, message), now)
   }
 
   /** Forgets the refusals that another problem explains, such as a lost quorum. */

@@ -39,3 +39,12 @@ test('many refused connections show at the second sample, also beside a known ca
   failures.dropExplained()
   expect(failures.findLasting(20_000)).toBe('HTTP: too many connections')
 })
+
+test('unsent DNS responses are a problem while their count grows and nothing explains it', () => {
+  const failures = new RequestFailures()
+  const listed = [9, 9, 9, 20, 30, 40, 40].map((count, i) => {
+    failures.recordUnsent(count, i === 5, i * 10_000)
+    return Number(failures.findLasting(i * 10_000) !== undefined)
+  })
+  expect(listed).toEqual([0, 0, 0, 0, 1, 0, 0])
+})

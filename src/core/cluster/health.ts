@@ -167,7 +167,9 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
       members: holders,
       subjects: [],
       message: `etcd has lost the cluster's data. A replica remains on ${listNames(holders)}.`,
-      advice: `Restore etcd from that replica, with --identity if backups are encrypted. As root on ${holders[0]}`,
+      advice:
+        'Restore etcd from that replica, with --identity if backups are encrypted. ' +
+        `As root on ${holders[0]}`,
       command: 'cairn backup copy.backup && cairn restore copy.backup',
     }
   }

@@ -10,7 +10,8 @@ export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
   [EDE.INVALID_DATA, 'the zone file has errors; see the zone_refused log event'],
   [
     EDE.NOT_AUTHORITATIVE,
-    'the name is outside the local zones, and no forwarders are configured (dns.forward, dns.resolv_conf)',
+    'the name is outside the local zones, and no forwarders are configured ' +
+    '(dns.forward, dns.resolv_conf)',
   ],
   [
     EDE.ROLES_UNKNOWN,

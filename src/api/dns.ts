@@ -119,6 +119,8 @@ export interface ExplainedInstance {
   readonly role?: 'primary' | 'replica' | 'superseded' | 'contested' | undefined
   /** The error code of the last failed check, if checks made the instance unhealthy. */
   readonly error?: string | undefined
+  /** Present if no member can run the check, so that the instance keeps its last health. */
+  readonly isUnchecked?: true | undefined
   /** Why a host name is not returned as a CNAME. Present only with the reason `no_address`. */
   readonly noCname?: NoCnameCause | undefined
   /** The reason as a sentence. */

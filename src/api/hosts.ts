@@ -38,6 +38,7 @@ export interface HostInstanceJson extends Pick<
   | 'reason'
   | 'drain'
   | 'isDrained'
+  | 'isUnchecked'
   | 'role'
   | 'copiedFrom'
 > {

@@ -121,6 +121,8 @@ export interface InstanceJson {
   readonly reason: StateReason | null
   /** Present if the state is `off` because a drain also covers Nacos clients. */
   readonly isDrained?: true | undefined
+  /** Present if no member can run the check, so that the instance keeps its last health. */
+  readonly isUnchecked?: true | undefined
   readonly error: string | null
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.
@@ -349,6 +351,8 @@ export interface ServiceChecksResponse extends CheckSettingJson {
     readonly cluster: string
     readonly healthy: boolean
     readonly downBy?: 'operator' | 'checks' | undefined
+    /** Present if no member can run the check, so that the instance keeps its last health. */
+    readonly isUnchecked?: true | undefined
     /** True until the instance's first check passes. */
     readonly pending?: true | undefined
     /** The error code of the last failed check, if checks made the instance unhealthy. */

@@ -1,5 +1,6 @@
 import { millis } from '../../kernel/brand.ts'
 import { FORBIDDEN, type Finding } from '../../core/health/opinions.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
 import { groupedName, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
 import type { EnginePorts } from '../ports.ts'
@@ -30,6 +31,11 @@ export interface CheckGap {
   readonly error: string
 }
 
+interface UncheckedService {
+  readonly ref: ServiceRef
+  readonly keys: Set<InstanceKey>
+}
+
 interface Deps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'peers'> {
   readonly lateness: Pick<CheckLateness, 'report'>
   /** Returns true if this member runs the target's scheduled checks. */
@@ -47,7 +53,7 @@ export class CheckGaps implements Disposable {
   >()
   readonly #listeners: ((ref: ServiceRef) => void)[] = []
   #all: readonly CheckGap[] = []
-  #unchecked: ReadonlyMap<string, ServiceRef> = new Map()
+  #unchecked: ReadonlyMap<string, UncheckedService> = new Map()
   #timer: Disposable | undefined
 
   constructor(deps: Deps) {
@@ -65,6 +71,10 @@ export class CheckGaps implements Disposable {
 
   hasUnchecked(ref: ServiceRef): boolean {
     return this.#unchecked.size > 0 && this.#unchecked.has(serviceId(ref))
+  }
+
+  isUnchecked(ref: ServiceRef, key: InstanceKey): boolean {
+    return this.#unchecked.size > 0 && this.#unchecked.get(serviceId(ref))?.keys.has(key) === true
   }
 
   /** Registers a listener for changes of `hasUnchecked`. */
@@ -123,13 +133,23 @@ export class CheckGaps implements Disposable {
     if (own.length > 0) share(own)
     this.#all = [...own, ...ofPeers]
     const before = this.#unchecked
-    const unchecked = this.#all.filter(({ kind }) => kind === 'unchecked')
-    this.#unchecked = new Map(unchecked.map(({ target: { ref } }) => [serviceId(ref), ref]))
-    for (const [id, ref] of [...before, ...this.#unchecked]) {
+    this.#unchecked = groupUnchecked(this.#all)
+    for (const [id, { ref }] of [...before, ...this.#unchecked]) {
       if (before.has(id) !== this.#unchecked.has(id))
         for (const listener of this.#listeners) listener(ref)
     }
     this.#timer = undefined
     if (this.#all.length > 0) this.#watch()
   }
+}
+
+function groupUnchecked(gaps: readonly CheckGap[]): ReadonlyMap<string, UncheckedService> {
+  const services = new Map<string, UncheckedService>()
+  for (const { target } of gaps.filter(({ kind }) => kind === 'unchecked')) {
+    const id = serviceId(target.ref)
+    const service = services.get(id) ?? { ref: target.ref, keys: new Set<InstanceKey>() }
+    service.keys.add(target.key)
+    services.set(id, service)
+  }
+  return services
 }

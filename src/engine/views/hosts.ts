@@ -4,6 +4,7 @@ import type { InstanceRole } from '../../core/registry/roles.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
+import type { CheckGaps } from '../health/check-gaps.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
@@ -36,6 +37,7 @@ export interface HostInstanceView {
   readonly state: InstanceStateCode
   readonly reason: StateReason | undefined
   readonly role: InstanceRole | undefined
+  readonly isUnchecked: boolean
   /** True if no other host has a healthy instance of the service. */
   readonly isLast: boolean
   /** True if the host's drain also covers the next instance at this address. */
@@ -52,6 +54,7 @@ interface HostView {
 }
 
 interface Deps {
+  readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly serviceViews: ServiceViews
   readonly registry: Pick<Registry, 'snapshot'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
@@ -115,7 +118,9 @@ export class HostViews {
         const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
         const role = allRolesOf(service)?.get(instance.key)
         const isKept = findAddressOverride(rules, instance.key) !== undefined
-        instances.push({ ref, instance, state, reason, role, isLast, isKept, namesAtRisk })
+        const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
+        const condition = { state, reason, role, isUnchecked }
+        instances.push({ ref, instance, ...condition, isLast, isKept, namesAtRisk })
       }
     })
     return { count, instances, kept }

@@ -14,6 +14,7 @@ import type { Action, ReadService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { Membership } from '../cluster/membership.ts'
+import type { CheckGaps } from '../health/check-gaps.ts'
 import type { InstanceCheckStatus, ProbeDriver } from '../health/probe-driver.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { RoleDriver } from '../roles/role-driver.ts'
@@ -35,9 +36,11 @@ interface InstanceCondition {
   readonly instance: Instance
   readonly cause: InstanceCause | undefined
   readonly role: InstanceRole | undefined
+  readonly isUnchecked: boolean
 }
 
 interface Deps {
+  readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly registry: Pick<Registry, 'snapshot'>
   readonly probes: Pick<ProbeDriver, 'find'>
   readonly roles: Pick<RoleDriver, 'findBestChecker'>
@@ -80,8 +83,8 @@ export class ServiceChecksView {
   }
 
   /**
-   * Returns the instances that are out of service or have a database role. Returns none if the
-   * caller may not read the service.
+   * Returns the instances that are out of service, are unchecked or have a database role. Returns
+   * none if the caller may not read the service.
    */
   conditions(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly InstanceCondition[] {
     const service = findService(this.#deps.registry.snapshot, ref)
@@ -89,7 +92,9 @@ export class ServiceChecksView {
     const conditions: InstanceCondition[] = []
     for (const instance of service.instances.list) {
       const [cause, role] = [causeOfInstance(instance), rolesOf(service)?.get(instance.key)]
-      if (cause !== undefined || role !== undefined) conditions.push({ instance, cause, role })
+      const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
+      if (cause !== undefined || role !== undefined || isUnchecked)
+        conditions.push({ instance, cause, role, isUnchecked })
     }
     return conditions
   }

@@ -16,6 +16,7 @@ import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { Action, ReadService, WriteService } from '../auth/actions.ts'
+import type { CheckGaps } from '../health/check-gaps.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import type { Naming } from '../naming/naming.ts'
@@ -58,6 +59,7 @@ export interface InstanceView {
   /** Index of the instance's part of the split. Undefined without a split. */
   readonly part: number | undefined
   readonly role: InstanceRole | undefined
+  readonly isUnchecked: boolean
   readonly client: InstanceJson['client']
 }
 
@@ -93,6 +95,7 @@ interface InstanceExpiry extends Pick<InstanceView, 'instance' | 'removedAt'> {
 }
 
 interface Deps {
+  readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly registry: Pick<Registry, 'snapshot'>
   readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly naming: Pick<Naming, 'find'>
@@ -267,7 +270,8 @@ export class ServiceDetails {
     const state = instanceStateOf(instance)
     const role = allRolesOf(service)?.get(instance.key)
     const client = this.#clientOf(service.ref, instance)
-    return { instance, state, reason, error, lastSeenAt, removedAt, role, client }
+    const isUnchecked = this.#deps.gaps.isUnchecked(service.ref, instance.key)
+    return { instance, state, reason, error, lastSeenAt, removedAt, role, isUnchecked, client }
   }
 
   #clientOf(ref: ServiceRef, instance: Instance): InstanceJson['client'] {

@@ -108,7 +108,7 @@ export function createViews(
     notifier && new WebhookAdmin({ ...ports, ...sources, queries, webhooks, notifier, networks })
   if (hookAdmin !== undefined) sources.durable.addConsumer(hookAdmin)
   const writers = { historyWriter, notifier }
-  const deps = { ...ports, ...sources, queries, nameStatuses, ...writers }
+  const deps = { ...ports, ...sources, queries, nameStatuses, gaps, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceViews = new ServiceViews(deps)
   return {

@@ -43,9 +43,16 @@ test('a host that no member can check keeps its health, and every member says so
   expect((await peers[0]?.member?.serviceFacts.read())?.unchecked).toMatchObject([
     { addresses: [sim.databases[0].address] },
   ])
+  const unchecked = (): readonly unknown[] =>
+    sim.hosts.map(({ member }) => {
+      const conditions = member?.serviceChecks.conditions({ may: () => true }, SERVICE)
+      return conditions?.filter(({ isUnchecked }) => isUnchecked).length
+    })
+  expect(unchecked()).toEqual([1, 1, 1])
   repair()
   await sim.pass(8_000)
   expect(reasonsOn(sim.hosts)).toEqual(['', '', ''])
+  expect(unchecked()).toEqual([0, 0, 0])
 })
 
 test.each([

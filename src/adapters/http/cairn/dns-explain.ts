@@ -237,9 +237,9 @@ function createDetailsLookup(
   const conditions = serviceChecks.conditions(grant, ref)
   if (overridden.length + imported.length + conditions.length === 0) return () => NO_DETAILS
   const conditionByKey = new Map(
-    conditions.map(({ instance: { ip, port, cluster, failure }, cause, role }) => [
+    conditions.map(({ instance: { ip, port, cluster, failure }, cause, role, isUnchecked }) => [
       `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
-      { cause, role, error: failure },
+      { cause, role, error: failure, isUnchecked: isUnchecked || undefined },
     ]),
   )
   const overrideByKey = new Map(
@@ -298,7 +298,7 @@ function createExpiryLookup(
 
 type InstanceDetails = Pick<
   ExplainedInstance,
-  'override' | 'copiedFrom' | 'cause' | 'role' | 'error' | 'expiry'
+  'override' | 'copiedFrom' | 'cause' | 'role' | 'error' | 'expiry' | 'isUnchecked'
 >
 
 const NO_DETAILS: InstanceDetails = {}

@@ -93,9 +93,10 @@ function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
         recordedPrimary: record?.primary || null,
         superseded: record?.superseded ?? [],
         total: list.length,
-        instances: listed.map((instance) =>
-          instanceToJson(instance, roles?.get(instance.key), statuses.get(instance.key)),
-        ),
+        instances: Array.from(listed, (instance) => ({
+          ...instanceToJson(instance, roles?.get(instance.key), statuses.get(instance.key)),
+          isUnchecked: deps.probes.gaps.isUnchecked(service.ref, instance.key) || undefined,
+        })),
       } satisfies ServiceChecksResponse)
     },
   })

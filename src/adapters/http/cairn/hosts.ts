@@ -64,6 +64,7 @@ function instanceToJson(
     namesAtRisk: status.namesAtRisk.map((dns) => `${dns}.${zone}`),
     isKeptOffline: isKeptOffline || undefined,
     hasHostDrainKey: instance.metadata.has(HOST_MARK) || undefined,
+    isUnchecked: status.isUnchecked || undefined,
     isDrained: isDisabledByDrain(instance) || undefined,
     reason: reason ?? null,
     drain: instanceDrainToJson(drain),

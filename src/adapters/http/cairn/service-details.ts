@@ -127,6 +127,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     since: isoDate(since),
     heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
+    isUnchecked: view.isUnchecked || undefined,
     isDrained: isDisabledByDrain(view.instance) || undefined,
     drain: instanceDrainToJson(drain),
     override: overrideToJson(view.instance),

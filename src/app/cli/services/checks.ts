@@ -40,7 +40,7 @@ export async function showChecks(
   )
   if (args.output === 'json') write(formatJson(response))
   else {
-    const rows = checkRows(response)
+    const rows = checkRows(response, args.output === 'table')
     const lines = args.output === 'table' ? summaryLines(response, rows.length) : []
     const summary = lines.map((line) => `${humanize(sanitizeForTerminal(line))}\n`).join('')
     write(summary + formatRows(rows, args.output, { last: 'last result', at: 'checked at' }))
@@ -186,11 +186,12 @@ export function checkingLines(response: RawChecks): readonly string[] {
   return lines.filter((line) => line !== false)
 }
 
-export function checkRows({ instances }: RawChecks): readonly OutputRow[] {
-  return asObjects<RawInstance>(instances).map(instanceRow)
+/** Returns a row per instance. Only tables say `unchecked`, because YAML keeps released values. */
+export function checkRows({ instances }: RawChecks, isTable: boolean): readonly OutputRow[] {
+  return asObjects<RawInstance>(instances).map((instance) => instanceRow(instance, isTable))
 }
 
-function instanceRow(instance: RawInstance): OutputRow {
+function instanceRow(instance: RawInstance, isTable: boolean): OutputRow {
   const { checker, results } = asObject<ChecksResponse>(instance.checks)
   const recent = asObjects<RawResult>(results)
   const [last] = recent
@@ -199,7 +200,7 @@ function instanceRow(instance: RawInstance): OutputRow {
   return {
     address: formatAddress(asString(instance.ip), Number(instance.port)),
     cluster: asString(instance.cluster),
-    health: healthOf(instance),
+    health: healthOf(instance, isTable),
     role: asString(instance.role) || asString(last?.role),
     passed: last === undefined ? '' : `${passed}/${recent.length}`,
     last: last === undefined ? missing : describeResult(last),
@@ -207,9 +208,12 @@ function instanceRow(instance: RawInstance): OutputRow {
   }
 }
 
-function healthOf({ healthy, pending, downBy }: RawInstance): string {
+function healthOf(
+  { healthy, pending, downBy, isUnchecked }: RawInstance,
+  isTable: boolean,
+): string {
   if (pending === true) return 'pending'
-  if (healthy === true) return 'healthy'
+  if (healthy === true) return isTable && isUnchecked === true ? 'unchecked' : 'healthy'
   return downBy === 'operator' ? 'marked unhealthy' : 'unhealthy'
 }
 

@@ -23,9 +23,11 @@ const STATES: Readonly<Record<string, string>> = {
 export function describeState({
   reason,
   isDrained,
-}: Pick<RawInstance, 'reason' | 'isDrained'>): string {
+  isUnchecked,
+}: Pick<RawInstance, 'reason' | 'isDrained' | 'isUnchecked'>): string {
   if (isDrained === true) return 'drained'
-  return typeof reason === 'string' ? (STATES[reason] ?? reason) : 'healthy'
+  if (typeof reason === 'string') return STATES[reason] ?? reason
+  return isUnchecked === true ? 'unchecked' : 'healthy'
 }
 
 /** Returns the instances at the address on the command line, those of the default cluster first. */

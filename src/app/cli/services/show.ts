@@ -49,7 +49,7 @@ export async function showService(
     write(formatObject({ namespace: checks.namespace, ...service, checks }, args.output))
     return 0
   }
-  const results = new Map(checkRows(checks).map((row) => [keyOf(row), row]))
+  const results = new Map(checkRows(checks, true).map((row) => [keyOf(row), row]))
   const rows = Array.from(
     asObjects<InstanceJson>(service.instances).slice(0, SHOWN_MAX),
     (instance) => {
@@ -128,9 +128,10 @@ export async function listInstances(
   const all = asObjects<InstanceJson>(service.instances)
   const instances = selectInstances(service, args)
   const rows = Array.from(instances, (instance) => {
+    // YAML keeps the released statuses `disabled` and `healthy`.
+    const released = { ...instance, isDrained: false, isUnchecked: false }
     return {
-      // YAML keeps the released status `disabled`.
-      ...instanceRow(args.output === 'yaml' ? { ...instance, isDrained: false } : instance),
+      ...instanceRow(args.output === 'yaml' ? released : instance),
       kind: instance.isEphemeral === true ? 'ephemeral' : 'persistent',
       metadata: metadataOf(instance),
     }

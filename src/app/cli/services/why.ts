@@ -149,8 +149,10 @@ function rowsOf(
   )
   const instances = Array.from(asObjects<ExplainedInstance>(explanation.instances), (instance) => {
     const note = instance.in === true ? omitted.get(instanceId(instance)) : undefined
-    if (note === undefined) return instance
-    return { ...instance, text: `${asString(instance.text)}; in SRV but not in A: ${note}` }
+    const isUnchecked = isTable && instance.isUnchecked === true && instance.reason === 'healthy'
+    const text = isUnchecked ? 'unchecked' : asString(instance.text)
+    const suffix = note === undefined ? '' : `; in SRV but not in A: ${note}`
+    return { ...instance, text: text + suffix }
   })
   return instanceRows(
     isTable

@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest'
+import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
+import { describeState, type RawInstance } from '../../../../src/app/cli/services/instance-state.ts'
+import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
+import { HttpFixture } from '../../../adapters/http/fixture.ts'
+
+async function cairn(
+  url: string,
+  line: string,
+  flags: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const [name, ...args] = line.split(' ')
+  const verb = SERVICE_VERBS.find((candidate) => candidate === name)
+  if (verb === undefined) throw new Error(`no command ${name}`)
+  const parsed = parseServiceCommand(verb, args, new Map(Object.entries(flags)))
+  if (typeof parsed === 'string') throw new Error(parsed)
+  let printed = ''
+  const write = (text: string): string => (printed += text)
+  await runServiceCommand(parsed, {
+    url,
+    zone: 'nacos.',
+    write,
+    writeStderr: write,
+    waitForSignal: () => new Promise<true>(() => {}),
+  })
+  return printed
+}
+
+test('tables call an instance unchecked, while JSON and YAML keep its health', async () => {
+  await using fixture = new HttpFixture()
+  fixture.members = []
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const { targets } = fixture.prober
+  targets.set('lost.test:80', { afterMs: 1, finding: { outcome: 'untried', error: 'emfile' } })
+  targets.set('good.test:80', { afterMs: 1, finding: { outcome: 'passed', error: '' } })
+  for (const host of ['lost', 'good'])
+    await cairn(url, `register web ${host}.test:80`, { persistent: 'true' })
+  await expect
+    .poll(() => {
+      for (let i = 0; i < 20; i++) fixture.clock.pass(500)
+      return cairn(url, 'checks web')
+    })
+    .toMatch(/lost\.test:80 .*unchecked/)
+  const why = await cairn(url, 'why web')
+  expect(why).toMatch(/lost\.test:80 .*unchecked/)
+  expect(why).toMatch(/good\.test:80 .* healthy/)
+  expect(await cairn(url, 'checks web', { output: 'yaml' })).not.toContain('unchecked')
+  for (const path of ['service?serviceName=web', 'host?ip=lost.test']) {
+    const response = await fetch(`${url}/cairn/v1/${path}`)
+    const { instances } = (await response.json()) as { instances: readonly RawInstance[] }
+    const unchecked = instances.filter((instance) => describeState(instance) === 'unchecked')
+    expect(unchecked).toMatchObject([{ ip: 'lost.test', state: 'well', reason: null }])
+  }
+})

@@ -51,7 +51,7 @@ await page.getByRole('button', { name: 'Stop draining' }).first().waitFor()
 await page.mouse.move(0, 0)
 // Reloading removes the notification and the focus.
 await page.reload()
-await page.getByText('10.2.3.25:8080 is draining').waitFor()
+await page.getByText('10.2.3.25:8080 drained').waitFor()
 for (const colorScheme of ['light', 'dark'] as const) {
   await page.emulateMedia({ colorScheme })
   const file = new URL(`../../.github/console-${colorScheme}.png`, import.meta.url)

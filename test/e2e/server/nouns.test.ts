@@ -262,6 +262,14 @@ test('a change that empties a name asks first, unless its spelling is a released
 test('ending the drain of one instance on a drained host says what else is needed', async () => {
   const undrain = 'instance undrain mail 127.0.3.1:25'
   await cairn('instance add mail 127.0.3.1:25', 'host drain 127.0.3.1')
+  expect(await cairn('history mail')).toMatch(/:25 +drained /)
+  expect(await cairn('history mail -o yaml')).toContain('draining')
+  expect(await cairn('why mail')).toMatch(/drained: .* cairn host undrain/)
+  expect(await cairn('why mail')).not.toContain('overridden')
+  await cairn('instance set mail 127.0.3.1:25 --metadata a=b')
+  expect(await cairn('why mail')).toContain(': metadata {"a":"b"} instead of {"a":null})')
+  expect(await cairn(undrain)).toContain('with its host; run: cairn host undrain 127.0.3.1')
+  await cairn('host undrain 127.0.3.1', 'instance set mail 127.0.3.1:25 --enabled false')
   expect(await cairn(undrain)).toContain('--enabled true')
   expect(await cairn('instance set mail 127.0.3.1:25 --enabled true', undrain)).not.toContain(
     'disabled',

@@ -14,6 +14,8 @@ import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
 import { warn, countOf } from '../changes.ts'
 import { CairnError, ignore } from '../../../kernel/errors.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
+import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -43,13 +45,21 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   const instance = `${humanize(asString(service))} ${formatAddress(asString(ip), Number(port))}`
   const row = { ...stringifyFields(fields), changed: changed !== false }
   if (output !== 'table') context.write(formatRows([row], output))
-  if (output === 'table' || response.changed === false)
+  const obstacle = args.verb === 'undrain' ? await findObstacle(args, context.url) : undefined
+  if (obstacle === 'host_drain') {
+    const undo = formatCommand('host undrain', [asString(ip)])
+    writeText(`${instance} stays drained with its host; run: ${undo}\n`)
+  } else if (output === 'table' || response.changed === false)
     writeText(`${instance} ${humanize(describeDrain(response))}\n`)
   for (const cluster of asStrings(keptClusters)) {
     const note = `the drain in cluster ${cluster} stays; to end it, add --cluster ${cluster}`
     context.writeStderr(`${sanitizeForTerminal(note)}\n`)
   }
-  if (args.verb === 'undrain') await warnIfDisabled(args, context, response)
+  if (obstacle === 'disabled') {
+    // A host drain of 0.5.0 may have left no mark.
+    const advice = 'use cairn host undrain, or cairn instance set with --enabled true'
+    warn(context, `the instance is disabled, so it gets no traffic; ${advice}`)
+  }
   if (method === 'POST' && form.nacos !== 'true') await warnOfSubscribers(args, context)
   else if (method === 'POST' && nacos !== true) {
     const cause =
@@ -90,19 +100,15 @@ async function warnIfLeftDisabled(args: ServiceArgs, context: ClientCommandConte
     )
 }
 
-/** A host's drain also disables its instances, so ending one instance's drain is not enough. */
-async function warnIfDisabled(
+/** Returns what keeps an instance out of traffic after the end of its own drain, if anything. */
+async function findObstacle(
   args: ServiceArgs,
-  context: ClientCommandContext,
-  { ip, port }: RawDrain,
-): Promise<void> {
-  const service = await findService(context.url, serviceParams(args))
-  const isDisabled = asObjects<InstanceJson>(service?.instances).some(
-    (other) => other.ip === ip && other.port === port && other.reason === 'switched_off',
-  )
-  if (!isDisabled) return
-  const advice = 'use cairn host undrain, or cairn instance set with --enabled true'
-  warn(context, `the instance is disabled, so it gets no traffic; ${advice}`)
+  url: string,
+): Promise<'host_drain' | 'disabled' | undefined> {
+  const instances = await findInstances(args, url).catch(() => [])
+  const disabled = instances.filter(({ reason }) => reason === 'switched_off')
+  if (disabled.some(({ metadata }) => HOST_MARK in asObject(metadata))) return 'host_drain'
+  return disabled.some(({ isDrained }) => isDrained !== true) ? 'disabled' : undefined
 }
 
 function describeDrain({ drain, changed, clearOfCachesAt, keptClusters }: RawDrain): string {

@@ -7,7 +7,7 @@ import type {
 } from '../../../api/history.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
-import type { FieldEdit } from '../../../core/history/change-types.ts'
+import type { FieldEdit, ChangeType } from '../../../core/history/change-types.ts'
 import { ROLE_FIELD } from '../../../core/history/routing-fields.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
@@ -36,6 +36,11 @@ const PAGES_MAX = 100
 /** The largest page that the server allows. */
 const PAGE_SIZE = 1_000
 const HEADINGS = { what: 'event', why: 'reason' }
+const EVENT_WORDS = new Map<unknown, string>([
+  ['draining', 'drained'],
+  ['off', 'disabled'],
+  ['on', 'enabled'],
+] satisfies [ChangeType, string][])
 
 /** Runs `cairn history`, which lists changes or, with `--at`, shows the DNS answer at that time. */
 export async function showHistory(
@@ -60,7 +65,7 @@ export async function showHistory(
   const { changes } = found
   if (output === 'json') context.write(formatJson(found))
   else if (!isPointInTime)
-    context.write(formatChanges(changes.map(name === '' ? fullRowOf : rowOf), output))
+    context.write(formatChanges(changes, name === '' ? fullRowOf : rowOf, output))
   else if (output === 'yaml') context.write(formatRows(answerRows(found), output))
   else context.write(formatPointInTime(args, at, found))
   if (flags.has('since') && hasHistory(all) && changes.length === 0 && output === 'table')
@@ -82,7 +87,7 @@ function follow(args: ServiceArgs, context: ClientCommandContext): Promise<numbe
   const format = (change: Unvalidated<PastChangeJson>): string => {
     if (args.output === 'json') return `${JSON.stringify(change)}\n`
     if (args.output === 'yaml') return formatRows([fullRowOf(change)], 'yaml')
-    return formatLogLine(fullRowOf(change))
+    return formatLogLine(fullRowOf(rewordEvent(change)))
   }
   return followHistory(
     { backlog: Number(args.flags.get('limit') ?? backlog), read, format },
@@ -103,9 +108,23 @@ function changesSince(
 }
 
 /** A terminal gets log lines, because the columns would not fit. */
-function formatChanges(rows: readonly OutputRow[], output: Format): string {
+function formatChanges(
+  changes: readonly Unvalidated<PastChangeJson>[],
+  toRow: typeof rowOf,
+  output: Format,
+): string {
+  const rows = (output === 'table' ? changes.map(rewordEvent) : changes).map(toRow)
   const isLog = output === 'table' && findTerminal() !== undefined
   return isLog ? rows.map(formatLogLine).join('') : formatRows(rows, output, HEADINGS)
+}
+
+/** Gives an event the words that lists use for an instance's status. JSON and YAML keep theirs. */
+function rewordEvent(change: Unvalidated<PastChangeJson>): Unvalidated<PastChangeJson> {
+  const { what, cause, text } = change
+  const word = EVENT_WORDS.get(what)
+  if (word === undefined) return change
+  // These causes would only repeat the event.
+  return { ...change, what: word, text: cause === 'disabled' || cause === 'drained' ? null : text }
 }
 
 function formatLogLine(row: OutputRow): string {
@@ -204,7 +223,7 @@ function formatPointInTime(
     `${name} at ${at.toString({ smallestUnit: 'second' })}: ${summary}\n`,
     ...routeLines(result.route).map((line) => `${line}\n`),
     formatRows(answerRows(result), 'table', { ...INSTANCE_HEADINGS, at: 'members' }),
-    before.length === 0 ? '' : `\nPreceding changes:\n${formatChanges(before.map(rowOf), 'table')}`,
+    before.length === 0 ? '' : `\nPreceding changes:\n${formatChanges(before, rowOf, 'table')}`,
   ].join('')
 }
 

@@ -19,6 +19,8 @@ import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { humanize } from '../terminal.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { DRAIN_MARKS, HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { REASON_TEXT } from '../../../core/routing/reason-text.ts'
 
 export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
 
@@ -156,9 +158,36 @@ function rowsOf(
   })
   return instanceRows(
     isTable
-      ? instances.map((row) => ({ ...row, cluster: row.clusterName ?? row.cluster }))
+      ? instances.map((row) => ({ ...rewordDrain(row), cluster: row.clusterName ?? row.cluster }))
       : instances,
   )
+}
+
+/** Describes a drain for Nacos clients as a drain, instead of as its override. */
+function rewordDrain(instance: Unvalidated<ExplainedInstance>): Unvalidated<ExplainedInstance> {
+  const override = asObject<OverrideJson>(instance.override)
+  const { enabled: _enabled, metadata, ...others } = asObject<OverrideJson['set']>(override.set)
+  const mark = DRAIN_MARKS.find((key) => typeof asObject(metadata)[key] === 'string')
+  if (instance.reason !== 'disabled' || mark === undefined) return instance
+  const set = { ...others, ...withoutMarks(metadata) }
+  const client = asObject<OverrideJson['client']>(override.client)
+  const undo = mark === HOST_MARK ? 'cairn host undrain' : 'cairn instance undrain'
+  return {
+    ...instance,
+    text: asString(instance.text).replace(
+      REASON_TEXT.disabled,
+      `drained: not returned until you run ${undo}`,
+    ),
+    override:
+      Object.keys(set).length === 0
+        ? undefined
+        : { ...override, set, client: { ...client, ...withoutMarks(client.metadata) } },
+  }
+}
+
+function withoutMarks(metadata: unknown): { readonly metadata?: object } {
+  const pairs = Object.entries(asObject(metadata)).filter(([key]) => !DRAIN_MARKS.includes(key))
+  return pairs.length === 0 ? {} : { metadata: Object.fromEntries(pairs) }
 }
 
 function instanceId({ host, port, cluster }: Unvalidated<ExplainedInstance>): string {

@@ -311,12 +311,12 @@ test('history shows changes and the DNS answer at a given time', async () => {
   const time = String.raw`2026-11-20T00:00:00.000Z`
   const rows = [
     'TIME +INSTANCE +EVENT +REASON +BY',
-    `${time} +10.0.0.7:8080 +draining +127.0.0.1`,
+    `${time} +10.0.0.7:8080 +drained +127.0.0.1`,
     `${time} +10.0.0.7:8080 +weight 1 to 2 +127.0.0.1`,
     `${time} +10.0.0.7:8080 +joined +127.0.0.1`,
   ]
   expect(await cairn('history orders')).toMatch(new RegExp(`^${rows.join('\n')}\n$`))
-  expect(await cairn('history')).toMatch(/service +DEFAULT_GROUP +orders +10.0.0.7:8080 +draining/)
+  expect(await cairn('history')).toMatch(/service +DEFAULT_GROUP +orders +10.0.0.7:8080 +drained/)
   const then = await cairn('history orders', { at: '2026-12-01 12:00' })
   expect(then).toMatch(/^orders at 2026-12-01T12:00:00Z: DNS returned 0 of 1 instances\nRETURNED/)
   expect(then).toMatch(/\nno +10.0.0.7:8080 +DEFAULT +2 +drained/)

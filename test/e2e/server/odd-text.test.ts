@@ -1,6 +1,6 @@
 /** Text that clients choose stays text in every command's output and suggestions. */
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -14,6 +14,9 @@ import { callNacosApi } from '../../../src/app/remote/api-client.ts'
 import { createSafeOutput } from '../../../src/app/cli/safe-output.ts'
 import { describeCommandFailure } from '../../../src/app/cli/exit-codes.ts'
 import { formatCommand } from '../../../src/kernel/command-line.ts'
+import { GrpcClient } from '../../adapters/grpc/client.ts'
+import { checkServer, checkStatus } from '../../../src/app/cli/doctor/server-checks.ts'
+import { formatReport } from '../../../src/app/cli/doctor/run.ts'
 
 const PRINTABLE = ['-', '--', '--server=', '-h', "'", '"', '$(echo)', '`echo`', ';', '\\', '~', '#']
 const CONTROLS = ['\u001B[2J', '\u0007', '\u009B', '\u007F', '\u202E']
@@ -52,8 +55,12 @@ test('a suggested command parses back to its arguments', () => {
 })
 
 let server: TestServer
+let adminUrl: string
 beforeAll(async () => {
   server = await TestServer.start()
+  const url = new URL(server.url)
+  url.password = readFileSync(join(server.folder, 'data/operator-key'), 'utf8').trim()
+  adminUrl = url.href
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
@@ -65,13 +72,21 @@ async function run(words: string, ...rest: readonly string[]): Promise<string> {
   const write = (text: string): void => void (output += text)
   const io = createSafeOutput(write, write)
   const local = { settings: { notify: [], bridges: [], server: { dataDir: server.folder } } }
-  await job({ url: server.url, zone: 'nacos.', local, ...io } as unknown as CommandContext).catch(
-    (error: unknown) => {
-      if (!(error instanceof CairnError)) throw error
-      io.writeStderr(describeCommandFailure(error).text)
-    },
-  )
+  const context = { url: adminUrl, zone: 'nacos.', local, ...io }
+  await job({
+    ...context,
+    waitForSignal: () => Promise.withResolvers().promise,
+  } as unknown as CommandContext).catch((error: unknown) => {
+    if (!(error instanceof CairnError)) throw error
+    io.writeStderr(describeCommandFailure(error).text)
+  })
   return output
+}
+
+/** Runs the checks of `cairn doctor` that quote the server. Others ask this host's resolvers. */
+async function runDoctorChecks(name: string): Promise<string> {
+  const { findings } = await checkServer(adminUrl, undefined)
+  return formatReport([...findings, ...(await checkStatus(adminUrl, name))])
 }
 
 const LISTS = [
@@ -106,6 +121,32 @@ const OF_SERVICE = [
   'cluster owner',
 ]
 const OF_CONFIG = ['config show', 'config history', 'config gray show']
+const OF_USER = ['user show', 'role show', 'key list']
+
+/** Registers, subscribes, publishes and listens as a client that describes itself with `text`. */
+async function writeOverGrpc(client: GrpcClient, service: object, text: string): Promise<void> {
+  client.clientIp = text
+  client.headers = { app: text }
+  client.setUp({ clientVersion: text, labels: { source: 'sdk', AppName: text, [text]: text } })
+  const value = text.replaceAll(/\p{Cc}/gu, '')
+  const instance = {
+    ip: '127.0.0.9',
+    port: 10,
+    instanceId: text,
+    healthy: false,
+    metadata: { [value]: value },
+  }
+  const config = { dataId: '-c', group: '-g' }
+  const additionMap = { appName: text, desc: text, config_tags: text, src_user: text }
+  const requests = {
+    InstanceRequest: { ...service, type: 'registerInstance', instance },
+    SubscribeServiceRequest: { ...service, subscribe: true },
+    ConfigPublishRequest: { ...config, content: text, additionMap },
+    ConfigBatchListenRequest: { listen: true, configListenContexts: [{ ...config, md5: text }] },
+  }
+  for (const [type, body] of Object.entries(requests))
+    expect((await client.request(type, body)).json).toMatchObject({ resultCode: 200 })
+}
 
 test('reading commands print no control character, and suggest the right service', async () => {
   const names = textOf(...PRINTABLE, ...CONTROLS)
@@ -142,17 +183,36 @@ test('reading commands print no control character, and suggest the right service
         ...Object.fromEntries(fields.map((field) => [field, text])),
       })
       await run('namespace set odd --description', text)
+      using client = new GrpcClient(server.grpc)
+      await writeOverGrpc(client, { serviceName: name, groupName: group }, text)
+      // The server refuses other odd characters in the names of users and roles.
+      const user = `--server@${refs.length}`
+      const accessOutputs = [
+        await run('user add --without-password --', text),
+        await run('user add --without-password --', user),
+        await run('role allow --', user, 'odd:*:*', 'r'),
+        await run('role grant --', user, user),
+        await run('key add', `--note=${value}`, '--', user),
+      ]
+      expect(JSON.parse(await run('role show -o json --', user))).toMatchObject({ users: [user] })
+      const why = JSON.parse(await run('why -o json', `--group=${group}`, '--', name)) as {
+        name: string
+      }
       const file = join(server.folder, 'odd.toml')
       writeFileSync(file, `group = ${toToml(group)}\n[service.${toToml(name)}]\n`)
       const outputs = [
         await run('export'),
         await run('apply --dry-run', file),
         await run('config diff --group=-g -- -c', file),
+        await run('config watch --once --group=-g --to', `${file}.copy`, '--', '-c'),
+        await runDoctorChecks(why.name),
+        ...accessOutputs,
       ]
       for (const format of ['-o table', '-o json']) {
         const results = await Promise.all([
           ...LISTS.map((words) => run(`${words} ${format}`)),
           ...OF_SERVICE.map((words) => run(`${words} ${format}`, `--group=${group}`, '--', name)),
+          ...OF_USER.map((words) => run(`${words} ${format} --`, user)),
           ...OF_CONFIG.map((words) => run(`${words} ${format} --group=-g -- -c`)),
         ])
         expect([...outputs, ...results].filter((output) => UNSAFE.test(output))).toEqual([])
@@ -161,8 +221,12 @@ test('reading commands print no control character, and suggest the right service
       const suggestions =
         outputs.join('').match(/cairn (?:why|history|instance delete|service show) .+/g) ?? []
       expect(outputs[1]).toContain('cairn instance delete')
+      expect(outputs.join('')).toContain('For the instances, run:')
+      expect(readFileSync(`${file}.copy`, 'utf8')).toBe(text)
       for (const { args, options, errors, server: url } of parseBack(suggestions)) {
         expect([errors, url]).toEqual([[], undefined])
+        // `cairn doctor` suggests the DNS name.
+        if (args[0] === why.name) continue
         expect(refs).toContainEqual([args[1] ?? args[0], options.get('group')])
       }
       expect(await run('config get --group=-g -- -c')).toBe(text)

@@ -153,7 +153,7 @@ async function probeService(
   return best === undefined ? undefined : probeName(server, asString(best.dns).replace(/\.$/, ''))
 }
 
-function formatReport(findings: readonly Finding[]): string {
+export function formatReport(findings: readonly Finding[]): string {
   const width = Math.max(...findings.map(({ check }) => check.length))
   const lines = findings.flatMap(({ check, status, message, advice }) => {
     const label = status === 'ok' || status === 'skip' ? status : status.toUpperCase()

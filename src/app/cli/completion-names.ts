@@ -3,23 +3,32 @@ import { callCairnApi } from '../remote/api-client.ts'
 import { resolveNamespace } from './namespace/lookup.ts'
 import type { FlagValues } from './flags.ts'
 import type { ScopeFlag } from './define-command.ts'
+import type { ApiResponses } from '../../api/routes.ts'
 
 /** The shell is blocked meanwhile. */
 const TIMEOUT_MS = 3_000
 /** Any client can register a name, so one that the shell would interpret is not offered. */
 const PLAIN_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:@/+-]*$/u
 
+type Source = readonly [route: string, list: string, field: string]
+type FieldOf<List> = List extends readonly (infer Item)[] ? keyof Item : never
+type ListOf<Body> = Body extends readonly unknown[]
+  ? ['', FieldOf<Body>]
+  : { [List in keyof Body]-?: [List, FieldOf<Body[List]>] }[keyof Body]
+type SourceAt<Route extends string> = [
+  Route,
+  ...ListOf<ApiResponses[`GET /${Route}` & keyof ApiResponses]>,
+]
+
 /** The route, the list in its response and the field of an item, by placeholder. */
-const SOURCES: ReadonlyMap<string, readonly [route: string, list: string, field: string]> = new Map(
-  [
-    ['SERVICE', ['services', 'services', 'name']],
-    ['DATAID', ['configs', 'configs', 'name']],
-    ['NAMESPACE', ['me', 'namespaces', 'id']],
-    ['HOST', ['hosts', 'hosts', 'ip']],
-    ['USER', ['users', '', 'name']],
-    ['ROLE', ['roles', '', 'role']],
-  ],
-)
+const SOURCES = new Map<string, Source>([
+  ['SERVICE', ['services', 'services', 'name'] satisfies SourceAt<'services'>],
+  ['DATAID', ['configs', 'configs', 'name'] satisfies SourceAt<'configs'>],
+  ['NAMESPACE', ['me', 'namespaces', 'id'] satisfies SourceAt<'me'>],
+  ['HOST', ['hosts', 'hosts', 'ip'] satisfies SourceAt<'hosts'>],
+  ['USER', ['users', '', 'name'] satisfies SourceAt<'users'>],
+  ['ROLE', ['roles', '', 'role'] satisfies SourceAt<'roles'>],
+])
 
 /** Returns the names on the server that complete `prefix` for a placeholder such as `SERVICE`. */
 export async function fetchCompletions(

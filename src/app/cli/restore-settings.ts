@@ -23,6 +23,7 @@ import { findZonesDir, prepareInstall } from './cluster/install-shared-settings.
 import { listUncopied } from './cluster/join-advice.ts'
 import type { LocalSettings } from './command-types.ts'
 import { sanitizeForTerminal } from './format-output.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 interface SavedSettings {
   readonly bundle: SharedBundle
@@ -239,7 +240,8 @@ function nextSteps(
 ): readonly string[] {
   if (settings.cluster.etcd.length > 0) {
     return [
-      `Restart this member. Then run on each other: cairn cluster sync ${settings.server.name}`,
+      'Restart this member. Then run on each other: ' +
+        formatCommand('cluster sync', [settings.server.name]),
     ]
   }
   const start = 'To start the server: systemctl start cairn'

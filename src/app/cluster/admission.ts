@@ -5,6 +5,7 @@ import type { StoredToken } from './join-token.ts'
 import { findEtcdMember, type ClusterMember } from './member-list.ts'
 import { clientUrl, isUrlOf } from './member-paths.ts'
 import type { MemberSnapshot, MemberStore } from './member-store.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 /** How long a join makes other joins wait, unless its etcd is still catching up. */
 const JOIN_TURN_MS = 60_000
@@ -63,7 +64,7 @@ export function checkAdmission(
     const { name, text, joiningSince } = other
     const { id, clientUrls } = findEtcdMember(etcdMembers, other) ?? {}
     const { role = 'unreachable', lag = 0 } = raft.members.find((entry) => entry.id === id) ?? {}
-    const removal = `\`cairn cluster remove ${name}\``
+    const removal = `\`${formatCommand('cluster remove', [name])}\``
     if (joiningSince !== undefined) {
       const isActive = Math.abs(now - joiningSince) < JOIN_TURN_MS || lag > LAG_MAX
       if (name === member.name || !isActive) continue

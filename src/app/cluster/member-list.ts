@@ -15,6 +15,7 @@ import {
   memberPaths,
   type MemberSettings,
 } from './member-paths.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 /** An entry of the member list. */
 export interface ClusterMember extends MemberSetting {
@@ -141,7 +142,8 @@ export function isRemoved(settings: MemberSettings, list: readonly ClusterMember
 
 /** Returns the instructions for making a former member a member again. */
 export function rejoinAdvice(name: string): string {
-  return `run \`cairn cluster token ${name}\` on a member, and the printed command on ${name}`
+  const command = formatCommand('cluster token', [name])
+  return `run \`${command}\` on a member, and the printed command on ${name}`
 }
 
 export function removalNotice({ server: { name } }: MemberSettings): string {

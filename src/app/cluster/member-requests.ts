@@ -3,7 +3,6 @@ import { MEMBER_STATUS } from '../../adapters/etcd/proto/cluster.ts'
 import { certificateMemberName, type PeerIdentity } from '../../adapters/peers/identity.ts'
 import { sendRequest } from '../../adapters/peers/requests.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { JsonObject } from '../../kernel/json.ts'
 import type { MemberSetting } from '../settings/sections/cluster.ts'
 import { readIdentity, readIfPresent } from './member-certificates.ts'
 import type { ClusterMember } from './member-list.ts'
@@ -13,6 +12,24 @@ import { clientUrl, type MemberPaths } from './member-paths.ts'
 export const REPLY_BYTES_MAX: number = 32 * 2 ** 20
 export const PROBE_MS = 3_000
 
+/** The fields of the replies on the peer port. Each kind of request gets some of them. */
+export type MemberReply = {
+  readonly [
+    Field in
+      | 'ca'
+      | 'caKey'
+      | 'cert'
+      | 'members'
+      | 'etcdId'
+      | 'settings'
+      | 'isReady'
+      | 'hasCaKey'
+      | 'floating'
+      | 'routerId'
+      | 'closedPorts'
+  ]?: unknown
+}
+
 /** The requests that only a member may send. `ClusterRequests` answers them. */
 type MemberRequest = { readonly kind: 'status' | 'ca-key' | 'probe' }
 
@@ -21,7 +38,7 @@ export function askMember(
   identity: PeerIdentity,
   { name, host, port }: MemberSetting,
   request: MemberRequest,
-): Promise<JsonObject> {
+): Promise<MemberReply> {
   const checkServerIdentity = (
     _host: string,
     certificate: Parameters<typeof certificateMemberName>[0],

@@ -11,6 +11,7 @@ import type { ServerList } from './server-list.ts'
 import { routeOn, routeUrl, serverOf } from './server-url.ts'
 import { REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
+import type { RawEnvelope, RawPage, RawConfig, RawConfigDetails } from './nacos-responses.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -35,21 +36,6 @@ const CODE_BY_NACOS_CODE: Readonly<Record<number, ErrorCode>> = {
   20005: 'conflict',
   21003: 'not_found',
 }
-
-/** The fields that commands read from a config of Nacos' v3 API. */
-export type RawConfig = Unvalidated<
-  Record<
-    | 'dataId'
-    | 'groupName'
-    | 'content'
-    | 'md5'
-    | 'type'
-    | 'appName'
-    | 'modifyTime'
-    | 'encryptedDataKey',
-    unknown
-  >
->
 
 /** An HTTP client for the configs in one namespace and group of a running server. */
 export class ConfigApi {
@@ -119,7 +105,7 @@ export class ConfigApi {
    * Fetches a config's `use`, `effect` and `schema`, which the v3 API omits. Returns an empty
    * object if the v1 API is disabled.
    */
-  async getDetails(dataId: string): Promise<JsonObject> {
+  async getDetails(dataId: string): Promise<RawConfigDetails> {
     const { namespaceId: tenant, groupName: group } = this.#scope
     const params = new URLSearchParams({ dataId, group, tenant }).toString()
     try {
@@ -405,7 +391,7 @@ async function fetchAccountName(url: URL): Promise<string> {
   try {
     const signal = AbortSignal.timeout(ACCOUNT_LOOKUP_MS)
     const response = await fetchWithKey(routeUrl(serverOf(url), '/cairn/v1/me'), { signal })
-    return asString(asObject(await response.json())['name'])
+    return asString(asObject<Me>(await response.json()).name)
   } catch {
     return ''
   }
@@ -442,16 +428,16 @@ async function dataOf(response: Response): Promise<unknown> {
   const text = await response.text()
   const json = parseJson(text)
   if (json === undefined && text !== '') throw foreignResponseError(response.status, response.url)
-  const { code, data } = asObject(json)
+  const { code, data } = asObject<RawEnvelope>(json)
   // Nacos rejects some requests with status 200 and an error code. Codes 0 and 200 mean success.
   if (typeof code === 'number' && code !== 0 && code !== 200) throw toError(response, text)
   return data
 }
 
 function toError({ status, headers }: Response, text: string): CairnError {
-  const body = asObject(parseJson(text))
-  const message = asString(body['data']) || asString(body['message']) || text.slice(0, 200)
-  const code = CODE_BY_NACOS_CODE[Number(body['code'])] ?? CODE_BY_STATUS[status] ?? 'internal'
+  const body = asObject<RawEnvelope>(parseJson(text))
+  const message = asString(body.data) || asString(body.message) || text.slice(0, 200)
+  const code = CODE_BY_NACOS_CODE[Number(body.code)] ?? CODE_BY_STATUS[status] ?? 'internal'
   const reason = readErrorReason(headers.get(REASON_HEADER), message)
   return new CairnError(code, message || `the server returned HTTP ${status}`, { reason })
 }
@@ -465,7 +451,9 @@ export async function fetchAllPages(
 ): Promise<readonly JsonObject[]> {
   const all: JsonObject[] = []
   for (let pageNo = 1; ; pageNo++) {
-    const { totalCount, count, pageItems, serviceList, list } = asObject(await fetchPage(pageNo))
+    const { totalCount, count, pageItems, serviceList, list } = asObject<RawPage>(
+      await fetchPage(pageNo),
+    )
     const items = asObjects(pageItems ?? serviceList ?? list)
     all.push(...items)
     if (items.length === 0 || all.length >= Number(totalCount ?? count)) return all

@@ -14,6 +14,7 @@ import { memberPaths, type MemberPaths, type MemberSettings } from '../cluster/m
 import { askMember, findUnreachable, readNextIdentity } from '../cluster/member-requests.ts'
 import { PRIVATE_FILE_MODE, writeOwnedFile } from '../owned-files.ts'
 import type { MemberSetting } from '../settings/sections/cluster.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 /** Keeps the certificate files of a member up to date. Its methods log failures and never throw. */
 export class CertificateKeeper {
@@ -90,7 +91,8 @@ export class CertificateKeeper {
     const { name } = this.#settings.server
     return (
       `the certificate expired at ${validToDate.toISOString()}, and the CA key is missing. ` +
-      `To rejoin, run \`cairn cluster remove ${name}\` on a member. Then ${rejoinAdvice(name)}`
+      `To rejoin, run \`${formatCommand('cluster remove', [name])}\` on a member. ` +
+      `Then ${rejoinAdvice(name)}`
     )
   }
 }

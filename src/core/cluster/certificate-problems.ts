@@ -1,6 +1,7 @@
 import type { ClusterFacts, MemberReport } from './facts.ts'
 import { listNames, type Problem } from './problems.ts'
 import type { CertificateValidity } from './raft-status.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 const DAY_MS = 86_400_000
 /** The same period as in the alert `CairnCertificateExpiring`. */
@@ -116,7 +117,7 @@ function remedyFor(
   if (subject === ETCD && host !== undefined && !servers.some((server) => server.host === host)) {
     return {
       advice: `If ${member} is a witness, run this on a server, and follow its output`,
-      command: `cairn cluster token --witness ${member}`,
+      command: formatCommand('cluster token', [], { witness: member }),
     }
   }
   const ca = servers.find(({ name }) => name === member)?.report?.ca ?? 'external'
@@ -125,7 +126,12 @@ function remedyFor(
   }
   if (subject === 'cluster.cert' && ca === 'missing_key' && days === undefined) {
     const advice = `Without the CA key, ${member} must join again. Run on another member`
-    return { advice, command: `cairn cluster remove ${member} && cairn cluster token ${member}` }
+    return {
+      advice,
+      command: ['remove', 'token']
+        .map((verb) => formatCommand(`cluster ${verb}`, [member]))
+        .join(' && '),
+    }
   }
   if (subject === 'cluster.cert' && ca !== 'external') {
     const advice = `The server should have renewed it. Find the cause on ${member}`

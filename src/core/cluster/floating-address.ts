@@ -1,6 +1,7 @@
 /** Decides which member should hold the floating address, and finds the problems with it. */
 import type { ServerFacts } from './facts.ts'
 import { listNames, type Problem } from './problems.ts'
+import { formatCommand } from '../../kernel/command-line.ts'
 
 interface MemberFitness {
   readonly isStopping: boolean
@@ -86,7 +87,7 @@ export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable
       advice:
         'Install keepalived, or fix what `journalctl -u cairn-keepalived` shows. ' +
         `Then run on ${name}`,
-      command: `cairn cluster float ${address}`,
+      command: formatCommand('cluster float', [address]),
     }
   }
 }

@@ -249,7 +249,7 @@ function describeStoppedServer({ name, state }: ServerFacts, canRemove: boolean)
     code: 'member_down',
     message: `Member ${name} is unreachable.`,
     advice: canRemove
-      ? `If it is lost, run \`cairn cluster remove ${name}\`. Otherwise, on ${name}`
+      ? `If it is lost, run \`${formatCommand('cluster remove', [name])}\`. Otherwise, on ${name}`
       : `Start the host, or run on ${name}`,
     command: 'systemctl start cairn',
   }
@@ -366,7 +366,7 @@ function findDifferenceProblems(
     const verb = subjects.length === 1 ? 'differs' : 'differ'
     const sides = `${listNames(others)} from ${listNames(reference)}`
     const choice = 'Sync all members from the one that is right.'
-    const sync = `cairn cluster sync ${reference[0]}`
+    const sync = formatCommand('cluster sync', reference.slice(0, 1))
     return {
       code: kind === 'zones' ? 'zone_differs' : 'setting_differs',
       severity: 'warning',

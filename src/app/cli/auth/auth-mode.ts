@@ -64,8 +64,8 @@ function unreachableWarning({ silentMembers }: RawAccess): string {
 function describeAuthMode(access: RawAccess, url: string): string {
   const { open, locked, closedNamespaces, anonymousRoles, gaps } = access
   if (open === true) {
-    const server = isLocalServerUrl(url) ? '' : ` --server ${displayUrl(url)}`
-    const advice = `To enable it: cairn auth enable${server}`
+    const server = isLocalServerUrl(url) ? '' : displayUrl(url)
+    const advice = `To enable it: ${formatCommand('auth enable', [], { server })}`
     return `Authentication is disabled: all clients have full access. ${advice}`
   }
   const roles = asStrings(anonymousRoles).filter((role) => role !== 'metrics')

@@ -22,7 +22,7 @@ const CREDENTIALS = `  On the server's host, run cairn as root or as the server'
   no credentials and ignores CAIRN_KEY. Otherwise, set CAIRN_KEY to an API key.
 `
 
-const USER = defineCommand({
+const USER: CommandUsage<string, UserFlag> = defineCommand({
   name: 'user',
   summary: 'users and their passwords',
   flags: OUTPUT_FLAG,
@@ -99,7 +99,7 @@ const ROLE = defineCommand({
 `,
 })
 
-const KEY = defineCommand({
+const KEY: CommandUsage<string, KeyFlag> = defineCommand({
   name: 'key',
   summary: 'API keys for scripts and applications',
   flags: OUTPUT_FLAG,
@@ -114,7 +114,7 @@ const KEY = defineCommand({
 ${CREDENTIALS}`,
 })
 
-const AUTH = defineCommand({
+const AUTH: CommandUsage<string, AuthFlag> = defineCommand({
   name: 'auth',
   summary: 'turn authentication on or off, and read the audit log',
   flags: OUTPUT_FLAG,
@@ -155,17 +155,10 @@ export const ACCESS_NOUNS: Readonly<Record<AccessCommand, CommandUsage>> = {
   auth: AUTH,
 }
 
-type AccessFlag =
-  | 'admin'
-  | 'role'
-  | 'generate'
-  | 'password'
-  | 'without-password'
-  | 'days'
-  | 'note'
-  | 'remove-key'
-  | 'limit'
-  | 'yes'
+type UserFlag = 'admin' | 'role' | 'generate' | 'password' | 'without-password' | 'remove-key'
+type KeyFlag = 'days' | 'note'
+type AuthFlag = 'limit' | 'yes'
+type AccessFlag = UserFlag | KeyFlag | AuthFlag
 
 export interface AccessArgs extends Omit<CommandArgs<string, AccessFlag>, 'verb'> {
   /** The command and subcommand, such as `user add`. */

@@ -20,7 +20,7 @@ async function showStatus(
   { output }: Extract<BridgeArgs, { readonly verb: 'status' }>,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
-  const bridges = asObjects(await getCairnApi(url, 'bridges'))
+  const bridges = asObjects<BridgeJson>(await getCairnApi(url, 'bridges'))
   if (output === 'table') {
     if (bridges.length === 0) writeStderr('no [bridge.NAME] is configured on the server\n')
     write(formatRows(bridges.map(statusRow), output, { given: 'exported' }))

@@ -5,6 +5,7 @@ import { clientUrl } from '../../cluster/member-paths.ts'
 import { reachesEtcd } from '../../cluster/member-requests.ts'
 import { askForClosedPorts, findClosedPorts } from '../../cluster/reachability.ts'
 import { awaitServer, connectTo, retry, START_MS, type ClusterHost } from './cluster-host.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** The number of failed probes in a row that end a join. A busy host can miss a probe. */
 const PROBES_MAX = 3
@@ -52,6 +53,6 @@ function unreachableError({ name, host }: ClusterMember, ports: readonly number[
   const message =
     `no member can connect to ${host} on ${list}, so ${name} has no vote.\n` +
     'Correct the firewall or choose another --address, and repeat this command. ' +
-    `To give up, run \`cairn cluster remove ${name}\` on a member`
+    `To give up, run \`${formatCommand('cluster remove', [name])}\` on a member`
   return new CairnError('conflict', message)
 }

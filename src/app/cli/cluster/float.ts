@@ -16,6 +16,7 @@ import { findInterface, withFullPrefix } from './keepalived-config.ts'
 import { ADDRESS_FILE, requireKeepalived, VRRP_PID_FILE } from './keepalived.ts'
 import { findRouterId } from './router-id.ts'
 import { hasUnits, systemctl } from './units.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const UNIT = 'cairn-keepalived'
 
@@ -31,7 +32,8 @@ export async function setFloatingAddress(address: string, host: ClusterHost): Pr
   if (!hasUnits(host)) {
     print(isChanged ? 'To apply it, restart the server.' : 'The settings already match.')
     if (address === '') return
-    return print(`Then run as root: cairn cluster keepalived /run/${UNIT} --config ${home.file}`)
+    const command = formatCommand('cluster keepalived', [`/run/${UNIT}`], { config: home.file })
+    return print(`Then run as root: ${command}`)
   }
   if (isChanged || !(await isInEffect(address))) await systemctl('restart', 'cairn')
   const self = managedMember(settings)

@@ -25,6 +25,7 @@ import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-fi
 import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { LocalSettings } from '../command-types.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** The drop-in for copied settings that no file sets yet. */
 const DROP_IN = 'shared.toml'
@@ -126,7 +127,7 @@ export function sharedSettingsNotice(
   if (subjects.length === 0) return undefined
   return (
     `Member files do not contain these, which must match on all members: ${subjects.join(', ')}\n` +
-    `When a new member runs, copy them there: cairn cluster sync ${ownName}`
+    `When a new member runs, copy them there: ${formatCommand('cluster sync', [ownName])}`
   )
 }
 

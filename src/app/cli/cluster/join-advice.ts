@@ -3,6 +3,7 @@ import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts
 import { sanitizeForTerminal } from '../format-output.ts'
 import { SCHEDULE_KEYS } from './install-shared-settings.ts'
 import { hasKeepalived } from './keepalived.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** The settings whose value on one host says nothing about another. */
 const HOST_KEYS = new Set([
@@ -34,7 +35,7 @@ export function adviseOnSettings(
   if (floating !== undefined && !canFloat) {
     lines.push(
       'Warning: this host cannot hold the floating address without keepalived.',
-      `  Install that package, and run: cairn cluster float ${floating}`,
+      `  Install that package, and run: ${formatCommand('cluster float', [floating])}`,
     )
   }
   return lines.map(sanitizeForTerminal)

@@ -9,6 +9,7 @@ import {
 import type { ClusterLock, MemberStore } from '../../cluster/member-store.ts'
 import { connect, ownName, retry, type ClusterHost } from './cluster-host.ts'
 import { hasUnits, systemctl } from './units.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const REMOVAL_LOCK: ClusterLock = {
   key: REMOVAL_KEY,
@@ -48,7 +49,8 @@ export async function removeMember(
   await lock.disposeAsync()
   saveLocalMembers(home.dataDir, members)
   print(`Removed ${name}. ${describeTolerance(members)}`)
-  if (!member.isWitness) print(`To add a host in its place: cairn cluster token ${name}`)
+  const command = formatCommand('cluster token', [name])
+  if (!member.isWitness) print(`To add a host in its place: ${command}`)
   const risk = member.isWitness ? 'still has a valid certificate' : 'has held the CA key'
   print(`${name} ${risk}. If its disk may be in other hands: cairn cluster replace-ca`)
   const isSelf = name === ownName(host)

@@ -39,6 +39,7 @@ import {
 } from './cluster-host.ts'
 import { remainingSecretSteps } from './exposed-secrets.ts'
 import { hasUnits, systemctl } from './units.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 const NEW_CA_FILE = 'new-ca.pem'
 const PEM_KEY = /-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n?/
@@ -117,7 +118,7 @@ async function readVoters(
   const { members } = await retry(host, () => store.read())
   const { name } = members.find(({ joiningSince }) => joiningSince !== undefined) ?? {}
   if (name === undefined) return members
-  const advice = `complete that first, or run \`cairn cluster remove ${name}\``
+  const advice = `complete that first, or run \`${formatCommand('cluster remove', [name])}\``
   throw new CairnError('conflict', `${name} is joining; ${advice}`)
 }
 
@@ -196,7 +197,8 @@ async function requireActive(
 ): Promise<void> {
   for (const { name, role } of (await store.readRaft()).members) {
     if (name === except || role === 'leader' || role === 'follower') continue
-    const advice = `start it or run \`cairn cluster remove ${name}\`, then repeat this command`
+    const removal = formatCommand('cluster remove', [name])
+    const advice = `start it or run \`${removal}\`, then repeat this command`
     throw new CairnError('unavailable', `the etcd of ${name} is down: ${advice}`)
   }
 }

@@ -1,11 +1,10 @@
 // Members with different VRRP router IDs would each hold the floating address, and two clusters
 // with the same ID on one link would elect only one holder.
 import { parseIpBytes } from '../../../kernel/ip.ts'
-import type { JsonObject } from '../../../kernel/json.ts'
 import { readIdentity } from '../../cluster/member-certificates.ts'
 import { currentCluster } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
-import { askMember } from '../../cluster/member-requests.ts'
+import { askMember, type MemberReply } from '../../cluster/member-requests.ts'
 import { retry, type ClusterHost } from './cluster-host.ts'
 
 /** Returns `cluster.floating_router_id` for an address that is new to this member. */
@@ -20,7 +19,7 @@ export async function findRouterId(address: string, host: ClusterHost): Promise<
   // Servers with an etcd of the user's own answer no requests.
   if (others.length > 0 && managedMember(settings) === undefined) return floatingRouterId
   const statuses = others.map((member) => {
-    const ask = (): Promise<JsonObject> =>
+    const ask = (): Promise<MemberReply> =>
       askMember(readIdentity(paths), member, { kind: 'status' })
     // The member may be restarting because it has just got the address.
     return retry(host, ask).catch(() => {
@@ -37,12 +36,12 @@ export async function findRouterId(address: string, host: ClusterHost): Promise<
  */
 export function chooseRouterId(
   address: string,
-  statuses: readonly (JsonObject | undefined)[],
+  statuses: readonly (MemberReply | undefined)[],
 ): number {
-  const inUse = statuses.find((status) => status?.['floating'] === address)?.['routerId']
+  const inUse = statuses.find((status) => status?.floating === address)?.routerId
   if (typeof inUse === 'number') return inUse
   // A member of 0.4.0 knows only the last byte, and a silent member may be one.
-  if (statuses.some((status) => status?.['routerId'] === undefined)) return 0
+  if (statuses.some((status) => status?.routerId === undefined)) return 0
   // Members that choose at once get the same ID. 37 is coprime to 255, so every byte counts.
   return 1 + [...(parseIpBytes(address) ?? [])].reduce((id, byte) => (37 * id + byte) % 255, 0)
 }

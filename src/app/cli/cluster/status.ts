@@ -18,6 +18,7 @@ import { resolveService } from '../services/resolve-service.ts'
 import type { ClusterArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 import { suggestionOf } from '../status/format.ts'
+import type { RawDistroOwner } from '../../remote/nacos-responses.ts'
 
 const MIB = 2 ** 20
 const POLL_INTERVAL_MS = 1_000
@@ -42,7 +43,7 @@ export async function showClusterStatus(
   const read = async (): Promise<Unvalidated<ClusterResponse>> =>
     asObject<ClusterResponse>(await getCairnApi(context.url, 'cluster'))
   const response = await (wait ? readWhenSettled(read, writeStderr) : read())
-  const members = asObjects(response.members)
+  const members = asObjects<MemberJson>(response.members)
   const health = asObject<ClusterHealthJson>(response.health)
   const outage = outageOf(response)
   const summary = response.health === undefined ? (outage ?? NO_VERDICT) : formatHealth(health)
@@ -159,8 +160,8 @@ export async function showOwner(
   const flags = new Map(Object.entries({ namespace, group }).filter(([, value]) => value !== ''))
   const names = serviceParams(await resolveService({ name: service, flags }, { url, zone }))
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)
-  const response = asObject(await (await requestOrThrow(target, {})).json())
-  const address = asString(response['responsibleServer'])
+  const response = asObject<RawDistroOwner>(await (await requestOrThrow(target, {})).json())
+  const address = asString(response.responsibleServer)
   if (output === 'table') write(`${address}\n`)
   const { httpAddresses } = asObject<ClusterResponse>(
     await getCairnApi(url, 'cluster').catch(() => undefined),

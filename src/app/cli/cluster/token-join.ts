@@ -4,7 +4,7 @@ import { createAuthority, createKey } from '../../../adapters/certificates/autho
 import { sendRequest } from '../../../adapters/peers/requests.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
-import { asString, type JsonObject } from '../../../kernel/json.ts'
+import { asString } from '../../../kernel/json.ts'
 import {
   createToken,
   parseToken,
@@ -20,7 +20,7 @@ import {
 } from '../../cluster/member-certificates.ts'
 import { describeTolerance, parseMembers } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
-import { REPLY_BYTES_MAX } from '../../cluster/member-requests.ts'
+import { REPLY_BYTES_MAX, type MemberReply } from '../../cluster/member-requests.ts'
 import { PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
 import { formatMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
 import { sourceAddressTo } from '../services/local-address.ts'
@@ -36,6 +36,7 @@ import { becomeMember, requireLocalAddress } from './join.ts'
 import { planOf, type MemberFile } from './plan.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
 import type { TokenArgs, TokenJoinArgs } from './usage.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /** The size limit of the reply from a server that is not verified yet. */
 const CA_BYTES_MAX = 65_536
@@ -63,7 +64,7 @@ export async function printTokens(
     for (const { name, joiningSince, isWitness } of list.members) {
       if (!names.includes(name) || joiningSince !== undefined) continue
       if (isWitness && name === witness) continue
-      const advice = `to replace it, first run \`cairn cluster remove ${name}\``
+      const advice = `to replace it, first run \`${formatCommand('cluster remove', [name])}\``
       throw new CairnError('already_exists', `${name} is already a member; ${advice}`)
     }
     const added = created.map(({ stored }) => stored)
@@ -72,7 +73,7 @@ export async function printTokens(
   const address = formatMemberSetting(self.name, self.host, self.port).slice(self.name.length + 1)
   for (const { text, stored } of created) {
     host.print(`# On ${stored.name}, as root, before ${expiry.toISOString().slice(0, 19)}Z:`)
-    host.print(`cairn cluster join ${address} --token ${text}`)
+    host.print(formatCommand('cluster join', [address], { token: text }))
   }
 }
 
@@ -100,13 +101,13 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   const etcdVersion = await readEtcdVersion(host)
   const applicant = { ca, key, token, self, hasEtcdData, etcdVersion }
   const reply = await requestAdmission(args.server, applicant, host)
-  const members = parseMembers(reply['members'])
-  const etcdId = asString(reply['etcdId'])
+  const members = parseMembers(reply.members)
+  const etcdId = asString(reply.etcdId)
   // These steps may refuse the reply, and the server must then keep running with its data.
   const file = await memberFileOf(reply, applicant, host)
   // A server of 0.5.0 admits any version.
   await requireCompatibleEtcd(etcdVersion, file)
-  if (!isWitness) copySettings(asString(reply['settings']), host)
+  if (!isWitness) copySettings(asString(reply.settings), host)
   await disableStockEtcd(host)
   const isVoter = members.some((each) => each.name === self.name && each.joiningSince === undefined)
   // A witness that joined with a member file has not recorded its ID.
@@ -158,13 +159,15 @@ type Server = TokenJoinArgs['server']
 /** Returns the CA certificate that the token pins. No secret is sent to get it. */
 async function fetchPinnedCa(server: Server, { pin }: JoinToken): Promise<string> {
   const target = { ...server, rejectUnauthorized: false }
-  const reply = await sendRequest(target, { kind: 'ca' }, CA_BYTES_MAX).catch((error: unknown) => {
-    const advice =
-      'Use the address that `cairn cluster token` printed: that of a running member, not the ' +
-      'floating address, with its peer port (7848 by default)'
-    throw new CairnError('unavailable', `${errorMessage(error)}\n${advice}`, { cause: error })
-  })
-  const ca = parseCertificates(asString(reply['ca'])).find((offered) => pinOf(offered) === pin)
+  const reply: MemberReply = await sendRequest(target, { kind: 'ca' }, CA_BYTES_MAX).catch(
+    (error: unknown) => {
+      const advice =
+        'Use the address that `cairn cluster token` printed: that of a running member, not the ' +
+        'floating address, with its peer port (7848 by default)'
+      throw new CairnError('unavailable', `${errorMessage(error)}\n${advice}`, { cause: error })
+    },
+  )
+  const ca = parseCertificates(asString(reply.ca)).find((offered) => pinOf(offered) === pin)
   if (ca === undefined) throw impostor(server, 'it has another CA')
   return ca.toString()
 }
@@ -195,7 +198,7 @@ async function requestAdmission(
   server: Server,
   { ca, key, token, self, hasEtcdData, etcdVersion }: Applicant,
   host: ClusterHost,
-): Promise<JsonObject> {
+): Promise<MemberReply> {
   // The self-signed certificate only proves, in the handshake, that this host holds the key.
   const target = { ...server, ca, ...(await createAuthority(new Date(), key)) }
   const addresses = host.home.addresses
@@ -212,14 +215,14 @@ async function requestAdmission(
 }
 
 async function memberFileOf(
-  reply: JsonObject,
+  reply: MemberReply,
   { ca, key, self, token }: Applicant,
   host: ClusterHost,
 ): Promise<MemberFile> {
-  const members = parseMembers(reply['members'])
+  const members = parseMembers(reply.members)
   const common = { name: self.name, state: 'existing', ...planOf(members, undefined), ca } as const
-  if (token.isWitness) return { ...common, key, cert: asString(reply['cert']) }
-  const authority = findAuthority(ca, asString(reply['caKey']))
+  if (token.isWitness) return { ...common, key, cert: asString(reply.cert) }
+  const authority = findAuthority(ca, asString(reply.caKey))
   if (authority === undefined) throw invalid("the server did not send the key of the token's CA")
   const others = members.filter(({ name }) => name !== self.name)
   const identity = await issueOwnCertificate(authority, key, self, others, host)

@@ -51,6 +51,20 @@ type ClusterFlag =
   | 'strict'
   | 'wait'
 
+const DISCARD_FLAG = { discard: switchFlag("back up and replace this host's existing data") }
+const MEMBER_FILE_VERBS = {
+  add: {
+    synopsis: '[NAME=ADDRESS]',
+    summary: 'add a member, and write a new member file for each member',
+    flags: { witness: valueFlag('NAME=ADDRESS', 'add a witness instead, and write only its file') },
+  },
+  renew: {
+    synopsis: '[NAME=ADDRESS...]',
+    summary: 'write member files with new certificates; NAME=ADDRESS adds a source address',
+    flags: { witness: valueFlag('NAME=ADDRESS', 'write only the file of that witness') },
+  },
+}
+
 export const CLUSTER_USAGE: CommandUsage<(typeof VERBS)[number], ClusterFlag> = defineCommand({
   name: 'cluster',
   summary: 'create and manage a cluster: init, token, join, status and more',
@@ -77,7 +91,7 @@ export const CLUSTER_USAGE: CommandUsage<(typeof VERBS)[number], ClusterFlag> = 
         token: valueFlag('TOKEN', 'required with ADDRESS'),
         'token-file': valueFlag('FILE', 'read the token from FILE, or from standard input with -'),
         address: valueFlag('ADDRESS', "this host's address, if it has several"),
-        discard: switchFlag("back up and replace this host's existing data"),
+        ...DISCARD_FLAG,
       },
     },
     remove: { synopsis: 'NAME', summary: 'remove a member, dead or alive, or revoke its token' },
@@ -121,39 +135,32 @@ export const CLUSTER_USAGE: CommandUsage<(typeof VERBS)[number], ClusterFlag> = 
       summary: "after permanent loss of quorum, show how recent this member's data is",
       flags: { discard: switchFlag("form a new cluster from this member's data") },
     },
-    add: {
-      synopsis: '[NAME=ADDRESS]',
-      summary: 'add a member with member files',
-      flags: { witness: valueFlag('NAME=ADDRESS', 'add a witness instead') },
-    },
-    renew: {
-      synopsis: '[NAME=ADDRESS...]',
-      summary: 'write member files with new certificates',
-      flags: { witness: valueFlag('NAME=ADDRESS', 'write only the file of that witness') },
-    },
+    ...MEMBER_FILE_VERBS,
   },
   lenientVerbs: VERBS,
   notes: `  To use member files instead of tokens, see cairn help member-files.
 `,
 })
 
-export const MEMBER_FILES_HELP: CommandHelp = {
-  usage: 'cluster SUBCOMMAND ...',
+export const MEMBER_FILES_HELP: CommandHelp = defineCommand({
+  name: 'cluster',
   summary: 'form a cluster with member files instead of tokens',
-  details: `  init a=ADDRESS b=ADDRESS c=ADDRESS
-            create certificates, settings and a member file for each other host
-              --witness c=ADDRESS    for two servers: a third host that runs only etcd
-  add NAME=ADDRESS
-            add a member and write a new member file for each member
-              --witness NAME=ADDRESS add a witness instead, and write only its file
-  renew     write a member file with a new certificate for each member
-              NAME=ADDRESS           add a source address to that member's certificate
-              --witness NAME=ADDRESS write only the file of that witness
-  join FILE
-            configure this host from its member file
-              --discard              back up and replace this host's existing data
-`,
-}
+  subcommands: {
+    init: {
+      synopsis: 'a=ADDRESS b=ADDRESS c=ADDRESS',
+      summary: 'create certificates, settings and a member file for each other host',
+      flags: {
+        witness: valueFlag('c=ADDRESS', 'for two servers: a third host that runs only etcd'),
+      },
+    },
+    ...MEMBER_FILE_VERBS,
+    join: {
+      synopsis: 'FILE',
+      summary: 'configure this host from its member file',
+      flags: DISCARD_FLAG,
+    },
+  },
+})
 
 /** The parsed arguments of `cairn cluster`. */
 export type ClusterArgs =

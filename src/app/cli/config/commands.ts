@@ -7,7 +7,7 @@ import type {
   ConfigText,
 } from '../../../api/configs.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { ContentChecker } from '../../../adapters/config-syntax/content-checker.ts'
@@ -16,7 +16,7 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { assert } from '../../../kernel/assert.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { fetchAllPages, ConfigApi, type Form, type RawConfig } from '../../remote/api-client.ts'
+import { fetchAllPages, ConfigApi, type Form } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'
 import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-output.ts'
 import { runGray } from './gray.ts'
@@ -34,6 +34,13 @@ import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { editContent } from './editor.ts'
 import { formatHunks } from './unified-diff.ts'
 import { warnOfPlainText } from './plain-text-warning.ts'
+import type {
+  RawConfig,
+  RawConfigDetails,
+  RawConfigChange,
+  RawImportResult,
+  RawImportItem,
+} from '../../remote/nacos-responses.ts'
 
 const PAGE_SIZE = 500
 const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
@@ -114,8 +121,8 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     // The config may exist even though its history has expired.
     if (entries.length === 0) await requireConfig(api, dataId)
     const versions = await versionsOf(api, dataId)
-    const rows = entries.map((entry) => historyRow(entry, versions.get(asString(entry['id']))))
-    const oldest = Number(entries.at(-1)?.['id'])
+    const rows = entries.map((entry) => historyRow(entry, versions.get(asString(entry.id))))
+    const oldest = Number(entries.at(-1)?.id)
     const older = versions.values().filter(({ id }) => Number(id) < oldest)
     print([...rows, ...older.map(replacedVersionRow)])
     return 0
@@ -273,7 +280,7 @@ async function publish(
   const { api, args, print, writeStderr } = context
   if (content.trim() === '') throw invalid('a config cannot be empty')
   const existing = (await api.find(dataId)) ?? {}
-  const all: JsonObject = { ...existing, ...(await api.getDetails(dataId)) }
+  const all: RawConfig & RawConfigDetails = { ...existing, ...(await api.getDetails(dataId)) }
   const preserved = Object.fromEntries(PRESERVED_FIELDS.map((name) => [name, asString(all[name])]))
   const casMd5 = asString(existing.md5)
   if (casMd5 !== (baseMd5 ?? casMd5)) {
@@ -285,7 +292,7 @@ async function publish(
   )
   const type = asString(existing.type ?? implied)
   // A data key belongs to one ciphertext.
-  const formerKey = asString(all['encryptedDataKey'])
+  const formerKey = asString(all.encryptedDataKey)
   const encryptedDataKey = existing.content === content ? formerKey : ''
   const form = { ...preserved, type, encryptedDataKey, ...overrides, dataId, content }
   await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
@@ -323,7 +330,7 @@ function groupFilter({ group = '' }: ConfigArgs): { readonly groupName: string }
   return { groupName: group }
 }
 
-function search(api: ConfigApi, args: ConfigArgs, pattern: string): Promise<readonly JsonObject[]> {
+function search(api: ConfigApi, args: ConfigArgs, pattern: string): Promise<readonly RawConfig[]> {
   const query = {
     ...groupFilter(args),
     search: 'blur',
@@ -333,7 +340,7 @@ function search(api: ConfigApi, args: ConfigArgs, pattern: string): Promise<read
   return fetchAllPages((pageNo) => api.get('config/list', { ...query, pageNo: `${pageNo}` }))
 }
 
-function history(api: ConfigApi, dataId: string): Promise<readonly JsonObject[]> {
+function history(api: ConfigApi, dataId: string): Promise<readonly RawConfigChange[]> {
   const query = { dataId, pageSize: String(PAGE_SIZE) }
   return fetchAllPages((pageNo) => api.get('history/list', { ...query, pageNo: `${pageNo}` }))
 }
@@ -357,20 +364,22 @@ async function upload(
   form.set('policy', policy)
   const bytes = readBytes(file)
   form.set('file', new File([bytes], 'configs.zip'))
-  const result = asObject(await api.upload('config/import', form))
+  const result = asObject<RawImportResult>(await api.upload('config/import', form))
   await warnOfCipherConfigs(bytes, writeStderr)
   const { succCount, skipCount, failData, unrecognizedData } = result
-  const [existing] = asObjects(failData)
+  const [existing] = asObjects<RawImportItem>(failData)
   const [imported, skipped] = [Number(succCount), Number(skipCount)]
   if (existing !== undefined) {
-    const name = `${asString(existing['group'])}/${asString(existing['dataId'])}`
+    const name = `${asString(existing.group)}/${asString(existing.dataId)}`
     const rest = `stopped after importing ${imported} configs`
     throw new CairnError(
       'conflict',
       `${name} already exists: ${rest}; use --policy skip or overwrite`,
     )
   }
-  const unrecognized = asObjects(unrecognizedData).map(({ itemName }) => asString(itemName))
+  const unrecognized = asObjects<RawImportItem>(unrecognizedData).map(({ itemName }) =>
+    asString(itemName),
+  )
   if (imported + skipped === 0) {
     const found = unrecognized.length === 0 ? '' : `, only ${unrecognized.slice(0, 5).join(', ')}`
     throw invalid(`${file}: the archive has no entries named GROUP/DATAID${found}`)
@@ -435,7 +444,7 @@ function rowOf(config: RawConfig): OutputRow {
 
 const OPERATIONS: Readonly<Record<string, string>> = { I: 'created', U: 'changed', D: 'deleted' }
 
-function historyRow(entry: JsonObject, version: Unvalidated<ConfigVersion> = {}): OutputRow {
+function historyRow(entry: RawConfigChange, version: Unvalidated<ConfigVersion> = {}): OutputRow {
   const { id, opType, publishType, srcUser, srcIp, modifyTime } = entry
   return {
     version: Number(version.number ?? 0),

@@ -3,13 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import { asString } from '../../../kernel/json.ts'
-import { ConfigApi, type RawConfig } from '../../remote/api-client.ts'
+import { ConfigApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import { runShellCommand } from './run-command.ts'
 import { stageFile } from './staged-file.ts'
 import type { ConfigArgs, SyncOptions } from './usage.ts'
+import type { RawConfig } from '../../remote/nacos-responses.ts'
 
 const LONG_POLL_MS = 30_000
 /** Time allowed for a response, in addition to the duration of a long poll. */

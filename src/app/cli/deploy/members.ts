@@ -1,5 +1,6 @@
 import { asObjects, parseJson, asString } from '../../../kernel/json.ts'
 import { findUpgradeObstacle } from '../../../core/cluster/upgrade-path.ts'
+import type { MemberJson } from '../../../api/cluster.ts'
 
 /** A cluster member as listed by `cairn cluster status`. */
 export interface MemberSummary {
@@ -23,7 +24,7 @@ export interface MemberSummary {
  * cluster.
  */
 export function parseMembers(text: string): readonly MemberSummary[] {
-  return asObjects(parseJson(text)).map(
+  return asObjects<MemberJson>(parseJson(text)).map(
     ({ name, address, server, version, role, isSettled: settled }) => ({
       name: asString(name),
       address: asString(address),

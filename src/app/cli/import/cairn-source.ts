@@ -1,7 +1,7 @@
 import type { VisibleNamespace, Me } from '../../../api/administration.ts'
 import type { ServiceChecksResponse, InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import type { RemoteServiceName } from '../../remote/nacos-forms.ts'
 import { undefinedIfNotFound, type NacosHttpReader } from '../../remote/nacos-http.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -26,9 +26,7 @@ export async function checkCopyable(
 ): Promise<void> {
   const read = (path: string): Promise<unknown> =>
     source.read(`/cairn/v1/${path}`, { ...name }).catch(undefinedIfNotFound)
-  const checks: Partial<Record<keyof ServiceChecksResponse, unknown>> = asObject(
-    await read('service/checks'),
-  )
+  const checks = asObject<ServiceChecksResponse>(await read('service/checks'))
   if ((checks.check ?? null) !== null) throw cannotCopy("the service's health check")
   if (!asObjects(checks.clusters).every(isNacosCheck)) throw cannotCopy("a cluster's health check")
   const { instances } = asObject<ServiceResponse>(await read('service'))
@@ -56,7 +54,10 @@ export async function findAliasWarnings(
     )
 }
 
-function isNacosCheck({ check, hasPassword }: Readonly<Record<string, unknown>>): boolean {
+function isNacosCheck({
+  check,
+  hasPassword,
+}: Unvalidated<ServiceChecksResponse['clusters'][number]>): boolean {
   const { type, ...options } = asObject(check)
   const known = NACOS_OPTIONS.get(type)
   if (known === undefined || hasPassword === true) return false

@@ -1,5 +1,5 @@
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asString, isObject, type JsonObject } from '../../../kernel/json.ts'
+import { asObject, asString, isObject } from '../../../kernel/json.ts'
 import { fetchAllPages } from '../../remote/api-client.ts'
 import type { RemoteConfigName } from '../../remote/nacos-forms.ts'
 import {
@@ -10,6 +10,7 @@ import {
   type NacosReadApi,
 } from '../../remote/nacos-http.ts'
 import type { ImportReport } from './report.ts'
+import type { RawEnvelope, RawConfigChange, RawBeta } from '../../remote/nacos-responses.ts'
 
 /** The largest page of a config's history that Nacos returns. */
 const HISTORY_PAGE_SIZE = 500
@@ -21,7 +22,7 @@ export type GrayReporter = (name: RemoteConfigName) => Promise<void>
 interface GrayQueries {
   beta(): Promise<unknown>
   historyPage(page: NacosQueryParams): Promise<unknown>
-  grayNameOf(entry: JsonObject): Promise<unknown>
+  grayNameOf(entry: RawConfigChange): Promise<unknown>
 }
 
 /** Returns a function that warns about each running gray release of a config. */
@@ -51,9 +52,10 @@ export function createGrayReporter(
 }
 
 async function findBeta(queries: GrayQueries): Promise<readonly string[]> {
-  const { data } = asObject(await queries.beta().catch(undefinedIfNotFound))
+  const { data } = asObject<RawEnvelope>(await queries.beta().catch(undefinedIfNotFound))
   if (!isObject(data)) return []
-  return [`a beta release${asString(data['betaIps']) && ` for ${asString(data['betaIps'])}`}`]
+  const ips = asString(asObject<RawBeta>(data).betaIps)
+  return [`a beta release${ips && ` for ${ips}`}`]
 }
 
 /**
@@ -61,13 +63,13 @@ async function findBeta(queries: GrayQueries): Promise<readonly string[]> {
  * that lists tagged releases, but records their changes from version 2.5 on.
  */
 async function findTagged(queries: GrayQueries): Promise<readonly string[]> {
-  const newestFirst = await fetchAllPages((pageNo) =>
+  const newestFirst: readonly RawConfigChange[] = await fetchAllPages((pageNo) =>
     queries.historyPage({ pageNo, pageSize: HISTORY_PAGE_SIZE }).catch(undefinedIfNotFound),
   )
   const operations = new Map<string, string>()
   for (const entry of newestFirst.filter(({ publishType }) => publishType === 'gray')) {
     const grayName = asString(await queries.grayNameOf(entry))
-    if (!operations.has(grayName)) operations.set(grayName, asString(entry['opType']).trim())
+    if (!operations.has(grayName)) operations.set(grayName, asString(entry.opType).trim())
   }
   return [...operations]
     .filter(([grayName, operation]) => grayName.startsWith(TAG_PREFIX) && operation !== 'D')
@@ -84,11 +86,12 @@ function queriesV1(server: NacosHttpReader, name: RemoteConfigName): GrayQueries
 
 function queriesV3(server: NacosHttpReader, name: RemoteConfigName): GrayQueries {
   const query = { namespaceId: name.tenant || 'public', groupName: name.group, dataId: name.dataId }
-  const data = async (path: string, more: NacosQueryParams): Promise<JsonObject> =>
-    asObject(asObject(await server.read(`/v3/admin/cs/${path}`, { ...query, ...more }))['data'])
+  const data = async (path: string, more: NacosQueryParams): Promise<unknown> =>
+    asObject<RawEnvelope>(await server.read(`/v3/admin/cs/${path}`, { ...query, ...more })).data
   return {
     beta: () => server.read('/v3/admin/cs/config/beta', query),
     historyPage: (page) => data('history/list', page),
-    grayNameOf: async ({ id }) => (await data('history', { nid: String(id) }))['grayName'],
+    grayNameOf: async ({ id }) =>
+      asObject<RawConfigChange>(await data('history', { nid: String(id) })).grayName,
   }
 }

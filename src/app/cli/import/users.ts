@@ -1,12 +1,5 @@
 import { verifyPassword } from '../../../adapters/passwords/hashes.ts'
-import {
-  asObjects,
-  asObject,
-  asString,
-  asStrings,
-  type JsonObject,
-  type Unvalidated,
-} from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
 import type { User } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { actionOf, parseRight, resourceOf } from '../../../core/auth/permissions.ts'
@@ -18,6 +11,7 @@ import { totalOf, undefinedIfNotFound, type NacosHttpSession } from '../../remot
 import type { ImportKind, ImportReport } from './report.ts'
 import { importedRoleName } from './role-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import type { RawEnvelope, RawAuthRecord } from '../../remote/nacos-responses.ts'
 
 const PAGE_SIZE = 100
 
@@ -55,7 +49,7 @@ export async function copyUsers(
   to: NacosHttpSession,
   report: ImportReport,
 ): Promise<void> {
-  const lists = new Map<AuthKind, readonly JsonObject[]>()
+  const lists = new Map<AuthKind, readonly RawAuthRecord[]>()
   for (const kind of ['users', 'roles', 'permissions'] as const) {
     const listed = await listAll(from, kind).catch(undefinedIfNotFound)
     if (listed === undefined) {
@@ -89,7 +83,7 @@ export async function copyUsers(
 interface InitialState {
   /** The users and permissions of Cairn before the import. */
   readonly users: readonly Unvalidated<User>[]
-  readonly permissions: readonly JsonObject[]
+  readonly permissions: readonly RawAuthRecord[]
   /** The names of all users and roles in Nacos. */
   readonly sourceUsers: ReadonlySet<string>
   readonly sourceRoles: ReadonlySet<string>
@@ -117,7 +111,7 @@ class AccountCopier {
     warnOfLdapPasswords(initial.users, report)
   }
 
-  async users({ username, password }: JsonObject): Promise<Outcome> {
+  async users({ username, password }: RawAuthRecord): Promise<Outcome> {
     const name = checkUserName(asString(username))
     const existing = this.#users.get(name)
     if (existing === undefined) {
@@ -132,8 +126,8 @@ class AccountCopier {
     return 'same'
   }
 
-  async roles(item: JsonObject): Promise<Outcome> {
-    const [username, role] = [checkUserName(asString(item['username'])), this.#roleOf(item)]
+  async roles(item: RawAuthRecord): Promise<Outcome> {
+    const [username, role] = [checkUserName(asString(item.username)), this.#roleOf(item)]
     // Nacos keeps the roles of a deleted user.
     if (!this.#initial.sourceUsers.has(username)) {
       this.#report.warn(`role ${role} of user ${username} is skipped: Nacos has no such user`)
@@ -153,13 +147,13 @@ class AccountCopier {
     return 'created'
   }
 
-  async permissions(item: JsonObject): Promise<Outcome> {
-    const [role, resource] = [this.#roleOf(item), asString(item['resource'])]
+  async permissions(item: RawAuthRecord): Promise<Outcome> {
+    const [role, resource] = [this.#roleOf(item), asString(item.resource)]
     if (FOREIGN_RESOURCE.test(resource)) {
       this.#report.warn(`permission ${resource} of role ${role} has no equivalent in Cairn`)
       return 'skipped'
     }
-    const parsed = parseRight(resource, asString(item['action']))
+    const parsed = parseRight(resource, asString(item.action))
     const form = { role, resource: resourceOf(parsed), action: actionOf(parsed) }
     const name = nameOf('permissions', form)
     const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
@@ -193,9 +187,9 @@ class AccountCopier {
     const imported = this.#initial.users.filter((user) => user.imported === true)
     const roles = this.#seenRoles.union(new Set(imported.flatMap((user) => asStrings(user.roles))))
     for (const item of this.#initial.permissions) {
-      const [role, name] = [asString(item['role']), nameOf('permissions', item)]
+      const [role, name] = [asString(item.role), nameOf('permissions', item)]
       if (!roles.has(role) || this.#seenPermissions.has(name)) continue
-      const right = [role, asString(item['resource']), asString(item['action'])]
+      const right = [role, asString(item.resource), asString(item.action)]
       this.#report.warnOfSurplus(`permission ${name}`, formatCommand('role disallow', right))
     }
   }
@@ -213,7 +207,7 @@ class AccountCopier {
     )
   }
 
-  #roleOf({ role }: JsonObject): string {
+  #roleOf({ role }: RawAuthRecord): string {
     const original = asString(role)
     const name = importedRoleName(original, this.#initial.sourceRoles)
     if (name !== original) {
@@ -274,8 +268,8 @@ function warnOfNewPassword(user: Unvalidated<User>, hash: string, report: Import
  */
 function warnOfLdapPasswords(users: readonly Unvalidated<User>[], report: ImportReport): void {
   for (const user of users) {
-    const name = asString(user['name'])
-    if (!name.startsWith(LDAP_PREFIX) || user['password'] !== true) continue
+    const name = asString(user.name)
+    if (!name.startsWith(LDAP_PREFIX) || user.password !== true) continue
     report.warn(
       `user ${name} may have the default password of Nacos from an earlier import. ` +
         `Unless you have changed it, do so: ` +
@@ -284,11 +278,14 @@ function warnOfLdapPasswords(users: readonly Unvalidated<User>[], report: Import
   }
 }
 
-function nameOf(kind: AuthKind, item: JsonObject): string {
+function nameOf(kind: AuthKind, item: RawAuthRecord): string {
   return KINDS[kind][2].map((name) => asString(item[name])).join(' ')
 }
 
-async function listAll(server: NacosHttpSession, kind: AuthKind): Promise<readonly JsonObject[]> {
+async function listAll(
+  server: NacosHttpSession,
+  kind: AuthKind,
+): Promise<readonly RawAuthRecord[]> {
   return fetchAllPages((pageNo) => readPage(server, kind, pageNo))
 }
 
@@ -300,5 +297,5 @@ async function readPage(
   const [v1Path, v3Path] = KINDS[kind]
   const query = { search: 'accurate', pageNo, pageSize: PAGE_SIZE }
   const page = await server.read(v1Path, query).catch(undefinedIfNotFound)
-  return page ?? asObject(await server.read(v3Path, query))['data']
+  return page ?? asObject<RawEnvelope>(await server.read(v3Path, query)).data
 }

@@ -25,6 +25,7 @@ import type { NamespaceVerb, NamespaceArgs } from './usage.ts'
 import { flagsToObject } from '../flags.ts'
 import { describeGrantsFor } from '../auth/leftover-grants.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import type { RawNamespace } from '../../remote/nacos-responses.ts'
 
 const ROUTE = 'admin/core/namespace'
 
@@ -182,7 +183,7 @@ async function findNamespace(url: string, id: string): Promise<NamespaceInfo | u
   return {
     name: asString(found.name),
     id,
-    description: asString(asObject(stored)['namespaceDesc']),
+    description: asString(asObject<RawNamespace>(stored).namespaceDesc),
     alias: asString(found.dnsAlias),
     strict: found.isStrict === true,
     services: Number(found.services),

@@ -12,7 +12,16 @@ import {
   YES_FLAG,
   OUTPUT_FLAG,
 } from '../define-command.ts'
-import { CHECK_HELP, parseServiceArguments, type ServiceArgs, type ServiceFlag } from './usage.ts'
+import {
+  CHECK_HELP,
+  INSTANCE_SCOPE,
+  TARGET,
+  type InstanceFlag,
+  type ServiceNounFlag,
+  parseServiceArguments,
+  type ServiceArgs,
+  type ServiceFlag,
+} from './usage.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 type CommonVerb = 'list' | 'add' | 'set' | 'delete'
@@ -23,7 +32,7 @@ const POLICY_HELP = Object.entries(POLICY_KEYS)
   .map(([name, { example, description }]) => formatTerm(`  ${name}=${example}`, description))
   .join('')
 
-export const SERVICE_NOUN: CommandUsage<ServiceNounVerb> = defineCommand({
+export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defineCommand({
   name: 'service',
   summary: 'services with their TTL, routing and health check',
   subcommands: {
@@ -65,7 +74,6 @@ ${POLICY_HELP}  names.LABEL=version=v2        an extra DNS name with its own rou
 ${CHECK_HELP}`,
 })
 
-const TARGET = 'SERVICE ADDRESS:PORT'
 const VALUES = {
   weight: valueFlag('NUMBER', 'relative share of traffic, from 0 to 10000'),
   standby: choiceFlag(BOOLEAN_VALUES, 'in DNS only while no other instance is healthy'),
@@ -73,7 +81,7 @@ const VALUES = {
 }
 const EDITS = ['weight', 'enabled', 'standby', 'metadata'] as const
 
-export const INSTANCE_NOUN: CommandUsage<InstanceVerb> = defineCommand({
+export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCommand({
   name: 'instance',
   summary: 'the addresses of a service, with weights and drains',
   subcommands: {
@@ -130,11 +138,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb> = defineCommand({
       flags: { owner: valueFlag('LABEL', 'end only a drain that has this label') },
     },
   },
-  flags: {
-    cluster: valueFlag('NAME', 'the Nacos cluster of the instance'),
-    ...SCOPE_FLAGS,
-    ...OUTPUT_FLAG,
-  },
+  flags: INSTANCE_SCOPE,
   notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
   the route to the server.
 

@@ -46,6 +46,7 @@ import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact
 import { instancesAt, ownerOf, valuesOf, type RawInstance } from './instance-state.ts'
 import { flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import type { RawServerState } from '../../remote/nacos-responses.ts'
 
 const RESPONSE_MS = 5_000
 const LOOKUP_MS = 1_000
@@ -306,7 +307,7 @@ export async function discoverServers(url: string): Promise<readonly string[]> {
 
 async function requiresAuth(url: string): Promise<boolean> {
   const text = await fetchText('/nacos/v1/console/server/state', url)
-  return text !== '' && asObject(JSON.parse(text))['auth_enabled'] === 'true'
+  return text !== '' && asObject<RawServerState>(JSON.parse(text)).auth_enabled === 'true'
 }
 
 /**

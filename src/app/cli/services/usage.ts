@@ -16,7 +16,7 @@ import { wrapText } from '../terminal.ts'
 import { validateServiceFlags } from './flag-validation.ts'
 import { parsePolicy } from './policy-settings.ts'
 import type { CommandUsage } from '../command-types.ts'
-import type { FlagValues } from '../flags.ts'
+import type { FlagValues, FlagSpecs } from '../flags.ts'
 
 export const SERVICE_VERBS = [
   'services',
@@ -42,10 +42,19 @@ export const CHECK_HELP: string = `  CHECK is TYPE[:PATH][,OPTION=VALUE...] or a
 /** The commonly queried DNS record types that `--type` accepts. */
 const TYPES = 'A AAAA SRV TXT PTR CNAME MX NS SOA CAA DS HTTPS SVCB NAPTR ANY'.split(' ')
 const COMMON = { ...SCOPE_FLAGS, ...OUTPUT_FLAG }
-const INSTANCE = { cluster: valueFlag('NAME', 'the Nacos cluster of the instance'), ...COMMON }
+export const TARGET = 'SERVICE ADDRESS:PORT'
+export const INSTANCE_SCOPE: FlagSpecs<ScopeFlag | 'cluster' | 'output'> = {
+  cluster: valueFlag('NAME', 'the Nacos cluster of the instance'),
+  ...COMMON,
+}
 const VALUES = { weight: valueFlag('NUMBER', ''), metadata: valueFlag('KEY=VALUE,...', '') }
 
-export const SERVICE_USAGES: Readonly<Record<ServiceVerb, CommandUsage>> = {
+export const SERVICE_USAGES: {
+  readonly [Verb in ServiceVerb]: CommandUsage<
+    string,
+    Verb extends keyof OtherFlags ? OtherFlags[Verb] : never
+  >
+} = {
   services: defineCommand({
     name: 'services',
     synopsis: '[PATTERN]',
@@ -58,41 +67,41 @@ export const SERVICE_USAGES: Readonly<Record<ServiceVerb, CommandUsage>> = {
   }),
   deregister: defineCommand({
     name: 'deregister',
-    synopsis: 'SERVICE ADDRESS:PORT',
-    flags: { persistent: switchFlag(''), ...INSTANCE },
+    synopsis: TARGET,
+    flags: { persistent: switchFlag(''), ...INSTANCE_SCOPE },
   }),
   drain: defineCommand({
     name: 'drain',
-    synopsis: 'SERVICE ADDRESS:PORT',
+    synopsis: TARGET,
     flags: {
       undo: switchFlag(''),
       wait: switchFlag(''),
       nacos: switchFlag(''),
       owner: valueFlag('LABEL', ''),
-      ...INSTANCE,
+      ...INSTANCE_SCOPE,
     },
   }),
   undrain: defineCommand({
     name: 'undrain',
-    synopsis: 'SERVICE ADDRESS:PORT',
-    flags: { owner: valueFlag('LABEL', ''), ...INSTANCE },
+    synopsis: TARGET,
+    flags: { owner: valueFlag('LABEL', ''), ...INSTANCE_SCOPE },
   }),
   override: defineCommand({
     name: 'override',
-    synopsis: 'SERVICE ADDRESS:PORT',
+    synopsis: TARGET,
     flags: {
       ...VALUES,
       enabled: switchFlag(''),
       for: valueFlag('DURATION', ''),
       address: switchFlag(''),
       undo: switchFlag(''),
-      ...INSTANCE,
+      ...INSTANCE_SCOPE,
     },
   }),
   policy: defineCommand({
     name: 'policy',
     synopsis: 'SERVICE [KEY=VALUE...]',
-    flags: INSTANCE,
+    flags: INSTANCE_SCOPE,
   }),
   why: defineCommand({
     name: 'why',
@@ -130,7 +139,7 @@ export const SERVICE_USAGES: Readonly<Record<ServiceVerb, CommandUsage>> = {
   }),
   register: defineCommand({
     name: 'register',
-    synopsis: 'SERVICE ADDRESS:PORT',
+    synopsis: TARGET,
     summary: 'register an instance for as long as the command runs',
     flags: {
       persistent: switchFlag(
@@ -141,7 +150,7 @@ export const SERVICE_USAGES: Readonly<Record<ServiceVerb, CommandUsage>> = {
         'set the check of the service, or of --cluster; a new instance enters DNS when it passes',
       ),
       ...VALUES,
-      ...INSTANCE,
+      ...INSTANCE_SCOPE,
     },
     notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
   the route to the server. The command prints the resulting DNS name.
@@ -165,7 +174,7 @@ ${CHECK_HELP}`,
   }),
   reinstate: defineCommand({
     name: 'reinstate',
-    synopsis: 'SERVICE ADDRESS:PORT',
+    synopsis: TARGET,
     summary: 'allow a superseded database to be the primary again',
     flags: COMMON,
     notes: `  SERVICE is a service name or a DNS name. After a failover, DNS does not return
@@ -175,32 +184,31 @@ ${CHECK_HELP}`,
   }),
 }
 
-/** The flags of all commands for services and instances, which share their code. */
-export type ServiceFlag =
-  | ScopeFlag
+export type ServiceNounFlag = ScopeFlag | 'status' | 'limit'
+export type InstanceFlag =
   | 'address'
-  | 'at'
   | 'check'
-  | 'client'
   | 'cluster'
   | 'enabled'
-  | 'follow'
   | 'for'
-  | 'force'
-  | 'limit'
   | 'metadata'
   | 'nacos'
   | 'owner'
   | 'persistent'
   | 'reset'
-  | 'since'
   | 'standby'
-  | 'status'
-  | 'type'
-  | 'undo'
   | 'unhealthy'
   | 'wait'
   | 'weight'
+/** The flags that neither `cairn service` nor `cairn instance` has, by a command that has them. */
+interface OtherFlags {
+  readonly drain: 'undo'
+  readonly why: 'type' | 'client'
+  readonly history: 'at' | 'since' | 'follow'
+  readonly primary: 'force'
+}
+/** The flags of all commands for services and instances, which share their code. */
+export type ServiceFlag = ServiceNounFlag | InstanceFlag | OtherFlags[keyof OtherFlags]
 
 /** The instance fields that an operator can override. */
 const OVERRIDE_FLAGS = ['weight', 'enabled', 'metadata'] as const
@@ -233,7 +241,7 @@ export function parseServiceCommand(
   if (verb.endsWith('drain') && positionals.length === 1) {
     return `usage: cairn ${verb} SERVICE ADDRESS:PORT, or cairn host ${verb} HOST`
   }
-  const args = parseArguments(SERVICE_USAGES[verb], positionals, flags)
+  const args = parseArguments<string, never>(SERVICE_USAGES[verb], positionals, flags)
   if (typeof args === 'string') return args
   const error = verb === 'override' ? checkOverrideFlags(flags) : undefined
   if (error !== undefined) return error

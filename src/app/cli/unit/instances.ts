@@ -72,15 +72,15 @@ export function withSavedInstances(
 function readSavedInstances(args: UnitArgs): readonly UnitInstance[] {
   const path = statePath(args)
   try {
-    return asObjects(path === undefined ? [] : parseJson(readFileSync(path, 'utf8'))).map(
-      (saved) => ({
-        namespaceId: asString(saved['namespaceId']),
-        serviceName: asString(saved['serviceName']),
-        clusterName: asString(saved['clusterName']),
-        ip: asString(saved['ip']),
-        port: asString(saved['port']),
-      }),
-    )
+    return asObjects<UnitInstance>(
+      path === undefined ? [] : parseJson(readFileSync(path, 'utf8')),
+    ).map((saved) => ({
+      namespaceId: asString(saved.namespaceId),
+      serviceName: asString(saved.serviceName),
+      clusterName: asString(saved.clusterName),
+      ip: asString(saved.ip),
+      port: asString(saved.port),
+    }))
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return []
     throw error

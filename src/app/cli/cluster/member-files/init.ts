@@ -31,6 +31,7 @@ import { savePlan, withSources } from './saved-plan.ts'
 import { checkSourceAddresses, localSourceAddresses } from './source-addresses.ts'
 import { disableStockEtcd, hasUnits, printStartCommands } from '../units.ts'
 import type { InitialMembers } from '../usage.ts'
+import { formatCommand } from '../../../../kernel/command-line.ts'
 
 /** Runs `cairn cluster init` with a list of members. */
 export async function initWithList(members: InitialMembers, host: ClusterHost): Promise<void> {
@@ -143,7 +144,7 @@ async function requireUnusedMember({ name, voters, ca, cert, key }: MemberFile):
   const urls = voters.filter((voter) => voter.name !== name).map(clientUrl)
   const access = { urls, tls: { ca, cert, key }, user: '', password: '' }
   if (!(await hasMemberStarted(access, name))) return
-  const removal = `Run \`cairn cluster remove ${name}\` on a member`
+  const removal = `Run \`${formatCommand('cluster remove', [name])}\` on a member`
   const message = `${name} has lost its etcd data. ${removal}. Then ${rejoinAdvice(name)}`
   throw new CairnError('conflict', message)
 }

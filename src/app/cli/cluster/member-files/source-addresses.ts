@@ -8,6 +8,7 @@ import {
 import type { LocalInstall } from '../join.ts'
 import type { MemberFile } from '../plan.ts'
 import { sourceHosts } from '../source-hosts.ts'
+import { formatCommand } from '../../../../kernel/command-line.ts'
 
 /**
  * Returns the source IP addresses that this host's routing table selects for reaching the other
@@ -32,7 +33,10 @@ export async function checkSourceAddresses({ name, cert, voters }: MemberFile): 
   const uncovered = sources.filter(({ host }) => certificate.checkIP(host) === undefined)
   if (uncovered.length === 0) return
   const addresses = uncovered.map(({ host }) => host).join(' and ')
-  const renew = `cairn cluster renew ${uncovered.map(({ text }) => text).join(' ')}`
+  const renew = formatCommand(
+    'cluster renew',
+    uncovered.map(({ text }) => text),
+  )
   const message =
     `this host connects to other members from ${addresses}, which is not in its certificate, so ` +
     `etcd would reject it. Run \`${renew}\` on the host that wrote this file, then ` +

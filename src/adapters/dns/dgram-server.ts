@@ -165,10 +165,14 @@ export class DgramServer implements UdpEngine {
       end: (length) => {
         if (length <= 0) return
         const socket = this.#sockets.get(address)
-        socket?.send(this.#output, start(), length, from.port, from.address, onSent)
+        socket?.send(this.#output, start(), length, from.port, from.address, this.#onSent)
         this.#slot = (this.#slot + 1) % OUTPUT_SLOTS
       },
     }
+  }
+
+  readonly #onSent = (error: Error | null): void => {
+    if (error !== null) this.#deps.counters.add('drop_send', 1)
   }
 
   /**
@@ -192,6 +196,3 @@ function markMalformed(message: Uint8Array): Uint8Array {
   start.fill(0xff, ARCOUNT, ARCOUNT + 2)
   return start
 }
-
-/** Send callback that ignores errors. A failed send affects only one client, which will retry. */
-function onSent(): void {}

@@ -4,7 +4,7 @@ import { defineTexts } from '../i18n.ts'
 import { Icon } from './icon.tsx'
 
 export const stateTexts = defineTexts<
-  Readonly<Record<InstanceStateCode | 'drained' | 'pending', string>>
+  Readonly<Record<InstanceStateCode | 'drained' | 'pending' | 'unchecked', string>>
 >(
   {
     well: 'healthy',
@@ -13,6 +13,7 @@ export const stateTexts = defineTexts<
     off: 'offline',
     drained: 'drained',
     pending: 'pending',
+    unchecked: 'unchecked',
   },
   {
     well: '健康',
@@ -21,6 +22,7 @@ export const stateTexts = defineTexts<
     off: '已下线',
     drained: '已摘流',
     pending: '待检查',
+    unchecked: '无法检查',
   },
 )
 
@@ -31,13 +33,20 @@ const ICONS = {
   off: 'off',
   drained: 'away',
   pending: 'clock',
+  unchecked: 'warn',
 } as const
 const ICON_CLASSES = { well: '', warn: 'warn', away: 'warn', clock: 'warn', bad: 'bad', off: 'off' }
 
-type InstanceState = Pick<InstanceJson, 'state' | 'reason' | 'isDrained'>
+type InstanceState = Pick<InstanceJson, 'state' | 'reason' | 'isDrained' | 'isUnchecked'>
 
-function shownStateOf({ state, reason, isDrained }: InstanceState): keyof typeof ICONS {
+function shownStateOf({
+  state,
+  reason,
+  isDrained,
+  isUnchecked,
+}: InstanceState): keyof typeof ICONS {
   if (isDrained || reason === 'safe_to_stop') return 'drained'
+  if (isUnchecked && state === 'well') return 'unchecked'
   return reason === 'pending' ? reason : state
 }
 

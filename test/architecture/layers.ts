@@ -224,6 +224,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/app/server/': app('remote/'),
   'src/app/cli/': app('remote/', 'server/'),
   'src/app/run.ts': app(''),
+  'src/app/serve.ts': app(''),
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
   'src/console/': {
     imports: [

@@ -1,3 +1,4 @@
+import type { GrpcOptions } from './grpc-options.ts'
 import type { TokenProvider } from '../../client/token-provider.ts'
 import { ServerRotation } from '../../client/server-rotation.ts'
 import { NacosError } from '../../client/errors.ts'
@@ -34,16 +35,6 @@ const TIMEOUT_MS = 5_000
 const PAGE_TIMEOUT_MS = 15_000
 /** HTTP statuses meaning that the server does not have a route. */
 const NOT_FOUND_STATUSES = [404, 410]
-
-export const GRPC_TLS_MODES = ['auto', 'on', 'off'] as const
-
-/** How to reach gRPC where it differs from HTTP, as behind a proxy that terminates HTTPS. */
-export interface GrpcOptions {
-  /** The gRPC port. 0 or undefined means the HTTP port plus 1000. */
-  readonly grpcPort?: number | undefined
-  /** With `auto` or undefined, gRPC uses TLS if the URL begins with `https://` or a CA is set. */
-  readonly grpcTls?: (typeof GRPC_TLS_MODES)[number] | undefined
-}
 
 export interface RemoteNacosOptions extends GrpcOptions {
   /** Comma-separated addresses of the remote registry's servers. */

@@ -50,7 +50,7 @@ import type { Settings } from '../settings/settings.ts'
 import { ServerList } from '../remote/server-list.ts'
 import { displayUrl, routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
-import { formatAddress } from '../../kernel/address.ts'
+import { localServerUrl } from './local-server-url.ts'
 import { FILES_DIRECTORY } from '../settings/secret-files.ts'
 import { confirm } from './changes.ts'
 import type { CommandContext } from './command-types.ts'
@@ -431,13 +431,6 @@ async function restoreCluster(
     print(`restored ${entries} entries from ${target} to the cluster`)
   })
   return savedPath
-}
-
-/** Returns the URL of the server on this host, derived from its settings. */
-export function localServerUrl({ server, http }: Settings): string {
-  const [address = ''] = server.listen
-  const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
-  return `http://${formatAddress(host, http.port)}`
 }
 
 interface BackupDownload {

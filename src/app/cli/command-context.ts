@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { ServerList } from '../remote/server-list.ts'
 import { hasOperatorKey, localServerFirst, withKey } from '../server/operator-key.ts'
-import { localServerUrl } from './backup.ts'
+import { localServerUrl } from './local-server-url.ts'
 import type { Command } from './parse-command.ts'
 import { InvalidSettingsError } from './exit-codes.ts'
 import type { LocalSettings, CommandContext } from './command-types.ts'

@@ -1,7 +1,7 @@
 import { Resolver } from 'node:dns/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
-import { localServerUrl } from './backup.ts'
+import { localServerUrl } from './local-server-url.ts'
 import { fetchWithKey } from '../remote/api-client.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import type { Settings } from '../settings/settings.ts'

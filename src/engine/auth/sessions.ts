@@ -1,3 +1,7 @@
+import {
+  CONSOLE_SESSION_DEFAULTS,
+  type ConsoleSessionLimits,
+} from '../../core/auth/console-sessions.ts'
 import { SSO_ACCOUNT, type AccountName } from '../../core/auth/ids.ts'
 import { isBcrypt, type Account, type SigningKey } from '../../core/auth/state.ts'
 import { sessionId, sessionStart } from '../../core/auth/revoked-sessions.ts'
@@ -45,19 +49,6 @@ const KEY_PROPAGATION_MS = 60_000
 const CHANGE_BURST = 5
 const CHANGE_REFILL_MS = 60_000
 const ACCOUNTS_MAX = 10_000
-
-/** Timeouts of a login session in the web console. */
-export interface ConsoleSessionLimits {
-  /** A session expires unless it is renewed within this time. */
-  readonly idleTimeoutMs: Millis
-  /** A session cannot be renewed beyond this time after the login. */
-  readonly lifetimeMs: Millis
-}
-
-export const CONSOLE_SESSION_DEFAULTS: ConsoleSessionLimits = {
-  idleTimeoutMs: millis(HOUR_MS / 2),
-  lifetimeMs: millis(8 * HOUR_MS),
-}
 
 /** The result of a successful login. */
 export interface Session {

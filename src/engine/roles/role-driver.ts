@@ -1,4 +1,5 @@
-import { millis, type Millis } from '../../kernel/brand.ts'
+import { KEEP_PRIMARY_MS } from '../../core/roles/defaults.ts'
+import { millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { CheckStreak } from '../../core/health/check-streak.ts'
 import {
@@ -56,8 +57,6 @@ import type { PrimaryRecords } from './primary-records.ts'
 import { REACH_MS, RoleExchange, type MessageOrigin } from './role-exchange.ts'
 import { isSameFinding, ServiceResults } from './service-results.ts'
 
-/** The default time for which the login rule keeps a primary. */
-export const KEEP_PRIMARY_MS: Millis = millis(3_600_000)
 const TICK_MS = millis(50)
 /** How long changes are collected before they are sent or published together. */
 const BATCH_MS = millis(5)

@@ -1,4 +1,4 @@
-import { GRPC_TLS_MODES, type GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
+import { GRPC_TLS_MODES, type GrpcOptions } from '../../../adapters/bridge/grpc-options.ts'
 import type { FlagSpecs, FlagValues } from '../flags.ts'
 import { choiceFlag, valueFlag } from '../define-command.ts'
 

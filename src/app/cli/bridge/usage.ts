@@ -1,4 +1,4 @@
-import type { GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
+import type { GrpcOptions } from '../../../adapters/bridge/grpc-options.ts'
 import { GRPC_FLAGS, parseGrpcFlags, type GrpcFlag } from './grpc-flags.ts'
 import type { Format, FlagValues } from '../flags.ts'
 import { hasInvalidUtf8 } from '../../settings/utf8-check.ts'

@@ -1,4 +1,4 @@
-import type { GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
+import type { GrpcOptions } from '../../../adapters/bridge/grpc-options.ts'
 import { GRPC_FLAGS, parseGrpcFlags, type GrpcFlag } from '../bridge/grpc-flags.ts'
 import { SQL_DUMP_ADVICE } from '../../../core/config/sql-dump.ts'
 import { hasInvalidUtf8 } from '../../settings/utf8-check.ts'

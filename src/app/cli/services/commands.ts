@@ -13,7 +13,6 @@ import { localAddressFor } from './local-address.ts'
 import { runOverride, setInstance, stringifyFields } from './override.ts'
 import { addService, runPolicy, setService } from './policy.ts'
 import { runPrimary } from './primary.ts'
-import { addInstance, runRegister } from './register.ts'
 import { requireInstances, resolveService } from './resolve-service.ts'
 import type { ServiceArgs, ServiceVerb } from './usage.ts'
 import { runWhy } from './why.ts'
@@ -23,6 +22,12 @@ import type { InstanceVerb, ServiceNounVerb } from './noun-usage.ts'
 import { listInstances, showService } from './show.ts'
 
 type VerbHandler = (args: ServiceArgs, context: ClientCommandContext) => Promise<number>
+
+// These commands need the Nacos client, which is slow to load.
+const runRegister: VerbHandler = async (...args) =>
+  (await import('./register.ts')).runRegister(...args)
+const addInstance: VerbHandler = async (...args) =>
+  (await import('./register.ts')).addInstance(...args)
 
 /** Runs one of the commands for services and instances, and returns the exit code. */
 export function runServiceCommand(

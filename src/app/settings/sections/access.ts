@@ -1,7 +1,7 @@
 import {
   CONSOLE_SESSION_DEFAULTS,
   type ConsoleSessionLimits,
-} from '../../../engine/auth/sessions.ts'
+} from '../../../core/auth/console-sessions.ts'
 import { millis, type Millis } from '../../../kernel/brand.ts'
 import { duration, BOOLEAN, OPTIONAL_PATH } from '../value-types.ts'
 import type { DefineSetting } from '../define-setting.ts'

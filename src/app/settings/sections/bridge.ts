@@ -1,4 +1,4 @@
-import { GRPC_TLS_MODES, type GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
+import { GRPC_TLS_MODES, type GrpcOptions } from '../../../adapters/bridge/grpc-options.ts'
 import { NacosError } from '../../../client/errors.ts'
 import { parseServers } from '../../../client/servers.ts'
 import type { BridgePlace } from '../../../core/bridge/remote-instance.ts'

@@ -1,4 +1,4 @@
-import { KEEP_PRIMARY_MS } from '../../../engine/roles/role-driver.ts'
+import { KEEP_PRIMARY_MS } from '../../../core/roles/defaults.ts'
 import type { Millis } from '../../../kernel/brand.ts'
 import { BOOLEAN, duration, integer } from '../value-types.ts'
 import { listType } from '../collection-types.ts'

@@ -9,8 +9,12 @@ import { BackupIdentity } from '../../../src/adapters/backup/encryption.ts'
 import { readBackup } from '../../../src/adapters/backup/read-backup.ts'
 import { frameBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
+import { makeBackup } from '../../../src/app/cli/backup.ts'
 import { AGE_RECIPIENT } from '../../../src/app/settings/age-recipient.ts'
+import { listDirectory, readSettingsFiles } from '../../../src/app/settings/files.ts'
+import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
+import { HttpFixture } from '../http/fixture.ts'
 
 const VALUE = '密码'.repeat(50_000)
 const PLAIN = await text(frameBackup([`["a",1,"${VALUE}"]\n`]))
@@ -64,6 +68,22 @@ describe.skipIf(spawnSync('age', ['--version']).error !== undefined)('encrypted 
       await expect(read()).rejects.toThrow('is encrypted')
       expect(await read(key)).toHaveLength(1)
     }
+  })
+
+  test("a host without recipients encrypts a fetched backup for the server's", async () => {
+    const { dir, key, path, recipient } = setUp()
+    await using fixture = new HttpFixture({
+      backupRecipients: [recipient],
+      backup: () => Readable.from([PLAIN]),
+    })
+    const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+    const readFile = () => `[server]\ndata_dir = "${dir}"`
+    const files = readSettingsFiles({ readFile, listDirectory }, join(dir, 'cairn.toml'))
+    const sources = { ...files, env: {}, flags: [], readFile }
+    const { settings } = resolveSettings(sources, { name: 'remote', cores: 2 })
+    await makeBackup({ settings, target: path, urls: [url] }, () => undefined)
+    expect(execFileSync('age', ['-d', '-i', key, path], { encoding: 'utf8' })).toBe(PLAIN)
+    expect(readdirSync(dir).toSorted()).toEqual([NAME, 'key'])
   })
 
   test('the settings refuse a mistyped recipient, and do not quote a private key', () => {

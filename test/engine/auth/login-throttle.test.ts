@@ -110,6 +110,17 @@ test('a cached password is limited too, also among parallel guesses', async () =
   expect(await login('ops', RIGHT, 'evil')).toBe('in')
 })
 
+test('a wrong password that another client has cached counts as a guess', async () => {
+  const built = await buildWithAuth()
+  const login = loginsOf(built)
+  for (let n = 0; n < 5; n++) await login('ops', `guess ${n}`, 'first')
+  const { checks } = built.passwords
+  for (let n = 0; n < 5; n++)
+    expect(await login('ops', `guess ${n}`, 'second')).toBe('permission_denied')
+  expect(built.passwords.checks).toBe(checks)
+  expect(await login('ops', RIGHT, 'second')).toBe('limited')
+})
+
 test("a guess beyond the limit cannot share the owner's running check", async () => {
   const login = loginsOf(await buildWithAuth())
   const owner = login('ops', RIGHT, 'owner')

@@ -12,6 +12,8 @@ const TIMEOUT_SECONDS = 8
 const DISCOVERY_TTL_MS = 60_000
 const RETRY_MS = 1_000
 const REASON_LENGTH_MAX = 200
+/** Node's advice for an unknown CA, which names a flag that `cairn` does not have. */
+const NODE_CA_ADVICE = /;[^;]*--use-system-ca.*/
 
 export interface RelyingPartyOptions {
   readonly issuer: string
@@ -67,7 +69,8 @@ export class RelyingParty {
       const userInfo = await oidc.fetchUserInfo(configuration, tokens.access_token, claims.sub)
       return { ...userInfo, ...claims }
     } catch (error) {
-      throw new CairnError('permission_denied', describeError(error))
+      const message = `the sign-in with ${this.#options.issuer} failed: ${describeError(error)}`
+      throw new CairnError('permission_denied', message)
     }
   }
 
@@ -116,5 +119,6 @@ function describeError(error: unknown): string {
   if (error instanceof oidc.WWWAuthenticateChallengeError)
     return 'the provider refused Cairn: check oidc.client_id and oidc.client_secret_file'
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
-  return (errorMessage(cause) || errorMessage(error)).slice(0, REASON_LENGTH_MAX)
+  const reason = (errorMessage(cause) || errorMessage(error)).slice(0, REASON_LENGTH_MAX)
+  return reason.replace(NODE_CA_ADVICE, '; for a private CA, set NODE_EXTRA_CA_CERTS on the server')
 }

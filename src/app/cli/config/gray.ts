@@ -70,6 +70,9 @@ export async function runGray(context: GrayContext, gray: GrayArgs): Promise<voi
   }
   const force = String(gray.isForced)
   await api.postCairn('promote', { ...params, beta, force, md5: asString(existing.info.md5) })
+  const promoted = asObject<ConfigText>((await fetchConfig(api, dataId)).published)
+  if (promoted.encryptedDataKey === '')
+    warnOfPlainText({ writeStderr }, dataId, published.encryptedDataKey)
   return report('promoted')
 }
 

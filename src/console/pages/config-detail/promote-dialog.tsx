@@ -55,7 +55,7 @@ interface Props {
 /** Shows what all clients will receive, including what was published during the gray release. */
 export function PromoteDialog({ editor, loaded, onClose }: Props) {
   const texts = grayTexts()
-  const { version, both } = configTexts()
+  const { version, both, plainTextReason } = configTexts()
   const [promotion, setPromotion] = useState(loaded)
   const [choiceMap, setChoiceMap] = useState(NO_CHOICES)
   const { isOvertaken, gray, published } = promotion
@@ -87,6 +87,9 @@ export function PromoteDialog({ editor, loaded, onClose }: Props) {
       <p>
         {texts.promoteText} {grayReleasesOf(editor.config).length > 1 && texts.othersContinue}
       </p>
+      {Boolean(published?.encryptedDataKey) && gray.encryptedDataKey === '' && (
+        <p class="note warn">{plainTextReason}</p>
+      )}
       {isOvertaken && <OvertakenNote {...promotion} parts={parts} />}
       {parts !== undefined && (
         <div class="conflict">

@@ -78,6 +78,15 @@ test('a config is set, read, compared, listed and rolled back', async () => {
   ])
 })
 
+test.each(['', 'k2'])('a promotion warns only if it drops the data key (%j)', async (key) => {
+  const publish = `POST /nacos/v1/cs/configs?dataId=secret${key}&group=DEFAULT_GROUP`
+  await fixture.request(publish, 'content=1&encryptedDataKey=k1')
+  await fixture.request(publish, `content=2&tag=blue&encryptedDataKey=${key}`)
+  const output = await cairn(`gray promote secret${key}`, { tag: 'blue' })
+  expect(output).toContain('promoted')
+  expect(output.includes('without encryption')).toBe(key === '')
+})
+
 test('fields that a command does not specify are preserved', async () => {
   const fields = 'desc=d&use=u&effect=e&schema=s&config_tags=t&appName=shop&encryptedDataKey=k'
   const name = 'dataId=kept&group=DEFAULT_GROUP'

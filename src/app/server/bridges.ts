@@ -42,6 +42,7 @@ export class BridgeSubsystem {
     }
     const names = new Set(bridge.map(({ name }) => name))
     for (const name of this.#opened.keys()) if (!names.has(name)) this.#opened.delete(name)
+    this.#files.retain('bridge', bridge)
     this.#bridges.retain(names)
   }
 }

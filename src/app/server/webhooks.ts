@@ -59,6 +59,7 @@ export function loadWebhooks(
   telemetry: Pick<Telemetry, 'event'>,
   files: LastGoodFiles,
 ): readonly WebhookConfig[] {
+  files.retain('notify', notify)
   return notify.map((section) => {
     try {
       return loadWebhook(

@@ -58,4 +58,12 @@ export class LastGoodFiles {
     }
     return previous
   }
+
+  /** Forgets the files of the `[KIND.NAME]` sections that are no longer in the settings. */
+  retain(kind: 'bridge' | 'notify', sections: readonly { readonly name: string }[]): void {
+    for (const setting of this.#bySetting.keys()) {
+      const isUsed = sections.some(({ name }) => setting.startsWith(`${kind}.${name}.`))
+      if (!isUsed && setting.startsWith(`${kind}.`)) this.#bySetting.delete(setting)
+    }
+  }
 }

@@ -128,6 +128,17 @@ secret_file = "@/secret"`)
     writeFiles(folder, { secret: 'new-secret' })
     expect(read()).toMatchObject([{ password: 'new-secret' }, { secret: 'new-secret' }])
   })
+
+  test('a webhook does not inherit the secret of a removed webhook with its name', () => {
+    const { folder, settings, log } = setUp(
+      '[notify.team]\nurl = "http://127.0.0.1:1"\nsecret_file = "@/secret"',
+    )
+    const files = new LastGoodFiles(log)
+    loadWebhooks(settings, log, files)
+    loadWebhooks({ notify: [] }, log, files)
+    rmSync(join(folder, 'secret'))
+    expect(loadWebhooks(settings, log, files)).toMatchObject([{ secret: '', isOff: true }])
+  })
 })
 
 describe('--check-config', () => {

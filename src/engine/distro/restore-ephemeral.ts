@@ -55,7 +55,7 @@ export async function restoreInstances(deps: RestoreDeps): Promise<void> {
       ref,
       stored: withoutSourceRole(stored),
     }))
-    registry.commit(changesOf(saved, registry))
+    registry.commit(changesOf(saved, deps))
     onPage?.(page)
     registry.load.advance([...page.keys()].at(-1) ?? '', page.size, registry.snapshot)
   })
@@ -77,7 +77,7 @@ async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<
   records.stale.restore(lastAlive)
   for (let from = 0; from < saved.length; from += SLICE) {
     if (from > 0) await yieldToEventLoop(clock)
-    registry.commit(records.restore(changesOf(saved.slice(from, from + SLICE), registry)))
+    registry.commit(records.restore(changesOf(saved.slice(from, from + SLICE), deps)))
   }
   records.evictIncomplete()
 }
@@ -119,11 +119,19 @@ function readInstances(page: ReadonlyMap<string, string>): readonly SavedInstanc
  * Converts saved instances into registry changes. Commit them at once, because other members can
  * update or remove a persistent instance during the load.
  */
-function changesOf(saved: readonly SavedInstance[], registry: Registry): readonly RegistryChange[] {
+function changesOf(
+  saved: readonly SavedInstance[],
+  { registry, copy }: RestoreDeps,
+): readonly RegistryChange[] {
   const changes: RegistryChange[] = []
   for (const { ref, stored } of saved) {
     const durable = registry.find(ref, stored.key)
-    if (stored.kind === 'persistent' && durable === undefined) continue
+    if (stored.kind === 'persistent' && durable === undefined) {
+      // A restore or another member has removed the instance while this server was down.
+      // A later instance at the address must not inherit the check result.
+      copy.put(instanceRecordKey(ref, stored.key), undefined)
+      continue
+    }
     const after = durable === undefined ? stored : withCurrentHealth(durable, stored)
     changes.push({ kind: 'instance_put', ref, after, reason: 'restored' })
   }

@@ -1,5 +1,5 @@
 import { eventually, makeDirectory, type TestServer } from '../../../support/server.ts'
-import { LOGIN, startSecured } from '../operator.ts'
+import { LOGIN, Operator, startSecured } from '../operator.ts'
 import { CACHE, shell } from '../clients/list.ts'
 import { Application, type RegistryEndpoint } from './application.ts'
 import type { ApplicationCheck } from './list.ts'
@@ -9,6 +9,8 @@ const JARS = `${CACHE}dubbo-3.3`
 /** The line that a consumer prints after a successful call. */
 export const HELLO: string = 'hello Dubbo'
 const ROLE = 'client@public'
+/** The permissions of the role `dubbo` in docs/operations/roles.md. */
+const RESOURCES = ['mapping:config/*', 'dubbo:config/*:provider:*', 'dubbo:config/*:consumer:*']
 
 /** A provider and a consumer, whose registry is `nacos://` and the address of the server. */
 export const DUBBO: ApplicationCheck = {
@@ -19,7 +21,14 @@ export const DUBBO: ApplicationCheck = {
     javac -proc:none -d '${JARS}/classes' -cp '${JARS}/*' Greeter.java`,
   ),
   needs: `${JARS}/classes`,
-  run: tryDubbo,
+  run: () => tryDubbo([]),
+}
+
+/** Registers no interfaces, so the consumer depends on the mapping that the provider publishes. */
+export const DUBBO_BY_INSTANCE: ApplicationCheck = {
+  ...DUBBO,
+  name: `${DUBBO.name}, register-mode=instance`,
+  run: () => tryDubbo(['application.register-mode=instance']),
 }
 
 /**
@@ -38,23 +47,32 @@ export function startDubbo(
   return new Application([...program, name, user + address], folder)
 }
 
-function start(name: string, { http }: TestServer, folder: string): Application {
-  return startDubbo(name, { address: `127.0.0.1:${http}`, login: LOGIN }, folder)
+async function startServer(flags: readonly string[]): Promise<TestServer> {
+  const server = await startSecured({ flags }, ROLE)
+  const operator = new Operator(server)
+  for (const resource of RESOURCES) {
+    const permission = { role: 'dubbo', resource: `public:${resource}`, action: 'rw' }
+    await operator.do('POST', '/cairn/v1/roles/rights', permission)
+  }
+  await operator.do('POST', '/cairn/v1/roles/users', { username: LOGIN.username, role: 'dubbo' })
+  return server
 }
 
-async function tryDubbo(): Promise<readonly string[]> {
-  const first = await startSecured({}, ROLE)
+async function tryDubbo(settings: readonly string[]): Promise<readonly string[]> {
+  const first = await startServer([])
   const folder = makeDirectory()
-  using provider = start('greeter', first, folder)
+  const start = (name: string, { http }: TestServer): Application =>
+    startDubbo(name, { address: `127.0.0.1:${http}`, login: LOGIN }, folder, settings)
+  using provider = start('greeter', first)
   const found = await inDns(first, 'greeter', 1)
   const registered = await provider.waitForLine('registered')
-  using consumer = start('consumer', first, folder)
+  using consumer = start('consumer', first)
   await consumer.waitForLine(HELLO)
   const shown = [`in DNS ${ms(registered, found.at)} after it registered; its consumer calls it`]
 
   // The new server starts empty and gets all its state from the clients.
   await first.stop('SIGKILL')
-  await using again = await startSecured({ flags: [`--http.port=${first.http}`] }, ROLE)
+  await using again = await startServer([`--http.port=${first.http}`])
   const started = performance.now()
   const back = await inDns(again, 'greeter', 1)
   shown.push(`registered ${ms(started, back.at)} after a new server was started`)
@@ -63,7 +81,7 @@ async function tryDubbo(): Promise<readonly string[]> {
   provider.stop('SIGTERM')
   const gone = await inDns(again, 'greeter', 0)
   shown.push(`stopped: removed from DNS after ${ms(stopped, gone.at)}`)
-  using another = start('greeter', again, folder)
+  using another = start('greeter', again)
   const there = await another.waitForLine('registered')
   const called = await eventually(async () => {
     const at = await consumer.waitForLine(HELLO)

@@ -1,6 +1,6 @@
 import type { Packages } from '../clients/list.ts'
 import { CLI } from './cli.ts'
-import { DUBBO } from './dubbo.ts'
+import { DUBBO, DUBBO_BY_INSTANCE } from './dubbo.ts'
 import { SPRING } from './spring.ts'
 
 /** An end-to-end check with a real application. */
@@ -10,4 +10,4 @@ export interface ApplicationCheck extends Packages {
   run(): Promise<readonly string[]>
 }
 
-export const APPLICATIONS: readonly ApplicationCheck[] = [SPRING, DUBBO, CLI]
+export const APPLICATIONS: readonly ApplicationCheck[] = [SPRING, DUBBO, DUBBO_BY_INSTANCE, CLI]

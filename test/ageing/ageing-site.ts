@@ -23,7 +23,7 @@ export class AgeingSite extends AsyncDisposableStack {
   servers: TestServer[] = []
   cluster: Cluster | undefined
   options: StartOptions = {}
-  #webhookUrl = ''
+  webhookUrl: string = ''
   #addresses = 0
   readonly #startedAt = Date.now()
 
@@ -36,8 +36,13 @@ export class AgeingSite extends AsyncDisposableStack {
       createServer((request, response) => request.resume().on('end', () => response.end())),
     )
     await once(receiver.listen(0, '127.0.0.1'), 'listening')
-    this.#webhookUrl = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
-    const flags = ['--health.checks=true', '--dns.workers=1', '--log.level=warn']
+    this.webhookUrl = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
+    const flags = [
+      '--health.checks=true',
+      '--dns.workers=1',
+      '--log.level=warn',
+      ...(options.flags ?? []),
+    ]
     this.options = { ...options, flags, env: { ...options.env, ...this.clock.env } }
     if (members > 1)
       this.cluster = this.use(
@@ -45,7 +50,7 @@ export class AgeingSite extends AsyncDisposableStack {
       )
     this.servers = this.cluster?.servers ?? [this.use(await TestServer.start(this.options))]
     await perform(this.send, [
-      ...describeSetup(this.#webhookUrl),
+      ...describeSetup(this.webhookUrl),
       ['POST /cairn/v1/users', { username: 'app', password: PASSWORD, role: 'client@public' }],
     ])
   }
@@ -55,13 +60,14 @@ export class AgeingSite extends AsyncDisposableStack {
   }
 
   /** Sends to the first server, and repeats a request that it refuses after a jump. */
-  readonly send: Send = (request, params = {}) => {
+  readonly send: Send = (request, params = {}, extraHeaders = {}) => {
     const [method = '', path = ''] = request.split(' ')
     const { url, folder } = this.serverAt(0)
     const key = readFileSync(join(folder, 'data/operator-key'), 'utf8').trim()
     const [query, body] =
       typeof params === 'string' ? ['', params] : [new URLSearchParams(params).toString(), null]
     const headers = {
+      ...extraHeaders,
       authorization: `Bearer ${key}`,
       'content-type': 'application/x-www-form-urlencoded',
     }
@@ -76,13 +82,18 @@ export class AgeingSite extends AsyncDisposableStack {
   /** Runs the lives of clients and of an operator's subjects, with `mark` in every name. */
   async runRound(mark: string, clients: number, operators: number = 1): Promise<void> {
     const lives = Array.from({ length: operators }, (_, i) =>
-      describeLife(`${mark}-op${i}`, this.#nextAddress(), this.#webhookUrl),
+      describeLife(`${mark}-op${i}`, this.#nextAddress(), this.webhookUrl),
     )
     for (const { creation, changes } of lives)
       await perform(this.send, [...creation, ...changes.flat()])
     await this.#runClients(mark, clients)
     await this.pass(15)
     for (const { deletion } of lives) await perform(this.send, deletion)
+    await this.passUntilEmpty()
+  }
+
+  /** Lets time pass until the registry has no service. */
+  async passUntilEmpty(): Promise<void> {
     for (let step = 0; ; step++) {
       await this.pass(10)
       const { text } = await this.send('GET /nacos/v1/ns/operator/metrics')

@@ -4,7 +4,7 @@ import { SimulatedSite } from './simulated-site.ts'
 
 const CONFIG = { groupName: 'G', dataId: 'app' }
 
-test.each<Action>([
+test.each<[string, Action[1]]>([
   ['POST /nacos/v3/admin/cs/config', { ...CONFIG, content: 'bad', appName: 'other' }],
   ['DELETE /nacos/v3/admin/cs/config', CONFIG],
 ])('a version and its attributes are kept for 30 days after %s', async (...replacement) => {

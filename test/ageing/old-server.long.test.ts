@@ -1,12 +1,12 @@
-import { globSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { describe, expect, test } from 'vitest'
 import { DnsClient } from '../support/dns-client.ts'
-import { eventually, type TestServer } from '../support/server.ts'
+import { eventually, runCairn, TestServer } from '../support/server.ts'
 import { AgeingSite, DAY_MS } from './ageing-site.ts'
 import { findHolders } from './heap-holders.ts'
-import { perform } from './operator-actions.ts'
+import { describeLife, perform } from './operator-actions.ts'
 import { CAN_SHIFT_CLOCKS } from './shifted-clock.ts'
 import { AUDIT_PREFIX } from '../../src/core/auth/audit-records.ts'
 
@@ -47,10 +47,47 @@ function* readRows({ folder }: TestServer): Generator<string> {
   }
 }
 
+async function expectMarkOnlyInAuditLog(server: TestServer): Promise<void> {
+  await server.stop()
+  const rows = [...readRows(server)].filter((row) => row.includes(MARK))
+  expect(rows).not.toEqual([])
+  expect.soft(rows.filter((row) => !row.includes(AUDIT_PREFIX))).toEqual([])
+}
+
+/** Adds a bridge to the settings, lets it import and export a service, and removes it. */
+async function runBridge(site: AgeingSite, remote: TestServer, file: string): Promise<void> {
+  const reload = (settings: string): void => {
+    writeFileSync(file, settings)
+    for (const server of site.servers) server.signal('SIGHUP')
+  }
+  const path = '/nacos/v1/ns/instance'
+  const imported = { serviceName: `${MARK}-imported`, ip: '127.0.0.2', port: '1' }
+  const exported = { ...imported, serviceName: `${MARK}-exported` }
+  const sendRemote = (method: string, params: Record<string, string>): Promise<Response> =>
+    fetch(`${remote.url}${path}?${new URLSearchParams(params).toString()}`, { method })
+  await sendRemote('POST', { ...imported, ephemeral: 'false' })
+  reload(`[bridge.${MARK}]\nurl = "${remote.url}"\nexport = ["*"]\n`)
+  await eventually(async () => {
+    await perform(site.send, [
+      [`POST ${path}`, exported],
+      ['POST /cairn/v1/instance/drain', imported],
+    ])
+    expect(await (await sendRemote('GET', exported)).text()).toContain('"healthy":true')
+  })
+  reload('')
+}
+
 describe.skipIf(!CAN_SHIFT_CLOCKS)('an old server (skipped without Linux and cc)', () => {
   test('nothing remembers the first round', async () => {
     await using site = new AgeingSite()
-    await site.start(MEMBERS, { env: { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR2' } })
+    await using remote = await TestServer.start()
+    const file = join(remote.folder, 'bridge.toml')
+    writeFileSync(file, '')
+    await site.start(MEMBERS, {
+      flags: ['--config', file],
+      env: { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR2' },
+    })
+    await runBridge(site, remote, file)
     for (const mark of [MARK, 'second', 'third']) {
       await site.runRound(mark, 20)
       await site.jump(31 * DAY_MS)
@@ -61,11 +98,29 @@ describe.skipIf(!CAN_SHIFT_CLOCKS)('an old server (skipped without Linux and cc)
       const heap = await takeHeapSnapshot(server)
       expect(findHolders(heap, MARK, new Set(['table'])).join()).toContain('Audit')
       expect.soft(findHolders(heap, MARK, allowed)).toEqual([])
-      await server.stop()
-      const rows = [...readRows(server)].filter((row) => row.includes(MARK))
-      expect(rows).not.toEqual([])
-      expect.soft(rows.filter((row) => !row.includes(AUDIT_PREFIX))).toEqual([])
+      await expectMarkOnlyInAuditLog(server)
     }
+  })
+
+  test('nothing remembers the subjects that a restore has removed', async () => {
+    await using site = new AgeingSite()
+    await site.start(1)
+    const { folder, http } = site.serverAt(0)
+    const options = { folder, env: site.clock.env }
+    expect(
+      await runCairn(['backup', 'empty.backup', `--http.port=${http}`], options),
+    ).toMatchObject({ code: 0 })
+    const { creation, changes } = describeLife(MARK, '127.0.0.2', site.webhookUrl)
+    await perform(site.send, [...creation, ...changes.flat()])
+    await site.pass(25)
+    await site.serverAt(0).stop()
+    expect(await runCairn(['restore', 'empty.backup'], options)).toMatchObject({ code: 0 })
+    site.servers = [site.use(await TestServer.start(site.options, folder))]
+    // Overrides of addresses are in no backup, and keep their service for seven days.
+    await site.jump(8 * DAY_MS)
+    await site.passUntilEmpty()
+    await site.jump(31 * DAY_MS)
+    await expectMarkOnlyInAuditLog(site.serverAt(0))
   })
 
   test('a server works across 2^31 and 2^32 ms of uptime, and after ten years', async () => {

@@ -2,10 +2,11 @@
 export type Send = (
   request: string,
   params?: Params | string,
+  headers?: Params,
 ) => Promise<{ readonly status: number; readonly text: string }>
 
 type Params = Readonly<Record<string, string>>
-export type Action = readonly [request: string, params: Params | string]
+export type Action = readonly [request: string, params: Params | string, headers?: Params]
 
 export const PASSWORD = 'a long password'
 
@@ -23,12 +24,14 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
   const service = { ...space, serviceName: name }
   const fixed = { ...service, ip, port: '1', ephemeral: 'false' }
   const beating = { ...service, ip, port: '2', ephemeral: 'true' }
+  const restarting = { ...beating, port: '4' }
   const applied = { ...space, serviceName: `${name}-db`, owner: name }
   const config = { ...space, groupName: 'G', dataId: name }
   const user = { username: name }
-  const publish = (more: Params): Action => [
+  const publish = (more: Params, headers: Params = {}): Action => [
     'POST /nacos/v3/admin/cs/config',
     { ...config, content: name, ...more },
+    headers,
   ]
   const setMetadata = (from: object, to: object): Action => [
     'PUT /cairn/v1/service/metadata',
@@ -71,6 +74,19 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
       [['PUT /nacos/v1/ns/instance', { ...fixed, weight: '7' }]],
       [['POST /cairn/v1/instance/override', { ...beating, weight: '3', scope: 'address' }]],
       [['POST /cairn/v1/instance/drain', { ...fixed, owner: name }]],
+      [['POST /cairn/v1/instance/drain', { ...applied, ip, port: '3', nacos: 'true' }]],
+      [
+        ['POST /cairn/v1/instance/drain', { ...beating, nacos: 'true' }],
+        ['DELETE /cairn/v1/instance/drain', beating],
+      ],
+      [['POST /cairn/v1/host/drain', fixed]],
+      [['POST /cairn/v1/host/drain', { ...beating, keep: 'true' }]],
+      [
+        ['POST /nacos/v1/ns/instance', restarting],
+        ['POST /cairn/v1/host/drain', { ...restarting, keep: 'true' }],
+        ['DELETE /nacos/v1/ns/instance', restarting],
+        ['DELETE /cairn/v1/host/drain', restarting],
+      ],
       [['POST /cairn/v1/webhooks/test', { name }]],
       [
         [
@@ -81,6 +97,11 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
       [publish({ encryptedDataKey: 'key' }), publish({ content: 'plain' })],
       [publish({ tag: name }), ['POST /cairn/v1/config/promote', { ...config, tag: name }]],
       [publish({ tag: name }), ['DELETE /nacos/v3/admin/cs/config', { ...config, tag: name }]],
+      [
+        publish({}, { betaIps: ip }),
+        ['POST /cairn/v1/config/promote', { ...config, beta: 'true' }],
+      ],
+      [publish({}, { betaIps: ip }), ['DELETE /nacos/v3/admin/cs/config/beta', config]],
     ],
     deletion: [
       ['DELETE /nacos/v1/ns/instance', fixed],
@@ -98,8 +119,8 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
 
 /** Sends the actions in order, and rejects if one fails. */
 export async function perform(send: Send, actions: readonly Action[]): Promise<void> {
-  for (const [request, params] of actions) {
-    const { status, text } = await send(request, params)
+  for (const [request, params, headers] of actions) {
+    const { status, text } = await send(request, params, headers)
     if (status !== 200) throw new Error(`${request} ${JSON.stringify(params)}: ${status} ${text}`)
   }
 }

@@ -110,7 +110,7 @@ test('deleting an empty namespace ends only its anonymous grants', async () => {
   expect(await site.request(`${list}public`)).toMatchObject({ status: 200 })
 })
 
-test.each<Action>([
+test.each<[string, Action[1]]>([
   ['POST /nacos/v3/admin/cs/config', { ...CONFIG, content: 'a' }],
   ['POST /nacos/v1/ns/instance', { ...SHOP, ip: IP, port: '1' }],
 ])('a namespace that is in use stays open, and is listed (%s)', async (...use) => {

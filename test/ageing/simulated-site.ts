@@ -21,8 +21,8 @@ export class SimulatedSite extends HttpFixture {
     return site
   }
 
-  readonly send: Send = async (request, params = {}) => {
-    const headers = { authorization: `Bearer ${this.member.logins.operatorKey}` }
+  readonly send: Send = async (request, params = {}, extraHeaders = {}) => {
+    const headers = { ...extraHeaders, authorization: `Bearer ${this.member.logins.operatorKey}` }
     const pending =
       typeof params === 'string'
         ? this.request(request, params, headers)

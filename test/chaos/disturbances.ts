@@ -12,6 +12,8 @@ const RECOVERY_MS = 20_000
 const RETURN_MS = RECOVERY_MS + 10_000
 /** Cairn probes a failed upstream server every 30 s, and refreshes its problems every 10 s. */
 const PROBLEM_MS = 40_000
+/** A job that kept failing stays listed for a minute, which is this much longer. */
+const FAILING_JOB_MS = 30_000
 
 /** Faults that keep a member from checking hosts, for which the other members make up. */
 const BLINDING = new Set<FaultKind>([
@@ -22,16 +24,34 @@ const BLINDING = new Set<FaultKind>([
 ])
 /** Faults that may keep a running server from opening connections or files. */
 const SHORTAGES = new Set<FaultKind>(['no-descriptors', 'no-ports', 'call'])
-const RESTARTS = new Set<FaultKind>(['kill', 'restart-all', 'replace', 'full-disk'])
+const RESTARTS = new Set<FaultKind>(['kill', 'restart-all', 'replace'])
 
-/** Returns how long after the end of a fault a problem may still be listed. */
-export function settlingMs(drawn: site.Site): number {
-  return Math.max(PROBLEM_MS, RECOVERY_MS + site.threeChecksMs(drawn, 'web')) + PROPAGATION_MS
+/** Returns the periods in which a problem may be listed. */
+export function unsettledPeriods({
+  faults,
+  stalls,
+  crashes,
+  schedule,
+}: History): readonly Period[] {
+  const checksMs = RECOVERY_MS + site.threeChecksMs(schedule.site, 'web')
+  const settlingMs = Math.max(PROBLEM_MS, checksMs) + PROPAGATION_MS
+  const shortages = faults.filter(({ kind }) => SHORTAGES.has(kind))
+  const jobs = shortages.map(({ start, end }) => ({ start, end: end + FAILING_JOB_MS }))
+  return [
+    momentOf(0),
+    ...faults,
+    ...jobs,
+    ...stalls,
+    ...crashes.map(({ time }) => momentOf(time)),
+  ].map(({ start, end }) => ({ start, end: end + settlingMs }))
 }
 
 /** The periods in which the manual promises less, each with its time for recovery. */
 export class Disturbances {
   readonly #history: History
+  /** Includes the harmless calls, which `#history` lacks, but which a start may need. */
+  readonly #allFaults: readonly Fault[]
+  readonly #unsettled: readonly Period[]
   /** When the cluster as a whole may be late: checks move, clients reconnect, leases wait. */
   readonly #general: readonly Period[]
   /** When several members have faults, so that there may be no majority. */
@@ -40,7 +60,10 @@ export class Disturbances {
   readonly #blind: readonly Period[]
   readonly #isolations = new Map<site.MemberName, readonly Period[]>()
 
-  constructor(history: History) {
+  constructor(recorded: History) {
+    const history = { ...recorded, faults: recorded.faults.filter((each) => !isHarmless(each)) }
+    this.#unsettled = unsettledPeriods(recorded)
+    this.#allFaults = recorded.faults
     this.#history = history
     const drawn = history.schedule.site
     const faults = history.faults.filter(
@@ -110,9 +133,7 @@ export class Disturbances {
 
   /** Returns whether every fault and stall is so long ago that no problem may remain. */
   isSettled(time: number): boolean {
-    const { faults, stalls, crashes, schedule } = this.#history
-    const all = [momentOf(0), ...faults, ...stalls, ...crashes.map((each) => momentOf(each.time))]
-    return all.every(({ start, end }) => time < start || time > end + settlingMs(schedule.site))
+    return !this.#unsettled.some((period) => contains(period, time))
   }
 
   /** Returns whether a question may get no answer. `subject` is that of an `Answer`, or `http`. */
@@ -139,12 +160,13 @@ export class Disturbances {
 
   /** Returns whether the server may end: by the rule for the store, or because it cannot start. */
   mayCrash(member: site.MemberName, time: number): boolean {
-    const own = this.#history.faults.filter(({ members }) => members.includes(member))
+    const own = this.#allFaults.filter(({ members }) => members.includes(member))
     return own.some((fault) => {
       if (time < fault.start || time > fault.end + PROPAGATION_MS) return false
-      if (fault.kind === 'full-disk' || (fault.kind === 'call' && isFatal(fault))) return true
+      if (fault.kind === 'call' && isFatal(fault)) return true
       const starts = own.filter(({ kind }) => RESTARTS.has(kind)).map(withRecovery)
-      return SHORTAGES.has(fault.kind) && starts.some((each) => isNotEmpty(overlapOf(each, fault)))
+      const mayFailStart = SHORTAGES.has(fault.kind) || fault.kind === 'full-disk'
+      return mayFailStart && starts.some((each) => isNotEmpty(overlapOf(each, fault)))
     })
   }
 
@@ -172,6 +194,10 @@ export class Disturbances {
     )
     return endOfCalm([...this.#multiple, ...fatal], start, ms)
   }
+}
+
+function isHarmless(fault: Fault): boolean {
+  return fault.kind === 'call' && SYSTEM_CALLS[fault.call]?.isHarmless === true
 }
 
 function endOfCalm(disturbed: readonly Period[], start: number, ms: number): number {
@@ -207,7 +233,9 @@ function workNeeding(fault: Fault): readonly Work[] {
 }
 
 function maySilence({ kind }: Fault): boolean {
-  return RESTARTS.has(kind) || ['pause', 'freeze', 'starve', 'slow-disk'].includes(kind)
+  return (
+    RESTARTS.has(kind) || ['pause', 'freeze', 'starve', 'slow-disk', 'full-disk'].includes(kind)
+  )
 }
 
 /** A paused etcd counts, because a member may be connected to it. */

@@ -320,7 +320,10 @@ function judgeAlarms(history: History, disturbances: Disturbances): readonly Fin
   const kills = faults.filter(({ kind }) => kind === 'kill' || kind === 'restart-all')
   const isImplied: Readonly<Record<string, boolean>> = {
     versions_differ: uses(schedule.site, 'previous'),
-    crash_loop: kills.length + crashes.length >= 3,
+    crash_loop: serversOf(schedule.site).some((name) => {
+      const own = kills.filter(({ members }) => members.includes(name))
+      return own.length + crashes.filter(({ member }) => member === name).length >= 3
+    }),
   }
   return [...Map.groupBy(statuses, ({ member }) => member)].flatMap(([member, own]) => {
     const verdicts = own.map(({ time, isReady, hasFailed, problems }): Verdict => {

@@ -24,6 +24,7 @@ const HARMLESS: ReadonlySet<string> = new Set<ProblemCode>([
   'crash_loop',
   'disk_low',
   'forwarding_down',
+  'forwarding_failing',
   'upstream_down',
   'versions_differ',
 ])
@@ -133,12 +134,16 @@ class Observer {
     return { addresses: hosts.map(site.identifyHost) }
   }
 
-  /** Asks for an outside name. A wrong answer counts as none. */
+  /** Asks for an outside name. No fault excuses a wrong address or a denial. */
   async #forward(name: string): Promise<Partial<Answer>> {
     const response = await this.#dns.query(name, 'A', FORWARD_TIMEOUT_MS).catch(() => undefined)
-    const [record] = response?.answers ?? []
-    const isRight = record?.type === 'A' && record.data === site.OUTSIDE_ADDRESS
-    return isRight ? { addresses: [site.OUTSIDE_ADDRESS] } : {}
+    if (response === undefined || rcodeOf(response) === 'SERVFAIL') return {}
+    const [record] = response.answers ?? []
+    if (record?.type === 'A' && record.data === site.OUTSIDE_ADDRESS)
+      return { addresses: [site.OUTSIDE_ADDRESS] }
+    const message = `${this.#member} gave a wrong answer for ${name}: ${rcodeOf(response)}`
+    this.#run.history.failures.push({ time: this.#run.now(), message })
+    return {}
   }
 
   #askDeadDomain(round: number): void {

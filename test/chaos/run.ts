@@ -19,7 +19,7 @@ import { enterNamespaces, Network } from '../support/network.ts'
 import { runApplications } from './applications.ts'
 import { CheckedHosts, runDrains } from './checked-hosts.ts'
 import { enableAuthentication } from './clients.ts'
-import { settlingMs } from './disturbances.ts'
+import { unsettledPeriods } from './disturbances.ts'
 import { FaultInjector } from './faults.ts'
 import { emptyHistory, type History, type Run } from './history.ts'
 import { Host, LIBFAKETIME, recordOverloads } from './host.ts'
@@ -60,6 +60,7 @@ const USAGE = `Usage: npm run chaos -- [OPTIONS]     (as root; see test/chaos/RE
 Exits with 1 after a finding, and with 2 if it could not run.`
 /** How long a run continues once its members must have recovered from the last fault. */
 const SETTLED_MS = 12_000
+const EXTENSIONS_MAX = 3
 
 function readOptions() {
   const text = { type: 'string' } as const
@@ -174,8 +175,11 @@ async function play(schedule: Schedule, directory: string): Promise<History> {
   const injector = new FaultInjector(run, hosts, checked)
   const injectFaults = async (): Promise<void> => {
     await Promise.all([injector.injectAll(), sleep(schedule.minutes * 60_000)])
-    const calmSince = Math.max(0, ...run.history.faults.map(({ end }) => end))
-    await sleep(Math.max(0, calmSince + settlingMs(site) + SETTLED_MS - run.now()))
+    // A late stall or crash extends the run, because `alarm` judges only settled statuses.
+    for (let i = 0; i < EXTENSIONS_MAX; i++) {
+      const settledAt = Math.max(...unsettledPeriods(run.history).map(({ end }) => end))
+      await sleep(Math.max(0, settledAt + SETTLED_MS - run.now()))
+    }
     run.isOver = true
   }
   await Promise.all([

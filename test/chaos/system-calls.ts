@@ -6,6 +6,8 @@ export type Work = 'dns' | 'forwarding' | 'http'
 interface SystemCall {
   readonly errors: readonly string[]
   readonly neededBy: readonly Work[]
+  /** True if peers, checks and the store do not need the call either, so that it excuses nothing. */
+  readonly isHarmless?: true
   /** The errors that end the process if they hit the store (docs/internals/storage.md). */
   readonly fatal?: readonly string[]
 }
@@ -30,10 +32,10 @@ export const SYSTEM_CALLS: Readonly<Record<string, SystemCall>> = {
   recvmmsg: { errors: ['ENOMEM'], neededBy: ['dns', 'forwarding'] },
   writev: { errors: ['EPIPE'], neededBy: ['http'] },
   openat: { errors: ['EMFILE', 'EIO'], neededBy: [] },
-  statx: { errors: ['EIO'], neededBy: [] },
-  statfs: { errors: ['EIO'], neededBy: [] },
-  access: { errors: ['EIO'], neededBy: [] },
-  getdents64: { errors: ['EIO'], neededBy: [] },
+  statx: { errors: ['EIO'], neededBy: [], isHarmless: true },
+  statfs: { errors: ['EIO'], neededBy: [], isHarmless: true },
+  access: { errors: ['EIO'], neededBy: [], isHarmless: true },
+  getdents64: { errors: ['EIO'], neededBy: [], isHarmless: true },
   pread64: { errors: ['EIO'], neededBy: [], fatal: ['EIO'] },
   pwrite64: { errors: ['ENOSPC', 'EDQUOT'], neededBy: [], fatal: ['EDQUOT'] },
   fsync: { errors: ['EIO'], neededBy: [], fatal: ['EIO'] },

@@ -36,6 +36,7 @@ export const WIDE_SITES: readonly Site[] = [
     { product, hasStuckReplicas: true, lacksGrants: true, isBusy: true },
   ]),
   { product: 'redis', hasDrains: true },
+  { product: 'postgres', hasDrains: true, lacksGrants: true },
 ]
 export const PLAIN_SITES: readonly Site[] = PRODUCTS.map((product) => ({ product }))
 

@@ -6,7 +6,7 @@ import type {
 } from '../../../api/cluster.ts'
 import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
 
 /** A service whose worst name is not `ok`. */
 export interface TroubledName {
@@ -53,8 +53,11 @@ const OLD_ZONE_BROKEN: Unvalidated<ClusterProblemJson> = {
   command: 'cairn server --check-config',
 }
 
-export async function fetchStatusReport(url: string): Promise<StatusReport> {
-  const me = asObject<Me>(await getCairnApi(url, 'me'))
+export async function fetchStatusReport(
+  url: string,
+  firstResponse: AbortSignal | null,
+): Promise<StatusReport> {
+  const me = asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, firstResponse))
   const [overview, cluster] = await Promise.all([
     getCairnApi(url, 'overview', { limit: NAMES_MAX }).then(asObject<OverviewResponse>),
     me.isAdmin === true ? getCairnApi(url, 'cluster') : undefined,

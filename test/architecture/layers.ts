@@ -223,8 +223,8 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/app/remote/': app(),
   'src/app/server/': app('remote/'),
   'src/app/cli/': app('remote/', 'server/'),
-  'src/app/run.ts': app(''),
   'src/app/serve.ts': app(''),
+  'src/app/run.ts': app(''),
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
   'src/console/': {
     imports: [

@@ -6,7 +6,7 @@ export type Work = 'dns' | 'forwarding' | 'http'
 interface SystemCall {
   readonly errors: readonly string[]
   readonly neededBy: readonly Work[]
-  /** True if peers, checks and the store do not need the call either, so that it excuses nothing. */
+  /** True if peers, checks and the store do not need the call, so that it excuses nothing. */
   readonly isHarmless?: true
   /** The errors that end the process if they hit the store (docs/internals/storage.md). */
   readonly fatal?: readonly string[]

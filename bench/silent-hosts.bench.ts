@@ -14,21 +14,30 @@ Three members check instances with the default TCP check. Half of the hosts then
 at once. Fails unless these leave DNS within twice the usual time, and no other does. Needs nft.
 
   --instances N   a multiple of 200; default 5000
+  --stopped       the hosts refuse connections instead, and are checked every second
   --cairn PATH    the \`cairn\` command of another checkout or build; default: build this one`
 
 const PER_SERVICE = 200
 /** The longest time on a standalone server: three checks up to 7 s apart, and one timeout. */
 const USUAL_SECONDS = 21.5
 const COUNTED_SECONDS = 20
-const DROP = `add table inet bench; add chain inet bench i { type filter hook input priority 0; };
-  add rule inet bench i ip daddr 127.2.0.0/16 drop`
+const RULE = `add table inet bench; add chain inet bench i { type filter hook input priority 0; };
+  add rule inet bench i ip daddr 127.2.0.0/16`
 
-async function declare(member: BenchMember, service: number, port: number): Promise<void> {
+async function declare(
+  member: BenchMember,
+  service: number,
+  port: number,
+  isFast: boolean,
+): Promise<void> {
   const instances = Array.from(
     { length: PER_SERVICE },
     (_, n) => `127.${1 + (n % 2)}.${service}.${n + 1}:${port}`,
   )
-  await member.declare(`s${service}`, { instances })
+  await member.declare(`s${service}`, {
+    instances,
+    ...(isFast && { check: { type: 'tcp', interval: '1s' } }),
+  })
 }
 
 /** Waits until every member's DNS table has at least, or at most, a number of healthy instances. */
@@ -46,7 +55,7 @@ async function waitForDns(
       if (decided === undefined || !isDone(decided.healthy)) break
       left.pop()
     }
-    if (left.length > 0) await sleep(200)
+    if (left.length > 0) await sleep(50)
     return left.length === 0
   })
 }
@@ -56,6 +65,7 @@ async function main(): Promise<void> {
     options: {
       instances: { type: 'string', default: '5000' },
       cairn: { type: 'string' },
+      stopped: { type: 'boolean', default: false },
       help: { type: 'boolean' },
     },
   })
@@ -74,7 +84,8 @@ async function main(): Promise<void> {
   const countChecks = async (): Promise<number> =>
     (await read(/^cairn_checks_total/)).reduce((a, b) => a + b)
   const services = Array.from({ length: count / PER_SERVICE }, (_, n) => n)
-  for (const service of services) await declare(members[0] as BenchMember, service, port)
+  for (const service of services)
+    await declare(members[0] as BenchMember, service, port, values.stopped)
   await waitForDns(members, services, (healthy) => healthy === PER_SERVICE)
   await sleep(7_000)
 
@@ -87,11 +98,9 @@ async function main(): Promise<void> {
 
   const failures = /^cairn_registry_changes_total.*instance_checks_failed/
   const earlier = await read(failures)
-  await run(['nft', DROP])
+  await run(['nft', `${RULE} ${values.stopped ? 'reject with tcp reset' : 'drop'}`])
   const seconds = await waitForDns(members, services, (healthy) => healthy <= PER_SERVICE / 2)
-  console.log(
-    `the silent half has left DNS after ${seconds.toFixed(1)} s; usual: ${USUAL_SECONDS} s`,
-  )
+  console.log(`the failed half has left DNS after ${seconds.toFixed(2)} s`)
   await sleep(COUNTED_SECONDS * 1_000)
   const silent = await read(/^cairn_checks_total.*silent/)
   console.log(`checks without a response, by member: ${silent.join(', ')}`)

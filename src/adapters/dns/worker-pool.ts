@@ -36,6 +36,11 @@ import type {
 } from './worker-data.ts'
 import { formatAddress } from '../../kernel/address.ts'
 
+/**
+ * Lookups for dead names survive a garbage collection. V8 would enlarge the young generation for
+ * them, and each collection would then delay all other queries for longer.
+ */
+const YOUNG_HEAP_MB = 3
 /** Delay before a dead worker is replaced. */
 const RESTART_MS = 100
 /**
@@ -303,7 +308,11 @@ export class DnsWorkerPool {
     }
     // This also names the OS thread, as shown by `top -H` and `perf`.
     const name = `dns-${index}`
-    const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData, name })
+    const worker = new Worker(new URL('./worker.ts', import.meta.url), {
+      workerData,
+      name,
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MB },
+    })
     const listening = Promise.withResolvers<DnsPorts>()
     // The worker may exit before it is told to listen; `start` then spawns another.
     listening.promise.catch(() => undefined)

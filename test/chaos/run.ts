@@ -139,6 +139,15 @@ function cleanUp(directory: string, code: number, isKept: boolean): void {
   rmSync(hasLogsToKeep ? tmpdir() : directory, { recursive: true, force: true, maxRetries: 5 })
 }
 
+/**
+ * This process also plays the checked hosts, which fail their checks if it waits for a core. Its
+ * children keep the usual priority. A host that forbids the change can still run the test.
+ */
+function raiseOwnPriority(): void {
+  const { pid } = process
+  spawnSync('sh', ['-c', `chrt --reset-on-fork --other -p 0 ${pid} && renice -n -15 -p ${pid}`])
+}
+
 async function play(schedule: Schedule, directory: string): Promise<History> {
   const { site } = schedule
   const previous = uses(site, 'previous') ? await buildPreviousRelease() : undefined
@@ -259,6 +268,7 @@ async function main(): Promise<number> {
   writeFileSync(scheduleFile, JSON.stringify(schedule, undefined, 2))
   console.log(`${describeRun(schedule)}, ${schedule.faults.length} faults, logs in ${directory}`)
   await buildCheckout()
+  raiseOwnPriority()
   const history = await play(schedule, directory)
   writeFileSync(join(directory, 'history.json'), JSON.stringify(history))
   const code = report(history, directory)

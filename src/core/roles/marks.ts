@@ -36,11 +36,18 @@ export function findObstacle(
     return undefined
   const following = judgeFollowing(server, primary, candidates)
   if (!isObstacle(following)) return undefined
-  // The loss of the primary disconnects its replicas, and must not end a trial.
+  if (isMarked) return following
+  // The loss of the primary disconnects its replicas, and must not end a trial. A replica's check
+  // may show that loss before the primary's does, so its position decides.
+  const withoutStatus = { ...server.seen, isReplicating: undefined, isApplying: undefined }
+  const proof =
+    following === 'detached'
+      ? judgeFollowing({ ...server, seen: withoutStatus }, primary, candidates)
+      : following
   const hasPrimary = candidates.some(
     ({ address, seen }) => address === primary && seen?.role === 'primary',
   )
-  return isMarked || (hasPrimary && following !== 'unproven') ? following : undefined
+  return hasPrimary && isObstacle(proof) && proof !== 'unproven' ? following : undefined
 }
 
 /**

@@ -76,6 +76,16 @@ test('an applier that runs for one check only does not clear a mark', () => {
   expect(withUpdatedMarks(trial, inputOf(true))).toEqual({ ...marked, superseded: [] })
 })
 
+test("a lost connection ends no trial, even if the primary's last check has passed", () => {
+  const trial = { primary: 'b', term: 2, superseded: [], onTrial: ['a'] }
+  const replica = server('a', { isReplicating: false, isApplying: false, position: { log: 5 } })
+  const marksAt = (count: number) => {
+    const candidates = [replica, primaryAt(count)]
+    return withUpdatedMarks(trial, { candidates, recordSince: 0, isUpgraded: true }).superseded
+  }
+  expect([marksAt(5), marksAt(6)]).toEqual([[], ['a']])
+})
+
 test('the end of the backlog from a lost source is no progress', () => {
   const { seen } = server('a', { isReplicating: false, isApplying: false, position: { log: 1 } })
   const result = { ...PASSED, isReplicating: false, replication: { position: { log: 2 } } }

@@ -136,15 +136,20 @@ export class Drains implements Disposable {
 
   #onCommit(changes: readonly AppliedChange[]): void {
     for (const change of changes) {
-      if (change.kind === 'instance_put') this.#schedule(change.ref, change.after)
+      if (change.kind === 'instance_put') this.#schedule(change)
       else if (change.kind === 'instance_removed') {
         this.#timers.set(change.ref, change.key, undefined)
       } else if (change.kind === 'service_put') this.#onSettingsChange(change)
     }
   }
 
-  #schedule(ref: ServiceRef, { key, drain }: Instance): void {
-    this.#timers.set(ref, key, drain?.phase === 'leaving' ? drain.outAt : undefined)
+  #schedule({ ref, after, reason }: AppliedChange & { readonly kind: 'instance_put' }): void {
+    const { key, drain } = after
+    if (drain?.phase !== 'leaving') return this.#timers.set(ref, key, undefined)
+    // `outAt` may come from a member whose clock is ahead, but no drain outlasts a new one.
+    // During a start, the service's TTL may not be loaded yet.
+    const latest = reason === 'restored' ? Infinity : this.plan(ref, drain.by).outAt
+    this.#timers.set(ref, key, millis(Math.min(drain.outAt, latest)))
   }
 
   /** Records a TTL reduction, because answers with the old TTL stay cached for a while. */

@@ -105,6 +105,18 @@ test("an operator's drain survives re-registration and ends with the instance", 
   expect(phase(built)).toBe('in')
 })
 
+test('a drain from a member whose clock is ahead takes only the TTL', () => {
+  const built = setUp(30)
+  const outAt = millis(built.clock.wall() + 3_600_000)
+  const drain = { by: 'operator', phase: 'leaving', outAt, clearAt: outAt } as const
+  const after = { ...ONE, drain }
+  built.member.registry.commit([{ kind: 'instance_put', ref: ORDERS, after, reason: 'updated' }])
+  built.clock.pass(29_999)
+  expect(phase(built)).toBe('leaving')
+  built.clock.pass(1)
+  expect(phase(built)).toBe('drained')
+})
+
 test('undrain also removes the drain metadata', async () => {
   const built = setUp(30)
   const { naming } = built.member

@@ -118,6 +118,13 @@ export class Disturbances {
     return absences.some((absence) => isNotEmpty(overlapOf(absence, period)))
   }
 
+  /** Returns the ends of the cuts that isolate the member at `time`. */
+  healingsOf(member: site.MemberName, time: number): readonly number[] {
+    const { faults, schedule } = this.#history
+    const cuts = faults.filter((each) => 'peers' in each && isolates(each, member, schedule.site))
+    return cuts.filter((cut) => contains(cut, time)).map(({ end }) => end)
+  }
+
   /**
    * Returns when a standalone server next stands still, or Infinity. Its gRPC clients then close
    * their connections, and only a cluster keeps the instances of such clients healthy.

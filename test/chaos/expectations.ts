@@ -60,7 +60,13 @@ function whileLive(
       if (start === undefined || leftAt < time) return []
       return disturbances.isUnreachable(member, { start, end: leftAt }) ? start : []
     })
-    if (client === 'grpc') departures.push(disturbances.nextLonePause(time))
+    if (client === 'grpc') {
+      // A departure on a member that is cut off reaches the others when the cut heals.
+      const delayed = holders
+        .flatMap(({ end }) => (end?.member ? disturbances.healingsOf(end.member, end.time) : []))
+        .filter((healedAt) => time <= healedAt + PROPAGATION_MS)
+      departures.push(...delayed, disturbances.nextLonePause(time))
+    }
     const [last, end] = [leases.at(-1), Math.min(time + LEASE_MS, stop, ...departures)]
     if (last !== undefined && time <= last.end) last.end = end
     else leases.push({ start: time, end })

@@ -20,6 +20,7 @@ export class StallDetector {
   readonly #clock: Pick<EngineClock, 'now' | 'wall' | 'every'>
   readonly #listeners: StallListener[] = []
   #last = 0
+  #endedAt = -Infinity
   #tickedAt: number
   /** Time of the timer tick before the last one. */
   #readAt: number
@@ -76,7 +77,7 @@ export class StallDetector {
 
   /** Returns true if the client of a request that has just been read may already have given up. */
   mayBeOverdue(backlogMs: number): boolean {
-    return this.watchRequest(() => true, backlogMs)()
+    return this.#clock.now() > this.#dueAt(backlogMs)
   }
 
   /**
@@ -85,8 +86,14 @@ export class StallDetector {
    * how long the request may have waited before its connection was accepted.
    */
   watchRequest(hasLeft: () => boolean, backlogMs = 0): () => boolean {
-    const dueAt = this.#readAt - backlogMs + REQUEST_WAIT_MAX_MS
-    return () => hasLeft() && this.#clock.now() > dueAt
+    const dueAt = this.#dueAt(backlogMs)
+    // A frozen host drops packets, so a new connection's client may have waited since the stall.
+    const followsStall = this.#readAt - backlogMs - this.#endedAt < REQUEST_WAIT_MAX_MS
+    return () => hasLeft() && (followsStall || this.#clock.now() > dueAt)
+  }
+
+  #dueAt(backlogMs: number): number {
+    return this.#readAt - backlogMs + REQUEST_WAIT_MAX_MS
   }
 
   /**
@@ -110,6 +117,7 @@ export class StallDetector {
   #end(now: Millis): void {
     const stalledMs = now - this.#tickedAt
     this.#last++
+    this.#endedAt = now
     this.#tickedAt = this.#readAt = now
     this.#wallOffsetMs = this.#clock.wall() - now
     for (const listener of this.#listeners) listener(stalledMs)

@@ -102,3 +102,17 @@ test('a stale request may read but not write', () => {
     expect(() => authorize(action)).toThrow(late)
   }
 })
+
+test('just after a stall, a client that leaves has given up, however new its request looks', () => {
+  const clock = new SimClock()
+  const stalls = new StallDetector(clock)
+  using _ = stalls.start()
+  stalls.reportStall()
+  clock.pass(1_000)
+  expect([true, false].map((hasLeft) => stalls.watchRequest(() => hasLeft)())).toEqual([
+    true,
+    false,
+  ])
+  clock.pass(3_000)
+  expect(stalls.watchRequest(() => true)()).toBe(false)
+})

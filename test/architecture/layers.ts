@@ -223,7 +223,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/app/remote/': app(),
   'src/app/server/': app('remote/'),
   'src/app/cli/': app('remote/', 'server/'),
-  'src/app/serve.ts': app(''),
+  'src/app/serve.ts': app('server/', 'cli/'),
   'src/app/run.ts': app(''),
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
   'src/console/': {

@@ -83,9 +83,9 @@ export function observe(
   const { role, isManaged, evidence, denial, detachedUptimeMs } = result
   const last = before?.untried === undefined ? before : before.untried.last
   // The last changes from a lost source must not look like progress from an archive.
-  const hasDetached =
-    result.isReplicating === false &&
-    (before?.isReplicating === true || before?.isApplying === false)
+  const hasDetached = before?.isReplicating === true && result.isReplicating === false
+  const staysDetached = before?.isApplying === false && result.isReplicating === false
+  const previousPosition = staysDetached ? result.replication?.position : before?.position
   return {
     role,
     hasFailed: result.outcome !== 'passed',
@@ -101,7 +101,7 @@ export function observe(
     source: result.source,
     isApplying: result.isApplying,
     position: result.replication?.position,
-    previousPosition: before?.role === role && !hasDetached ? before?.position : undefined,
+    previousPosition: before?.role === role && !hasDetached ? previousPosition : undefined,
     hasReplicas: result.hasReplicas,
     lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
     untried: result.outcome === 'untried' ? { last } : undefined,

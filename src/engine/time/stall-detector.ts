@@ -82,8 +82,8 @@ export class StallDetector {
 
   /**
    * Returns a test for whether the client of a request that has just been read has given it up. A
-   * client that leaves at once has not: it merely does not wait for the response. `backlogMs` is
-   * how long the request may have waited before its connection was accepted.
+   * client that leaves at once has not, except just after a stall: it merely does not wait for the
+   * response. `backlogMs` is how long the request may have waited in the accept backlog.
    */
   watchRequest(hasLeft: () => boolean, backlogMs = 0): () => boolean {
     const dueAt = this.#dueAt(backlogMs)

@@ -86,6 +86,19 @@ test("a lost connection ends no trial, even if the primary's last check has pass
   expect([marksAt(5), marksAt(6)]).toEqual([[], ['a']])
 })
 
+test('a server that stays detached with changes of its own fails its trial', () => {
+  const trial = { primary: 'b', term: 2, superseded: [], onTrial: ['a'] }
+  const status = { role: 'replica', isReplicating: false, isApplying: false } as const
+  const result = { ...PASSED, ...status, replication: { position: { log: 5, own: 1 } } }
+  let { seen } = server('a', { isReplicating: true, isApplying: true })
+  const marks = [2, 3].map((now) => {
+    seen = observe(seen, result, { intervalMs: 1_000, timeoutMs: 1_000, startedAt: now, now })
+    const candidates = [server('a', seen), primaryAt(5)]
+    return withUpdatedMarks(trial, { candidates, recordSince: 0, isUpgraded: true }).superseded
+  })
+  expect(marks).toEqual([[], ['a']])
+})
+
 test('the end of the backlog from a lost source is no progress', () => {
   const { seen } = server('a', { isReplicating: false, isApplying: false, position: { log: 1 } })
   const result = { ...PASSED, isReplicating: false, replication: { position: { log: 2 } } }

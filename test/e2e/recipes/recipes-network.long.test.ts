@@ -99,6 +99,8 @@ class ManagedHost implements AsyncDisposable {
     all.use(machine.run('sh', '-ec', OTHER_DNSMASQ))
     const manager = all.use(machine.run('sh', '-ec', DAEMONS, 'sh', ...daemons))
     await eventually(() => {
+      // Without this file, glibc would ask Cairn, which has no route yet and caches the failure.
+      expect(machine.inside('cat', '/etc/resolv.conf'), manager.output).toContain('nameserver')
       expect(machine.addresses(OTHER_NAME), manager.output).toEqual(['192.0.2.80'])
     })
     return new ManagedHost(machine, all.move())

@@ -11,7 +11,7 @@ export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
   [
     EDE.NOT_AUTHORITATIVE,
     'the name is outside the local zones, and no forwarders are configured ' +
-    '(dns.forward, dns.resolv_conf)',
+      '(dns.forward, dns.resolv_conf)',
   ],
   [
     EDE.ROLES_UNKNOWN,

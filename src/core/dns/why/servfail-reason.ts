@@ -15,7 +15,7 @@ const SERVFAIL_TEXT: ReadonlyMap<number, string> = new Map([
   [
     EDE.NOT_AUTHORITATIVE,
     'the name is in no zone of this server, and it has nobody to ask ' +
-    '(dns.forward, dns.resolv_conf)',
+      '(dns.forward, dns.resolv_conf)',
   ],
   [EDE.ROLES_UNKNOWN, 'the name selects by role, and this server does not know the current roles'],
   [EDE.CACHED_ERROR, 'the servers that it is forwarded to have just failed; wait 5 s'],

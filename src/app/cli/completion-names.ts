@@ -1,4 +1,4 @@
-import { asObject, asObjects, asString } from '../../kernel/json.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../kernel/json.ts'
 import { callCairnApi } from '../remote/api-client.ts'
 import { resolveNamespace } from './namespace/lookup.ts'
 import type { FlagValues } from './flags.ts'
@@ -19,6 +19,10 @@ type SourceAt<Route extends string> = [
   Route,
   ...ListOf<ApiResponses[`GET /${Route}` & keyof ApiResponses]>,
 ]
+
+type GroupedItem =
+  | Unvalidated<ApiResponses['GET /services']['services'][number]>
+  | Unvalidated<ApiResponses['GET /configs']['configs'][number]>
 
 /** The route, the list in its response and the field of an item, by placeholder. */
 const SOURCES = new Map<string, Source>([
@@ -44,7 +48,9 @@ export async function fetchCompletions(
   const query = { namespaceId, search: prefix, limit: '10000' }
   const response = await callCairnApi(url, 'GET', route, query, signal)
   const names = asObjects(list === '' ? response : asObject(response)[list])
-    .filter(({ group }) => group === undefined || group === (flags.get('group') ?? group))
+    .filter(
+      ({ group }: GroupedItem) => group === undefined || group === (flags.get('group') ?? group),
+    )
     .map((item) => asString(item[field]))
   return [...new Set(names)]
     .filter((name) => name.startsWith(prefix) && PLAIN_WORD.test(name))

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { asString, type JsonObject } from '../../kernel/json.ts'
+import { asString } from '../../kernel/json.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
 import type { RemoteConfigName } from './nacos-forms.ts'
+import type { RawConfig } from './nacos-responses.ts'
 
 /**
  * Maximum number of attempts to read a config's ciphertext over gRPC. Nacos serves these reads from
@@ -29,11 +30,11 @@ export function isCipherId(dataId: string): boolean {
  */
 export async function withStoredContent(
   name: RemoteConfigName,
-  details: JsonObject,
+  details: RawConfig,
   query: QueryContent | undefined,
-): Promise<JsonObject> {
-  const isStored = (content: string): boolean => md5(content) === details['md5']
-  if (!isCipherId(name.dataId) || isStored(asString(details['content']))) return details
+): Promise<RawConfig> {
+  const isStored = (content: string): boolean => md5(content) === details.md5
+  if (!isCipherId(name.dataId) || isStored(asString(details.content))) return details
   if (query === undefined)
     throw new CairnError('conflict', 'Nacos returned plain text instead of the encrypted config')
   for (let attempt = 1; attempt <= CACHE_ATTEMPTS; attempt++) {

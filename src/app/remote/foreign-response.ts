@@ -1,6 +1,7 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../kernel/json.ts'
 import { displayUrl } from './server-url.ts'
+import type { RawEnvelope, RawMissingRoute } from './nacos-responses.ts'
 
 const CHECK_URL = 'Check the server URL, including its path, and the proxy in front of Cairn'
 
@@ -47,7 +48,7 @@ export async function rejectForeignResponse(response: Response, url: string | UR
     throw foreignResponseError(status, url)
   }
   if (status !== 404 || !JSON_ROUTES.test(new URL(url).pathname)) return
-  const { code, path } = asObject(parseJson(await response.clone().text()))
+  const { code, path } = asObject<RawMissingRoute>(parseJson(await response.clone().text()))
   if (code !== undefined) return
   if (path === undefined) throw foreignResponseError(status, url)
   // Cairn reports the path of an unknown route. An older version may lack a valid route.
@@ -58,5 +59,5 @@ export async function rejectForeignResponse(response: Response, url: string | UR
 
 /** Returns true if the body is JSON with a `code`, as in Cairn's errors. Leaves the body unread. */
 async function hasErrorCode(response: Response): Promise<boolean> {
-  return asObject(parseJson(await response.clone().text()))['code'] !== undefined
+  return asObject<RawEnvelope>(parseJson(await response.clone().text())).code !== undefined
 }

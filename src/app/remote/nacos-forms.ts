@@ -1,9 +1,19 @@
 import { ORIGIN_KEY } from '../../core/bridge/remote-instance.ts'
 import { parsePath } from '../../core/registry/checkers/check-options.ts'
-import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
+import { asObjects, asObject, parseJson, asString } from '../../kernel/json.ts'
 import { parseConfigType } from '../../core/nacos/parse-config.ts'
 import type { Form } from './api-client.ts'
 import { ROLE_KEY } from '../../core/routing/listed-instances.ts'
+import type {
+  RawChecker,
+  RawCluster,
+  RawConfig,
+  RawConfigDetails,
+  RawInstance,
+  RawNamespace,
+  RawSelector,
+  RawService,
+} from './nacos-responses.ts'
 
 export interface RemoteConfigName {
   readonly tenant: string
@@ -31,7 +41,7 @@ export function namespaceForm({
   namespace,
   namespaceShowName,
   namespaceDesc,
-}: JsonObject): Form & { readonly namespace: string } {
+}: RawNamespace): Form & { readonly namespace: string } {
   const id = toTenantId(namespace)
   return {
     namespace: id,
@@ -43,7 +53,7 @@ export function namespaceForm({
 }
 
 /** Builds the publish form for a config read from Nacos. Some fields have different names in v3. */
-export function configForm(name: RemoteConfigName, json: JsonObject): Form {
+export function configForm(name: RemoteConfigName, json: RawConfig & RawConfigDetails): Form {
   const { content, type, desc, appName, configTags, use, effect, schema, encryptedDataKey } = json
   return {
     ...name,
@@ -59,12 +69,12 @@ export function configForm(name: RemoteConfigName, json: JsonObject): Form {
   }
 }
 
-export function serviceForm(name: RemoteServiceName, json: JsonObject): Form {
-  const { type, expression } = asObject(json['selector'])
+export function serviceForm(name: RemoteServiceName, json: RawService): Form {
+  const { type, expression } = asObject<RawSelector>(json.selector)
   const selector = type === 'label' ? { type, expression: asString(expression) } : { type: 'none' }
   return {
     ...name,
-    protectThreshold: String(Number(json['protectThreshold'] ?? 0)),
+    protectThreshold: String(Number(json.protectThreshold ?? 0)),
     metadata: metadataOf(json),
     selector: JSON.stringify(selector),
   }
@@ -84,22 +94,22 @@ const DEFAULT_CHECKER = '{"type":"TCP"}'
 /**
  * Builds the form with a cluster's health check settings. Some fields have different names in v3.
  */
-export function clusterForm(name: RemoteServiceName, json: JsonObject): Form {
+export function clusterForm(name: RemoteServiceName, json: RawCluster): Form {
   const { defaultCheckPort, healthyCheckPort = defaultCheckPort } = json
   const { useIPPort4Check, useInstancePortForCheck = useIPPort4Check } = json
   return {
     ...name,
-    clusterName: asString(json['clusterName']) || asString(json['name']),
+    clusterName: asString(json.clusterName) || asString(json.name),
     checkPort: String(Number(healthyCheckPort ?? 80)),
     useInstancePort4Check: String(useInstancePortForCheck !== false),
-    healthChecker: sortedJson(normalizeChecker(json['healthChecker'] ?? { type: 'TCP' })),
+    healthChecker: sortedJson(normalizeChecker(json.healthChecker ?? { type: 'TCP' })),
     metadata: metadataOf(json),
   }
 }
 
 /** Adds the leading slash to a check's path, as Cairn does when it stores the check. */
 function normalizeChecker(checker: unknown): unknown {
-  const path = parsePath(asObject(checker)['path'])
+  const path = parsePath(asObject<RawChecker>(checker).path)
   return path === undefined ? checker : { ...asObject(checker), path }
 }
 
@@ -120,7 +130,7 @@ export function hasChecks(cluster: Form): boolean {
  * `NONE`.
  */
 export function isChecked({ healthChecker = '' }: Form): boolean {
-  return asObject(parseJson(healthChecker))['type'] !== 'NONE'
+  return asObject<RawChecker>(parseJson(healthChecker)).type !== 'NONE'
 }
 
 /**
@@ -128,35 +138,35 @@ export function isChecked({ healthChecker = '' }: Form): boolean {
  * Ephemeral instances are omitted because their clients register them.
  */
 export function instanceForms(name: RemoteServiceName, json: unknown): readonly Form[] {
-  return asObjects(json)
+  return asObjects<RawInstance>(json)
     .filter(({ ephemeral }) => ephemeral === false)
     .map((instance) => ({
       namespaceId: name.namespaceId,
       serviceName: name.serviceName,
-      ip: asString(instance['ip']),
-      port: String(instance['port']),
-      clusterName: asString(instance['clusterName']),
+      ip: asString(instance.ip),
+      port: String(instance.port),
+      clusterName: asString(instance.clusterName),
       ephemeral: 'false',
-      weight: String(instance['weight']),
-      enabled: String(instance['enabled']),
-      healthy: String(instance['healthy'] !== false),
+      weight: String(instance.weight),
+      enabled: String(instance.enabled),
+      healthy: String(instance.healthy !== false),
       metadata: instanceMetadataOf(instance),
     }))
 }
 
 /** Counts the healthy ephemeral instances in a Nacos instance list, except a bridge's exports. */
 export function countHealthyEphemeral(json: unknown): number {
-  return asObjects(json).filter(({ ephemeral, healthy, metadata }) => {
+  return asObjects<RawInstance>(json).filter(({ ephemeral, healthy, metadata }) => {
     return ephemeral !== false && healthy === true && !(ORIGIN_KEY in asObject(metadata))
   }).length
 }
 
-function metadataOf({ metadata }: JsonObject): string {
+function metadataOf({ metadata }: RawService | RawCluster): string {
   return sortedJson(metadata)
 }
 
 /** Omits the role, which a Cairn adds to the stored metadata in its lists. */
-function instanceMetadataOf({ metadata }: JsonObject): string {
+function instanceMetadataOf({ metadata }: RawInstance): string {
   const { [ROLE_KEY]: _role, ...stored } = asObject(metadata)
   return sortedJson(stored)
 }

@@ -20,6 +20,21 @@ import {
   type RemoteServiceName,
 } from './nacos-forms.ts'
 import { displayUrl, routeUrl } from './server-url.ts'
+import type {
+  RawCatalogService,
+  RawCluster,
+  RawConfigName,
+  RawEnvelope,
+  RawInstance,
+  RawLogin,
+  RawPage,
+  RawServerState,
+  RawService,
+  RawServiceSummary,
+  RawSubscriber,
+  RawSubscriberList,
+} from './nacos-responses.ts'
+import type { Me } from '../../api/administration.ts'
 
 /**
  * Page size for listing configs. It is small because the v1 API includes each config's content, up
@@ -49,7 +64,7 @@ export interface RemoteServiceDetail {
   readonly settings: Form
   readonly clusters: readonly Form[]
   /** All instances as the server lists them, including disabled ones, with their true health. */
-  readonly hosts: readonly JsonObject[]
+  readonly hosts: readonly RawInstance[]
   /** The service's persistent instances. */
   readonly instances: readonly Form[]
   /** The number of healthy ephemeral instances. */
@@ -93,7 +108,7 @@ export interface NacosReadApi {
   countNonEmptyServices(namespace: string): Promise<number>
   service(name: RemoteServiceName): Promise<RemoteServiceDetail | undefined>
   /** Lists the clients that subscribe to a service. */
-  subscribers(name: RemoteServiceName): Promise<readonly JsonObject[]>
+  subscribers(name: RemoteServiceName): Promise<readonly RawSubscriber[]>
 }
 
 /**
@@ -145,7 +160,7 @@ export class NacosHttpSession implements NacosHttpReader {
     for (const path of LOGIN_PATHS) {
       const text = await this.#request(this.url + path, init, loginError).catch(undefinedIfNotFound)
       if (text === undefined) continue
-      const { accessToken } = asObject(parse(text))
+      const { accessToken } = asObject<RawLogin>(parse(text))
       return new NacosHttpSession(this.url, asString(accessToken), this.#explain, this.#signal)
     }
     throw new CairnError('not_found', `${this.url} has no login route: check the context path`)
@@ -245,8 +260,8 @@ export async function openNacos(server: NacosHttpReader): Promise<NacosReadApi> 
  * may pass on only the routes of Nacos.
  */
 const CAIRN_MARKERS = [
-  ['/cairn/v1/me', 'isAdmin'],
-  ['/v1/console/server/state', 'cairn_version'],
+  ['/cairn/v1/me', 'isAdmin' satisfies keyof Me],
+  ['/v1/console/server/state', 'cairn_version' satisfies keyof RawServerState],
 ] as const
 const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set([
   'unavailable',
@@ -294,7 +309,7 @@ export class NacosV1 implements NacosReadApi {
       .catch(undefinedIfNotFound)
     return response === undefined
       ? undefined
-      : asObjects(asObject(response)['data']).map(namespaceForm)
+      : asObjects(asObject<RawEnvelope>(response).data).map(namespaceForm)
   }
 
   configs(tenant: string, group: string = ''): Promise<readonly RemoteConfigName[]> {
@@ -353,19 +368,19 @@ export class NacosV1 implements NacosReadApi {
     const pending = this.#server.read('/v1/ns/catalog/service', { ...name })
     const response = await pending.catch(undefinedIfNotFound)
     if (response === undefined) return undefined
-    const { service, clusters } = asObject(response)
+    const { service, clusters } = asObject<RawCatalogService>(response)
     return readService(name, asObject(service), asObjects(clusters), (clusterName) => {
       return this.#instances(name, clusterName)
     })
   }
 
-  async subscribers(name: RemoteServiceName): Promise<readonly JsonObject[]> {
+  async subscribers(name: RemoteServiceName): Promise<readonly RawSubscriber[]> {
     const query = { ...name, pageNo: 1, pageSize: SUBSCRIBERS_MAX }
     const response = await this.#server.read('/v1/ns/service/subscribers', query)
-    return asObjects(asObject(response)['subscribers'])
+    return asObjects(asObject<RawSubscriberList>(response).subscribers)
   }
 
-  #instances(name: RemoteServiceName, clusterName: string): Promise<readonly JsonObject[]> {
+  #instances(name: RemoteServiceName, clusterName: string): Promise<readonly RawInstance[]> {
     const query = { ...name, clusterName, pageSize: INSTANCE_PAGE_SIZE }
     return fetchAllPages((pageNo) => {
       return this.#server.read('/v1/ns/catalog/instances', { ...query, pageNo })
@@ -444,20 +459,22 @@ class NacosV3 implements NacosReadApi {
     const query = { namespaceId: idOf(name.namespaceId), groupName, serviceName }
     const response = await this.#data('ns/service', query).catch(undefinedIfNotFound)
     if (response === undefined) return undefined
-    const clusters = asObjects(Object.values(asObject(asObject(response)['clusterMap'])))
+    const clusters = asObjects(Object.values(asObject(asObject<RawService>(response).clusterMap)))
     // Without a cluster name Nacos 3 lists only the cluster DEFAULT.
     return readService(name, asObject(response), clusters, (clusterName) => {
       return this.#data('ns/instance/list', { ...query, clusterName })
     })
   }
 
-  async subscribers({ namespaceId, ...name }: RemoteServiceName): Promise<readonly JsonObject[]> {
+  async subscribers({
+    namespaceId,
+    ...name
+  }: RemoteServiceName): Promise<readonly RawSubscriber[]> {
     const [groupName = '', serviceName = ''] = name.serviceName.split(/@@(.*)/s)
     const query = { namespaceId: idOf(namespaceId), groupName, serviceName }
     const page = { pageNo: 1, pageSize: SUBSCRIBERS_MAX }
-    return asObjects(
-      asObject(await this.#data('ns/service/subscribers', { ...query, ...page }))['pageItems'],
-    )
+    const response = await this.#data('ns/service/subscribers', { ...query, ...page })
+    return asObjects(asObject<RawPage>(response).pageItems)
   }
 
   #pages(path: string, query: NacosQueryParams): Promise<readonly JsonObject[]> {
@@ -467,7 +484,7 @@ class NacosV3 implements NacosReadApi {
   }
 
   async #data(path: string, query: NacosQueryParams): Promise<unknown> {
-    return asObject(await this.#server.read(`/v3/admin/${path}`, query))['data']
+    return asObject<RawEnvelope>(await this.#server.read(`/v3/admin/${path}`, query)).data
   }
 }
 
@@ -477,12 +494,12 @@ class NacosV3 implements NacosReadApi {
  */
 async function readService(
   name: RemoteServiceName,
-  settings: JsonObject,
-  clusterSettings: readonly JsonObject[],
+  settings: RawService,
+  clusterSettings: readonly RawCluster[],
   listInstances: (clusterName: string) => Promise<unknown>,
 ): Promise<RemoteServiceDetail> {
   const clusters = clusterSettings.map((cluster) => clusterForm(name, cluster))
-  const items: JsonObject[] = []
+  const items: RawInstance[] = []
   for (const { clusterName = '' } of clusters) {
     // A cluster without instances is "not found".
     items.push(...asObjects(await listInstances(clusterName).catch(undefinedIfNotFound)))
@@ -525,25 +542,22 @@ function fallBackToPages<T>(error: unknown, read: () => Promise<T>): Promise<T> 
   throw error
 }
 
-function configName(tenant: string, { dataId, group, groupName }: JsonObject): RemoteConfigName {
+function configName(tenant: string, { dataId, group, groupName }: RawConfigName): RemoteConfigName {
   return { tenant, dataId: asString(dataId), group: asString(group) || asString(groupName) }
 }
 
-function serviceNameOf(namespaceId: string, { name, groupName }: JsonObject): RemoteServiceName {
-  return { namespaceId, serviceName: `${asString(groupName)}@@${asString(name)}` }
-}
-
-function toNonEmptyService(namespaceId: string, item: JsonObject): NonEmptyService {
-  const counts = {
-    instances: Number(item['ipCount']),
-    healthy: Number(item['healthyInstanceCount']),
+function toNonEmptyService(namespaceId: string, item: RawServiceSummary): NonEmptyService {
+  return {
+    namespaceId,
+    serviceName: `${asString(item.groupName)}@@${asString(item.name)}`,
+    instances: Number(item.ipCount),
+    healthy: Number(item.healthyInstanceCount),
   }
-  return { ...serviceNameOf(namespaceId, item), ...counts }
 }
 
 /** Returns the total count of a list response, or NaN if it has none. */
 export function totalOf(page: unknown): number {
-  const { totalCount, count } = asObject(page)
+  const { totalCount, count } = asObject<RawPage>(page)
   return Number(totalCount ?? count)
 }
 

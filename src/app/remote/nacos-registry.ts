@@ -33,6 +33,7 @@ import {
 import { NacosConfigSource } from './nacos-config-source.ts'
 import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
+import type { RawService } from './nacos-responses.ts'
 
 const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAME]'
 
@@ -92,7 +93,7 @@ export class NacosRegistry implements RemoteRegistry {
     })
     if (!isRemoteCairn) return undefined
     const response = this.#server.read('/v1/ns/service', { ...remoteNameOf(ref) })
-    const { metadata } = asObject(await response.catch(undefinedIfNotFound))
+    const { metadata } = asObject<RawService>(await response.catch(undefinedIfNotFound))
     return new Map(Object.entries(asObject(metadata)).map(([key, text]) => [key, asString(text)]))
   }
 

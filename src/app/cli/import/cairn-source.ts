@@ -5,6 +5,7 @@ import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel
 import type { RemoteServiceName } from '../../remote/nacos-forms.ts'
 import { undefinedIfNotFound, type NacosHttpReader } from '../../remote/nacos-http.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import type { RawCheck } from '../services/check-spec.ts'
 
 /** The check options that Nacos' API carries, by check type. */
 const NACOS_OPTIONS: ReadonlyMap<unknown, readonly string[]> = new Map([
@@ -58,7 +59,7 @@ function isNacosCheck({
   check,
   hasPassword,
 }: Unvalidated<ServiceChecksResponse['clusters'][number]>): boolean {
-  const { type, ...options } = asObject(check)
+  const { type, ...options } = asObject<RawCheck>(check)
   const known = NACOS_OPTIONS.get(type)
   if (known === undefined || hasPassword === true) return false
   const { status = 200 } = options

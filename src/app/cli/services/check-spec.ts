@@ -9,6 +9,9 @@ const OPTION_FILE_MEBIBYTES_MAX = 4
 
 // A health check on the command line: `TYPE[:PATH][,OPTION=VALUE...]`, or the check's JSON form.
 
+/** A check in the API's form, whose values have not been validated. */
+export type RawCheck = { readonly [Name in 'type' | keyof typeof CHECK_OPTIONS]?: unknown }
+
 /** Maps each option that names a file to the option that takes the file's content. */
 export const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['password_file', 'password'],
@@ -43,7 +46,7 @@ export function readOptionFile(path: string): string | SettingsError {
 }
 
 /** Formats a check for display. */
-export function formatCheck({ type, path, ...options }: JsonObject): string {
+export function formatCheck({ type, path, ...options }: RawCheck): string {
   const pairs = Object.entries(options).map(([name, value]) => {
     if (name === 'ca') return 'ca=(set)'
     return `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`

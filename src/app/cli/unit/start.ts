@@ -24,6 +24,7 @@ import {
 import { withTimeout } from './timeout.ts'
 import { ENVIRONMENT_FILE, type UnitArgs } from './usage.ts'
 import { isSameHost } from '../../../kernel/address.ts'
+import type { RawCheck } from '../services/check-spec.ts'
 
 /** A proxy in front of a stopped server responds with 502 or 504, which map to `internal`. */
 const TRANSIENT_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'overloaded', 'internal'])
@@ -114,7 +115,7 @@ async function requireListening(
   localAddress: string,
 ): Promise<void> {
   // A service without a check may not use TCP.
-  const checked = services.filter(({ json }) => asObject(json['check'])['type'] !== 'none')
+  const checked = services.filter(({ json }) => asObject<RawCheck>(json['check']).type !== 'none')
   for (const instance of listInstances(checked).filter(({ ip }) =>
     isSameHost(ip, localAddress ?? ''),
   )) {

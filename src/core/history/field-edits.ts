@@ -4,6 +4,7 @@ import { ownCheckerOf } from '../registry/clusters.ts'
 import { NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import type { ServiceSettings } from '../registry/state.ts'
 import type { FieldEdit } from './change-types.ts'
+import { describeDrains, withoutMarks } from '../registry/drain-marks.ts'
 
 /** Edits beyond this number are replaced by one with the field `more` and their count in `to`. */
 const EDITS_MAX = 6
@@ -19,14 +20,21 @@ export function editsOf(change: AppliedChange): readonly FieldEdit[] | undefined
   }
   if (change.kind !== 'instance_put' || change.before === undefined) return undefined
   const { before, after } = change
-  const isSame = before.weight === after.weight && before.metadata === after.metadata
+  const isSame =
+    before.weight === after.weight &&
+    before.metadata === after.metadata &&
+    before.drain === after.drain &&
+    before.enabled === after.enabled
   return isSame ? undefined : limitEdits(instanceEdits(before, after))
 }
 
 function instanceEdits(before: Instance, after: Instance): readonly FieldEdit[] {
+  const [from, to] = [describeDrains(before), describeDrains(after)]
   return [
     ...valueEdit('weight', before.weight, after.weight),
-    ...metadataEdits('metadata', before.metadata, after.metadata),
+    // The start of the first drain and the end of the last are events of their own.
+    ...(from === '' || to === '' ? [] : valueEdit('drain', from, to)),
+    ...metadataEdits('metadata', withoutMarks(before.metadata), withoutMarks(after.metadata)),
   ]
 }
 

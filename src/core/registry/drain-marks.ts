@@ -31,6 +31,16 @@ export function isDisabledByDrain(instance: Instance): boolean {
   return !instance.enabled && isMarked(instance)
 }
 
+/** Names the drains that hold an instance, such as `host and instance`. Returns '' for none. */
+export function describeDrains(instance: Instance): string {
+  const { drain, enabled, metadata } = instance
+  if (drain === undefined && enabled) return ''
+  const names = isHostDrained(instance) ? ['host'] : []
+  if (!enabled && metadata.has(INSTANCE_MARK)) names.push('instance')
+  else if (drain !== undefined && drain.owner !== HOST_MARK) names.push('instance (DNS)')
+  return names.join(' and ')
+}
+
 /**
  * Returns the patch that takes an instance from Nacos clients. Returns undefined if that is done
  * already, or if the instance is imported or disabled for another reason. A label never replaces

@@ -4,6 +4,7 @@ import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
 import { instanceStateOf } from './instance-state.ts'
+import { describeDrains } from '../../core/registry/drain-marks.ts'
 
 /** A change that is shown to users in the activity feed. */
 export interface RecentChange {
@@ -71,9 +72,10 @@ function classifyUpdate(
   after: Instance,
   isRequested: boolean,
 ): ChangeType | undefined {
-  if (before.drain !== after.drain) {
-    if (after.drain === undefined) return 'undrained'
-    return before.drain === undefined ? 'draining' : 'changed'
+  const [from, to] = [describeDrains(before), describeDrains(after)]
+  if (from !== to || before.drain !== after.drain) {
+    if (to === '') return 'undrained'
+    return from === '' ? 'draining' : 'changed'
   }
   if (hasSameStatus(before, after)) return isRequested ? 'changed' : undefined
   const isOff = instanceStateOf(after) === 'off'

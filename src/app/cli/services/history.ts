@@ -267,6 +267,7 @@ function describeEvent({ what, weight, weightBefore, edits }: Unvalidated<PastCh
 function describeEdit(edit: Unvalidated<FieldEdit>): string {
   const [field, from, to] = [asString(edit.field), asString(edit.from), asString(edit.to)]
   if (field === 'more') return `${to} more`
+  if (field === 'drain') return `still drained: ${to}`
   if (from === '') return to === '' ? `${field} changed` : `${field} set to ${to}`
   return to === '' ? `${field} removed (was ${from})` : `${field} ${from} to ${to}`
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { HttpFixture } from '../fixture.ts'
 import type { InstanceJson } from '../../../../src/api/services.ts'
+import type { HistoryResponse } from '../../../../src/api/history.ts'
 
 const API = '/nacos/v3/admin/ns/instance'
 const MARK = 'metadata={"host-drain":"true"}'
@@ -107,4 +108,25 @@ test('an export leaves out a drain, so that applying it does not disable the ins
   for (const step of ['start', 'nacos']) await fixture.text(`${STEPS[step]}&ephemeral=false`)
   const exported = await fixture.text('GET /cairn/v1/service/definition?serviceName=a')
   expect(exported).toContain('"instances":["127.0.0.1:1"]')
+})
+
+test.for([
+  ['nacos host endHost end', 'instance'],
+  ['host nacos end endHost', 'host'],
+  ['nacos host end endHost', 'host'],
+  ['dns host endHost end', 'instance (DNS)'],
+  ['host dns end endHost', 'host'],
+] as const)('the history of "%s" ends the drain only at the last step', async ([steps, rest]) => {
+  await using fixture = new HttpFixture()
+  await play(fixture, `start ${steps}`)
+  const { changes } = JSON.parse(
+    await fixture.text('GET /cairn/v1/service/history?serviceName=a'),
+  ) as HistoryResponse
+  expect(changes.filter(({ subject }) => subject === 'instance')).toMatchObject([
+    { what: 'undrained' },
+    { what: 'changed', edits: [{ field: 'drain', to: rest }] },
+    { what: 'changed', edits: [{ field: 'drain', to: expect.stringContaining('host and') }] },
+    { what: 'draining' },
+    { what: 'joined' },
+  ])
 })

@@ -27,6 +27,8 @@ export interface HostDrainResponse {
   readonly changed: boolean
   /** Milliseconds until the instance has expired from DNS caches. */
   readonly clearInMs?: number
+  /** Present if the member could not read the cluster's store, so a rule of `keep` may remain. */
+  readonly mayBeKept?: true | undefined
 }
 export interface HostInstanceJson extends Pick<
   InstanceJson,

@@ -49,7 +49,8 @@ export function hostDrainEndpoints({
     access: writesService,
     async handle(address, grant) {
       // A lagging member would miss the rule of `--keep`. Other drains also end without a quorum.
-      await Promise.allSettled([naming.afterSync(grant, () => undefined)])
+      const [sync] = await Promise.allSettled([naming.afterSync(grant, () => undefined)])
+      const mayBeKept = sync.status === 'rejected' || undefined
       return await naming.withTargets(grant, [address], async (service) => {
         const { ref, kind, ip, port } = address
         const cluster = resolveCluster(service, address)
@@ -58,7 +59,7 @@ export function hostDrainEndpoints({
         const subject = instanceAuditName(ref, { ip, port, cluster })
         const pending = overrides.endHostDrain(grant, key)
         const changed = await audit.log(grant, 'instance_undrained', subject, pending)
-        return jsonReply({ changed } satisfies HostDrainResponse)
+        return jsonReply({ changed, mayBeKept } satisfies HostDrainResponse)
       })
     },
   })

@@ -149,8 +149,10 @@ async function undrainHost(args: HostArgs, context: ClientCommandContext): Promi
   const { instances: all, kept } = await fetchHost(args, url)
   const report = new ChangeReport(args, context)
   const targets = [...all.filter(isHostDrained), ...kept]
+  // Without a quorum, the list itself may lack an address.
+  let mayBeKept = asObject<Me>(await getCairnApi(url, 'me')).canSave === false
   const exitCode = await changeEach(targets, context, async (instance) => {
-    await sendHostUndrain(url, instance)
+    if ((await sendHostUndrain(url, instance)).mayBeKept === true) mayBeKept = true
     report.add(
       `${hasOtherDrain(instance) ? 'ended the host drain of' : 'undrained'} ${nameOf(instance)}`,
     )
@@ -164,6 +166,10 @@ async function undrainHost(args: HostArgs, context: ClientCommandContext): Promi
     }
   }
   report.finish()
+  if (mayBeKept) {
+    const risk = 'a drain with --keep may remain, because the server cannot reach a quorum'
+    warn(context, `${risk}; repeat this command when the quorum is back`)
+  }
   await checkCoverage(context)
   return exitCode
 }

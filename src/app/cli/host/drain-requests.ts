@@ -24,12 +24,13 @@ export async function sendHostDrain(
   }
 }
 
-export async function sendHostUndrain(url: string, instance: HostInstance): Promise<void> {
+export async function sendHostUndrain(url: string, instance: HostInstance): Promise<Outcome> {
   try {
-    await callCairnApi(url, 'DELETE', 'host/drain', paramsOf(instance))
+    return asObject(await callCairnApi(url, 'DELETE', 'host/drain', paramsOf(instance)))
   } catch (error) {
     if (!(error instanceof MissingRouteError)) throw error
     await undrainOnOldServer(url, instance)
+    return {}
   }
 }
 

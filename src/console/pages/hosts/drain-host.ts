@@ -1,4 +1,9 @@
-import type { HostInstanceJson, HostAddressJson, HostResponse } from '../../../api/hosts.ts'
+import type {
+  HostInstanceJson,
+  HostAddressJson,
+  HostDrainResponse,
+  HostResponse,
+} from '../../../api/hosts.ts'
 import { apiSend } from '../../api/client.ts'
 import { runBulkJob } from '../../shell/bulk-job.tsx'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
@@ -92,10 +97,15 @@ async function restore(
   kept: readonly HostAddressJson[] = [],
 ): Promise<void> {
   const texts = hostTexts()
+  let mayBeKept = false
   const { done: ended, failure } = await run(
     texts.restoring,
     [...targets, ...kept],
-    (id, instance) => apiSend('DELETE', HOST_DRAIN_API, instanceParamsOf(id, instance)),
+    async (id, instance) => {
+      const params = instanceParamsOf(id, instance)
+      const response = await apiSend<HostDrainResponse>('DELETE', HOST_DRAIN_API, params)
+      mayBeKept ||= response.mayBeKept === true
+    },
   )
   const done = targets.filter((target) => ended.includes(target))
   refetch()
@@ -103,6 +113,7 @@ async function restore(
   const text = sentences(
     texts.restored(ended.length - draining),
     failure,
+    mayBeKept ? texts.mayBeKept : '',
     draining > 0 ? texts.stillDrained(draining) : '',
     offline > 0 ? texts.stillOffline(offline) : '',
   )

@@ -1,7 +1,10 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { HttpFixture } from '../fixture.ts'
 import type { InstanceJson } from '../../../../src/api/services.ts'
 import type { HistoryResponse } from '../../../../src/api/history.ts'
+import type { ClientCommandContext } from '../../../../src/app/cli/command-types.ts'
+import { runHost } from '../../../../src/app/cli/host/commands.ts'
+import type { HostArgs } from '../../../../src/app/cli/host/usage.ts'
 
 const API = '/nacos/v3/admin/ns/instance'
 const MARK = 'metadata={"host-drain":"true"}'
@@ -129,4 +132,30 @@ test.for([
     { what: 'draining' },
     { what: 'joined' },
   ])
+})
+
+test('without a quorum, a host drain ends with a warning that --keep may remain', async () => {
+  await using fixture = new HttpFixture()
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const undrain = async (): Promise<string> => {
+    let text = ''
+    const write = (part: string): void => void (text += part)
+    const args: HostArgs = {
+      verb: 'undrain',
+      positionals: ['127.0.0.1'],
+      flags: new Map(),
+      output: 'table',
+      mayAsk: false,
+    }
+    await runHost(args, { url, write, writeStderr: write } as ClientCommandContext)
+    return text
+  }
+  await play(fixture, 'start host')
+  expect(await undrain()).not.toContain('--keep')
+  await play(fixture, 'host')
+  vi.spyOn(fixture.member.naming, 'afterSync').mockRejectedValue(new Error('no quorum'))
+  expect(await undrain()).toMatch(/^undrained a .*--keep may remain/s)
+  expect(await play(fixture, 'start')).toMatchObject({ state: 'well' })
+  fixture.canSave = false
+  expect(await undrain()).toContain('--keep may remain')
 })

@@ -58,6 +58,7 @@ import { retry } from './cluster/cluster-host.ts'
 import { BackupSummary } from './backup-summary.ts'
 import { sanitizeForTerminal } from './format-output.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
+import type { RemoteResponse } from '../remote/http-client.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
 const ETCD_WAIT_MS = 10_000
@@ -451,25 +452,21 @@ export async function fetchBackup(
 ): Promise<BackupDownload | undefined> {
   const route = routeUrl(target, '/cairn/v1/backup?clientEncrypts=true')
   const response = await fetchWithKey(route, { signal }).catch((error: unknown) => {
-    if (isConnectionRefused(error)) return undefined
+    if (systemErrorCode(error) === 'ECONNREFUSED') return undefined
     throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)
   })
   if (response === undefined) return undefined
   await rejectForeignResponse(response, response.url)
-  const recipients = response.headers.get('cairn-recipients')?.match(/\S+/g) ?? []
+  const recipients = String(response.headers['cairn-recipients'] ?? '').match(/\S+/g) ?? []
   if (response.ok) return { text: streamBody(response, url), recipients }
   if (response.status === 403) throw await errorWithAdvice(response, target)
   const body = (await response.text()).slice(0, 200)
   throw new CairnError('unavailable', `${url} returned HTTP ${response.status}: ${body}`)
 }
 
-/**
- * Yields the chunks of a response body. Keeps `response` referenced while reading, because Node
- * discards the body of a garbage-collected response.
- */
-async function* streamBody(response: Response, url: string): AsyncGenerator<Uint8Array> {
+async function* streamBody(response: RemoteResponse, url: string): AsyncGenerator<Uint8Array> {
   try {
-    if (response.body !== null) yield* response.body
+    yield* response.stream()
   } catch (cause) {
     const message = `${url} stopped sending the backup; see the server log for the cause`
     throw new CairnError('unavailable', message, { cause })
@@ -479,10 +476,6 @@ async function* streamBody(response: Response, url: string): AsyncGenerator<Uint
 /** Returns true if a path does not exist. Unlike `existsSync`, throws if it is inaccessible. */
 function isMissing(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) === undefined
-}
-
-function isConnectionRefused(error: unknown): boolean {
-  return error instanceof Error && systemErrorCode(error.cause) === 'ECONNREFUSED'
 }
 
 /**

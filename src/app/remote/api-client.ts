@@ -12,6 +12,12 @@ import { routeOn, routeUrl, serverOf } from './server-url.ts'
 import { REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
 import type { RawEnvelope, RawPage, RawConfig, RawConfigDetails } from './nacos-responses.ts'
+import {
+  CONNECTION_CLOSED,
+  sendHttp,
+  type RemoteRequest,
+  type RemoteResponse,
+} from './http-client.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -117,14 +123,16 @@ export class ConfigApi {
 
   async upload(path: string, form: FormData): Promise<unknown> {
     const url = `${CONFIGS}${path}?${this.#query({})}`
-    return dataOf(await this.fetch(url, { method: 'POST', body: form }))
+    const encoded = new Response(form)
+    const headers = { 'content-type': encoded.headers.get('content-type') ?? '' }
+    return dataOf(await this.fetch(url, { method: 'POST', headers, body: await encoded.bytes() }))
   }
 
   async download(path: string, params: Form): Promise<Uint8Array> {
     return (await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`)).bytes()
   }
 
-  fetch(path: string, init: RequestInit = {}): Promise<Response> {
+  fetch(path: string, init: RemoteRequest = {}): Promise<RemoteResponse> {
     return requestOrThrow(routeUrl(this.#url, path), { signal: this.#signal, ...init })
   }
 
@@ -134,7 +142,7 @@ export class ConfigApi {
 }
 
 /** Sends a request to a Nacos v2 or v3 API and returns the response's `data` field. */
-export async function requestData(url: string | URL, init: RequestInit): Promise<unknown> {
+export async function requestData(url: string | URL, init: RemoteRequest): Promise<unknown> {
   return dataOf(await requestOrThrow(url, init))
 }
 
@@ -142,15 +150,16 @@ export async function requestData(url: string | URL, init: RequestInit): Promise
  * Sends an HTTP request. The URL's password is an API key, and is moved to the Authorization header
  * so that it is not logged.
  */
-export async function fetchWithKey(url: string | URL, init: RequestInit): Promise<Response> {
+export async function fetchWithKey(
+  url: string | URL,
+  init: RemoteRequest,
+): Promise<RemoteResponse> {
   const target = new URL(url)
   const { password: key } = target
   target.username = ''
   target.password = ''
-  const headers = new Headers(init.headers)
-  headers.set('user-agent', 'cairn')
-  if (key !== '') headers.set('authorization', `Bearer ${key}`)
-  return fetch(target, { ...init, headers })
+  const headers = { ...init.headers, ...(key !== '' && { authorization: `Bearer ${key}` }) }
+  return sendHttp(target, { ...init, headers })
 }
 
 const PRIVATE_CA_ADVICE =
@@ -163,8 +172,8 @@ const PRIVATE_CA_ADVICE =
  */
 const SMALL_BYTES = 65_536
 
-async function isLarge({ body }: RequestInit): Promise<boolean> {
-  return (await new Response(body).blob()).size > SMALL_BYTES
+function isLarge({ body = '' }: RemoteRequest): boolean {
+  return Buffer.byteLength(body instanceof URLSearchParams ? body.toString() : body) > SMALL_BYTES
 }
 
 /**
@@ -206,9 +215,9 @@ export function withFailover<T>(list: ServerList | undefined, command: () => T):
  */
 export async function requestOrThrow(
   url: string | URL,
-  init: RequestInit,
+  init: RemoteRequest,
   explain: ResponseErrorMapper = errorWithAdvice,
-): Promise<Response> {
+): Promise<RemoteResponse> {
   if (explain !== errorWithAdvice) return requestOnce(url, init, explain)
   for (let tries = 1; ; tries++) {
     try {
@@ -223,11 +232,11 @@ export async function requestOrThrow(
 function isClosedByServer(error: unknown): boolean {
   return (
     error instanceof CairnError &&
-    ['UND_ERR_SOCKET', 'ECONNRESET'].includes(systemErrorCode(error.cause))
+    [CONNECTION_CLOSED, 'ECONNRESET'].includes(systemErrorCode(error.cause))
   )
 }
 
-function isIdempotent(url: string | URL, { method = 'GET' }: RequestInit): boolean {
+function isIdempotent(url: string | URL, { method = 'GET' }: RemoteRequest): boolean {
   const target = new URL(url)
   const route = routeOn(activeList.getStore()?.servers ?? [String(serverOf(target))], target)
   return method === 'GET' || IDEMPOTENT_WRITES.has(`${method} ${route}`)
@@ -238,20 +247,17 @@ function isLate(error: unknown): boolean {
   return error.code === 'unavailable' && error.reason === 'late'
 }
 
-function requestBestMember(url: string | URL, init: RequestInit): Promise<Response> {
+function requestBestMember(url: string | URL, init: RemoteRequest): Promise<RemoteResponse> {
   const list = activeList.getStore()
   const route = list && routeOn(list.servers, new URL(url))
   if (list === undefined || route === undefined) return requestOnce(url, init, errorWithAdvice)
-  const attempt = async (server: string, signal: AbortSignal): Promise<Response> => {
+  const attempt = async (server: string, signal: AbortSignal): Promise<RemoteResponse> => {
     const target = routeUrl(server, route + new URL(url).search)
     const response = await requestOnce(target, { ...init, signal }, errorWithAdvice)
-    // A member can also fail in the middle of the body. The clone leaves the body buffered.
-    await response
-      .clone()
-      .arrayBuffer()
-      .catch(() => {
-        throw new CairnError('unavailable', `${target.origin} did not finish its response`)
-      })
+    // A member can also fail in the middle of the body.
+    await response.bytes().catch(() => {
+      throw new CairnError('unavailable', `${target.origin} did not finish its response`)
+    })
     return response
   }
   return list.run(attempt, { isIdempotent: isIdempotent(url, init), signal: init.signal })
@@ -259,15 +265,15 @@ function requestBestMember(url: string | URL, init: RequestInit): Promise<Respon
 
 async function requestOnce(
   url: string | URL,
-  init: RequestInit,
+  init: RemoteRequest,
   explain: ResponseErrorMapper,
-): Promise<Response> {
-  const response = await fetchWithKey(url, init).catch(async (error: unknown) => {
-    const cause = error instanceof Error ? (error.cause ?? error) : error
-    const reason = errorMessage(cause)
+): Promise<RemoteResponse> {
+  const response = await fetchWithKey(url, init).catch((cause: unknown) => {
+    // The error for a host with several addresses has only a code.
+    const reason = errorMessage(cause) || systemErrorCode(cause)
     const { origin } = new URL(url)
     // The server closes the connection once the body exceeds its limit.
-    if (/EPIPE|ECONNRESET/.test(reason) && (await isLarge(init))) {
+    if (/EPIPE|ECONNRESET/.test(reason) && isLarge(init)) {
       const advice = 'the request may be too large (http.body_max)'
       throw new CairnError(
         'too_large',
@@ -290,9 +296,9 @@ async function requestOnce(
 }
 
 export type ResponseErrorMapper = (
-  response: Response,
+  response: RemoteResponse,
   url: string | URL,
-  init?: RequestInit,
+  init?: RemoteRequest,
 ) => Promise<CairnError>
 
 /** Returns the namespaces in which the caller may read something. */
@@ -344,9 +350,9 @@ export async function checkNamespace(
  * `unknown user!`, so those texts are replaced with the cause and the next step.
  */
 export async function errorWithAdvice(
-  response: Response,
+  response: RemoteResponse,
   url: string | URL,
-  init: RequestInit = {},
+  init: RemoteRequest = {},
 ): Promise<CairnError> {
   const error = await errorFromResponse(response)
   if (error.code === 'too_large') {
@@ -357,7 +363,12 @@ export async function errorWithAdvice(
   return new CairnError(error.code, await explainDenial(error.message, new URL(url), init))
 }
 
-async function explainDenial(message: string, url: URL, init: RequestInit): Promise<string> {
+/** Returns the cause of a denial and the next step. */
+export async function explainDenial(
+  message: string,
+  url: URL,
+  init: RemoteRequest = {},
+): Promise<string> {
   const denial = NACOS_DENIAL.exec(message)?.[0]
   const hasKey = url.password !== ''
   if (denial === undefined) return hasKey ? message : `${message}. ${NO_KEY}`
@@ -378,7 +389,7 @@ async function explainDenial(message: string, url: URL, init: RequestInit): Prom
 }
 
 /** Returns the namespace in which a request needs permission, or undefined if it names none. */
-function requestedNamespace(url: URL, { body }: RequestInit): string | undefined {
+function requestedNamespace(url: URL, { body }: RemoteRequest): string | undefined {
   // These routes name a namespace but require an administrator.
   if (/\/(?:cairn\/v1|core)\/(?:access|namespace)\b/.test(url.pathname)) return undefined
   const params = body instanceof URLSearchParams ? body : url.searchParams
@@ -391,14 +402,14 @@ async function fetchAccountName(url: URL): Promise<string> {
   try {
     const signal = AbortSignal.timeout(ACCOUNT_LOOKUP_MS)
     const response = await fetchWithKey(routeUrl(serverOf(url), '/cairn/v1/me'), { signal })
-    return asString(asObject<Me>(await response.json()).name)
+    return asString(asObject<Me>(parseJson(await response.text())).name)
   } catch {
     return ''
   }
 }
 
 /** Converts an error response to a `CairnError` with the server's message. */
-export async function errorFromResponse(response: Response): Promise<CairnError> {
+export async function errorFromResponse(response: RemoteResponse): Promise<CairnError> {
   return toError(response, await response.text())
 }
 
@@ -424,7 +435,7 @@ export function userName(): string {
   }
 }
 
-async function dataOf(response: Response): Promise<unknown> {
+async function dataOf(response: RemoteResponse): Promise<unknown> {
   const text = await response.text()
   const json = parseJson(text)
   if (json === undefined && text !== '') throw foreignResponseError(response.status, response.url)
@@ -434,11 +445,11 @@ async function dataOf(response: Response): Promise<unknown> {
   return data
 }
 
-function toError({ status, headers }: Response, text: string): CairnError {
+function toError({ status, headers }: RemoteResponse, text: string): CairnError {
   const body = asObject<RawEnvelope>(parseJson(text))
   const message = asString(body.data) || asString(body.message) || text.slice(0, 200)
   const code = CODE_BY_NACOS_CODE[Number(body.code)] ?? CODE_BY_STATUS[status] ?? 'internal'
-  const reason = readErrorReason(headers.get(REASON_HEADER), message)
+  const reason = readErrorReason(asString(headers[REASON_HEADER]) || null, message)
   return new CairnError(code, message || `the server returned HTTP ${status}`, { reason })
 }
 

@@ -2,6 +2,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../kernel/json.ts'
 import { displayUrl } from './server-url.ts'
 import type { RawEnvelope, RawMissingRoute } from './nacos-responses.ts'
+import type { RemoteResponse } from './http-client.ts'
 
 const CHECK_URL = 'Check the server URL, including its path, and the proxy in front of Cairn'
 
@@ -34,21 +35,23 @@ export function foreignResponseError(status: number, url: string | URL): CairnEr
 /**
  * Throws if a response did not come from the requested Cairn route. Otherwise a proxy's 404 page
  * would be reported as a missing config, and its sign-in page as a successful write. Leaves the
- * body of a genuine response unread.
+ * body of a successful response unread.
  */
-export async function rejectForeignResponse(response: Response, url: string | URL): Promise<void> {
+export async function rejectForeignResponse(
+  response: RemoteResponse,
+  url: string | URL,
+): Promise<void> {
   const { status, headers } = response
   // The Nacos v1 API returns a config of type `html` with that content type.
-  const isPage =
-    /^text\/html/i.test(headers.get('content-type') ?? '') && !headers.has('config-type')
+  const isPage = /^text\/html/i.test(headers['content-type'] ?? '') && !('config-type' in headers)
   // Cairn itself responds 504 if a write to its store times out.
   const isProxyTimeout = status === 504 && !(await hasErrorCode(response))
   if (isPage || isProxyTimeout || [401, 407, 502].includes(status)) {
-    await response.body?.cancel()
+    response.discard()
     throw foreignResponseError(status, url)
   }
   if (status !== 404 || !JSON_ROUTES.test(new URL(url).pathname)) return
-  const { code, path } = asObject<RawMissingRoute>(parseJson(await response.clone().text()))
+  const { code, path } = asObject<RawMissingRoute>(parseJson(await response.text()))
   if (code !== undefined) return
   if (path === undefined) throw foreignResponseError(status, url)
   // Cairn reports the path of an unknown route. An older version may lack a valid route.
@@ -57,7 +60,7 @@ export async function rejectForeignResponse(response: Response, url: string | UR
   throw new CairnError('unavailable', `${displayUrl(url)} does not exist. ${CHECK_URL}`)
 }
 
-/** Returns true if the body is JSON with a `code`, as in Cairn's errors. Leaves the body unread. */
-async function hasErrorCode(response: Response): Promise<boolean> {
-  return asObject<RawEnvelope>(parseJson(await response.clone().text())).code !== undefined
+/** Returns true if the body is JSON with a `code`, as in Cairn's errors. */
+async function hasErrorCode(response: RemoteResponse): Promise<boolean> {
+  return asObject<RawEnvelope>(parseJson(await response.text())).code !== undefined
 }

@@ -35,6 +35,7 @@ import type {
   RawSubscriberList,
 } from './nacos-responses.ts'
 import type { Me } from '../../api/administration.ts'
+import type { RemoteRequest, RemoteResponse } from './http-client.ts'
 
 /**
  * Page size for listing configs. It is small because the v1 API includes each config's content, up
@@ -189,10 +190,10 @@ export class NacosHttpSession implements NacosHttpReader {
 
   async #request(
     url: string | URL,
-    init: RequestInit,
+    init: RemoteRequest,
     explain: ResponseErrorMapper = this.#explain,
   ): Promise<string> {
-    // fetch leaves its listener on the signal until garbage collection, so each gets its own.
+    // Node warns of many listeners on one signal, so each request gets its own.
     const signal = this.#signal && AbortSignal.any([this.#signal])
     const response = await requestOrThrow(url, { ...init, headers: this.#headers, signal }, explain)
     return response.text().catch((error: unknown) => {
@@ -204,8 +205,9 @@ export class NacosHttpSession implements NacosHttpReader {
 
 export const PASSWORD_ADVICE = 'check the user name and password in the Nacos console'
 
-async function loginError({ status, body }: Response, url: string | URL): Promise<CairnError> {
-  await body?.cancel()
+async function loginError(response: RemoteResponse, url: string | URL): Promise<CairnError> {
+  response.discard()
+  const { status } = response
   const message = `cannot log in to ${new URL(url).origin}: ${describeLoginFailure(status)}`
   if (UNSUPPORTED_STATUSES.has(status)) return new CairnError('not_found', message)
   if (status > 500) return new CairnError('unavailable', message)

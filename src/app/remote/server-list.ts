@@ -2,13 +2,12 @@
  * Failover between the members that `--server` lists. A command stays with one member while that
  * member works, so that the command reads its own writes.
  */
-import { get as getHttp, type IncomingMessage } from 'node:http'
-import { get as getHttps } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Me } from '../../api/administration.ts'
 import { CairnError, errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import { asObject, parseJson } from '../../kernel/json.ts'
 import { displayUrl, routeUrl } from './server-url.ts'
+import { CONNECT_TIMEOUT, sendHttp } from './http-client.ts'
 
 /** The delays of failover. Tests shorten them. */
 export interface FailoverTiming {
@@ -38,7 +37,7 @@ const UNSENT_CODES: ReadonlySet<string> = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
   'EAI_AGAIN',
-  'UND_ERR_CONNECT_TIMEOUT',
+  CONNECT_TIMEOUT,
 ])
 
 export interface ServerProbe {
@@ -70,19 +69,11 @@ export async function probeServer(server: string, signal: AbortSignal): Promise<
   }
 }
 
-/**
- * Returns the body of a response. An aborted `fetch` would keep connecting to a host that has lost
- * power, and the command could not exit for 10 s.
- */
 async function getText(url: URL, signal: AbortSignal): Promise<string> {
-  const get = url.protocol === 'https:' ? getHttps : getHttp
-  const headers = { 'user-agent': 'cairn', connection: 'close' }
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(url, { signal, headers }, resolve).on('error', reject)
-  })
+  const response = await sendHttp(url, { signal, redirect: 'manual', isProbe: true })
   let text = ''
-  for await (const chunk of response.setEncoding('latin1')) {
-    text += String(chunk)
+  for await (const chunk of response.stream()) {
+    text += chunk.toString('latin1')
     if (text.length > PROBE_BYTES_MAX) throw new CairnError('too_large', 'the response is too long')
   }
   return text

@@ -129,3 +129,48 @@ test('an HTML response instead of JSON is reported as not being a Cairn server',
     })
   }
 })
+
+const echo: RequestListener = (request, response) => {
+  const { authorization = '' } = request.headers
+  void text(request).then((body) =>
+    response.end(JSON.stringify([request.method, body, authorization])),
+  )
+}
+
+test.each([
+  [302, 'POST', 'GET', ''],
+  [302, 'PUT', 'PUT', 'a=1'],
+  [303, 'PUT', 'GET', ''],
+  [308, 'POST', 'POST', 'a=1'],
+] as const)(
+  'status %i redirects a %s as a %s, and the key stays with its origin',
+  async (status, method, ...sent) => {
+    let location = '/moved'
+    const url = await serve((request, response) => {
+      if (request.url === '/moved') echo(request, response)
+      else response.writeHead(status, { location }).end()
+    })
+    const send = (): Promise<unknown> =>
+      callCairnApi(url.replace('//', '//:key@'), method, 'users', { a: '1' })
+    expect(await send()).toEqual([...sent, 'Bearer key'])
+    location = await serve(echo)
+    expect(await send()).toEqual([...sent, ''])
+    location = '/loop'
+    await expect(send()).rejects.toThrow('redirect count exceeded')
+  },
+)
+
+test('a response that is cut off or aborted is not taken for complete', async () => {
+  let cut: (() => void) | undefined
+  const url = await serve((_, response) => {
+    response.write('part')
+    cut = () => void response.destroy()
+  })
+  const limit = new AbortController()
+  const api = new ConfigApi(url, '', undefined, limit.signal)
+  const [first, second] = [await api.fetch('/'), await api.fetch('/')]
+  cut?.()
+  await expect(second.text()).rejects.toMatchObject({ code: 'ECONNRESET' })
+  limit.abort(new Error('no response'))
+  await expect(first.text()).rejects.toThrow('no response')
+})

@@ -9,7 +9,14 @@ import type {
   MemberJson,
 } from '../../../api/cluster.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import {
+  asObjects,
+  asObject,
+  asString,
+  asStrings,
+  parseJson,
+  type JsonObject,
+} from '../../../kernel/json.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -160,7 +167,9 @@ export async function showOwner(
   const flags = new Map(Object.entries({ namespace, group }).filter(([, value]) => value !== ''))
   const names = serviceParams(await resolveService({ name: service, flags }, { url, zone }))
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)
-  const response = asObject<RawDistroOwner>(await (await requestOrThrow(target, {})).json())
+  const response = asObject<RawDistroOwner>(
+    parseJson(await (await requestOrThrow(target, {})).text()),
+  )
   const address = asString(response.responsibleServer)
   if (output === 'table') write(`${address}\n`)
   const { httpAddresses } = asObject<ClusterResponse>(

@@ -15,6 +15,7 @@ import type { Finding } from './finding.ts'
 import { checkCluster, SEE_STATUS } from './member-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import type { RemoteRequest } from '../../remote/http-client.ts'
 
 /** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
 const SKEW_WARN_SECONDS = 5
@@ -79,11 +80,11 @@ export async function getJson<Shape>(url: string, route: string): Promise<Unvali
   return asObject<Shape>(status === 200 ? parseJson(text) : undefined)
 }
 
-async function request(url: string, route: string, init: RequestInit = {}): Promise<Reply> {
+async function request(url: string, route: string, init: RemoteRequest = {}): Promise<Reply> {
   const signal = init.signal ?? AbortSignal.timeout(TIMEOUT_MS)
   // A redirect would lead to a host that the user did not name.
   const response = await fetchWithKey(routeUrl(url, route), { ...init, signal, redirect: 'manual' })
-  const skewSeconds = (Date.now() - Date.parse(response.headers.get('date') ?? '')) / 1_000
+  const skewSeconds = (Date.now() - Date.parse(response.headers.date ?? '')) / 1_000
   return { status: response.status, text: await response.text(), skewSeconds }
 }
 

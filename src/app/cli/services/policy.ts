@@ -8,7 +8,7 @@ import {
   type JsonObject,
   type Unvalidated,
 } from '../../../kernel/json.ts'
-import { callCairnApi, callNacosApi, getCairnApi, requestOrThrow } from '../../remote/api-client.ts'
+import { callCairnApi, callNacosApi, getCairnApi, requestData } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { readCheckSpec } from './check-spec.ts'
@@ -85,7 +85,7 @@ async function changePolicy(
   // The check goes first, because a role route returns nothing until checks report roles.
   if (spec !== undefined) report.add(await updateCheck(args, context, check))
   if (changes.size > 0) {
-    await requestOrThrow(routeUrl(url, '/cairn/v1/service/metadata'), {
+    await requestData(routeUrl(url, '/cairn/v1/service/metadata'), {
       method: 'PUT',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ ...serviceParams(args), from, to }),

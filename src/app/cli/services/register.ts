@@ -16,7 +16,7 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
 import {
   callCairnApi,
-  errorWithAdvice,
+  explainDenial,
   requestData,
   requestOrThrow,
   type Form,
@@ -285,7 +285,7 @@ async function toCairnError(error: unknown, url: string): Promise<unknown> {
   const { cause, code } = error
   const message = cause instanceof Error ? cause.message : error.message
   if (code !== 'DENIED') return new CairnError(NACOS_ERROR_CODES[code], message)
-  return errorWithAdvice(new Response(JSON.stringify({ message }), { status: 403 }), url)
+  return new CairnError('permission_denied', await explainDenial(message, new URL(url)))
 }
 
 /**

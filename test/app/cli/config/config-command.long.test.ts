@@ -2,11 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { ZipFile } from 'yazl'
 import { runConfig } from '../../../../src/app/cli/config/commands.ts'
 import { parseConfigCommand } from '../../../../src/app/cli/config/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
+import { ConfigApi } from '../../../../src/app/remote/api-client.ts'
 
 const { username } = userInfo()
 const fixture = new HttpFixture()
@@ -222,16 +223,15 @@ test('reports missing configs and usage errors', async () => {
 
 test('a concurrent change is not overwritten', async () => {
   await cairn(`set busy ${fileOf('busy', '1')}`)
-  const { fetch } = globalThis
-  globalThis.fetch = async (input, init) => {
-    const response = await fetch(input, init)
-    globalThis.fetch = fetch
+  using spy = vi.spyOn(ConfigApi.prototype, 'find')
+  spy.mockImplementationOnce(async (dataId) => {
+    const config = await new ConfigApi(url, '').find(dataId)
     await fixture.request(
       'POST /nacos/v1/cs/configs',
       'dataId=busy&group=DEFAULT_GROUP&content=other',
     )
-    return response
-  }
+    return config
+  })
   await expect(cairn(`set busy ${fileOf('busy', '2')}`)).rejects.toMatchObject({ code: 'conflict' })
   expect(await cairn('get busy')).toBe('other')
 })

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text as readBody } from 'node:stream/consumers'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { fetchWithKey } from '../../../../src/app/remote/api-client.ts'
 import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
 import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
@@ -162,12 +162,12 @@ test('a user sees only the services of permitted namespaces', async () => {
     await cairn('register orders 10.0.0.7:8080', { persistent: 'true', namespace })
   }
   url = withKey(fixture.member.logins.operatorKey)
-  const post = async (path: string, form: Record<string, string>): Promise<Response> => {
+  const post = async (path: string, form: Record<string, string>): Promise<string> => {
     const body = new URLSearchParams(form)
-    return fetchWithKey(`${url}/cairn/v1/${path}`, { method: 'POST', body })
+    return (await fetchWithKey(`${url}/cairn/v1/${path}`, { method: 'POST', body })).text()
   }
   await post('users', { username: 'ann', role: 'reader@prod' })
-  const { key } = (await (await post('users/keys', { username: 'ann' })).json()) as { key: string }
+  const { key } = JSON.parse(await post('users/keys', { username: 'ann' })) as { key: string }
   await post('access/close', {})
   url = withKey(key)
   const rows = JSON.parse(await cairn('services', { output: 'json' })) as Row[]
@@ -577,14 +577,12 @@ test('why retries while explanations are rate-limited', async () => {
   const explain = 'GET /cairn/v1/dns/explain?name=unknown.nacos'
   for (let i = 0; i < 10; i++) await fixture.request(explain)
   expect(await fixture.text(explain)).toMatch(/^503 /)
-  const send = fetch
-  using spy = vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (target, init) => {
-    const response = await send(target, init)
-    fixture.clock.pass(1_000)
-    return response
+  let first: unknown
+  fixture.server.server.prependOnceListener('request', (_, response) => {
+    first = response.once('finish', () => fixture.clock.pass(1_000))
   })
   expect(await cairn('why orders')).toContain('10.0.0.7:8080')
-  expect(spy.mock.settledResults[0]).toMatchObject({ value: { status: 503 } })
+  expect(first).toHaveProperty('statusCode', 503)
 })
 
 test('why names the cause that keeps a pending instance from being checked', async () => {

@@ -1,0 +1,163 @@
+/**
+ * The HTTP client of the commands. It has the redirects and timeouts of `fetch`, which takes as
+ * long to load and compile as the rest of a short command takes to run.
+ */
+import http, { type ClientRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
+import { toError } from '../../kernel/errors.ts'
+import { asObject } from '../../kernel/json.ts'
+
+const CONNECT_TIMEOUT_MS = 10_000
+/** The longest silence before or during a response. */
+const IDLE_TIMEOUT_MS = 300_000
+const REDIRECTS_MAX = 20
+const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308])
+
+/** The error code of a connection that was not established in time. No request was sent. */
+export const CONNECT_TIMEOUT = 'CONNECT_TIMEOUT'
+/** The error code of a connection that the server closed in good order, but without a response. */
+export const CONNECTION_CLOSED = 'CONNECTION_CLOSED'
+
+export interface RemoteRequest {
+  readonly method?: string
+  /** The names are in lower case. */
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: string | Uint8Array | URLSearchParams | undefined
+  readonly signal?: AbortSignal | null
+  readonly redirect?: 'manual'
+  /**
+   * A probe opens its own connection, because the server may just have closed an idle one. Its
+   * signal limits the time to connect.
+   */
+  readonly isProbe?: true
+}
+
+export class RemoteResponse {
+  readonly url: URL
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  readonly #message: IncomingMessage
+  #bytes: Promise<Uint8Array> | undefined
+
+  constructor(url: URL, message: IncomingMessage) {
+    this.url = url
+    this.status = message.statusCode ?? 0
+    this.headers = message.headers
+    this.#message = message
+  }
+
+  get ok(): boolean {
+    return this.status >= 200 && this.status < 300
+  }
+
+  /** Returns the chunks of the body. Until then, the response does not keep the process alive. */
+  stream(): AsyncIterable<Buffer> {
+    this.#message.socket.ref()
+    return this.#message
+  }
+
+  /** Returns the whole body. May be called repeatedly. */
+  bytes(): Promise<Uint8Array> {
+    this.#bytes ??= Array.fromAsync(this.stream()).then((chunks) => Buffer.concat(chunks))
+    return this.#bytes
+  }
+
+  async text(): Promise<string> {
+    return new TextDecoder().decode(await this.bytes())
+  }
+
+  discard(): void {
+    this.#message.destroy()
+  }
+}
+
+/** Sends a request and follows redirects. Rejects with an I/O error or the signal's reason. */
+export async function sendHttp(url: URL, init: RemoteRequest): Promise<RemoteResponse> {
+  let [target, request] = [url, init]
+  for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+    const response = new RemoteResponse(target, await exchange(target, request))
+    const { status, headers } = response
+    const isFollowed = REDIRECT_STATUSES.has(status) && init.redirect !== 'manual'
+    if (!isFollowed || headers.location === undefined) return response
+    response.discard()
+    const next = new URL(headers.location, target)
+    request = redirectRequest(request, status, next.origin === target.origin)
+    target = next
+  }
+  throw new Error('redirect count exceeded')
+}
+
+/** Returns the request that follows a redirect (RFC 9110 §15.4). No key goes to another origin. */
+function redirectRequest(
+  init: RemoteRequest,
+  status: number,
+  isSameOrigin: boolean,
+): RemoteRequest {
+  const headers = { ...init.headers }
+  if (!isSameOrigin) delete headers['authorization']
+  const becomesGet = status === 303 || (status < 303 && init.method === 'POST')
+  if (!becomesGet) return { ...init, headers }
+  delete headers['content-type']
+  return { ...init, headers, method: 'GET', body: undefined }
+}
+
+async function exchange(url: URL, init: RemoteRequest): Promise<IncomingMessage> {
+  const { method = 'GET', body, signal, isProbe } = init
+  const transport = url.protocol === 'https:' ? await import('node:https') : http
+  // The global agent's options have the proxy of `NODE_USE_ENV_PROXY`.
+  const { options } = asObject(transport.globalAgent)
+  const agent = isProbe && new transport.Agent({ ...asObject(options), keepAlive: false })
+  signal?.throwIfAborted()
+  const isForm = body instanceof URLSearchParams
+  const content = isForm ? body.toString() : body
+  const headers = {
+    accept: '*/*',
+    'user-agent': 'cairn',
+    ...(isForm && { 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' }),
+    ...(content !== undefined && { 'content-length': Buffer.byteLength(content) }),
+    ...init.headers,
+  }
+  return new Promise((resolve, reject) => {
+    const request = transport.request(url, { method, headers, agent, timeout: IDLE_TIMEOUT_MS })
+    let stream: ClientRequest | IncomingMessage = request
+    const fail = (error: Error): void => {
+      reject(error)
+      stream.destroy(error)
+    }
+    const abort = (): void => fail(toError(signal?.reason))
+    const timer = setTimeout(
+      () => fail(codedError(CONNECT_TIMEOUT, 'the connection timed out')),
+      isProbe ? IDLE_TIMEOUT_MS : CONNECT_TIMEOUT_MS,
+    )
+    signal?.addEventListener('abort', abort)
+    onConnected(request, () => {
+      clearTimeout(timer)
+      request.end(content)
+    })
+    request.on('response', (message) => {
+      stream = message
+      message.socket.unref()
+      resolve(message)
+    })
+    request.on('timeout', () => fail(new Error('the response timed out')))
+    request.on('error', (error) => {
+      const isClosed = error.message === 'socket hang up'
+      reject(isClosed ? codedError(CONNECTION_CLOSED, 'other side closed') : error)
+    })
+    request.on('close', () => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', abort)
+    })
+  })
+}
+
+/** Calls `send` after the handshakes. An earlier write would turn a TLS error into `EPROTO`. */
+function onConnected(request: ClientRequest, send: () => void): void {
+  request.once('socket', (socket) => {
+    if (socket.connecting) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', send)
+    else send()
+  })
+}
+
+function codedError(code: string, message: string): Error {
+  return Object.assign(new Error(message), { code })
+}

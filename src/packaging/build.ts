@@ -2,14 +2,14 @@ import { createHash } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build, type Plugin } from 'esbuild'
+import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { bundleConsole } from '../adapters/bundler/bundle-console.ts'
 import about from '../../package.json' with { type: 'json' }
 import { completionScript } from '../app/cli/completion.ts'
 import { COMMANDS } from '../app/cli/command-table.ts'
 import { listDocumentation } from './documentation.ts'
 import { readGitCommit } from '../app/build.ts'
-import { leanBuiltins, omitUnused } from './lean-bundle.ts'
+import { leanBuiltins, omitUnused, singleChunk } from './lean-bundle.ts'
 import { licencesOf } from './licences.ts'
 import { renderManPage } from './manual.ts'
 import { sbomOf } from './sbom.ts'
@@ -113,12 +113,8 @@ const rewriteUrls: Plugin = {
   },
 }
 
-const { metafile, outputFiles } = await build({
+const OPTIONS = {
   absWorkingDir: ROOT,
-  entryPoints: Object.fromEntries([
-    ['main', 'src/packaging/main.ts'],
-    ...THREADS.map((file) => [bundleNameOf(file), file]),
-  ]),
   outdir: 'dist',
   write: false,
   bundle: true,
@@ -139,7 +135,20 @@ const { metafile, outputFiles } = await build({
   minifySyntax: true,
   lineLimit: 200,
   logLevel: 'warning',
-})
+} satisfies BuildOptions
+// Threads share no loaded code with the main thread, and would only split its chunks further.
+const bundles = await Promise.all([
+  build({
+    ...OPTIONS,
+    entryPoints: { main: 'src/packaging/main.ts' },
+    plugins: [...OPTIONS.plugins, singleChunk('src/app/run.ts')],
+  }),
+  build({
+    ...OPTIONS,
+    entryPoints: THREADS.map((file) => ({ in: file, out: bundleNameOf(file) })),
+  }),
+])
+const outputFiles = bundles.flatMap((bundle) => bundle.outputFiles)
 rmSync(OUT_DIR, { recursive: true, force: true })
 mkdirSync(OUT_DIR, { recursive: true })
 /** A hash of all output files, which distinguishes builds with the same version number. */
@@ -157,7 +166,7 @@ for (const file of listDocumentation(ROOT)) emit(join('doc', file), readFileSync
 const pages = await bundleConsole()
 for (const [name, content] of pages.files) emit(join('console', name), content)
 chmodSync(join(OUT_DIR, 'cairn'), 0o755)
-const inputs = [...Object.keys(metafile.inputs), ...pages.inputs]
+const inputs = [...bundles.flatMap(({ metafile }) => Object.keys(metafile.inputs)), ...pages.inputs]
 emit('LICENCES.txt', licencesOf(ROOT, inputs))
 emit('sbom.cdx.json', sbomOf(ROOT, inputs))
 emit('cairn.1', renderManPage(version))

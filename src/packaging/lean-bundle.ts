@@ -1,8 +1,8 @@
 /**
- * esbuild plugins that keep unused code out of the server's memory. V8 holds the source text of
- * every loaded file, and each thread loads its own copy of every built-in module that it imports.
+ * esbuild plugins that save memory and start time. V8 holds the source text of every loaded file,
+ * and each thread loads its own copy of every built-in module that it imports.
  */
-import { relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import type { Plugin } from 'esbuild'
 
 /**
@@ -67,4 +67,26 @@ export const omitUnused: Plugin = {
         module.exports = new Proxy(fail, { get: fail })`,
     }))
   },
+}
+
+/**
+ * Keeps `root` and its static imports in one chunk. esbuild makes a chunk for each combination of
+ * dynamic imports that share a module, and Node needs over a millisecond to load each. So every
+ * dynamic import also imports `root`, which is loaded by then.
+ */
+export function singleChunk(root: string): Plugin {
+  return {
+    name: 'single-chunk',
+    setup(builder) {
+      const resolveDir = builder.initialOptions.absWorkingDir ?? '.'
+      builder.onResolve({ filter: /^\..*\.ts$/ }, ({ path, importer, kind }) => {
+        if (kind !== 'dynamic-import') return undefined
+        return { path: relative(resolveDir, join(dirname(importer), path)), namespace: 'lazy' }
+      })
+      builder.onLoad({ filter: /^/, namespace: 'lazy' }, ({ path }) => ({
+        contents: `import './${root}'; export * from './${path}'`,
+        resolveDir,
+      }))
+    },
+  }
 }

@@ -6,6 +6,7 @@ import { makeCertificate } from '../../support/certificate.ts'
 import { ADDRESS, ADDRESS_2, CAN_CREATE_MACHINE, Machine } from '../../support/machine.ts'
 import { hasServer } from '../../support/recipe.ts'
 import { eventually, MAIN, makeDirectory } from '../../support/server.ts'
+import { SELF_TEST_SOURCE } from '../../../src/kernel/self-test-source.ts'
 
 const CAN_RUN =
   CAN_CREATE_MACHINE &&
@@ -71,7 +72,9 @@ async function useDnsmasq(...flags: string[]) {
 }
 
 function drop(match: string) {
-  const chain = `chain input { type filter hook input priority 0; ${match} drop; }`
+  // If the server's self-test met the rule, later tests would get its warning.
+  const rules = `ip saddr ${SELF_TEST_SOURCE} accept; ${match} drop`
+  const chain = `chain input { type filter hook input priority 0; ${rules}; }`
   machine.succeeds('nft', `table inet test { ${chain}; }`)
 }
 

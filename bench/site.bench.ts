@@ -20,7 +20,7 @@ of failure have left DNS on all members. Needs etcd, redis-server, dnsperf and n
 
 /** Starts to measure a member. The result describes its cost since then. */
 function meter(member: BenchMember): () => string {
-  const etcd = member.etcd?.pid ?? NaN
+  const etcd = member.etcdPid ?? NaN
   const [startedAt, server, store] = [performance.now(), member.cpuSeconds, readCpu(etcd).run]
   const share = (seconds: number): string =>
     `${((seconds * 100_000) / (performance.now() - startedAt)).toFixed(1)}%`

@@ -1,52 +1,50 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BenchProcess, readCpu, readRss, run, sleep } from '../process.ts'
+import { Member } from '../../test/support/members.ts'
+import { readCpu, readRss, sleep } from '../process.ts'
 import { until } from '../checks/fixture.ts'
 
-const HTTP_PORT = 8848
 const READY_WITHIN_MS = 300_000
 const REQUEST_TIMEOUT_MS = 10_000
 
-/** One member, with its own loopback address, settings, data and etcd. */
+/** Measures a `Member` across its restarts. */
 export class BenchMember {
   readonly name: string
   readonly host: string
-  readonly directory: string
   /** True from the moment when the server is ready until it is stopped. */
   isUp = false
-  etcd: BenchProcess | undefined
-  #server: BenchProcess | undefined
+  readonly #member: Member
   #endedPeakMib = 0
   #endedCpuSeconds = 0
 
-  constructor(name: string, host: string, directory: string) {
-    this.name = name
-    this.host = host
-    this.directory = join(directory, name)
+  constructor(member: Member) {
+    this.name = member.name
+    this.host = member.address
+    this.#member = member
   }
 
-  get settingsFile(): string {
-    return join(this.directory, 'cairn.toml')
+  get etcdPid(): number | undefined {
+    return this.#member.pidOf('etcd')
   }
 
   /** The CPU time of all the member's server processes so far, without etcd. */
   get cpuSeconds(): number {
-    return this.#endedCpuSeconds + (this.#server ? readCpu(this.#server.pid).run / 1e9 : 0)
+    return this.#endedCpuSeconds + (this.#pid ? readCpu(this.#pid).run / 1e9 : 0)
   }
 
   get rssMib(): number {
-    return this.#server ? (readRss(this.#server.pid) * 1e6) / 2 ** 20 : 0
+    return this.#pid ? (readRss(this.#pid) * 1e6) / 2 ** 20 : 0
   }
 
   /** The highest resident memory of any of the member's server processes so far. */
   get peakMib(): number {
-    const status = this.#server ? readFileSync(`/proc/${this.#server.pid}/status`, 'utf8') : ''
+    const status = this.#pid ? readFileSync(`/proc/${this.#pid}/status`, 'utf8') : ''
     return Math.max(this.#endedPeakMib, Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1_024)
   }
 
   request(path: string, init: RequestInit = {}): Promise<Response> {
     const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
-    return fetch(`http://${this.host}:${HTTP_PORT}${path}`, { ...init, signal })
+    return fetch(this.#member.url + path, { ...init, signal })
   }
 
   /** Applies the definition of a service, in the form of a service file's table. */
@@ -73,32 +71,31 @@ export class BenchMember {
 
   /** Starts the server, with its log in a file. Returns the seconds until it is ready. */
   async start(program: string): Promise<number> {
-    const log = join(this.directory, 'log')
-    this.#server = await BenchProcess.start({
-      name: `member ${this.name}`,
-      command: ['sh', '-c', 'exec "$0" -c "$1" >>"$2" 2>&1', program, this.settingsFile, log],
-      isReady: async () => (await this.request('/readyz')).ok,
-      readyWithinMs: READY_WITHIN_MS,
-    })
+    const startedAt = performance.now()
+    this.#member.command = program
+    this.#member.onExit = (ended) => this.#fail(`its ${ended} has exited`)
+    this.#member.start(['server'])
+    while ((await this.request('/readyz').catch(() => undefined))?.ok !== true) {
+      if (performance.now() - startedAt > READY_WITHIN_MS) this.#fail('it is not ready')
+      await sleep(20)
+    }
     this.isUp = true
-    return this.#server.readyMs / 1_000
+    return (performance.now() - startedAt) / 1_000
   }
 
   /** Signals the server. Returns the seconds until it has ended. */
   async stop(signal: NodeJS.Signals): Promise<number> {
-    const server = this.#server
-    if (server === undefined) return 0
     const startedAt = performance.now()
     let cpuSeconds = this.cpuSeconds
     this.#endedPeakMib = this.peakMib
     this.isUp = false
-    process.kill(server.pid, signal)
-    while (server.isRunning) {
+    this.#member.onExit = undefined
+    this.#member.signal('server', signal)
+    while (this.#pid !== undefined) {
       cpuSeconds = Math.max(cpuSeconds, this.cpuSeconds)
       this.#endedPeakMib = this.peakMib
       await sleep(50)
     }
-    this.#server = undefined
     this.#endedCpuSeconds = cpuSeconds
     return (performance.now() - startedAt) / 1_000
   }
@@ -106,15 +103,27 @@ export class BenchMember {
   /** Suspends the server for `ms`. */
   async freeze(ms: number): Promise<void> {
     this.isUp = false
-    this.#server?.pause()
+    this.#member.signal('server', 'SIGSTOP')
     await sleep(ms)
-    this.#server?.resume()
+    this.#member.signal('server', 'SIGCONT')
     this.isUp = true
   }
 
   /** Returns how often the member's log contains `text`. */
   countLogged(text: string): number {
-    return readFileSync(join(this.directory, 'log'), 'utf8').split(text).length - 1
+    return this.#readLog().split(text).length - 1
+  }
+
+  get #pid(): number | undefined {
+    return this.#member.pidOf('server')
+  }
+
+  #readLog(): string {
+    return readFileSync(join(this.#member.dataDirectory, '../server.log'), 'utf8')
+  }
+
+  #fail(reason: string): never {
+    throw new Error(`member ${this.name}: ${reason}\n${this.#readLog().slice(-4_000)}`)
   }
 }
 
@@ -126,24 +135,28 @@ export async function startMembers(
   hasChecks = false,
 ): Promise<readonly BenchMember[]> {
   const members = ['a', 'b', 'c'].map((name, index) => {
-    return new BenchMember(name, `127.0.0.${11 + index}`, directory)
+    return new Member({
+      name,
+      address: `127.0.0.${11 + index}`,
+      directory: join(directory, name),
+      settings: `[health]\nchecks = ${hasChecks}\n`,
+      // Omits `--access.open`, which loopback does not need and early releases do not know.
+      needsCredentials: true,
+      // etcd ends with this process, however that ends.
+      wrapper: ['setpriv', '--pdeathsig=KILL'],
+    })
   })
-  const cairn = ({ settingsFile }: BenchMember, ...args: readonly string[]): Promise<string> =>
-    run(['env', '-C', directory, program, ...args, '-c', settingsFile])
+  const init = ['init', ...members.map(({ name, address }) => `${name}=${address}`)]
   for (const [index, member] of members.entries()) {
-    mkdirSync(member.directory)
-    const server = `[server]\ndata_dir = "${member.directory}"\nlisten = "${member.host}"\n`
-    writeFileSync(member.settingsFile, `${server}[health]\nchecks = ${hasChecks}\n`)
-    const init = ['init', ...members.map(({ name, host }) => `${name}=${host}`)]
-    await cairn(member, 'cluster', ...(index ? ['join', `${member.name}.cairn-member.json`] : init))
+    const file = join(directory, 'a', `${member.name}.cairn-member.json`)
+    member.command = program
+    await member.run('cluster', ...(index ? ['join', file] : init))
   }
   for (const member of members) {
-    const command = ['etcd', '--config-file', join(member.directory, 'etcd.yaml')]
-    member.etcd = stack.use(
-      await BenchProcess.start({ name: 'etcd', command, isReady: async () => true }),
-    )
-    stack.defer(async () => void (await member.stop('SIGKILL')))
+    member.start(['etcd'])
+    stack.defer(() => member.stop(['server', 'etcd']))
   }
-  await Promise.all(members.map((member) => member.start(program)))
-  return members
+  const measured = members.map((member) => new BenchMember(member))
+  await Promise.all(measured.map((member) => member.start(program)))
+  return measured
 }

@@ -30,6 +30,8 @@ export interface MemberOptions {
   readonly env?: Readonly<Record<string, string>>
   /** Further lines for the section `[dns]` of the settings. */
   readonly dnsSettings?: string
+  /** The sections that follow `[server]` in the settings, in place of `[dns]` with port 53. */
+  readonly settings?: string
   /** The entry point of another release. */
   readonly main?: string | undefined
   readonly isWitness?: boolean
@@ -39,8 +41,8 @@ export interface MemberOptions {
 }
 
 /**
- * A server on an address of its own, with the default ports and with DNS on port 53. It is
- * standalone until `formCluster` gives it an etcd. Use it only in a private network namespace.
+ * A server on an address of its own. It is standalone until `formCluster` gives it an etcd. Unless
+ * `settings` names other ports, use it only in a private network namespace.
  */
 export class Member {
   readonly name: string
@@ -49,6 +51,8 @@ export class Member {
   readonly dataDirectory: string
   /** The programs that `start` runs. */
   programs: readonly Program[] = ['server']
+  /** The `cairn` command of a build, which later starts and commands use in place of `main`. */
+  command: string | undefined
   /** Called when a program ends without `stop`. */
   onExit: ((program: Program) => void) | undefined
   readonly #options: MemberOptions
@@ -75,8 +79,8 @@ export class Member {
     }
     rmSync(this.#etcdFile, { force: true })
     const server = `data_dir = "${this.dataDirectory}"\nlisten = "${this.address}"`
-    const dns = `port = 53\n${this.#options.dnsSettings ?? ''}`
-    writeFileSync(this.#settingsFile, `[server]\n${server}\n[dns]\n${dns}`)
+    const { dnsSettings = '', settings = `[dns]\nport = 53\n${dnsSettings}` } = this.#options
+    writeFileSync(this.#settingsFile, `[server]\n${server}\n${settings}`)
     this.programs = ['server']
   }
 
@@ -119,7 +123,8 @@ export class Member {
   /** Runs a `cairn` command on the member's host and returns its output. Throws if it fails. */
   async run(...args: readonly string[]): Promise<string> {
     const { wrapper = [], directory: folder, main } = this.#options
-    const result = await runCairn([...args, '-c', this.#settingsFile], { wrapper, folder, main })
+    const options = { wrapper, folder, main, command: this.command }
+    const result = await runCairn([...args, '-c', this.#settingsFile], options)
     if (result.code === 0) return result.stdout
     throw new Error(`${this.name}: cairn ${args.join(' ')}: ${result.stdout}${result.stderr}`)
   }
@@ -184,7 +189,7 @@ export class Member {
     const child =
       program === 'etcd'
         ? spawn(file, args, { stdio: ['ignore', log, log] })
-        : spawnCairn([...command, '-c', this.#settingsFile], options)
+        : spawnCairn([...command, '-c', this.#settingsFile], { ...options, command: this.command })
     closeSync(log)
     return child
   }

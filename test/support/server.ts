@@ -25,7 +25,7 @@ export interface StartOptions {
   /** A command that wraps `node`, such as `unshare`. */
   readonly wrapper?: readonly string[]
   /** The `cairn` command of a build, to run instead of `node` with the entry point. */
-  readonly command?: string
+  readonly command?: string | undefined
   /** The entry point, if it is not `MAIN`. */
   readonly main?: string | undefined
   /** Descriptors that the server inherits, from number 3 on. */

@@ -1,10 +1,9 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { mkdirSync, rmSync } from 'node:fs'
 import { Resolver } from 'node:dns/promises'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
+import { Member } from '../../support/members.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 
@@ -14,20 +13,20 @@ export const PORTS: Readonly<Record<'http' | 'dns' | 'peer', number>> = {
   peer: await freePort(),
 }
 
-/** A host without systemd. It has its own loopback address, because etcd's ports are fixed. */
+const SETTINGS = `[http]\nport = ${PORTS.http}\n[grpc]\nport = "off"\n[peer]\nport = ${PORTS.peer}
+[cluster]\ncert_lifetime = "15s"\n`
+
+/** A `Member` on free ports, for tests that type each command and read the server's log. */
 export class Host implements AsyncDisposable {
   readonly #folder = makeDirectory()
   readonly #processes = new AsyncDisposableStack()
-  readonly #address: string
-  #stopEtcd: (() => Promise<void>) | undefined
+  readonly #member: Member
 
   constructor(address: string) {
-    this.#address = address
-    const settings = `[server]\ndata_dir = "${this.pathOf('data')}"\nlisten = "${address}"
-      [http]\nport = ${PORTS.http}\n[grpc]\nport = "off"\n[peer]\nport = ${PORTS.peer}
-      [cluster]\ncert_lifetime = "15s"\n`
+    const directory = this.#folder
+    this.#member = new Member({ name: address, address, directory, settings: SETTINGS })
+    this.#processes.defer(() => this.#member.stop(['etcd']))
     mkdirSync(this.pathOf('conf.d'))
-    writeFileSync(this.pathOf('cairn.toml'), settings.replaceAll(/^ +/gm, ''))
   }
 
   pathOf(name: string): string {
@@ -50,14 +49,11 @@ export class Host implements AsyncDisposable {
   }
 
   startEtcd(): void {
-    const etcd = spawn('etcd', ['--config-file', this.pathOf('etcd.yaml')], { stdio: 'ignore' })
-    const exited = once(etcd, 'exit')
-    this.#stopEtcd = async () => void (etcd.kill('SIGKILL'), await exited)
-    this.#processes.defer(this.#stopEtcd)
+    this.#member.start(['etcd'])
   }
 
   async restartEtcd(): Promise<void> {
-    await this.#stopEtcd?.()
+    await this.#member.stop(['etcd'])
     this.startEtcd()
   }
 
@@ -68,13 +64,13 @@ export class Host implements AsyncDisposable {
   }
 
   async request(method: string, path: string): Promise<string> {
-    const url = `http://${this.#address}:${PORTS.http}/nacos/v1/${path}`
+    const url = `http://${this.#member.address}:${PORTS.http}/nacos/v1/${path}`
     return (await sendRequest(url, { method })).text()
   }
 
   resolve(name: string): Promise<string[]> {
     const resolver = new Resolver()
-    resolver.setServers([`${this.#address}:${PORTS.dns}`])
+    resolver.setServers([`${this.#member.address}:${PORTS.dns}`])
     return resolver.resolve4(name)
   }
 

@@ -15,6 +15,7 @@ import { logStep } from './set-up.ts'
 
 const LOAD = fileURLToPath(new URL('load.ts', import.meta.url))
 const SETTINGS = new URL('../../../systemd/cairn.toml', import.meta.url)
+const OPEN = 'allow_unauthenticated'
 const HOSTS = ['a', 'b', 'c'].map((name, at) => ({ name, address: `10.0.0.${at + 1}` }))
 const ADDRESSES = HOSTS.map(({ address }) => address).join(' ')
 
@@ -34,7 +35,10 @@ const processor = (): number =>
 
 // The test clients do not authenticate.
 const settings = join(machines.directory, 'cairn.toml')
-writeFileSync(settings, readFileSync(SETTINGS, 'utf8').replace('#open = false', 'open = true'))
+writeFileSync(
+  settings,
+  readFileSync(SETTINGS, 'utf8').replace(`#${OPEN} = false`, `${OPEN} = true`),
+)
 logStep('three minimal hosts are running')
 const [began, before] = [performance.now(), processor()]
 const own = machines.operate(`export PATH=${programs}:$PATH
@@ -73,11 +77,14 @@ assert.match(refused.stderr, /server\.name is wrong/)
 for (const { name } of HOSTS) assert.equal(buildOf(name), 'next')
 logStep(`a version that rejects the settings was rolled back\n${refused.stdout}`)
 
-machines.do('b', "sed -i 's/^open = true/open = 7/' /etc/cairn/cairn.toml")
+machines.do('b', `sed -i '/^${OPEN} /s/true/7/' /etc/cairn/cairn.toml`)
 const checked = machines.attempt(`${versions.add('later')} deploy ${all} --yes`)
 assert.equal(checked.status, 1)
-assert.match(checked.stderr, /admin@10\.0\.0\.2: .*access\.open[^]*Nothing was changed/)
-machines.do('b', "sed -i 's/^open = 7/open = true/' /etc/cairn/cairn.toml")
+assert.match(
+  checked.stderr,
+  /admin@10\.0\.0\.2: .*access\.allow_unauthenticated[^]*Nothing was changed/,
+)
+machines.do('b', `sed -i '/^${OPEN} /s/7/true/' /etc/cairn/cairn.toml`)
 logStep(`settings that are already invalid abort the update: ${checked.stderr.split('\n').at(-3)}`)
 
 // If the connection drops, the server finishes on its own and the operator is informed.

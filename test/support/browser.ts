@@ -43,8 +43,8 @@ export class TestBrowser {
   }
 
   /** Opens a page that several tests share. Each of them should check `takeErrors`. */
-  async open(url: string): Promise<Page> {
-    const page = await this.#newPage({}, this.#errors)
+  async open(url: string, options: BrowserContextOptions = {}): Promise<Page> {
+    const page = await this.#newPage(options, this.#errors)
     await loadFirstPage(page, url)
     return page
   }

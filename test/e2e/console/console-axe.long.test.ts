@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser } from './config-page.ts'
 import { DnsClient } from '../../support/dns-client.ts'
@@ -22,6 +22,8 @@ import { GONE, alivePeers, MEMBERS, showMembers } from './three-members.ts'
 
 /** The cluster page with three members, two of which are partitioned from each other. */
 const THREE = '#/cluster?members=3'
+/** An unknown route, which removes the previous page. */
+const BLANK = '#/blank'
 const DUBBO = routeOf('services', 'DEFAULT_GROUP', DUBBO_SERVICE)
 const CONFIG = routeOf('configs', LONG_GROUP, LONG_CONFIG)
 const ROUTES = [
@@ -56,7 +58,6 @@ const ROUTES = [
   '#/dns?name=nothing.nacos&type=SRV',
   `#/dns?name=${DUBBO_SERVICE}&type=SRV`,
   '#/cluster',
-  THREE,
   '#/changes',
   '#/namespaces',
   '#/people',
@@ -96,21 +97,29 @@ async function showPartition(page: Page): Promise<void> {
   await page.locator('.hearings').waitFor()
 }
 
-test
-  .skipIf(!HAS_CHROMIUM)
-  .for(LOCALES.flatMap((locale) => ROUTES.map((route) => ({ locale, route }))))(
-  'nothing overflows and axe finds nothing: $locale, $route (skipped without Chromium)',
-  async ({ locale, route }) => {
-    await browser.visit(
-      `${server().url}/${route}`,
-      async (page) => {
-        await page.getByRole('heading', { level: 1 }).waitFor()
-        await page.locator('.panel').first().waitFor()
-        await page.locator('.waiting').first().waitFor({ state: 'detached' })
-        if (route === THREE) await showPartition(page)
-        expect(await auditPage(page, route)).toEqual([])
-      },
-      { locale },
-    )
-  },
-)
+async function expectNoDefects(page: Page, route: string): Promise<void> {
+  await page.getByRole('heading', { level: 1 }).waitFor()
+  await page.locator('.panel').first().waitFor()
+  await page.locator('.waiting').first().waitFor({ state: 'detached' })
+  if (route === THREE) await showPartition(page)
+  expect(await auditPage(page, route)).toEqual([])
+}
+
+describe.skipIf(!HAS_CHROMIUM).each(LOCALES)('in %s (skipped without Chromium)', (locale) => {
+  // The routes share a tab, because loading the console and axe takes longer than an audit.
+  const tab = sharedServer(() => browser.open(`${server().url}/${BLANK}`, { locale }))
+
+  test.for(ROUTES)('nothing overflows and axe finds nothing: %s', async (route) => {
+    const page = tab()
+    await page.goto(`${server().url}/${BLANK}`)
+    await page.locator('.panel').first().waitFor({ state: 'detached' })
+    await page.goto(`${server().url}/${route}`)
+    await expectNoDefects(page, route)
+    expect(browser.takeErrors()).toEqual([])
+  })
+
+  test('nothing overflows and axe finds nothing in a partitioned cluster', async () => {
+    const url = `${server().url}/${THREE}`
+    await browser.visit(url, (page) => expectNoDefects(page, THREE), { locale })
+  })
+})

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import type { AxeResults } from 'axe-core'
+import type { Result, RunOptions } from 'axe-core'
 import type { Page } from 'playwright-core'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
@@ -12,7 +12,7 @@ const WIDTHS = [390, 1_024, 1_440]
 const WIDTH_WITHOUT_AXE = 1_024
 const HEIGHT = 900
 /** A theme changes only colours, so the dark theme needs only the contrast rule. */
-const CONTRAST = JSON.stringify({ runOnly: ['color-contrast'] })
+const CONTRAST: RunOptions = { runOnly: ['color-contrast'] }
 /** A directory that receives a screenshot of every audited view. */
 const SCREENSHOTS = process.env['SCREENSHOTS']
 
@@ -75,12 +75,18 @@ export async function auditLanguages(page: Page, label: string): Promise<readonl
   return found
 }
 
+/** Returns only the violations. Describing and transferring every passed element is slow. */
+function runAxe(page: Page, options: RunOptions = {}): Promise<readonly Result[]> {
+  const json = JSON.stringify({ ...options, resultTypes: ['violations'] } satisfies RunOptions)
+  return page.evaluate(`axe.run(${json}).then(({ violations }) => violations)`)
+}
+
 async function findViolations(page: Page): Promise<readonly string[]> {
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' })
-  const dark = await page.evaluate<AxeResults>(`axe.run(${CONTRAST})`)
+  const dark = await runAxe(page, CONTRAST)
   await page.emulateMedia({ colorScheme: 'light' })
-  const light = await page.evaluate<AxeResults>('axe.run()')
-  return [...light.violations, ...dark.violations].flatMap(({ id, nodes }) =>
+  const light = await runAxe(page)
+  return [...light, ...dark].flatMap(({ id, nodes }) =>
     nodes.map(({ html, failureSummary }) => `${id}: ${html} ${failureSummary}`),
   )
 }

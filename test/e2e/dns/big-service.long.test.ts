@@ -41,8 +41,13 @@ async function register(instances: readonly (readonly [string, number])[]): Prom
     await client.next()
     const hosts = instances.slice(i, i + BATCH).map(([ip, port]) => ({ ip, port }))
     const batch = of('big', { type: 'batchRegisterInstance', instances: hosts })
-    const { json } = await client.request('BatchInstanceRequest', batch)
-    expect(json).toMatchObject({ resultCode: 200 })
+    // A server that has stalled asks for the request again.
+    const response = await eventually(async () => {
+      const { json } = await client.request('BatchInstanceRequest', batch)
+      expect(String(json['message'])).not.toContain('send it again')
+      return json
+    })
+    expect(response, JSON.stringify(response)).toMatchObject({ resultCode: 200 })
   }
 }
 

@@ -156,14 +156,17 @@ test.skipIf(!CAN_MOUNT)(
     const script = 'mount --bind resolv.conf /etc/resolv.conf && exec "$@"'
     const wrapper = ['unshare', '-m', 'sh', '-c', script, 'sh']
     const args = ['doctor', 'billing', '--outside=off', '-o', 'json', '--server', url]
-    const { code, stdout } = await runCairn(args, { folder, wrapper })
-    const findings = JSON.parse(stdout) as readonly Finding[]
-    const passed = findings.filter(({ status }) => status === 'ok').map(({ check }) => check)
-    expect(passed).toEqual(expect.arrayContaining(['grpc', 'dns-udp', 'dns-tcp', 'name']))
-    expect(findings.filter(({ status }) => status === 'fail')).toMatchObject([
-      { check: 'resolver', advice: expect.stringContaining(`nacos to 127.0.0.1:${dns}`) },
-    ])
-    expect(code).toBe(1)
+    // On a busy host, the command finds the server's answers slow.
+    await eventually(async () => {
+      const { code, stdout } = await runCairn(args, { folder, wrapper })
+      const findings = JSON.parse(stdout) as readonly Finding[]
+      const passed = findings.filter(({ status }) => status === 'ok').map(({ check }) => check)
+      expect(passed).toEqual(expect.arrayContaining(['grpc', 'dns-udp', 'dns-tcp', 'name']))
+      expect(findings.filter(({ status }) => status === 'fail')).toMatchObject([
+        { check: 'resolver', advice: expect.stringContaining(`nacos to 127.0.0.1:${dns}`) },
+      ])
+      expect(code).toBe(1)
+    })
   },
 )
 

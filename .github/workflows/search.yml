@@ -51,6 +51,15 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-server
       - run: AGEING_MEMBERS=3 npm test -- test/ageing/old-server.long.test.ts
 
+  fixed-seeds:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: ALL_SEEDS=1 npm run test:long -- .sim.test.ts nacos-model
+
   mutants:
     name: mutants ${{ matrix.suite }}
     runs-on: ubuntu-latest

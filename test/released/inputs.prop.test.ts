@@ -22,7 +22,7 @@ describe.each(globSync('*/inputs.jsonl', { cwd: import.meta.dirname }))('%s', (f
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line) as Scenario<Step & Outcome>)
-    .filter((_, n) => IS_LONG || n % 6 === 0)
+    .filter((_, n) => IS_LONG || n % 18 === 0)
 
   test.each(scenarios)('$title is accepted and gives the same answers', async (scenario) => {
     const steps = scenario.steps.values()

@@ -6,12 +6,12 @@ import { SimRandom } from './random.ts'
 import { Digest } from './digest.ts'
 import { Violation } from './invariants.ts'
 import { runSeed } from './run.ts'
-import { IS_LONG, sampleOf } from '../support/long.ts'
+import { IS_LONG, sampleOf, seedCount } from '../support/long.ts'
 import { drawSpec, refOf } from './scenario.ts'
 import { keyOf, Simulation } from './simulation.ts'
 import { toWrite } from '../engine/grants.ts'
 
-const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: seedCount(60, 20) }, (_, i) => i + 1)
 
 describe('a simulated standalone member', () => {
   test.each([...sampleOf(SEEDS, 1), ...readRegressionSeeds()])(
@@ -28,7 +28,7 @@ describe('a simulated standalone member', () => {
     expect(first.events).toBeGreaterThan(1_000)
   })
 
-  test('a different seed produces a different run', async () => {
+  test.runIf(IS_LONG)('a different seed produces a different run', async () => {
     expect((await runSeed(1)).digest).not.toBe((await runSeed(2)).digest)
   })
 

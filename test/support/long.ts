@@ -13,3 +13,8 @@ export function runCount(all: number, sample: number): number {
 export function sampleOf<T>(all: readonly T[], count: number): readonly T[] {
   return IS_LONG ? all : all.slice(0, count)
 }
+
+/** Returns a number of random seeds: `nightly` with `ALL_SEEDS=1`, otherwise `usual`. */
+export function seedCount(nightly: number, usual: number): number {
+  return process.env['ALL_SEEDS'] === '1' ? nightly : usual
+}

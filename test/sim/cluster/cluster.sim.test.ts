@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { instanceKey } from '../../../src/core/registry/ids.ts'
 import { findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { toWrite } from '../../engine/grants.ts'
-import { sampleOf } from '../../support/long.ts'
+import { IS_LONG, sampleOf, seedCount } from '../../support/long.ts'
 import { SimRandom } from '../random.ts'
 import { REFUSED, HEALTHY_TARGET } from '../prober.ts'
 import type { SimHost } from './host.ts'
@@ -10,8 +10,8 @@ import { runSeed } from './run.ts'
 import { FIRST_FAULTS } from './scenario.ts'
 import { ClusterSimulation, refOf, specOf } from './simulation.ts'
 
-/** Each seed takes about 0.12 s of CPU time; `run.ts` runs thousands. */
-const FIRST = Array.from({ length: 100 }, (_, i) => i + 1)
+/** Each seed takes about a second of CPU time; `run.ts` runs thousands. */
+const FIRST = Array.from({ length: seedCount(100, 15) }, (_, i) => i + 1)
 /** Seeds that once found a bug. */
 const FOUND = [
   // Health results did not reach a member partitioned from the owner.
@@ -59,7 +59,7 @@ describe('a simulated cluster', () => {
     expect((await runSeed(seed, FIRST_FAULTS)).violation).toBeUndefined()
   })
 
-  test('the same seed reproduces the run event by event', async () => {
+  test.runIf(IS_LONG)('the same seed reproduces the run event by event', async () => {
     const [first, second] = [await runSeed(7), await runSeed(7)]
     expect(second).toEqual(first)
     expect(first.events).toBeGreaterThan(10_000)

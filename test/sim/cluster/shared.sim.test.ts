@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { sampleOf } from '../../support/long.ts'
+import { sampleOf, seedCount } from '../../support/long.ts'
 import { runSeed } from './shared.ts'
 
-const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: seedCount(20, 8) }, (_, i) => i + 1)
 
 test.each(sampleOf(SEEDS, 1))(
   'shared addresses agree with the model with seed %i',

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { sampleOf } from '../../support/long.ts'
+import { sampleOf, seedCount } from '../../support/long.ts'
 import { runSeed } from './writes.ts'
 
-const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: seedCount(60, 20) }, (_, i) => i + 1)
 
 test.each(sampleOf(SEEDS, 3))('writes are linearizable with seed %i', async (seed) => {
   const { violation, history } = await runSeed(seed)

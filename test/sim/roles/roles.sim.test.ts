@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest'
-import { IS_LONG } from '../../support/long.ts'
+import { IS_LONG, seedCount } from '../../support/long.ts'
 import { runSeed } from './run.ts'
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
+/** Further seeds run only until every row has been reached. */
+const SEEDS_MIN = seedCount(SEEDS.length, 20)
 
 /** The situations of the table in docs/reference/database-roles.md that the invariants count. */
 const ROWS = [
@@ -37,6 +39,7 @@ test.runIf(IS_LONG)('the role rules hold in runs that reach every row', async ()
     const { violation, samples } = await runSeed(seed)
     expect(violation, `seed ${seed}`).toBeUndefined()
     for (const row of Object.keys(samples)) reached.add(row)
+    if (seed >= SEEDS_MIN && ROWS.every((row) => reached.has(row))) break
   }
   expect(ROWS.filter((row) => !reached.has(row))).toEqual([])
 })

@@ -15,6 +15,8 @@ import {
 } from './readme-examples.ts'
 import { hasProgram, ReadmeServer } from './readme-server.ts'
 import { eventually, HANG_MS } from '../support/eventually.ts'
+import { NODE_FLAGS } from '../support/node-flags.ts'
+import { MAIN } from '../support/server.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /**
@@ -25,10 +27,17 @@ const DOCUMENTS = listManual(ROOT).filter(
   (path) => !/(?:integrations|README\.zh-CN)\.md$/.test(path),
 )
 const START = 'npm start'
+/** The program of the test servers, which starts faster than `./cairn`. */
+const PROGRAM = [process.execPath, ...NODE_FLAGS, MAIN].map((word) => `'${word}'`).join(' ')
 
 describe.each(DOCUMENTS)('%s', (document) => {
   const markdown = readFileSync(join(ROOT, document), 'utf8')
-  const examples = parseExamples(markdown)
+  // Only the pages that tell how to start the checkout run its own commands.
+  const usesCheckout = markdown.includes('<!-- test:start')
+  const start = usesCheckout ? START : PROGRAM
+  const examples = parseExamples(
+    usesCheckout ? markdown : markdown.replaceAll(/(?<=^|\| )\.\/cairn(?= )/gm, () => PROGRAM),
+  )
   const of = (kind: Example['kind']) => examples.filter((example) => example.kind === kind)
 
   test('has a test marker on every example', () => {
@@ -44,7 +53,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
 
   test.for(of('register'))('line $line registers an instance', async (example, { skip }) => {
     if (!hasProgram('dig')) skip('not installed: dig')
-    server ??= await ReadmeServer.start(ROOT, START)
+    server ??= await ReadmeServer.start(ROOT, start)
     const { ports } = server
     kept.push(keep(example, ports))
     await expect.poll(() => answer(example, ports)).toBe(example.expect)
@@ -53,7 +62,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
   test.for(of('server'))('line $line succeeds as documented', async (example, { skip }) => {
     const missing = example.needs.filter((name) => !hasProgram(name))
     if (missing.length > 0) skip(`not installed: ${missing.join(', ')}`)
-    server ??= await ReadmeServer.start(ROOT, START)
+    server ??= await ReadmeServer.start(ROOT, start)
     const { ports } = server
     const files = filesBefore(markdown, example.line)
     const cwd = files.size === 0 ? ROOT : createDirectory(files, ports)
@@ -69,7 +78,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
   test.for(of('loop'))('line $line keeps an instance registered', async (example, { skip }) => {
     const missing = example.needs.filter((name) => !hasProgram(name))
     if (missing.length > 0) skip(`not installed: ${missing.join(', ')}`)
-    server ??= await ReadmeServer.start(ROOT, START)
+    server ??= await ReadmeServer.start(ROOT, start)
     const { ports } = server
     kept.push(keep(example, ports))
     await expect.poll(() => answer(example, ports)).toBe(example.expect)

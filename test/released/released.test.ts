@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { parse } from 'smol-toml'
-import { describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test } from 'vitest'
 import { createMetrics } from '../../src/adapters/telemetry/metrics.ts'
 import { readCommand, type CliContext, type Command } from '../../src/app/cli/parse-command.ts'
 import { envAndFlagOf } from '../../src/app/settings/list.ts'
@@ -34,6 +34,14 @@ function run(argv: readonly string[], overrides: Partial<CliContext> = {}): Comm
     listDirectory: () => [],
     ...overrides,
   })
+}
+
+const commands = new Map<string, Command>()
+afterAll(() => commands.clear())
+
+/** Parses each invocation only once, because every release repeats most of its predecessor's. */
+function runOnce(argv: readonly string[], env: CliContext['env'] = {}): Command {
+  return commands.getOrInsertComputed(JSON.stringify([argv, env]), () => run(argv, { env }))
 }
 
 /** Formats a TOML value for an environment variable or flag. */
@@ -86,8 +94,8 @@ describe.each(RELEASES)('compatibility with release %s:', (release) => {
         const [key, settingValue] = [`${section}.${leaf}`, plain(value)]
         const { env, flag } = envAndFlagOf(key)
         for (const command of [
-          run([], { env: { [env]: settingValue } }),
-          run([`--${flag}=${settingValue}`]),
+          runOnce([], { [env]: settingValue }),
+          runOnce([`--${flag}=${settingValue}`]),
         ]) {
           if (command.kind !== 'serve') refused.push([key, command])
         }
@@ -97,7 +105,9 @@ describe.each(RELEASES)('compatibility with release %s:', (release) => {
   })
 
   test('accepts each command', () => {
-    const refused = linesOf('commands.txt').filter((line) => run(line.split(' ')).kind === 'fail')
+    const refused = linesOf('commands.txt').filter(
+      (line) => runOnce(line.split(' ')).kind === 'fail',
+    )
     expect(refused).toEqual([])
   })
 

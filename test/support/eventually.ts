@@ -3,6 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** Timeout after which a test is considered hung, even on a busy machine. */
 export const HANG_MS = 180_000
 
+/**
+ * A test pauses as long as its last attempt took, up to this limit, so that polling with a command
+ * does not occupy a core. Benchmarks and trials measure how long they wait, and keep short pauses.
+ */
+const PAUSE_MAX_MS = process.env['VITEST'] === undefined ? 10 : 250
+
 /** Retries `attempt` until it stops throwing. Rethrows the last error after `withinMs`. */
 export async function eventually<T>(
   attempt: () => T | Promise<T>,
@@ -10,11 +16,12 @@ export async function eventually<T>(
 ): Promise<T> {
   const started = performance.now()
   for (;;) {
+    const attemptedAt = performance.now()
     try {
       return await attempt()
     } catch (error) {
       if (performance.now() - started > withinMs) throw error
-      await sleep(10)
+      await sleep(Math.min(PAUSE_MAX_MS, Math.max(10, performance.now() - attemptedAt)))
     }
   }
 }

@@ -1,8 +1,16 @@
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -32,12 +40,29 @@ async function run(cwd: string, program: string, ...args: readonly string[]): Pr
   return stdout
 }
 
+/**
+ * Adds each package's URL to a lockfile, as npm does by default. Without the URLs, npm spends almost
+ * half of each installation on parsing the packages' metadata.
+ */
+async function addTarballUrls(lockfile: string): Promise<void> {
+  const registry = (await run(root, 'npm', 'config', 'get', 'registry')).trim().replace(/\/$/, '')
+  const lock = JSON.parse(readFileSync(lockfile, 'utf8')) as {
+    packages: Record<string, { name?: string; version: string; resolved?: string }>
+  }
+  for (const [path, entry] of Object.entries(lock.packages)) {
+    const { name = path.replace(/.*node_modules\//, ''), version } = entry
+    if (path !== '') entry.resolved = `${registry}/${name}/-/${basename(name)}-${version}.tgz`
+  }
+  writeFileSync(lockfile, `${JSON.stringify(lock, undefined, 2)}\n`)
+}
+
 // The origin holds the working tree, so that uncommitted changes are tested too.
 beforeAll(async () => {
   const files = await run(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard')
   for (const file of files.split('\0')) {
     if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(origin, file))
   }
+  await addTarballUrls(join(origin, 'package-lock.json'))
   await run(origin, 'git', 'init', '-q')
   await run(origin, 'git', 'add', '-A')
   await run(

@@ -13,10 +13,14 @@ import { NODE_FLAGS } from '../../support/node-flags.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { eventually, runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
+import {
+  eventually,
+  MAIN,
+  runCairn,
+  TestServer,
+  type CairnRunResult,
+} from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
-
-const MAIN = join(import.meta.dirname, '../../../src/main.ts')
 
 let server: TestServer
 

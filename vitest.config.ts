@@ -62,7 +62,7 @@ function namedLongFiles(): string[] {
 
 /** Small but slow test files. If started last, one of them would run alone at the end. */
 const SLOW =
-  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover)\.long|fuzz\/http2)\.test\.ts$/
+  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover)\.long|fuzz\/http2|nacos-model|inputs\.prop|nouns)\.test\.ts$/
 
 /** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
 class FileOrder extends BaseSequencer {
@@ -113,7 +113,8 @@ const SHORT_PROJECTS = [
     // These tests do nearly all their work in child processes.
     isolate: false,
     // They wait half the time. They run after the unit tests, whose load would stall servers.
-    maxWorkers: CORES + 2,
+    // CI runs those of the other engine beside a cluster.
+    maxWorkers: HAS_OTHER_ENGINE ? CORES : CORES + 2,
     sequence: { groupOrder: 1 },
   },
   {

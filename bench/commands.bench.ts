@@ -7,6 +7,7 @@ import { describeMachine, run } from './process.ts'
 /**
  * `src/launcher/node bench/commands.bench.ts [--runs 15] [--dist DIR] [--baseline DIR]` measures
  * the elapsed time of short commands. The builds take turns against one server. Prints medians.
+ * Commands have a compile cache only if `XDG_RUNTIME_DIR` is set, as it is after a login.
  */
 const { values } = parseArgs({
   options: {

@@ -41,6 +41,7 @@ export class EtcdReplicator implements Disposable {
   #advanced = Promise.withResolvers<void>()
   #isStopped = false
   #isInSync = false
+  #isReconnecting = false
   /** True if changes that the replica lacks are no longer available, so it must be reloaded. */
   #needsReload = false
   /**
@@ -75,6 +76,11 @@ export class EtcdReplicator implements Disposable {
     return this.#isInSync
   }
 
+  /** True from the end of a watch until the next attempt shows whether an etcd can serve it. */
+  get isReconnecting(): boolean {
+    return this.#isReconnecting
+  }
+
   /**
    * The etcd revision of the latest change passed to the replica's subscribers. The replica's own
    * revision may be higher, because it also counts etcd revisions that no Cairn member wrote.
@@ -106,6 +112,7 @@ export class EtcdReplicator implements Disposable {
         if (!(error instanceof CairnError)) throw error
         if (!this.#isStopped) this.#onFailure(error)
       }
+      this.#isReconnecting = this.#isInSync
       this.#isInSync = false
       await sleepOnClock(this.#clock, RETRY_DELAY_MS)
     }
@@ -121,7 +128,10 @@ export class EtcdReplicator implements Disposable {
     const { position } = this.#replica
     // A replica ahead of etcd means that etcd was restored outside Cairn.
     const hasDiverged = position?.store !== store || position.revision > now
-    if (hasDiverged || this.#needsReload) await this.#load(store, now)
+    if (hasDiverged || this.#needsReload) {
+      this.#isReconnecting = false
+      await this.#load(store, now)
+    }
     this.#needsReload = false
     const from = this.#replica.position?.revision ?? 0
     const watch = await EtcdWatch.open(this.#client, store, from)
@@ -230,6 +240,7 @@ export class EtcdReplicator implements Disposable {
 
   #onConnected(): void {
     this.#isInSync = true
+    this.#isReconnecting = false
     if (this.#loggedFailure === undefined) return
     this.#loggedFailure = undefined
     this.#telemetry.event('info', 'etcd_connected', { etcd: this.#client.url ?? '' })

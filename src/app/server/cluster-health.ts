@@ -41,7 +41,7 @@ interface ClusterHealthDeps extends FaultSources {
   readonly raft: Pick<RaftStatusReader, 'read'>
   readonly sharedSettings: Pick<SharedSettingsSource, 'digests'>
   readonly certificates: () => CertificateExpiries
-  readonly floating: Pick<FloatingAddress, 'report'> | undefined
+  readonly floating: Pick<FloatingAddress, 'report' | 'isSettled'> | undefined
 }
 
 /** Gathers the facts from etcd and all members, from which `assessCluster` derives the health. */
@@ -167,18 +167,18 @@ export class ClusterHealthMonitor {
   }
 
   #report(): MemberReport {
-    const { settings, storage, sharedSettings } = this.#deps
+    const { settings, storage, sharedSettings, floating } = this.#deps
     const store = storage.shared?.store.stats()
     const socketError = this.#selfTest.socketError ?? this.#listenerFailure
     this.#caState = readCaState(settings) ?? this.#caState
     return {
       name: settings.server.name,
-      canWrite: store?.isReachable ?? true,
+      canWrite: store === undefined || store.isReachable || store.isReconnecting,
       isDataLost: store?.isDataLost ?? false,
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: this.#certificates(),
       ca: this.#caState,
-      floating: this.#deps.floating?.report(),
+      floating: floating?.isSettled === true ? floating.report() : undefined,
       faults: [...readLocalFaults(this.#deps, socketError), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),
       ...sharedSettings.digests(),

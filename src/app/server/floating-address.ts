@@ -15,6 +15,8 @@ import type { Settings } from '../settings/settings.ts'
 import type { BoundAddresses } from './banner.ts'
 
 const POLL_MS = 250
+/** A running supervisor connects within this many polls, because it retries at the same rate. */
+const CONNECT_POLLS = 8
 /** One supervisor runs at a time, but its connection may outlast it briefly. */
 const SUPERVISORS_MAX = 4
 
@@ -34,6 +36,7 @@ export class FloatingAddress implements Disposable {
   #dns: Pick<FloatingState, 'host' | 'port' | 'zone'> | undefined
   #timer: NodeJS.Timeout | undefined
   #wasHeld = false
+  #polls = 0
 
   /** Returns undefined if the member has no floating address. */
   static create(deps: FloatingAddressDeps): FloatingAddress | undefined {
@@ -60,6 +63,11 @@ export class FloatingAddress implements Disposable {
     // A server that was killed has left its socket behind.
     rmSync(path, { force: true })
     await once(this.#server.listen(path), 'listening').catch(() => undefined)
+  }
+
+  /** False while a supervisor may still be on its way to the socket of this new process. */
+  get isSettled(): boolean {
+    return this.#supervisors.size > 0 || this.#wasHeld || this.#polls >= CONNECT_POLLS
   }
 
   report(): FloatingReport {
@@ -89,6 +97,7 @@ export class FloatingAddress implements Disposable {
 
   #poll(): void {
     if (this.#dns === undefined) return
+    this.#polls++
     const { log } = this.#deps
     const { address, isHeld } = this.report()
     const priority = this.#deps.priority()

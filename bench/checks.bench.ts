@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { runCheckCost } from './checks/cost.ts'
 import { runFairness } from './checks/fairness.ts'
 import { runHttpsLoad } from './checks/https.ts'
 import { runCheckLoad } from './checks/load.ts'
@@ -15,8 +16,9 @@ function runApart(what: string): void {
 const [what = 'targets', scale = '1'] = process.argv.slice(2)
 if (what === 'targets') await runTargets()
 else if (what === 'load') await runCheckLoad()
+else if (what === 'cost') await runCheckCost()
 else if (what === 'fairness') await runFairness(Number(scale))
 else if (what === 'https') await runHttpsLoad()
 else if (what === 'partition') runApart('partition-inside')
 else if (what === 'partition-inside') await runPartition()
-else console.error('one of: targets, load, fairness [SCALE], https, partition')
+else console.error('one of: targets, load, cost SUBJECT..., fairness [SCALE], https, partition')

@@ -10,6 +10,8 @@ import { invalid, type CairnError } from '../../kernel/errors.ts'
 export const LABEL_MAX = 63
 /** Maximum wire length of a domain name, including length octets and the root (RFC 1035 §2.3.4). */
 export const DOMAIN_NAME_MAX = 255
+/** The arguments of a call must fit on the stack. */
+const ARGUMENTS_MAX = 8_192
 
 export const ROOT: Uint8Array = new Uint8Array(1)
 
@@ -160,9 +162,9 @@ export function unescapeText(text: string): number[] {
  * into `String.fromCharCode`.
  */
 export function latin1(octets: Uint8Array): string {
-  let text = ''
-  for (let i = 0; i < octets.length; i++) text += String.fromCharCode(octets[i] ?? 0)
-  return text
+  // One call makes a flat string, which takes less memory and hashes faster than a concatenation.
+  if (octets.length <= ARGUMENTS_MAX) return Reflect.apply(String.fromCharCode, undefined, octets)
+  return latin1(octets.subarray(0, ARGUMENTS_MAX)) + latin1(octets.subarray(ARGUMENTS_MAX))
 }
 
 /**

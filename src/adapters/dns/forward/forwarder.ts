@@ -204,7 +204,7 @@ export class Forwarder {
 
   /** Returns true if a fallback denies a name whose cached answer came from a preferred server. */
   #isOutranked(question: ForwardQuestion, { isFallback, isDenial }: CacheEntry): boolean {
-    if (isFallback !== true || isDenial !== true) return false
+    if (!isFallback || !isDenial) return false
     return this.#deps.cache.find(question, this.#deps.now())?.entry.isFallback === false
   }
 
@@ -254,5 +254,5 @@ function domainOf(name: Uint8Array, { suffix }: ForwardRoute): string {
   if (suffix.length > 1) return latin1(suffix)
   const starts: number[] = []
   for (let at = 0; (name[at] ?? 0) > 0; at += 1 + (name[at] ?? 0)) starts.push(at)
-  return latin1(name.subarray(starts.at(-2)))
+  return latin1(name).slice(starts.at(-2))
 }

@@ -1,23 +1,33 @@
 import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/message-writer.ts'
-import { nameKey } from '../name.ts'
+import { latin1, nameKey } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 import type { AnswerRecord } from './parse-response.ts'
 import type { UpstreamAddress } from './upstream.ts'
 
 /** Maximum number of CNAMEs accepted from one upstream response. */
 export const CNAME_LINKS_MAX = 16
-/**
- * Special value for a record's owner in `CacheEntry.index`. It means that the owner name is stored
- * in full in `body`, because it is not part of the CNAME chain.
- */
+/** The `link` of a record whose owner is not part of the CNAME chain, and so begins its `wire`. */
 const INLINE_OWNER = 0xffff
-/**
- * Maximum size of an entry body in bytes. Offsets are 16 bits, and the response must stay below 64
- * KiB.
- */
+/** Maximum size of an entry's records in bytes. The response must stay below 64 KiB. */
 const BODY_MAX = 64_000
-const INDEX_FIELDS = 3
+/** The size of a record's type, class, TTL and RDLENGTH. */
+const FIXED_BYTES = 10
 const POINTER_BYTES = 2
+
+interface CachedRecord {
+  /** The position of the owner name in the CNAME chain. */
+  readonly link: number
+  /**
+   * The number of leading octets to drop from that name. It is non-zero if the owner is an
+   * ancestor, as for an SOA or DNAME.
+   */
+  readonly skip: number
+  /**
+   * Type, class, TTL, RDLENGTH and RDATA, one character per octet. A typed array would cost 200
+   * bytes more, and work in each garbage collection.
+   */
+  readonly wire: string
+}
 
 /**
  * A cached upstream answer, as records ready to copy into any response. Owner names are stored as
@@ -40,22 +50,15 @@ export interface CacheEntry {
    */
   readonly rotateFrom: number
   readonly rotateCount: number
-  /** Type, class, TTL, RDLENGTH and RDATA of each record, concatenated. */
-  readonly body: DataView
-  /**
-   * Three numbers per record. The first is the record's offset in `body`. The second is its owner
-   * name's position in the CNAME chain. The third is the number of leading octets to drop from that
-   * name, which is non-zero if the owner is an ancestor, as for an SOA or DNAME.
-   */
-  readonly index: Uint16Array
+  readonly records: readonly CachedRecord[]
   /** Size of the records in a response, if all owner names can be compressed. */
   readonly wireBytes: number
-  /** The upstream that sent the answer. Absent for locally generated answers. */
-  readonly upstream?: UpstreamAddress
+  /** The upstream that sent the answer. Undefined for locally generated answers. */
+  readonly upstream: UpstreamAddress | undefined
   /** True if the upstream answered in place of a preferred server. */
-  readonly isFallback?: boolean
+  readonly isFallback: boolean
   /** True if the upstream said that the last name of the chain has no such records. */
-  readonly isDenial?: boolean
+  readonly isDenial: boolean
 }
 
 export type EntryAttributes = Pick<CacheEntry, 'rcode' | 'isAuthentic' | 'isUnfinished' | 'ttl'>
@@ -105,30 +108,27 @@ export class EntryBuilder {
   }
 
   /** Returns the entry, or undefined if it is too large for a response. */
-  build(attributes: EntryAttributes): CacheEntry | undefined {
+  build({ rcode, isAuthentic, isUnfinished, ttl }: EntryAttributes): CacheEntry | undefined {
     const parts = [...this.#answers, ...this.#authorities]
     const size = parts.reduce(
-      (sum, part) => sum + inlineOwnerBytes(part) + 10 + part.record.data.length,
+      (sum, part) => sum + inlineOwnerBytes(part) + FIXED_BYTES + part.record.data.length,
       0,
     )
     if (size > BODY_MAX) return undefined
-    const body = new Uint8Array(size)
-    const view = new DataView(body.buffer)
-    const index = new Uint16Array(parts.length * INDEX_FIELDS)
-    let at = 0
-    for (const [i, part] of parts.entries()) {
-      index.set([at, part.link, part.skip], i * INDEX_FIELDS)
-      at = writePart(body, view, at, part)
-    }
     return {
-      ...attributes,
+      rcode,
+      isAuthentic,
+      isUnfinished,
+      ttl,
       answers: this.#answers.length,
       authorities: this.#authorities.length,
       rotateFrom: this.#rotateFrom,
       rotateCount: this.#rotateCount,
-      body: view,
-      index,
+      records: parts.map(encodeRecord),
       wireBytes: size + parts.filter(({ link }) => link !== INLINE_OWNER).length * POINTER_BYTES,
+      upstream: undefined,
+      isFallback: false,
+      isDenial: false,
     }
   }
 }
@@ -137,28 +137,28 @@ function inlineOwnerBytes({ record, link }: LinkedRecord): number {
   return link === INLINE_OWNER ? record.owner.length : 0
 }
 
-function writePart(body: Uint8Array, view: DataView, start: number, part: LinkedRecord): number {
-  const { record } = part
-  const at = start + inlineOwnerBytes(part)
-  if (at > start) body.set(record.owner, start)
-  view.setUint16(at, record.type)
-  view.setUint16(at + 2, CLASS.IN)
-  view.setUint32(at + 4, record.ttl)
-  view.setUint16(at + 8, record.data.length)
-  body.set(record.data, at + 10)
-  return at + 10 + record.data.length
+const scratch = new Uint8Array(BODY_MAX)
+const scratchView = new DataView(scratch.buffer)
+
+function encodeRecord(part: LinkedRecord): CachedRecord {
+  const { record, link, skip } = part
+  const at = inlineOwnerBytes(part)
+  if (at > 0) scratch.set(record.owner)
+  scratchView.setUint16(at, record.type)
+  scratchView.setUint16(at + 2, CLASS.IN)
+  scratchView.setUint32(at + 4, record.ttl)
+  scratchView.setUint16(at + 8, record.data.length)
+  scratch.set(record.data, at + FIXED_BYTES)
+  return { link, skip, wire: latin1(scratch.subarray(0, at + FIXED_BYTES + record.data.length)) }
 }
 
 /** Returns the `nameKey` of each CNAME target in an entry. */
-export function listCnameTargets({ body, index, answers }: CacheEntry): readonly string[] {
-  const targets: string[] = []
-  for (let i = 0; i < answers; i++) {
-    const at = index[i * INDEX_FIELDS] ?? 0
-    if (body.getUint16(at) !== TYPE.CNAME) continue
-    const length = body.getUint16(at + 8)
-    targets.push(nameKey(new Uint8Array(body.buffer, body.byteOffset + at + 10, length)))
-  }
-  return targets
+export function listCnameTargets({ records, answers }: CacheEntry): readonly string[] {
+  return records
+    .slice(0, answers)
+    .filter(({ wire }) => wire.startsWith(String.fromCharCode(0, TYPE.CNAME)))
+    .map(({ wire }) => Uint8Array.from(wire.slice(FIXED_BYTES), (octet) => octet.charCodeAt(0)))
+    .map(nameKey)
 }
 
 /** Empty placeholder that replaces an evicted entry. */
@@ -171,9 +171,11 @@ export const NO_ENTRY: CacheEntry = {
   authorities: 0,
   rotateFrom: 0,
   rotateCount: 0,
-  body: new DataView(new ArrayBuffer(0)),
-  index: new Uint16Array(0),
+  records: [],
   wireBytes: 0,
+  upstream: undefined,
+  isFallback: false,
+  isDenial: false,
 }
 
 /** How to adjust a cache entry's records when writing them to a response. */
@@ -223,12 +225,8 @@ export class EntryWriter {
     let last = 0
     const total = entry.answers + entry.authorities
     for (let i = 0; i < total; i++) {
-      const link = this.#writeRecord(
-        message,
-        entry,
-        rotatedIndex(entry, i, options.rotation),
-        options,
-      )
+      const record = entry.records[rotatedIndex(entry, i, options.rotation)]
+      const link = record === undefined ? 0 : this.#writeRecord(message, record, options)
       if (this.#spare < 0) {
         message.at = from
         message.isTruncated = true
@@ -243,30 +241,27 @@ export class EntryWriter {
   }
 
   /**
-   * Writes record `i` of a cache entry. For a CNAME, returns its target's position in the CNAME
+   * Writes a record of a cache entry. For a CNAME, returns its target's position in the CNAME
    * chain, otherwise 0. Leaves `#spare` negative if the record does not fit.
    */
   #writeRecord(
     message: MessageWriter,
-    { body, index }: CacheEntry,
-    i: number,
+    { link, skip, wire }: CachedRecord,
     options: EntryWriteOptions,
   ): number {
-    const start = index[i * INDEX_FIELDS] ?? 0
-    const link = index[i * INDEX_FIELDS + 1] ?? 0
-    const skip = index[i * INDEX_FIELDS + 2] ?? 0
-    const end =
-      (i + 1) * INDEX_FIELDS < index.length ? (index[(i + 1) * INDEX_FIELDS] ?? 0) : body.byteLength
     const isInline = link === INLINE_OWNER
     if (!isInline) this.#writeOwner(message, (this.#links[link] ?? 0) + skip)
     if (this.#spare < 0) return 0
     const fixed = message.at + (isInline ? skip : 0)
-    message.copy(body, start, end - start)
+    const { bytes } = message
+    const to = message.start + message.at
+    for (let i = 0; i < wire.length; i++) bytes[to + i] = wire.charCodeAt(i)
+    message.at += wire.length
     const at = message.start + fixed
     const ttl = options.ttl ?? Math.max(0, message.view.getUint32(at + 4) - options.age)
     message.view.setUint32(at + 4, ttl)
     if (isInline || skip > 0 || message.view.getUint16(at) !== TYPE.CNAME) return 0
-    this.#links[link + 1] = fixed + 10
+    this.#links[link + 1] = fixed + FIXED_BYTES
     return link + 1
   }
 

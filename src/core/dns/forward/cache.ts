@@ -3,7 +3,13 @@ import { listCnameTargets, NO_ENTRY, type CacheEntry } from './cache-entry.ts'
 import { nameInKey, nxdomainKey, questionKey, type ForwardQuestion } from './question.ts'
 
 /** Memory overhead of a cache entry's objects and map slot, measured and rounded up. */
-const OVERHEAD_BYTES = 400
+const OVERHEAD_BYTES = 480
+const RECORD_OVERHEAD_BYTES = 80
+/**
+ * The share of its entries that a full cache evicts beyond need. Finding the oldest entry of a Map
+ * takes time in proportion to the entries deleted before it, so it must be rare.
+ */
+const EVICTION_SHARE = 1 / 512
 /** Time for which a stale answer is served before the refresh is retried (RFC 8767 §5). */
 const RECHECK_MS = 30_000
 /** Minimum number of cache hits before an entry is prefetched. */
@@ -132,11 +138,12 @@ export class ForwardCache {
     this.#drop(nxdomain)
     if (entry.ttl === 0) return
     const key = isNxdomain ? nxdomain : exact
-    const bytes = entry.body.byteLength + entry.index.byteLength + key.length * 2 + OVERHEAD_BYTES
+    const overhead = OVERHEAD_BYTES + entry.records.length * RECORD_OVERHEAD_BYTES
+    const bytes = entry.wireBytes + key.length + overhead
     if (bytes > this.#settings.bytesMax) return
     this.#entries.set(key, new CachedAnswer(key, entry, now, bytes))
     this.#bytes += bytes
-    this.#evict()
+    if (this.#bytes > this.#settings.bytesMax) this.#evict()
   }
 
   /**
@@ -203,8 +210,9 @@ export class ForwardCache {
   }
 
   #evict(): void {
+    let spare = Math.floor(this.size * EVICTION_SHARE)
     for (const key of this.#entries.keys()) {
-      if (this.#bytes <= this.#settings.bytesMax) return
+      if (this.#bytes <= this.#settings.bytesMax && spare-- === 0) return
       this.#drop(key)
       this.evictions++
     }

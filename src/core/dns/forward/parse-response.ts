@@ -48,10 +48,11 @@ export function parseDnsResponse(bytes: Uint8Array): UpstreamResponse | undefine
   return new ResponseParser(bytes).read()
 }
 
+const nameScratch = new Uint8Array(DOMAIN_NAME_MAX)
+
 class ResponseParser {
   readonly #bytes: Uint8Array
   readonly #view: DataView
-  readonly #scratch = new Uint8Array(DOMAIN_NAME_MAX)
   #at = HEADER_BYTES
   #extendedRcode = 0
   #hasOpt = false
@@ -171,13 +172,13 @@ class ResponseParser {
       if (size > 63 || length + 1 + size > DOMAIN_NAME_MAX || at + 1 + size > bytes.length) {
         return undefined
       }
-      this.#scratch.set(bytes.subarray(at, at + 1 + size), length)
+      for (let i = 0; i <= size; i++) nameScratch[length + i] = bytes[at + i] ?? 0
       length += 1 + size
       at += 1 + size
       if (size === 0) break
     }
     this.#at = after < 0 ? at : after
-    return this.#at > end ? undefined : this.#scratch.slice(0, length)
+    return this.#at > end ? undefined : nameScratch.slice(0, length)
   }
 }
 

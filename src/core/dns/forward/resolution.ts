@@ -279,7 +279,7 @@ export class Resolution {
   #onAnswer(upstream: Upstream, entry: CacheEntry, now: number): ResolutionAction {
     upstream.recordSuccess()
     if (this.#deps.isProbe !== true) upstream.lastAnswered = this.question
-    if (entry.isFallback === true && entry.isDenial === true) {
+    if (entry.isFallback && entry.isDenial) {
       if (upstream.tier < (this.#denial?.tier ?? Infinity))
         this.#denial = { entry, tier: upstream.tier }
       this.#schedule.exclude(upstream)

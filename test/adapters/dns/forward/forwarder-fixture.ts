@@ -59,8 +59,7 @@ export class ForwarderFixture implements Disposable {
     const outcome = (await given.promise)?.outcome
     if (outcome === undefined) return 'stale'
     if (outcome.kind === 'failure') return `failure ${outcome.ede}`
-    const { body } = outcome.entry
-    return String(body.getUint8(body.byteLength - 1))
+    return String(outcome.entry.records.at(-1)?.wire.at(-1)?.charCodeAt(0))
   }
 
   /** Prefetches a name, as `ForeignNames` does for entries about to expire. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { basename } from 'node:path'
 import { parseArgs } from 'node:util'
-import { enterNamespaces, sh } from '../test/support/network.ts'
+import { enterNamespaces } from '../test/support/network.ts'
 import { readMemoryMib } from './built-server.ts'
 import { BenchProcess, describeMachine, pinSelf } from './process.ts'
 
@@ -22,7 +22,6 @@ export async function beginComparison(defaultRows: string): Promise<Comparison> 
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
   if (positionals.length < 2) throw new Error('name the programs to compare: see bench/README.md')
   enterNamespaces()
-  sh('ip link set lo up')
   await pinSelf()
   console.log(describeMachine())
   const rows = values.rows.split(',').map((row) => {

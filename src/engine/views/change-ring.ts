@@ -69,5 +69,5 @@ export class ChangeRing {
 }
 
 function columnOf<T>(empty: T): T[] {
-  return Array.from({ length: CAPACITY }, () => empty)
+  return Array<T>(CAPACITY).fill(empty)
 }

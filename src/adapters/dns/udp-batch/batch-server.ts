@@ -180,16 +180,13 @@ export class BatchUdpServer implements UdpEngine {
     this.#immediate = next
     next.unref()
     this.#handler.needsEventLoop = false
-    // Only work that sets `needsEventLoop` starts a timer, so the loop's timeout is read once.
-    const { loopMs } = this.#wait
-    let leftMs = loopMs < 0 ? POLL_MAX_MS : Math.min(loopMs, POLL_MAX_MS)
-    const until = performance.now() + leftMs
-    do {
-      this.#wait.wait(leftMs)
+    for (;;) {
+      const ms = this.#wait.loopMs
+      this.#wait.wait(ms < 0 || ms > POLL_MAX_MS ? POLL_MAX_MS : ms)
       this.#checkStall()
       this.#serveReady()
-      leftMs = Math.ceil(until - this.#wokeAt)
-    } while (leftMs > 0 && !this.#wait.isLoopReady && !this.#handler.needsEventLoop)
+      if (ms === 0 || this.#wait.isLoopReady || this.#handler.needsEventLoop) break
+    }
     next.ref()
   }
 

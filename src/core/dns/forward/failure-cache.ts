@@ -24,7 +24,7 @@ export class FailureCache {
   readonly #failed = new Map<string, CachedFailure>()
 
   has(question: ForwardQuestion, now: number): boolean {
-    return now < (this.#failed.get(questionKey(question))?.until ?? 0)
+    return this.#failed.size > 0 && now < (this.#failed.get(questionKey(question))?.until ?? 0)
   }
 
   record(question: ForwardQuestion, now: number): void {
@@ -42,6 +42,6 @@ export class FailureCache {
   }
 
   delete(question: ForwardQuestion): void {
-    this.#failed.delete(questionKey(question))
+    if (this.#failed.size > 0) this.#failed.delete(questionKey(question))
   }
 }

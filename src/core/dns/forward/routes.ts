@@ -58,6 +58,7 @@ export class ForwardRoutes {
 
   /** Returns the conditional route for a lower-case name, or undefined if no rule matches. */
   findConditional(name: Uint8Array): ForwardRoute | undefined {
+    if (this.#bySuffix.size === 1 && this.#default !== undefined) return undefined
     const route = findBySuffix(this.#bySuffix, latin1(name))
     return route === this.#default ? undefined : route
   }

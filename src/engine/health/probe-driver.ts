@@ -49,6 +49,11 @@ import type { SwitchStore } from './switches.ts'
 const SWEEP_MS = 50
 /** Minimum interval between two runs of the check scheduler. */
 const MIN_INTERVAL_MS = 10
+/**
+ * Maximum number of checks that one run starts. A larger backlog would block the event loop of a
+ * busy host for so long that the server rejected writes as outdated.
+ */
+const BATCH_MAX = 200
 /** Maximum delay before a check that could not start is tried again. */
 const RETRY_MS = 1_000
 /** How often a due check asks whether the prober has started. */
@@ -388,7 +393,8 @@ export class ProbeDriver implements Disposable {
   /** Starts waiting checks, up to the rate and concurrency limits. */
   #startWaiting(now: Millis): void {
     this.#refill(now)
-    const freeSlots = (): number => (this.#allowance < 1 ? 0 : this.#freeSlots)
+    const reserve = Math.max(0, this.#allowance - BATCH_MAX)
+    const freeSlots = (): number => (this.#allowance < reserve + 1 ? 0 : this.#freeSlots)
     for (const waiting of this.#queue.admit(freeSlots)) {
       const { target, path, since, isRepeat } = waiting
       if (isRepeat) this.#startRepeat(waiting, now)

@@ -1,5 +1,5 @@
-import { BlockList, isIPv6 } from 'node:net'
-import { parseIPv6 } from '../../kernel/ip.ts'
+import { AddressSet } from '../../core/dns/message/address-set.ts'
+import { parseIPv4, parseIPv6 } from '../../kernel/ip.ts'
 import { FORBIDDEN } from '../../core/health/opinions.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 import { canonicalHost } from '../../kernel/address.ts'
@@ -25,8 +25,8 @@ const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
  * a host.
  */
 export class ProbeEgressPolicy {
-  readonly #allowed: NetworkSet
-  readonly #except: NetworkSet
+  readonly #allowed: AddressSet
+  readonly #except: AddressSet
   readonly #perHostMax: number
   readonly #clock: Pick<EngineClock, 'now'>
   /** Number of checks in the current second, by address. */
@@ -34,8 +34,8 @@ export class ProbeEgressPolicy {
   #second = 0
 
   constructor(settings: ProbeEgressSettings, clock: Pick<EngineClock, 'now'>) {
-    this.#allowed = new NetworkSet(settings.networks)
-    this.#except = new NetworkSet(settings.exceptNetworks)
+    this.#allowed = new AddressSet(settings.networks)
+    this.#except = new AddressSet(settings.exceptNetworks)
     this.#perHostMax = settings.perHostMax
     this.#clock = clock
   }
@@ -61,39 +61,26 @@ export class ProbeEgressPolicy {
     // The zone ID of a link-local address names a local interface, which no network list covers.
     if (address.includes('%')) return false
     const target = unwrapNat64(address)
-    if (UNSPECIFIED.has(target) || this.#except.has(address)) return false
-    return this.#allowed.has(target) && !this.#except.has(target)
+    if (UNSPECIFIED.has(target) || contains(this.#except, address)) return false
+    return contains(this.#allowed, target) && !contains(this.#except, target)
   }
 }
 
-/**
- * A set of IP networks. Each family has its own list, because Node's BlockList treats `::/0` as
- * covering IPv4 too.
- */
-class NetworkSet {
-  readonly #v4 = new BlockList()
-  readonly #v6 = new BlockList()
+const NO_IPV6 = new Uint8Array(0)
 
-  constructor(networks: readonly string[]) {
-    for (const network of networks) {
-      const [address = '', bits] = network.split('/')
-      if (isIPv6(address)) this.#v6.addSubnet(address, Number(bits ?? 128), 'ipv6')
-      else this.#v4.addSubnet(address, Number(bits ?? 32), 'ipv4')
-    }
-  }
-
-  has(address: string): boolean {
-    return isIPv6(address) ? this.#v6.check(address, 'ipv6') : this.#v4.check(address, 'ipv4')
-  }
+/** Node's BlockList would allocate a native object for each test, which burdens the collector. */
+function contains(networks: AddressSet, address: string): boolean {
+  const v6 = address.includes(':') ? parseIPv6(address) : undefined
+  return networks.has({ v4: parseIPv4(address) ?? -1, isV6: v6 !== undefined, v6: v6 ?? NO_IPV6 })
 }
 
 /** NAT64 prefixes, which a router may translate to IPv4 (RFC 6052, RFC 8215). */
-const NAT64 = new NetworkSet(['64:ff9b::/96', '64:ff9b:1::/48'])
+const NAT64 = new AddressSet(['64:ff9b::/96', '64:ff9b:1::/48'])
 
 /**
  * Returns the IPv4 address in the last four bytes of a NAT64 address. Other addresses are returned
  * unchanged.
  */
 function unwrapNat64(address: string): string {
-  return NAT64.has(address) ? (parseIPv6(address)?.subarray(12).join('.') ?? address) : address
+  return contains(NAT64, address) ? (parseIPv6(address)?.subarray(12).join('.') ?? address) : address
 }

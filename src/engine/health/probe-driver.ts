@@ -149,7 +149,7 @@ export class ProbeDriver implements Disposable {
   readonly #targets: CheckTargets
   readonly #lag: LagTracker
   readonly #startup: ProberStartup
-  readonly #running = new Map<ProbeTarget, RunningCheck>()
+  #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
   /** Token-bucket balance of checks that may start, last refilled at `#allowedAt`. */
@@ -355,6 +355,9 @@ export class ProbeDriver implements Disposable {
     const now = this.#deps.clock.now()
     const lateMs = now - this.#wakeAt
     this.#wakeAt = Number.POSITIVE_INFINITY
+    // V8 rehashes an old Map into the old generation. Its discarded tables would keep every
+    // finished check and socket alive until a full collection.
+    this.#running = new Map(this.#running)
     this.#restoreReleased()
     this.#sweep(now, lateMs)
     this.#queueDue(now)

@@ -170,6 +170,21 @@ test('re-registering does not clear failed checks of a connection-bound instance
   expect(isUp()).toBe(false)
 })
 
+test('a backlog of checks starts in small batches', async () => {
+  const built = build({ checks: { ...HEALTH.checks, concurrentMax: 2_000, perSecondMax: 4_000 } })
+  const { member, clock, prober } = built
+  clock.pass(1_000)
+  const puts = Array.from({ length: 500 }, (_, n) => {
+    const pending = instance(n, { kind: 'persistent', pending: true, healthy: false, down: 'checks' })
+    return { kind: 'instance_put', ref: ORDERS, after: pending, reason: 'registered' } as const
+  })
+  await member.naming.register(toWrite(ORDERS), instance(500))
+  member.registry.commit(puts)
+  clock.pass(100)
+  const batches = Map.groupBy(prober.checked, ({ at }) => at)
+  expect([...batches.values()].map(({ length }) => length)).toEqual([200, 200, 100])
+})
+
 test('limits the number of concurrent checks and of checks per second', async () => {
   const atOnceMax = 5
   const built = build({ checks: { ...HEALTH.checks, concurrentMax: atOnceMax, perSecondMax: 8 } })

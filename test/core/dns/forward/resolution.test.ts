@@ -44,8 +44,8 @@ function queryOf(move: ResolutionAction): OutgoingQuery {
 function resultOf(move: ResolutionAction): string {
   if (move.kind !== 'done') return move.kind
   if (move.outcome.kind === 'failure') return `failure ${move.outcome.ede}`
-  const { body } = move.outcome.entry
-  return [4, 3, 2, 1].map((back) => body.getUint8(body.byteLength - back)).join('.')
+  const wire = move.outcome.entry.records.at(-1)?.wire ?? ''
+  return Buffer.from(wire.slice(-4), 'latin1').join('.')
 }
 
 function idOf(packet: Uint8Array): number {

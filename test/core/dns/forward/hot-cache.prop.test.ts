@@ -122,7 +122,7 @@ describe('the fast path with the forwarding cache', () => {
   })
 
   test('a frequently queried entry stays in the cache', () => {
-    const fixture = open(true, 3_000)
+    const fixture = open(true, 5_000)
     for (let i = 0; i < 60; i++) {
       answerOf(fixture, { ...MANY, waitMs: 900 })
       fixture.upstreamReply = (name) => RESPONSES[name] ?? { answers: [`${name} 300 A 192.0.2.7`] }

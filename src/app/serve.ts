@@ -44,7 +44,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
   const { build, read, printError, isJournal } = deps
   restoreThreadHeapLimits()
   const { settings, rows } = command
-  if (settings.cluster.etcd.length > 0) limitHeapGrowth()
+  limitHeapGrowth(settings.cluster.etcd.length > 0)
   const log = openLog(command, isJournal)
   process.on('uncaughtException', (error) => exitWithError(log, error))
   process.on('unhandledRejection', (error) => exitWithError(log, error))
@@ -128,21 +128,21 @@ function printBanner(server: RunningServer, settings: Settings, build: Build): v
 }
 
 /**
- * Confines the heap limit that `memory.sh` sets to the main thread. V8 would also apply it to every
- * new thread, in place of the thread's `resourceLimits`.
+ * Confines the heap limits that `memory.sh` sets to the main thread. V8 would also apply them to
+ * every new thread, in place of the thread's `resourceLimits`.
  */
 function restoreThreadHeapLimits(): void {
-  if (process.execArgv.some((flag) => flag.startsWith('--max-old-space-size-percentage'))) {
-    setFlagsFromString('--max-old-space-size=0')
+  for (const limit of ['--max-old-space-size', '--max-semi-space-size']) {
+    if (process.execArgv.some((flag) => flag.startsWith(limit))) setFlagsFromString(`${limit}=0`)
   }
 }
 
 /**
- * Collects garbage once the heap has grown by half. V8 would wait for up to four times the live
- * data, and a member replaces all its instances when its peers restart.
+ * Collects garbage before the heap has doubled. V8 would wait for up to four times the live data.
+ * A member collects sooner, because it replaces all its instances when its peers restart.
  */
-function limitHeapGrowth(): void {
-  setFlagsFromString('--heap-growing-percent=50')
+function limitHeapGrowth(isMember: boolean): void {
+  setFlagsFromString(`--heap-growing-percent=${isMember ? 50 : 80}`)
 }
 
 /**

@@ -14,6 +14,11 @@ server | -*)
   # After a burst, V8 compacts the heap once the process is quiet, and then releases the free pages.
   # By default each step waits 8 s.
   memory="$memory --memory-reducer-delay-ms=3000 --memory-pool-timeout=2"
+  # Any steady load grows the young generation to its limit. A larger one saves no CPU time.
+  case "${NODE_OPTIONS:-}" in
+  *--max[-_]semi[-_]space[-_]size* | *--max[-_]heap[-_]size*) ;;
+  *) memory="$memory --max-semi-space-size=8" ;;
+  esac
   # V8's own heap limit is at most 4 GiB, however much memory the host or cgroup has.
   case "${NODE_OPTIONS:-}" in
   *--max[-_]old[-_]space[-_]size* | *--max[-_]heap[-_]size*) ;;

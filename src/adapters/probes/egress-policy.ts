@@ -82,5 +82,7 @@ const NAT64 = new AddressSet(['64:ff9b::/96', '64:ff9b:1::/48'])
  * unchanged.
  */
 function unwrapNat64(address: string): string {
-  return contains(NAT64, address) ? (parseIPv6(address)?.subarray(12).join('.') ?? address) : address
+  return contains(NAT64, address)
+    ? (parseIPv6(address)?.subarray(12).join('.') ?? address)
+    : address
 }

@@ -175,7 +175,12 @@ test('a backlog of checks starts in small batches', async () => {
   const { member, clock, prober } = built
   clock.pass(1_000)
   const puts = Array.from({ length: 500 }, (_, n) => {
-    const pending = instance(n, { kind: 'persistent', pending: true, healthy: false, down: 'checks' })
+    const pending = instance(n, {
+      kind: 'persistent',
+      pending: true,
+      healthy: false,
+      down: 'checks',
+    })
     return { kind: 'instance_put', ref: ORDERS, after: pending, reason: 'registered' } as const
   })
   await member.naming.register(toWrite(ORDERS), instance(500))

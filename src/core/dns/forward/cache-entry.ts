@@ -11,7 +11,7 @@ const INLINE_OWNER = 0xffff
 /** Maximum size of an entry's records in bytes. The response must stay below 64 KiB. */
 const BODY_MAX = 64_000
 /** The size of a record's type, class, TTL and RDLENGTH. */
-const FIXED_BYTES = 10
+export const FIXED_BYTES = 10
 const POINTER_BYTES = 2
 
 interface CachedRecord {

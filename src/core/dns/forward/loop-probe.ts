@@ -1,7 +1,7 @@
-import { concatNames, parseName } from '../name.ts'
+import { concatNames, latin1, parseName } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import { encodeTxtStrings } from '../records/txt-rdata.ts'
-import { EntryBuilder, type CacheEntry } from './cache-entry.ts'
+import { EntryBuilder, FIXED_BYTES, type CacheEntry } from './cache-entry.ts'
 import type { ForwardQuestion } from './question.ts'
 
 /**
@@ -67,9 +67,7 @@ export class LoopProbe {
     return builder.build({ rcode: RCODE.NOERROR, isAuthentic: false, isUnfinished: false, ttl: 0 })
   }
 
-  isProof({ body, answers }: CacheEntry): boolean {
-    const data = new Uint8Array(body.buffer, body.byteOffset, body.byteLength).subarray(10)
-    if (answers !== 1 || data.length !== this.#proof.length) return false
-    return data.every((octet, i) => octet === this.#proof[i])
+  isProof({ records, answers }: CacheEntry): boolean {
+    return answers === 1 && records[0]?.wire.slice(FIXED_BYTES) === latin1(this.#proof)
   }
 }

@@ -1,5 +1,6 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
+import { CheckAllowance } from '../../core/health/check-allowance.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import { CheckQueue, type CheckPath } from '../../core/health/check-queue.ts'
 import {
@@ -49,11 +50,6 @@ import type { SwitchStore } from './switches.ts'
 const SWEEP_MS = 50
 /** Minimum interval between two runs of the check scheduler. */
 const MIN_INTERVAL_MS = 10
-/**
- * Maximum number of checks that one run starts. A larger backlog would block the event loop of a
- * busy host for so long that the server rejected writes as outdated.
- */
-const BATCH_MAX = 200
 /** Maximum delay before a check that could not start is tried again. */
 const RETRY_MS = 1_000
 /** How often a due check asks whether the prober has started. */
@@ -152,9 +148,7 @@ export class ProbeDriver implements Disposable {
   #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
-  /** Token-bucket balance of checks that may start, last refilled at `#allowedAt`. */
-  #allowance = 0
-  #allowedAt = 0
+  readonly #allowance: CheckAllowance
   #wakeAt = Number.POSITIVE_INFINITY
   #timer: Disposable | undefined
   #opinions: SecondOpinions | undefined
@@ -178,6 +172,7 @@ export class ProbeDriver implements Disposable {
     const { checks: options, keepWhenIsolated } = health
     this.#deps = deps
     this.#options = options
+    this.#allowance = new CheckAllowance(options.perSecondMax)
     const { registry, clock, rng } = deps
     this.#schedule = new ProbeSchedule(clock.now())
     this.lateness = new CheckLateness(deps, () =>
@@ -286,12 +281,12 @@ export class ProbeDriver implements Disposable {
     if (target === undefined || target.startedAt >= since) return
     if (!this.#deps.switches.current.healthCheckEnabled) return
     const now = this.#deps.clock.now()
-    this.#refill(now)
+    this.#allowance.beginBatch(now)
     // A decision waits for the result, so the check does not count as hanging.
     const path = { ...pathOf(target), isHanging: false }
     const hasSlot = running !== undefined || this.#queue.hasRoom(path, this.#freeSlots)
-    if (this.#allowance < 1 || !hasSlot) return
-    this.#allowance--
+    if (this.#allowance.isSpent || !hasSlot) return
+    this.#allowance.spend()
     running?.attempt.abort()
     this.#release(target)
     this.#probe(target, now, path)
@@ -314,10 +309,10 @@ export class ProbeDriver implements Disposable {
     if (!isEnabled || !switches.current.healthCheckEnabled) {
       return untriedResult('checks_disabled', clock.wall())
     }
-    this.#refill(clock.now())
+    this.#allowance.beginBatch(clock.now())
     const isFull = this.#freeSlots <= 0 || this.#tests.size >= concurrentMax * TEST_SHARE
-    if (isFull || this.#allowance < 1) return untriedResult('busy', clock.wall())
-    this.#allowance--
+    if (isFull || this.#allowance.isSpent) return untriedResult('busy', clock.wall())
+    this.#allowance.spend()
     const run = new SingleCheck({ clock, prober }, check)
     this.#tests.add(run)
     return run.result.finally(() => this.#tests.delete(run))
@@ -387,7 +382,7 @@ export class ProbeDriver implements Disposable {
     const { healthCheckEnabled } = this.#deps.switches.current
     const isAwaited = now - since < checkTimeoutMs(target.check)
     if (isAwaited && healthCheckEnabled && this.#startup.isReadyFor(target.check)) {
-      this.#allowance--
+      this.#allowance.spend()
       // Every member checks a database, so each of its results counts.
       this.#probe(target, now, path, !path.reportsRole)
     } else this.#opinions?.reply(target, NO_OPINION)
@@ -395,16 +390,15 @@ export class ProbeDriver implements Disposable {
 
   /** Starts waiting checks, up to the rate and concurrency limits. */
   #startWaiting(now: Millis): void {
-    this.#refill(now)
-    const reserve = Math.max(0, this.#allowance - BATCH_MAX)
-    const freeSlots = (): number => (this.#allowance < reserve + 1 ? 0 : this.#freeSlots)
+    this.#allowance.beginBatch(now)
+    const freeSlots = (): number => (this.#allowance.isSpent ? 0 : this.#freeSlots)
     for (const waiting of this.#queue.admit(freeSlots)) {
       const { target, path, since, isRepeat } = waiting
       if (isRepeat) this.#startRepeat(waiting, now)
       // The target or its owner may have changed while the check waited.
       const mayHaveChanged = since < now || this.#running.has(target)
       if (isRepeat || (mayHaveChanged && !this.#isStartable(target, now))) continue
-      this.#allowance--
+      this.#allowance.spend()
       this.#counts.recordDelay(now - target.dueAt)
       this.#scheduleNext(target, now)
       this.#probe(target, now, path)
@@ -456,16 +450,6 @@ export class ProbeDriver implements Disposable {
       const instance = this.#deps.registry.find(ref, key)
       if (instance?.down === 'checks') this.#commitResult(ref, instance, true)
     }
-  }
-
-  /**
-   * Refills the token bucket. Unused allowance accumulates for at most a quarter of a second.
-   */
-  #refill(now: Millis): void {
-    const { perSecondMax } = this.#options
-    const refill = ((now - this.#allowedAt) * perSecondMax) / 1_000
-    this.#allowance = Math.min(this.#allowance + refill, Math.max(1, perSecondMax / 4))
-    this.#allowedAt = now
   }
 
   #scheduleNext(target: ProbeTarget, startedAt: Millis): void {

@@ -222,7 +222,7 @@ export class EtcdStore implements DurableStore, Disposable {
     const isReachable = status?.isFull === false && this.#replicator.isInSync
     return {
       isReachable,
-      isReconnecting: this.#replicator.isReconnecting,
+      canWrite: isReachable || (this.#replicator.isReconnecting && status?.isFull !== true),
       etcd: status,
       revision: this.#replica.position?.revision ?? 0,
       isDataLost: this.#replicator.isDataLost,

@@ -173,7 +173,7 @@ export class ClusterHealthMonitor {
     this.#caState = readCaState(settings) ?? this.#caState
     return {
       name: settings.server.name,
-      canWrite: store === undefined || store.isReachable || store.isReconnecting,
+      canWrite: store?.canWrite ?? true,
       isDataLost: store?.isDataLost ?? false,
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: this.#certificates(),

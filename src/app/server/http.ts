@@ -307,7 +307,7 @@ export class HttpListeners {
         void engine.audit.log(grant, 'log_level_set', level, 'done')
         log.setLevel(level)
       },
-      canWrite: () => this.#options.storage.shared?.store.stats().isReachable !== false,
+      canWrite: () => this.#options.storage.shared?.store.stats().canWrite !== false,
       hasGrpc: settings.grpc.port !== 'off',
       problems: () => this.#options.condition.read().needs,
       zones: () => this.#options.zones(),

@@ -71,9 +71,14 @@ export function findHolders(servers: readonly ServerFacts[]): readonly FloatingA
 export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable<Problem> {
   // A running member that did not report may be the holder.
   const isComplete = servers.every(({ report, state }) => report !== undefined || state === 'DOWN')
+  // A stopping member keeps the address until its successor has it.
+  const unready = servers
+    .filter(({ report }) => report?.faults.some(({ code }) => code === 'not_ready') === true)
+    .map(({ name }) => name)
   for (const { address, holders } of findHolders(servers)) {
     if (holders.length === 0 && isComplete) yield describeUnheld(address)
-    if (holders.length > 1) yield describeShared(address, holders)
+    if (holders.filter((name) => !unready.includes(name)).length > 1)
+      yield describeShared(address, holders)
   }
   for (const { name, state, report } of servers) {
     if (state !== 'UP' || report?.floating?.hasKeepalived !== false) continue

@@ -20,8 +20,8 @@ export interface EtcdStatus {
 export interface StoreStatus {
   /** True if writes are possible and changes are being received. */
   readonly isReachable: boolean
-  /** True while the member moves to another etcd. Writes wait for the outcome. */
-  readonly isReconnecting: boolean
+  /** Like `isReachable`, but stays true while writes wait for a move to another etcd. */
+  readonly canWrite: boolean
   /** Raft status, or undefined if no etcd is reachable. */
   readonly etcd: Pick<EtcdStatus, 'leader' | 'term' | 'index' | 'applied'> | undefined
   /** Revision of this member's local replica of the store. */

@@ -66,6 +66,18 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
     expect(member.events).toEqual(['etcd_lost', 'etcd_connected'])
   })
 
+  test('is killed: the member gives up writing only after an attempt to reconnect', async () => {
+    await settle(writeOf({ a: '1' }))
+    await eventually(() => expect(member.store.stats().isReachable).toBe(true))
+    etcd.signal('SIGKILL')
+    while (!member.events.includes('etcd_lost')) await new Promise(setImmediate)
+    expect(member.store.stats()).toMatchObject({ isReachable: false, canWrite: true })
+    await eventually(() => expect(member.store.stats().canWrite).toBe(false))
+    await etcd.kill()
+    etcd.start()
+    await settle(writeOf({ a: '2' }))
+  })
+
   test('is paused: a write with an unknown outcome is applied once', async () => {
     using mirror = new StoreMirror(member.store)
     const write = writeOf({ a: '1' }, { a: ABSENT })

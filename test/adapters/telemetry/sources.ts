@@ -118,7 +118,7 @@ export function someSources(changes: Partial<MetricSources> = {}): MetricSources
     sharedStore: () => ({
       isReachable: true,
       isDataLost: false,
-      isReconnecting: false,
+      canWrite: true,
       isCompactionRefused: false,
       revision: 12,
       etcd: { leader: 'a1', term: 2, index: 40, applied: 39 },

@@ -11,6 +11,7 @@ import {
   type EtcdMemberStatus,
   type EtcdStatus,
 } from '../../../src/core/cluster/raft-status.ts'
+import { serverFault } from '../../../src/core/cluster/server-faults.ts'
 import { ref } from '../registry/build.ts'
 
 const DAY = 86_400_000
@@ -231,6 +232,20 @@ test.each<[string, Changes, readonly string[]]>([
     'two holders',
     { ...everyone(floating(true)), b: floating(false) },
     ['floating_address_shared a,c'],
+  ],
+  [
+    'a holder that hands over',
+    {
+      ...BACKUPS,
+      a: {
+        report: {
+          ...floating(true).report,
+          faults: [serverFault('not_ready', '', 'it is stopping')],
+        },
+      },
+      b: floating(true),
+    },
+    ['not_ready a'],
   ],
   [
     'no keepalived',

@@ -123,7 +123,9 @@ test("the supervisor applies the server's priority only while DNS answers", asyn
     priority = next
   })
   const first = await start()
+  expect(first?.isSettled).toBe(false)
   await reaches(floatingPriority(WELL))
+  expect(first?.isSettled).toBe(true)
   expect(first?.report()).toEqual({ address: ADDRESS, isHeld: false, hasKeepalived: true })
   isAnswering = false
   await reaches(SILENT_PRIORITY)

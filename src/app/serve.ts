@@ -44,7 +44,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
   const { build, read, printError, isJournal } = deps
   restoreThreadHeapLimits()
   const { settings, rows } = command
-  limitHeapGrowth(settings.cluster.etcd.length > 0)
+  if (settings.cluster.etcd.length > 0) limitHeapGrowth()
   const log = openLog(command, isJournal)
   process.on('uncaughtException', (error) => exitWithError(log, error))
   process.on('unhandledRejection', (error) => exitWithError(log, error))
@@ -138,11 +138,11 @@ function restoreThreadHeapLimits(): void {
 }
 
 /**
- * Collects garbage before the heap has doubled. V8 would wait for up to four times the live data.
- * A member collects sooner, because it replaces all its instances when its peers restart.
+ * Collects garbage once the heap has grown by half, which is sooner than `memory.sh` sets. A member
+ * replaces all its instances when its peers restart.
  */
-function limitHeapGrowth(isMember: boolean): void {
-  setFlagsFromString(`--heap-growing-percent=${isMember ? 50 : 80}`)
+function limitHeapGrowth(): void {
+  setFlagsFromString('--heap-growing-percent=50')
 }
 
 /**

@@ -14,6 +14,8 @@ server | -*)
   # After a burst, V8 compacts the heap once the process is quiet, and then releases the free pages.
   # By default each step waits 8 s.
   memory="$memory --memory-reducer-delay-ms=3000 --memory-pool-timeout=2"
+  # V8 would let the heap grow to four times the live data before it collects garbage.
+  memory="$memory --heap-growing-percent=80"
   # Any steady load grows the young generation to its limit. A larger one saves no CPU time.
   case "${NODE_OPTIONS:-}" in
   *--max[-_]semi[-_]space[-_]size* | *--max[-_]heap[-_]size*) ;;

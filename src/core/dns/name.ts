@@ -157,10 +157,7 @@ export function unescapeText(text: string): number[] {
   return octets
 }
 
-/**
- * Decodes bytes as Latin-1. Uses a loop, which measured four times faster than spreading the bytes
- * into `String.fromCharCode`.
- */
+/** Decodes bytes as Latin-1. Spreading them into the call would be several times slower. */
 export function latin1(octets: Uint8Array): string {
   // One call makes a flat string, which takes less memory and hashes faster than a concatenation.
   if (octets.length <= ARGUMENTS_MAX) return Reflect.apply(String.fromCharCode, undefined, octets)

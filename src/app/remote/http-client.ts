@@ -111,6 +111,7 @@ async function exchange(url: URL, init: RemoteRequest): Promise<IncomingMessage>
   const content = isForm ? body.toString() : body
   const headers = {
     accept: '*/*',
+    'accept-encoding': 'identity',
     'user-agent': 'cairn',
     ...(isForm && { 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' }),
     ...(content !== undefined && { 'content-length': Buffer.byteLength(content) }),
@@ -138,7 +139,15 @@ async function exchange(url: URL, init: RemoteRequest): Promise<IncomingMessage>
       message.socket.unref()
       resolve(message)
     })
-    request.on('timeout', () => fail(new Error('the response timed out')))
+    request.on('socket', (socket) => {
+      const onIdle = (): void => {
+        // A slow reader of the body has paused the socket, so the server is not at fault.
+        if (socket.isPaused()) socket.setTimeout(IDLE_TIMEOUT_MS)
+        else fail(new Error('the response timed out'))
+      }
+      socket.on('timeout', onIdle)
+      request.once('close', () => socket.off('timeout', onIdle))
+    })
     request.on('error', (error) => {
       const isClosed = error.message === 'socket hang up'
       reject(isClosed ? codedError(CONNECTION_CLOSED, 'other side closed') : error)

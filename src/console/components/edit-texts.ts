@@ -49,6 +49,7 @@ const editTexts = defineTexts<EditTexts>(
       ['metadata.dns.route', '路由'],
       ['metadata.dns.ttl', 'TTL'],
       ['role', '角色'],
+      ['drain', '摘流'],
       ['status', '状态'],
       ['roles', '主从角色'],
       ['gray', '灰度发布'],
@@ -63,6 +64,9 @@ const editTexts = defineTexts<EditTexts>(
       ['degraded', '降级'],
       ['down', '故障'],
       ['stopped', '已停止'],
+      ['host', '主机'],
+      ['instance', '实例'],
+      ['and', '和'],
     ]),
     none: '无',
     changed: (field) => `${field}有变化`,
@@ -77,7 +81,8 @@ export function describeEdits(edits: readonly FieldEdit[]): string {
   const describe = ({ field, from, to }: FieldEdit): string => {
     if (field === 'more') return texts.more(to)
     if (from === '' && to === '') return texts.changed(labelOf(field))
-    if (/^status\b/.test(field)) return `${labelOf(field)} ${statusOf(from)} → ${statusOf(to)}`
+    if (/^(?:status|drain)\b/.test(field))
+      return `${labelOf(field)} ${statusOf(from)} → ${statusOf(to)}`
     return `${labelOf(field)} ${formatValue(field, from)} → ${formatValue(field, to)}`
   }
   return edits.map(describe).join(texts.separator)

@@ -72,12 +72,14 @@ export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable
   // A running member that did not report may be the holder.
   const isComplete = servers.every(({ report, state }) => report !== undefined || state === 'DOWN')
   // A stopping member keeps the address until its successor has it.
-  const unready = servers
-    .filter(({ report }) => report?.faults.some(({ code }) => code === 'not_ready') === true)
-    .map(({ name }) => name)
+  const unready = new Set(
+    servers
+      .filter(({ report }) => report?.faults.some(({ code }) => code === 'not_ready') === true)
+      .map(({ name }) => name),
+  )
   for (const { address, holders } of findHolders(servers)) {
     if (holders.length === 0 && isComplete) yield describeUnheld(address)
-    if (holders.filter((name) => !unready.includes(name)).length > 1)
+    if (holders.filter((name) => !unready.has(name)).length > 1)
       yield describeShared(address, holders)
   }
   for (const { name, state, report } of servers) {

@@ -28,7 +28,7 @@ import { startNameServers } from './name-servers.ts'
 import { observe } from './observers.ts'
 import { buildCheckout, buildPreviousRelease } from './programs.ts'
 import { coverageOf, describeRun, formatCoverage, formatReport } from './report.ts'
-import { drawKinds, drawSchedule, faultKinds, scheduleCalls } from './schedule.ts'
+import { drawKinds, drawSchedule, FAULT_KINDS, faultKinds, scheduleCalls } from './schedule.ts'
 import type { FaultKind, Schedule } from './schedule.ts'
 import {
   addressOf,
@@ -45,7 +45,7 @@ import { Writers } from './writers.ts'
 const USAGE = `Usage: npm run chaos -- [OPTIONS]     (as root; see test/chaos/README.md)
 
   --seed N        default: random
-  --minutes N     default 10
+  --minutes N     the time in which faults occur, without the recovery; default 10
   --runs N        run N seeds in turn, from --seed on, and summarize them
   --site LIST     what the site must have, such as three,long,names,no-auth; the rest is drawn
   --faults LIST   none, all, or some kinds; default: drawn
@@ -80,7 +80,7 @@ function readOptions() {
 }
 
 function readSchedule(options: ReturnType<typeof readOptions>): Schedule {
-  if (options.replay !== undefined) return readRecord(options.replay, 'schedule') as Schedule
+  if (options.replay !== undefined) return readReplay(options.replay)
   const seed = Number(options.seed ?? Math.floor(Math.random() * 1e9))
   const [minutes, clients] = [Number(options.minutes ?? 10), Number(options.clients ?? 40)]
   if (!Number.isInteger(seed)) throw new Error('--seed needs an integer')
@@ -94,13 +94,22 @@ function readSchedule(options: ReturnType<typeof readOptions>): Schedule {
   return drawSchedule(common, kinds)
 }
 
+/** Reads a schedule. A misspelled fault would do nothing, and the run would pass. */
+function readReplay(path: string): Schedule {
+  const schedule = readRecord(path, 'schedule') as Schedule
+  for (const { kind } of schedule.faults) select(kind, FAULT_KINDS, String)
+  return schedule
+}
+
 /** Returns the items that a comma-separated list names. The list may also be `all` or `none`. */
 function select<T>(list: string, items: readonly T[], nameOf: (item: T) => string): readonly T[] {
   if (list === 'all') return items
   const [wanted, known] = [list === 'none' ? [] : list.split(','), items.map(nameOf)]
   const unknown = wanted.find((name) => !known.includes(name))
   if (unknown === undefined) return items.filter((item) => wanted.includes(nameOf(item)))
-  throw new Error(`the site has no "${unknown}"; use --site, or choose from ${known.join()}`)
+  const isOfOtherSite = FAULT_KINDS.some((kind) => kind === unknown)
+  const problem = isOfOtherSite ? 'needs another --site' : 'is unknown'
+  throw new Error(`"${unknown}" ${problem}; choose from ${known.join()}`)
 }
 
 function checkRequirements(schedule: Schedule): void {
@@ -129,7 +138,8 @@ function prepare(out: string | undefined): NodeJS.ProcessEnv {
 
 function createDirectory(out: string | undefined): string {
   if (out === undefined) return mkdtempSync(join(tmpdir(), 'cairn-chaos-'))
-  mkdirSync(pathOf(out))
+  if (mkdirSync(pathOf(out), { recursive: true }) === undefined)
+    throw new Error(`${out} exists, and --out needs a new directory`)
   return pathOf(out)
 }
 
@@ -227,6 +237,7 @@ function summarize(directory: string): number {
     const history = readRecord(join(directory, file), 'history') as History
     const findings = judge(history)
     if (findings.length > 0) code = 1
+    if (findings.length > 0) console.log(`Findings in ${join(directory, file)}`)
     return coverageOf(history, findings)
   })
   console.log(formatCoverage(runs))

@@ -118,7 +118,10 @@ export function drawSite(seed: number, words: readonly string[] = []): Site {
   const met = new Set([...wordsOf(site), ...Object.keys(FEATURES).map((name) => `no-${name}`)])
   const unmet = words.find((word) => !met.has(word))
   if (unmet === undefined) return site
-  throw new Error(`the site cannot have "${unmet}"; choose from ${SITE_WORDS.join()}`)
+  const advice = SITE_WORDS.some((word) => word === unmet)
+    ? ` if it is ${layout} and ${timing}`
+    : `; choose from ${SITE_WORDS.join()}, or a feature with no- before it`
+  throw new Error(`the site cannot have "${unmet}"${advice}`)
 }
 
 function allows(layout: Layout, word: string): boolean {

@@ -123,7 +123,7 @@ export const CLUSTER_USAGE: CommandUsage<(typeof VERBS)[number], ClusterFlag> = 
     },
     'share-ca': {
       synopsis: '',
-      summary: 'pass the CA key to all members, once after an upgrade from 0.3.0 or older',
+      summary: 'pass the CA key to the members that lack it',
     },
     'replace-ca': {
       synopsis: '[FILE]',

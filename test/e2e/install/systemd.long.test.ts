@@ -95,6 +95,8 @@ describe.each(['batch', 'dgram'])('with the %s engine', (engine) => {
     await inspector.inWorkers('setImmediate(() => { throw new Error("planted") })')
     await server.logged('dns_worker_died')
     using client = new DnsClient(port)
+    // The death is logged before Node closes the thread's sockets, which may still read a query.
+    await eventually(() => client.query('orders.nacos', 'A'))
     expect(await client.query('orders.nacos', 'A', HANG_MS)).toMatchObject(ANSWER)
     expect(await queryOverTcp(port, 'orders.nacos', 'A')).toMatchObject(ANSWER)
     expect(systemd.stored).toEqual(stored)

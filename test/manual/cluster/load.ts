@@ -22,6 +22,8 @@ const INTERVAL_MS = 100
 const DNS_TIMEOUT_MS = 5_000
 const UDP_SIZE = 1_232
 const HEARTBEAT_MS = 5_000
+/** The time that the last acknowledged registrations get to reach the other members. */
+const PROPAGATION_MS = 3_000
 /** The number of instances of the queried service. */
 const INSTANCES = 10
 
@@ -75,6 +77,7 @@ async function main(members: readonly string[]): Promise<void> {
   await once(process.stdin.resume(), 'end')
   clearInterval(ticking)
   await Promise.all(inFlight)
+  await sleep(PROPAGATION_MS)
 
   const lost: string[] = []
   for (const member of members) {

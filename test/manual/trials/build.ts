@@ -35,7 +35,10 @@ export class Build {
       git('clone', '--quiet', '--no-checkout', ROOT, path)
       git('-C', path, 'checkout', '--quiet', '-B', 'trial', this.commit)
       // This saves the downloads. The launcher replaces whatever does not match the commit's locks.
-      execFileSync('cp', ['-a', '--parents', 'node_modules', '.cache/runtime', path], { cwd: ROOT })
+      const downloads = globSync(['node_modules', '.cache/{runtime,recipe-programs}'], {
+        cwd: ROOT,
+      })
+      execFileSync('cp', ['-a', '--parents', ...downloads, path], { cwd: ROOT })
     })
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { groupedName } from '../../../core/registry/state.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, systemErrorCode } from '../../../kernel/errors.ts'
@@ -54,6 +54,7 @@ export function describeInstance({ serviceName, ip, port }: UnitInstance): strin
 export function saveInstances(instances: readonly UnitInstance[], args: UnitArgs): void {
   const path = statePath(args)
   if (path === undefined) return
+  mkdirSync(dirname(path), { recursive: true })
   // A reload can run at the same time as a retry.
   const temporary = `${path}.${process.pid}`
   writeFileSync(temporary, JSON.stringify(instances))
@@ -87,9 +88,9 @@ function readSavedInstances(args: UnitArgs): readonly UnitInstance[] {
   }
 }
 
-function statePath({ env }: UnitArgs): string | undefined {
+function statePath({ env, unit }: UnitArgs): string | undefined {
   const directory = env['RUNTIME_DIRECTORY']
-  return directory === undefined ? undefined : join(directory, 'instances.json')
+  return directory === undefined ? undefined : join(directory, unit, 'instances.json')
 }
 
 /** Rethrows any error except that the instance is not registered. */

@@ -92,6 +92,9 @@ test('an invalid file neither prevents the drain nor leaves the instance drained
   writeService('api')
   await addPeer('api')
   await cairn('unit start app app.toml')
+  // Another unit shares the runtime directory, and must not replace this unit's record.
+  writeService('other')
+  await cairn('unit start other app.toml')
   writeService('api', 'instanzes')
   // The application has crashed, so there is nothing to wait for.
   expect((await cairn('unit stop app app.toml')).stdout).not.toContain('waiting')

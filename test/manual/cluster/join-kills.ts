@@ -32,7 +32,8 @@ function interrupt(name: string, command: string, step: number): boolean {
 
 function addServer(name: keyof typeof HOSTS): void {
   machines.add(name, HOSTS[name], installed)
-  machines.do(name, 'systemctl enable --now cairn')
+  // Unlike systemd, the replacement does not wait until the server is ready.
+  machines.do(name, 'systemctl enable --now cairn; cairn health --wait 120')
 }
 
 for (let step = firstInit; ; step++) {

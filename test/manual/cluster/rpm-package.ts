@@ -51,9 +51,10 @@ assert.match(machines.attempt(deploy).stderr, /etcd is not installed[^]*Nothing 
 for (const name of Object.keys(HOSTS)) {
   copyFileSync('/usr/bin/etcd', join(machines.directory, name, 'usr/local/bin/etcd'))
 }
+run('cp /etc/cairn/cairn.toml /srv/before.toml')
 machines.operate(deploy)
 assert.equal(run('cairn cluster status').match(/\bUP\b/g)?.length, 3)
-run('test ! -L /usr/bin/cairn; cmp /etc/cairn/cairn.toml /usr/lib/cairn/cairn.toml')
+run('test ! -L /usr/bin/cairn; cmp /etc/cairn/cairn.toml /srv/before.toml')
 assert.match(run('cairn settings'), /^cluster\.members = .*conf\.d\/cluster\.toml:/m)
 await expectInDns()
 logStep('cairn deploy creates a cluster without apt, and writes its settings to conf.d')

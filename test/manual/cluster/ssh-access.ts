@@ -38,7 +38,7 @@ function expectRejection(hosts: string, reason: RegExp): void {
 // Host keys.
 setKnownHosts()
 const { stderr } = machines.attempt(dryRun('admin@10.0.0.1'))
-machines.operate(/If SHA256:\S+ is right: (.*)/.exec(stderr)?.[1] ?? 'false')
+machines.operate(/is the correct fingerprint, run: (.*)/.exec(stderr)?.[1] ?? assert.fail(stderr))
 expectAccess('admin@10.0.0.1')
 machines.operate('ssh-keygen -H -f /root/.ssh/known_hosts 2>/dev/null')
 assert.match(machines.operate('cat /root/.ssh/known_hosts'), /^\|1\|/)

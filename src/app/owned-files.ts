@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import {
   chmodSync,
   chownSync,
@@ -43,8 +44,8 @@ export function writeOwnedFile(
 
 function write(path: string, text: string | Uint8Array, mode: number, ownedLike?: string): void {
   makeOwnedDir(dirname(path))
-  const tempPath = `${path}.part`
-  rmSync(tempPath, { force: true })
+  // The server and a command may write one file, such as the member list, at the same time.
+  const tempPath = `${path}.${randomBytes(4).toString('hex')}.part`
   const file = openSync(tempPath, NEW_AND_SYNCED, PRIVATE_FILE_MODE)
   try {
     // The directory's owner can replace `tempPath` with a link at any time, but not this path.
@@ -54,13 +55,13 @@ function write(path: string, text: string | Uint8Array, mode: number, ownedLike?
     // In a directory such as /tmp, anyone may have created the file in order to receive a key.
     const isShared = (statSync(dirname(path)).mode & WRITABLE_BY_ALL) !== 0
     copyOwner(ownedLike ?? (existsSync(path) && !isShared ? path : dirname(path)), opened)
+    renameSync(tempPath, path)
   } catch (error) {
     rmSync(tempPath, { force: true })
     throw error
   } finally {
     closeSync(file)
   }
-  renameSync(tempPath, path)
 }
 
 function isRootOnLinux(): boolean {

@@ -70,7 +70,7 @@ async function expectNoEscape(
     const list = `find "$OUT" -printf '%p %U %s %C@\\n' -type f -printf '%A@\\n'`
     const before = shell(host, list, outside)
     const { code, stderr } = await host.run(line)
-    // A link with a temporary name is simply replaced.
+    // A link with a temporary name is ignored or replaced.
     expect(name === 'temporary names' ? [0] : [0, 75, 77, 78], stderr).toContain(code)
     expect.soft(shell(host, list, outside), `${line}, with links as ${name}`).toBe(before)
     shell(host, 'rm -r ./*; cp -a "$OUT/." .', saved)

@@ -128,13 +128,13 @@ runBlock(machines, readBlocks('cluster.md')[0]?.script ?? 'false')
 const hosts = [...addResolvingHosts(machines, installed)]
 if (hosts.includes('resolved')) {
   // For comparison, systemd-resolved without dnsmasq.
-  addClientHost(machines, 'resolved-alone', '10.0.0.29', installed)
+  addClientHost(machines, 'no-dnsmasq', '10.0.0.29', installed)
   machines.do(
-    'resolved-alone',
+    'no-dnsmasq',
     `printf '[Resolve]\\nDNS=${FLOATING_ADDRESS}\\n' >/etc/systemd/resolved.conf
     systemctl start systemd-resolved`,
   )
-  hosts.push('resolved-alone')
+  hosts.push('no-dnsmasq')
 }
 for (const name of hosts) {
   machines.do(name, `UV_THREADPOOL_SIZE=256 setsid ${process.execPath} ${CLIENT} >lookups 2>&1 &`)

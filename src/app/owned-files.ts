@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import {
   chmodSync,
   chownSync,
@@ -7,6 +6,7 @@ import {
   existsSync,
   mkdirSync,
   openSync,
+  readdirSync,
   renameSync,
   rmSync,
   statSync,
@@ -14,6 +14,7 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { asOwner } from '../adapters/files/server-user.ts'
+import { systemErrorCode } from '../kernel/errors.ts'
 
 /**
  * Flags that create a new file with synchronous writes. Node's permission model forbids fsync but
@@ -44,8 +45,9 @@ export function writeOwnedFile(
 
 function write(path: string, text: string | Uint8Array, mode: number, ownedLike?: string): void {
   makeOwnedDir(dirname(path))
+  removeLeftovers(path)
   // The server and a command may write one file, such as the member list, at the same time.
-  const tempPath = `${path}.${randomBytes(4).toString('hex')}.part`
+  const tempPath = `${path}.${process.pid}.part`
   const file = openSync(tempPath, NEW_AND_SYNCED, PRIVATE_FILE_MODE)
   try {
     // The directory's owner can replace `tempPath` with a link at any time, but not this path.
@@ -61,6 +63,27 @@ function write(path: string, text: string | Uint8Array, mode: number, ownedLike?
     throw error
   } finally {
     closeSync(file)
+  }
+}
+
+/** Removes the temporary files of interrupted writes to `path`, because they may hold a key. */
+function removeLeftovers(path: string): void {
+  try {
+    for (const name of readdirSync(dirname(path))) {
+      const [, target, pid] = /^(.*)\.(\d+)\.part$/.exec(name) ?? []
+      if (target === basename(path) && !isOtherProcess(Number(pid)))
+        rmSync(join(dirname(path), name), { force: true })
+    }
+  } catch {
+    // The write can succeed in a directory that is unreadable, or beside another user's file.
+  }
+}
+
+function isOtherProcess(pid: number): boolean {
+  try {
+    return pid !== process.pid && process.kill(pid, 0)
+  } catch (error) {
+    return systemErrorCode(error) === 'EPERM'
   }
 }
 

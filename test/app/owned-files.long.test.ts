@@ -1,8 +1,15 @@
-import { execFile } from 'node:child_process'
-import { mkdtempDisposableSync, readdirSync } from 'node:fs'
+import { execFile, spawnSync } from 'node:child_process'
+import {
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
+import { writeOwnedFile } from '../../src/app/owned-files.ts'
 
 const WRITER = `
   import assert from 'node:assert'
@@ -25,4 +32,15 @@ test('two processes can replace one file at the same time', async () => {
     })
   await Promise.all([write('server'), write('command')])
   expect(readdirSync(folder.path).toSorted()).toEqual(['command', 'list', 'server'])
+})
+
+test('a write removes what ended processes left, and follows no link with its temporary name', () => {
+  using folder = mkdtempDisposableSync(`${tmpdir()}/cairn-owned-`)
+  const ended = spawnSync('true').pid
+  const kept = ['key.1.part', `other.${ended}.part`, 'outside']
+  for (const name of [...kept, `key.${ended}.part`]) writeFileSync(`${folder.path}/${name}`, 'old')
+  symlinkSync('outside', `${folder.path}/key.${process.pid}.part`)
+  writeOwnedFile(`${folder.path}/key`, 'new', 0o600)
+  expect(readdirSync(folder.path).toSorted()).toEqual(['key', ...kept])
+  expect(readFileSync(`${folder.path}/outside`, 'utf8')).toBe('old')
 })

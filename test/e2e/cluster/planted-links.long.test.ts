@@ -19,10 +19,8 @@ const MOVE_OUT = 'while read -r p; do n=$((n + 1)); mv "$p" "$OUT/$n"; ln -s "$O
 
 /** Scripts that run in the data directory. */
 const PLANTINGS = {
-  'temporary names': `for p in $(find . -type f ! -path '*/shared-files/*' | sed 's/$/.part/') new.backup.part zones/a.test.zone.replaced \
-      cluster/ca.key.part cluster/member.key.part cluster/next-ca.key.part \
-      cluster/next-member.key.part cluster/next-member.crt.part cluster/restart-etcd.part \
-      access-mode.part $(find . -name wal | sed 's|$|/0.tmp|'); do
+  'temporary names': `for p in new.backup.part zones/a.test.zone.replaced \
+      $(find . -name wal | sed 's|$|/0.tmp|'); do
     n=$((n + 1)); echo secret >"$OUT/$n"; ln -sf "$OUT/$n" "$p"; done`,
   files: `find . -type f | ${MOVE_OUT}`,
   // A command that cannot read its credentials ends before its work.
@@ -70,7 +68,7 @@ async function expectNoEscape(
     const list = `find "$OUT" -printf '%p %U %s %C@\\n' -type f -printf '%A@\\n'`
     const before = shell(host, list, outside)
     const { code, stderr } = await host.run(line)
-    // A link with a temporary name is ignored or replaced.
+    // A link with a temporary name is simply replaced.
     expect(name === 'temporary names' ? [0] : [0, 75, 77, 78], stderr).toContain(code)
     expect.soft(shell(host, list, outside), `${line}, with links as ${name}`).toBe(before)
     shell(host, 'rm -r ./*; cp -a "$OUT/." .', saved)

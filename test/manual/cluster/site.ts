@@ -156,7 +156,8 @@ export class Site implements AsyncDisposable {
   startLookups(host: keyof typeof CLIENTS): void {
     const enter = ['-t', this.machines.leaderOf(host), '-a', '-r', '-w']
     // Each call of getaddrinfo needs a thread until it returns.
-    const node = ['env', '-i', 'UV_THREADPOOL_SIZE=256', '/usr/lib/cairn/node']
+    const variables = ['UV_THREADPOOL_SIZE=256', 'LD_LIBRARY_PATH=/usr/lib/cairn/lib']
+    const node = ['env', '-i', ...variables, '/usr/lib/cairn/node']
     this.#start(`${host}.samples`, [
       ...enter,
       ...node,

@@ -134,8 +134,9 @@ test.runIf(IS_LONG)(
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).error === undefined
 const NOTICE = '(skipped without systemd-analyze: apt-get install systemd)'
 
-/** The errors that are expected without Cairn and without the template's dummy instance, `i`. */
-const NOT_INSTALLED = /Command \/usr\/\S+ is not executable: No such file|Unit i\.service not found/
+/** The errors that are expected without Cairn and without the template's dummy instance. */
+const NOT_INSTALLED =
+  /Command \/usr\/\S+ is not executable: No such file|Unit (?:i|test_instance)\.service not found/
 
 function verify(file: string): readonly string[] {
   const { stdout, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', file], {

@@ -61,7 +61,8 @@ export function createKeyPair({ isExpired = false }: { isExpired?: boolean } = {
   const dir = mkdtempSync(join(tmpdir(), 'cairn-probe-'))
   const files = makeCertificate(dir)
   if (isExpired) {
-    const renew = ['x509', '-in', files.cert, '-key', files.key, '-days', '-1', '-out', files.cert]
+    // OpenSSL 3.5 rejects negative days. A certificate has expired in the second of its end date.
+    const renew = ['x509', '-in', files.cert, '-key', files.key, '-days', '0', '-out', files.cert]
     execFileSync('openssl', renew, { stdio: 'ignore' })
   }
   const pair = { cert: readFileSync(files.cert, 'utf8'), key: readFileSync(files.key, 'utf8') }

@@ -108,8 +108,8 @@ export class BootedMachines implements AsyncDisposable {
     const pid = String(this.#operator.pid)
     const unified = spawnSync('test', ['-e', '/sys/fs/cgroup/cgroup.controllers']).status === 0
     const process = spawn(
-      'nsenter',
-      `-t ${pid} -n systemd-nspawn --quiet --directory=${root} --machine=${name}-${pid}
+      join(import.meta.dirname, 'own-cgroup.sh'),
+      `nsenter -t ${pid} -n systemd-nspawn --quiet --directory=${root} --machine=${name}-${pid}
         --hostname=${name} --network-bridge=br0 --register=no --keep-unit --resolv-conf=off
         --timezone=off`
         .split(/\s+/)

@@ -34,7 +34,7 @@ test('two processes can replace one file at the same time', async () => {
   expect(readdirSync(folder.path).toSorted()).toEqual(['command', 'list', 'server'])
 })
 
-test('a write removes what ended processes left, and follows no link with its temporary name', () => {
+test('a write removes what ended processes left, and follows no planted link', () => {
   using folder = mkdtempDisposableSync(`${tmpdir()}/cairn-owned-`)
   const ended = spawnSync('true').pid
   const kept = ['key.1.part', `other.${ended}.part`, 'outside']

@@ -5,8 +5,8 @@ import { thresholdsOf, type HealthCheck } from './check.ts'
 /** Lower bound of the random delay before each health check. */
 const PERIOD_MIN_MS = 2_000
 const PERIOD_MAX_MS = 7_000
-/** Changed checks are spread over this time, so that a large service causes no burst. */
-const CHANGED_SPREAD_MS = 1_000
+/** Urgent checks are spread over this time, so that a large service causes no burst. */
+const URGENT_PERIOD_MS = 1_000
 /** Minimum number of initial checks that run at the default period if the interval is longer. */
 const INITIAL_CHECKS = 3
 
@@ -29,10 +29,10 @@ export function randomCheckPeriod(rng: Rng): number {
   return PERIOD_MIN_MS + Math.floor(rng.f64() * (PERIOD_MAX_MS - PERIOD_MIN_MS + 1))
 }
 
-/** Returns the delay before an instance's first check, or the first one with changed settings. */
-export function firstCheckDelay(check: HealthCheck, isChanged: boolean, rng: Rng): number {
+/** Returns the delay before a first check. Changed settings or a doubted failure make it urgent. */
+export function firstCheckDelay(check: HealthCheck, isUrgent: boolean, rng: Rng): number {
   if (check.reportsRole === true) return 0
-  if (isChanged) return rng.f64() * CHANGED_SPREAD_MS
+  if (isUrgent) return rng.f64() * URGENT_PERIOD_MS
   if (check.intervalMs === undefined) return randomCheckPeriod(rng)
   return rng.f64() * Math.min(check.intervalMs, PERIOD_MAX_MS)
 }
@@ -48,6 +48,16 @@ export function nextCheckDelay(check: HealthCheck, count: number, rng: Rng): num
   const { rise, fall } = thresholdsOf(check)
   const isInitial = reportsRole !== true && count < Math.max(INITIAL_CHECKS, rise, fall)
   return isInitial ? Math.min(intervalMs, randomCheckPeriod(rng)) : intervalMs
+}
+
+/**
+ * Works like `nextCheckDelay`, for an instance whose failure is in doubt. The quick checks are
+ * limited in number, because checks that cannot run decide nothing.
+ */
+export function recheckDelay(check: HealthCheck, count: number, rng: Rng): number {
+  const { rise, fall } = thresholdsOf(check)
+  const usualMs = nextCheckDelay(check, count, rng)
+  return count < rise + fall ? Math.min(usualMs, URGENT_PERIOD_MS) : usualMs
 }
 
 /** Returns how often a member tests whether it must take over a check from a peer. */

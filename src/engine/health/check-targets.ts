@@ -34,6 +34,11 @@ export interface ProbeTarget extends ScheduledProbe {
   counted: number
   /** Whether those results have changed or confirmed the instance's health. */
   isDecided: boolean
+  /**
+   * Whether the instance was unhealthy when its first checks began again. It may have failed only
+   * because this member was cut off, or have recovered meanwhile.
+   */
+  isFailureInDoubt: boolean
   /** Whether a member is known to have resolved the instance's host name. */
   hasResolved: boolean
   /** Whether this member's latest check got no response from the application. */
@@ -154,7 +159,7 @@ export class CheckTargets {
     this.#certificates.delete(target)
     target.streak.passed = target.streak.failed = target.started = target.counted = 0
     target.skipped = target.overruled = 0
-    target.isDecided = false
+    target.isDecided = target.isFailureInDoubt = false
     target.unresponsiveSince = undefined
     target.countedAt = now
     // The peer has either reached the target or will mark it unhealthy.
@@ -164,7 +169,7 @@ export class CheckTargets {
   /** Begins a target's first checks again, and discards those that are running. */
   restart(before: ProbeTarget): void {
     const fresh = { streak: { passed: 0, failed: 0 }, started: 0, counted: 0, isDecided: false }
-    const target = { ...before, ...fresh }
+    const target = { ...before, ...fresh, isFailureInDoubt: !before.isHealthy }
     this.#remove(before.ref, before.key)
     this.#targets.set(idOf(before.ref, before.key), target)
     this.#onAdded(target, false)
@@ -236,6 +241,7 @@ export class CheckTargets {
       started: 0,
       counted: 0,
       isDecided: false,
+      isFailureInDoubt: false,
       isUnreached: false,
       startedAt: Number.NEGATIVE_INFINITY,
       wasSlow: false,

@@ -12,6 +12,7 @@ import {
 import {
   firstCheckDelay,
   nextCheckDelay,
+  recheckDelay,
   takeoverPollMs,
   ProbeSchedule,
 } from '../../core/health/probe-schedule.ts'
@@ -183,7 +184,8 @@ export class ProbeDriver implements Disposable {
     const targetOptions = { isEnabled: options.isEnabled, isUnverified }
     this.#targets = new CheckTargets(registry, targetOptions, (target, isChanged) => {
       const isPending = registry.find(target.ref, target.key)?.pending === true
-      const delayMs = isPending ? 0 : firstCheckDelay(target.check, isChanged, rng)
+      const isUrgent = isChanged || target.isFailureInDoubt
+      const delayMs = isPending ? 0 : firstCheckDelay(target.check, isUrgent, rng)
       this.#schedule.addAt(target, clock.now() + delayMs)
     })
     this.#lag = new LagTracker(registry, this.#targets)
@@ -455,7 +457,8 @@ export class ProbeDriver implements Disposable {
   #scheduleNext(target: ProbeTarget, startedAt: Millis): void {
     const { rng } = this.#deps
     const lateMs = startedAt - target.dueAt
-    const delayMs = nextCheckDelay(target.check, ++target.started, rng)
+    const delayAfter = target.isFailureInDoubt && !target.isDecided ? recheckDelay : nextCheckDelay
+    const delayMs = delayAfter(target.check, ++target.started, rng)
     // A fixed interval counts from the due time, so that small delays do not add up.
     const isOnTime = target.check.intervalMs !== undefined && lateMs < delayMs / 2
     this.#schedule.addAt(target, (isOnTime ? target.dueAt : startedAt) + delayMs)

@@ -65,8 +65,11 @@ test.each([
   expect(await stop(peers, activeState)).toBe(NOT_DRAINED)
 })
 
-test('a unit drains through a member that still takes all instances for unhealthy', async () => {
-  const state = 'unhealthy'
-  const output = await stop([{ ...PEER, state }], 'active', { ...OWN, state })
-  expect(output).toBe('web 127.0.0.1:80 is drained\n')
+test('a unit waits for a member that still takes all instances for unhealthy', async () => {
+  const peers = [
+    { ...PEER, state: 'unhealthy' },
+    { ...PEER, state: 'well' },
+  ]
+  const output = await stop(peers, 'active', { ...OWN, state: 'unhealthy' })
+  expect(output).toContain(`${WAITING}web 127.0.0.1:80 is drained\n`)
 })

@@ -4,10 +4,12 @@ import { SimRandom } from '../../sim/random.ts'
 import { RoleSimulation, SERVICE } from '../../sim/roles/simulation.ts'
 
 /** Starts three members and a service with checks but no role route. */
-async function startCluster(): Promise<{ sim: RoleSimulation; owner: SimHost; others: SimHost[] }> {
+async function startCluster(
+  interval = '1s',
+): Promise<{ sim: RoleSimulation; owner: SimHost; others: SimHost[] }> {
   const sim = new RoleSimulation(3, new SimRandom(1))
   for (const database of sim.databases) sim.setState(database, 'replica')
-  await sim.start(new Map())
+  await sim.start(new Map(), interval)
   await sim.pass(20_000)
   const owner = sim.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
   return { sim, owner: owner as SimHost, others: sim.hosts.filter((host) => host !== owner) }
@@ -65,6 +67,26 @@ test('a member that returns from a cut replaces its own failures with the result
   sim.setState(second, 'stopped')
   await sim.pass(4_000)
   expect(healthOn(sim, returning)).toEqual([true, false, true])
+})
+
+test('an owner that returns from a cut soon corrects its own failures', async () => {
+  const { sim, owner, others } = await startCluster('7s')
+  const [first, second] = sim.databases
+  for (const peer of [...others.map(({ name }) => name), first.instance.ip]) {
+    sim.cut(owner.name, peer, 45_000)
+  }
+  sim.setState(second, 'stopped')
+  await sim.pass(44_000)
+  expect(healthOn(sim, owner)).toEqual([false, false, true])
+  await sim.pass(6_000)
+  expect(sim.hosts.map((host) => healthOn(sim, host))).toEqual(
+    sim.hosts.map(() => [true, false, true]),
+  )
+  await sim.pass(5_000)
+  let checks = 0
+  owner.member?.probes.onResult(() => checks++)
+  await sim.pass(14_000)
+  expect(checks).toBeLessThanOrEqual(3 * sim.databases.length)
 })
 
 test('a restarted member soon learns which instances failed while it was down', async () => {

@@ -39,15 +39,9 @@ export async function findReplacement(
   const others = listed.filter((other) => !siblings.some((one) => isSameAddress(other, one)))
   if (others.some(({ state }) => state === 'well')) return 'available'
   // A member that has just returned from a partition still has its own failed checks of all
-  // instances, while the other members return them. Its checks may outlast the wait. If all
-  // instances really fail, the drain takes nothing away.
-  if (isUnhealthy(own) && others.some(isUnhealthy)) return 'available'
-  const mayHaveClients = own.state === 'well' || isUnhealthy(own)
+  // instances, while the other members return them.
+  const mayHaveClients = own.state === 'well' || own.state === 'unhealthy'
   return mayHaveClients && others.some(mayBeRestarting) ? 'expected' : 'none'
-}
-
-function isUnhealthy({ state }: Unvalidated<InstanceJson>): boolean {
-  return state === 'unhealthy'
 }
 
 /** A unit's drain has an owner. After the drain, an instance is unhealthy until its next check. */

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
+import type { HealthCheck } from '../../../src/core/health/check.ts'
 import {
   randomCheckPeriod,
+  recheckDelay,
   ProbeSchedule,
   type ScheduledProbe,
 } from '../../../src/core/health/probe-schedule.ts'
@@ -62,3 +64,9 @@ function filled(size: number) {
   for (const probe of all) schedule.addAt(probe, START + randomCheckPeriod(rng))
   return { schedule, all, rng }
 }
+
+test('a doubted failure gets a limited number of quick checks', () => {
+  const check = { checker: { type: 'TCP', rise: 2, fall: 2 }, intervalMs: 60_000 } as HealthCheck
+  const delays = [1, 2, 3, 4].map((count) => recheckDelay(check, count, new SeededRng(1)))
+  expect(delays).toEqual([1_000, 1_000, 1_000, 60_000])
+})

@@ -1,3 +1,4 @@
+import { parseIpAddress } from '../../kernel/address.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { CheckAllowance } from '../../core/health/check-allowance.ts'
@@ -434,6 +435,8 @@ export class ProbeDriver implements Disposable {
   #claim(target: ProbeTarget, now: Millis): boolean {
     if (this.#isOwned(target)) return true
     this.#targets.leaveToPeer(target, now)
+    // Only a member that knows that a name resolved can tell, after a takeover, that it is gone.
+    if (hasUntriedName(target)) this.#repeat(target)
     this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
   }
@@ -581,6 +584,11 @@ export class ProbeDriver implements Disposable {
  */
 function followsOwner({ isImported, check }: ProbeTarget): boolean {
   return !isImported && check.reportsRole !== true
+}
+
+function hasUntriedName({ hasResolved, startedAt, check }: ProbeTarget): boolean {
+  if (hasResolved || startedAt > Number.NEGATIVE_INFINITY) return false
+  return parseIpAddress(check.ip) === undefined
 }
 
 function pathOf({ ref, check, isHealthy, wasSlow }: ProbeTarget): CheckPath {

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import type { ProbeResult } from '../../../src/core/health/check.ts'
 import { describeFailure } from '../../../src/core/registry/check-failures.ts'
+import { parseHost } from '../../../src/core/registry/ids.ts'
+import { instance } from '../../core/registry/build.ts'
 import type { SimHost } from '../../sim/cluster/host.ts'
 import { SERVICE } from '../../sim/roles/simulation.ts'
 import { startCheckedCluster } from './checked-cluster.ts'
@@ -64,4 +66,19 @@ test.each([
   force(sim.hosts, untried(error))
   await sim.pass(6_000)
   expect(reasonsOn(sim.hosts)).toEqual([reason])
+})
+
+test('a name that disappears together with its owner fails on the next owner', async () => {
+  const { sim, owner, peers, force } = await startCheckedCluster(3)
+  const named = instance(0, { kind: 'persistent', ip: parseHost('web.example') })
+  const address = `${named.ip}:${named.port}`
+  sim.setRegistered({ ...sim.databases[0], instance: named }, true)
+  await sim.pass(10_000)
+  const checks = peers.map(({ prober }) => prober?.checked.filter(({ what }) => what === address))
+  owner.kill(false)
+  force(peers, untried('name_not_found'), address)
+  await sim.pass(20_000)
+  const health = peers.map(({ member }) => member?.registry.find(SERVICE, named.key)?.healthy)
+  expect(health).toEqual([false, false])
+  expect(checks.map((all) => all?.length)).toEqual([1, 1])
 })

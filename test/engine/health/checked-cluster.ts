@@ -10,9 +10,10 @@ interface CheckedCluster {
   /** Returns the distinct health values of the first host on some members, by default on all. */
   readonly health: (hosts?: readonly SimHost[]) => readonly unknown[]
   /**
-   * Gives some members' checks of the first host a result, until the returned function is called.
+   * Gives some members' checks of an address a result, until the returned function is called. The
+   * default is the address of the first host.
    */
-  readonly force: (hosts: readonly SimHost[], finding: ProbeResult) => () => void
+  readonly force: (hosts: readonly SimHost[], finding: ProbeResult, address?: string) => () => void
 }
 
 /** Starts members and a service with three healthy hosts and no role route. */
@@ -36,11 +37,11 @@ export async function startCheckedCluster(
     health: (hosts = sim.hosts) => [
       ...new Set(hosts.map(({ member }) => member?.registry.find(SERVICE, instance.key)?.healthy)),
     ],
-    force(hosts, finding) {
+    force(hosts, finding, forced = address) {
       let isForced = true
       for (const targets of hosts.flatMap(({ prober }) => prober?.targets ?? [])) {
         const get = targets.get.bind(targets)
-        targets.get = (what) => (isForced && what === address ? { afterMs: 1, finding } : get(what))
+        targets.get = (what) => (isForced && what === forced ? { afterMs: 1, finding } : get(what))
       }
       return () => void (isForced = false)
     },

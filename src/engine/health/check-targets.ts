@@ -1,3 +1,4 @@
+import { parseIpAddress } from '../../kernel/address.ts'
 import { CheckLog } from '../../core/health/check-log.ts'
 import {
   healthCheckOf,
@@ -263,6 +264,20 @@ export class CheckTargets {
     this.#targets.delete(id)
     this.#certificates.delete(target)
   }
+}
+
+/**
+ * Returns false for a database, which all members check, and for an import, which only this one
+ * can.
+ */
+export function followsOwner({ isImported, check }: ProbeTarget): boolean {
+  return !isImported && check.reportsRole !== true
+}
+
+/** Returns true for a host name that is not known to resolve, and that this member never tried. */
+export function hasUntriedName({ hasResolved, startedAt, check }: ProbeTarget): boolean {
+  if (hasResolved || startedAt > Number.NEGATIVE_INFINITY) return false
+  return parseIpAddress(check.ip) === undefined
 }
 
 function hasSameChecks(before: ServiceSettings | undefined, after: ServiceSettings): boolean {

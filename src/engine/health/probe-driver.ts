@@ -1,4 +1,3 @@
-import { parseIpAddress } from '../../kernel/address.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { CheckAllowance } from '../../core/health/check-allowance.ts'
@@ -38,7 +37,13 @@ import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { CheckGaps } from './check-gaps.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
-import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
+import {
+  CheckTargets,
+  followsOwner,
+  hasUntriedName,
+  type UnverifiedPredicate,
+  type ProbeTarget,
+} from './check-targets.ts'
 import { CutOffDetector } from './cut-off-detector.ts'
 import { LagTracker } from './lag-tracker.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -576,19 +581,6 @@ export class ProbeDriver implements Disposable {
   #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): void {
     this.#deps.registry.commit([this.#deps.health.changeForCheck(ref, before, hasPassed, failure)])
   }
-}
-
-/**
- * Returns false for a database, which all members check, and for an import, which only this one
- * can.
- */
-function followsOwner({ isImported, check }: ProbeTarget): boolean {
-  return !isImported && check.reportsRole !== true
-}
-
-function hasUntriedName({ hasResolved, startedAt, check }: ProbeTarget): boolean {
-  if (hasResolved || startedAt > Number.NEGATIVE_INFINITY) return false
-  return parseIpAddress(check.ip) === undefined
 }
 
 function pathOf({ ref, check, isHealthy, wasSlow }: ProbeTarget): CheckPath {

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage } from '../../../src/kernel/errors.ts'
 import { makeImage } from './booted.ts'
 import type { Sample } from './sample-client.ts'
-import { HOSTS, logStep, NAMES, OLD_INIT, type Name } from './set-up.ts'
+import { HOSTS, logStep, NAMES, type Name } from './set-up.ts'
 import {
   DATABASES,
   FLEET_SIZE,
@@ -309,7 +309,7 @@ async function upgrade(): Promise<void> {
 
 async function setUp(memberImage: string): Promise<void> {
   await site.bootMembers(memberImage)
-  site.formWithTokens(chosen.has('upgrade') ? OLD_INIT : 'cairn cluster init')
+  site.formWithTokens()
   logStep('the cluster runs')
   await site.addDatabases()
   await site.addWebHosts()

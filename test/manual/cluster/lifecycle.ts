@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually.ts'
 import { BootedMachines, makeImage } from './booted.ts'
 import type { DnsTally } from './dns-client.ts'
 import type { WriteReport } from './lifecycle-client.ts'
-import { logStep, OLD_INIT } from './set-up.ts'
+import { logStep } from './set-up.ts'
 
 const OPERATOR = '10.0.0.100'
 const QUERIES_PER_SECOND = 50
@@ -193,7 +193,7 @@ async function form(trial: Trial, image = images.current): Promise<void> {
   await trial.putInUse(a)
   await trial.use(a)
   const others = [await trial.boot('b', 2, image), await trial.boot('c', 3, image)]
-  trial.run(a, image === images.old ? OLD_INIT : 'cairn cluster init')
+  trial.run(a, 'cairn cluster init')
   await trial.admit(a, ...others)
   await trial.expectHealthy(1)
 }

@@ -33,12 +33,3 @@ export function expectAnswer(
   }
   logStep(`${service} is "${ip}" on ${names.join(', ')}`)
 }
-
-/**
- * `cairn cluster init` for the previous release. With etcd 3.5, 0.5.0 can run a cluster but not
- * create one, because it starts etcd as a user who cannot enter /var/lib/private. This command
- * opens that directory in a private mount namespace.
- */
-export const OLD_INIT = `unshare --mount sh -ec '
-  mount --bind /var/lib/private/cairn /mnt; mount -t tmpfs tmpfs /var/lib/private
-  mount --mkdir --move /mnt /var/lib/private/cairn; cairn cluster init'`

@@ -96,8 +96,8 @@ export class Site implements AsyncDisposable {
     for (const name of NAMES) this.do(name, 'cairn health --wait 120')
   }
 
-  formWithTokens(init: string): void {
-    const output = this.do('a', `${init}; cairn cluster token b c`)
+  formWithTokens(): void {
+    const output = this.do('a', 'cairn cluster init; cairn cluster token b c')
     const [first = '', second = ''] = output.match(/cairn cluster join \S+ --token .*/g) ?? []
     this.do('b', first)
     this.do('c', second)

@@ -6,7 +6,7 @@ import { envAndFlagOf, type SettingInfo } from '../settings/list.ts'
 import type { SettingFlag } from '../settings/read.ts'
 import { DEPRECATED_SETTINGS } from '../settings/deprecated.ts'
 import { didYouMean } from '../settings/suggest.ts'
-import { normalizeFlags } from './flags.ts'
+import { isBooleanChoice, normalizeFlags } from './flags.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
 import { SHORT_FLAGS } from './define-command.ts'
 import { suggestCommand, suggestCommandFlag } from './suggestions.ts'
@@ -56,7 +56,7 @@ function switchFlagsOf(
   for (const [name, { allFlags: flags }] of COMMANDS) {
     if (command !== undefined && name !== command) continue
     for (const [flag, { choices: values }] of Object.entries(flags))
-      if (values?.includes('true')) names.add(flag)
+      if (isBooleanChoice(values)) names.add(flag)
   }
   return names
 }
@@ -67,7 +67,7 @@ function takesValue(word: string, settings: ReadonlyMap<string, Known>): boolean
   const flag = word.startsWith('--') ? word.slice(2) : ''
   if (settings.has(flag)) return settings.get(flag)?.arity !== 'switch'
   const choices = commandsWith(flag).map((name) => COMMANDS.get(name)?.allFlags[flag]?.choices)
-  return choices.length > 0 && !choices.some((values) => values?.includes('true'))
+  return choices.length > 0 && !choices.some((values) => isBooleanChoice(values))
 }
 
 /** The flags whose empty value removes what they have set. */

@@ -1,5 +1,6 @@
 import type { CommandUsage } from './command-types.ts'
 import { listSettings } from '../settings/list.ts'
+import { isBooleanChoice } from './flags.ts'
 import { SHORT_FLAGS } from './define-command.ts'
 
 /**
@@ -72,7 +73,7 @@ function patternOf(command: string, flag: string): string {
 }
 
 function switchCases(name: string, { allFlags: flags }: CommandUsage): readonly string[] {
-  const switches = Object.keys(flags).filter((flag) => flags[flag]?.choices?.includes('true'))
+  const switches = Object.keys(flags).filter((flag) => isBooleanChoice(flags[flag]?.choices))
   return switches.length === 0
     ? []
     : [`${switches.map((flag) => patternOf(name, flag)).join('|')})`]
@@ -80,7 +81,7 @@ function switchCases(name: string, { allFlags: flags }: CommandUsage): readonly 
 
 function valueCases(name: string, { allFlags: flags }: CommandUsage): readonly string[] {
   return Object.entries(flags).flatMap(([flag, { choices }]) => {
-    if (choices === undefined || choices.includes('true')) return []
+    if (choices === undefined || isBooleanChoice(choices)) return []
     return `${patternOf(name, flag)}) offer='${choices.join(' ')}'`
   })
 }

@@ -1,6 +1,7 @@
 /** Declares commands, and derives their help and their parsing. */
 import type { CommandUsage, CommandDeclaration } from './command-types.ts'
 import {
+  isOn,
   BOOLEAN_VALUES,
   formatIn,
   FORMATS,
@@ -143,7 +144,7 @@ export function parseArguments(
   }
   const error =
     checkArgumentCount(command, synopsis, positionals) ?? checkFlagValues(usage.allFlags, flags)
-  const mayAsk = 'yes' in own && flags.get('yes') !== 'true'
+  const mayAsk = 'yes' in own && !isOn(flags, 'yes')
   return error ?? { verb, positionals, flags, output: formatIn(flags), mayAsk }
 }
 

@@ -15,6 +15,20 @@ export interface FlagValues<Flag extends string> extends Iterable<[string, strin
   readonly has: (name: Flag) => boolean
 }
 
+/** Returns the value of a boolean flag. Returns undefined if the flag was not typed. */
+export function booleanFlag<Flag extends string>(
+  flags: FlagValues<Flag>,
+  name: NoInfer<Flag>,
+): boolean | undefined {
+  const text = flags.get(name)
+  return text === undefined ? undefined : parseBoolean(text)
+}
+
+/** Returns whether a switch is on. Unlike `flags.has`, returns false for `--wait=false`. */
+export function isOn<Flag extends string>(flags: FlagValues<Flag>, name: NoInfer<Flag>): boolean {
+  return booleanFlag(flags, name) ?? false
+}
+
 /** Returns the typed flags as an object, for destructuring. */
 export function flagsToObject<Flag extends string>(
   flags: FlagValues<Flag>,
@@ -46,7 +60,7 @@ export function normalizeFlags(
   return new Map(
     flags.entries().map(([flag, text]) => {
       const choices = allowed[flag]?.choices ?? []
-      const value = choices.includes('true') ? parseBoolean(text) : parseChoice(text, choices)
+      const value = isBooleanChoice(choices) ? parseBoolean(text) : parseChoice(text, choices)
       return [flag, String(value ?? text)]
     }),
   )
@@ -92,3 +106,8 @@ export function checkArgumentCount(
 
 /** The allowed values of a boolean flag. */
 export const BOOLEAN_VALUES = ['true', 'false'] as const
+
+/** Returns whether `choices` are the values of a boolean flag. */
+export function isBooleanChoice(choices: FlagSpec['choices']): boolean {
+  return choices?.includes('true') === true
+}

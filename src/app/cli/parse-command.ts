@@ -26,7 +26,7 @@ import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
 import { parseServerList } from '../settings/urls.ts'
 import type { Build } from '../build.ts'
-import { checkFlagValues, formatIn, normalizeFlags } from './flags.ts'
+import { isOn, checkFlagValues, formatIn, normalizeFlags } from './flags.ts'
 import { formatRows } from './format-output.ts'
 import { BACKUP_USAGE, RESTORE_USAGE } from './local-commands.ts'
 import { OUTPUT_FLAG, parseArguments } from './define-command.ts'
@@ -131,7 +131,7 @@ export function readCommand(context: CliContext): Command {
       identityFile,
       memberDataDir: findMemberDataDir(context, path, parsed.flags),
       mayAsk: restore.mayAsk,
-      withSettings: restore.flags.get('with-settings') === 'true',
+      withSettings: isOn(restore.flags, 'with-settings'),
     }
   }
   const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
@@ -140,7 +140,7 @@ export function readCommand(context: CliContext): Command {
   if (backup !== undefined) {
     return backupCommand(
       { kind: 'backup', ...runnable, target, urls },
-      backup.flags.get('with-settings') === 'true',
+      isOn(backup.flags, 'with-settings'),
     )
   }
   if (spec !== undefined) {

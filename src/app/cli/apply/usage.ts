@@ -1,6 +1,6 @@
 import { parseOwner } from '../../../core/registry/owners.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import type { Format, FlagValues } from '../flags.ts'
+import { isOn, type Format, type FlagValues } from '../flags.ts'
 import type { CommandUsage } from '../command-types.ts'
 import {
   JSON_FLAG,
@@ -87,15 +87,18 @@ export function parseApplyCommand(
 ): ApplyArgs | string {
   const args = parseArguments(APPLY_USAGE, paths, flags)
   if (typeof args === 'string') return args
-  const isSet = (flag: ApplyFlag): boolean => flags.get(flag) === 'true'
   const owner = flags.get('owner')
-  if (isSet('prune') && owner === undefined) return '--prune requires --owner LABEL'
-  if (isSet('wait') && isSet('dry-run')) return '--wait cannot be used with --dry-run'
-  if (flags.has('timeout') && !isSet('wait')) return '--timeout requires --wait'
+  if (isOn(flags, 'prune') && owner === undefined) return '--prune requires --owner LABEL'
+  if (isOn(flags, 'wait') && isOn(flags, 'dry-run')) return '--wait cannot be used with --dry-run'
+  if (flags.has('timeout') && !isOn(flags, 'wait')) return '--timeout requires --wait'
   const timeout = flags.get('timeout') ?? '60'
   if (!/^\d{1,5}s?$/.test(timeout)) return `--timeout needs a number of seconds, not ${timeout}`
-  const waitSeconds = isSet('wait') ? Number.parseInt(timeout, 10) : undefined
-  const switches = { isPrune: isSet('prune'), isForce: isSet('force'), isDryRun: isSet('dry-run') }
+  const waitSeconds = isOn(flags, 'wait') ? Number.parseInt(timeout, 10) : undefined
+  const switches = {
+    isPrune: isOn(flags, 'prune'),
+    isForce: isOn(flags, 'force'),
+    isDryRun: isOn(flags, 'dry-run'),
+  }
   const error = checkOwner(owner)
   return error ?? { paths, owner, waitSeconds, ...switches, output: args.output }
 }

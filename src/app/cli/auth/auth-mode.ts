@@ -13,6 +13,7 @@ import type { AccessArgs } from './usage.ts'
 import { displayUrl } from '../../remote/server-url.ts'
 import { describeLeftoverGrants } from './leftover-grants.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { isOn } from '../flags.ts'
 
 type RawAccess = Unvalidated<AccessResponse>
 type RawRecord = Unvalidated<AccessRecordJson>
@@ -112,7 +113,7 @@ export async function closeAccess(
     write('Authentication will be enabled when the server starts.\n')
     return 0
   }
-  const isForced = flags.get('yes') === 'true'
+  const isForced = isOn(flags, 'yes')
   const missing = isForced ? '' : unreachableWarning(access)
   const lockedOut = isForced ? [] : activeAnonymousClients(access, namespaceId)
   if (lockedOut.length > 0) {

@@ -22,6 +22,7 @@ import {
   showRole,
 } from './roles.ts'
 import { isWeakPassword } from '../../../core/auth/weak-passwords.ts'
+import { isOn } from '../flags.ts'
 
 /**
  * Runs one subcommand. Failure is reported by throwing. A string result describes the change, and
@@ -92,9 +93,10 @@ async function addUser(
 ): Promise<string> {
   const { positionals, flags, output } = args
   const [username = ''] = positionals
-  const isPasswordless = flags.get('without-password') === 'true'
+  const isPasswordless = isOn(flags, 'without-password')
   const { password, isMade } = isPasswordless ? NO_PASSWORD : await passwordFor(args)
-  const [role = '', admin = 'false'] = [flags.get('role'), flags.get('admin')]
+  const role = flags.get('role') ?? ''
+  const admin = String(isOn(flags, 'admin'))
   await callCairnApi(url, 'POST', 'users', { username, password, role, admin })
   printCredentials({ username, password: isMade ? password : '' }, write, output)
   writeStderr(await emptyRoleWarnings(url, role.split(',').filter(Boolean)))
@@ -123,7 +125,7 @@ async function passwordFor({
   positionals: [name = ''],
   flags,
 }: AccessArgs): Promise<typeof NO_PASSWORD> {
-  const shouldPrompt = flags.get('generate') !== 'true'
+  const shouldPrompt = !isOn(flags, 'generate')
   const typed = shouldPrompt ? await readPassword(`Password for ${name}`) : ''
   if (isWeakPassword(typed))
     process.stderr.write(

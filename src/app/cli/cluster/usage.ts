@@ -1,4 +1,4 @@
-import type { Format, FlagValues } from '../flags.ts'
+import { isOn, type Format, type FlagValues } from '../flags.ts'
 import { parseIpAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
@@ -246,15 +246,15 @@ export function parseClusterCommand(
     return verb === 'init' ? parseInit(members, witness) : parseAdd(members, witness)
   }
   if (verb === 'token') return parseTokenRequest(positionals, flags)
-  const discard = flags.get('discard') === 'true'
+  const discard = isOn(flags, 'discard')
   if (verb === 'share-ca') return { verb }
   if (verb === 'rescue') return { verb, discard }
   if (verb === 'status') {
-    const [strict, wait] = [flags.get('strict') === 'true', flags.get('wait') === 'true']
+    const [strict, wait] = [isOn(flags, 'strict'), isOn(flags, 'wait')]
     return { verb, output, strict, wait }
   }
   if (verb === 'replace-ca') {
-    const [file, finish] = [positionals[0], flags.get('finish') === 'true']
+    const [file, finish] = [positionals[0], isOn(flags, 'finish')]
     if (finish && file !== undefined) return 'usage: cairn cluster replace-ca [FILE | --finish]'
     return { verb, file, finish }
   }

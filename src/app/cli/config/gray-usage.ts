@@ -1,5 +1,5 @@
 import { parseIpAddress } from '../../../kernel/address.ts'
-import { unknownVerbMessage, type FlagValues, checkArgumentCount } from '../flags.ts'
+import { isOn, unknownVerbMessage, type FlagValues, checkArgumentCount } from '../flags.ts'
 
 /** The positional arguments of each subcommand of `cairn config gray`. */
 const ARGUMENTS = {
@@ -46,7 +46,7 @@ export function parseGrayCommand(
   const [dataId = '', file = ''] = positionals
   if (flags.has('force') && action !== 'promote')
     return '--force applies only to config gray promote'
-  return { action, dataId, file, selector, isForced: flags.get('force') === 'true' }
+  return { action, dataId, file, selector, isForced: isOn(flags, 'force') }
 }
 
 function parseSelector(
@@ -54,7 +54,7 @@ function parseSelector(
   flags: FlagValues<GrayFlag>,
 ): GraySelector | string | undefined {
   const [tag, ips] = [flags.get('tag')?.trim(), flags.get('ips')]
-  const isBeta = ips !== undefined || flags.get('beta') === 'true'
+  const isBeta = ips !== undefined || isOn(flags, 'beta')
   // The server reads an empty tag as the formal release.
   if (tag === '') return '--tag cannot be empty'
   if (tag?.includes('=') === true) {

@@ -1,4 +1,4 @@
-import { type Format, type FlagValues, flagsToObject } from '../flags.ts'
+import { isOn, type Format, type FlagValues, flagsToObject } from '../flags.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import {
@@ -187,7 +187,7 @@ export function parseConfigCommand(
   const [first = '', second = ''] = positionals
   return {
     verb: args.verb,
-    stopsGray: flags.get('gray') === 'true',
+    stopsGray: isOn(flags, 'gray'),
     mayAsk: args.mayAsk,
     attributes: Object.fromEntries(attributes),
     positionals: [first, second],
@@ -207,7 +207,7 @@ function parseSyncOptions(
   verb: Verb,
   flags: FlagValues<ConfigFlag>,
 ): SyncOptions | string | undefined {
-  const { to: file, check, run: command, timeout, once } = flagsToObject(flags)
+  const { to: file, check, run: command, timeout } = flagsToObject(flags)
   const flag = SYNC_FLAGS.find((name) => flags.has(name))
   if (flag === undefined) return undefined
   if (verb !== 'watch') {
@@ -219,7 +219,7 @@ function parseSyncOptions(
   if (file === undefined) return `--${flag} needs --to FILE`
   const timeoutMs = parseDuration(timeout ?? DEFAULT_TIMEOUT, 1_000) ?? 0
   if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) {
-    return { file, check, command, timeoutMs, isOnce: once === 'true' }
+    return { file, check, command, timeoutMs, isOnce: isOn(flags, 'once') }
   }
   return `--timeout must be a duration of at most 24h, such as 30s, not "${timeout}"`
 }

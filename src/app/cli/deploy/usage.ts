@@ -1,6 +1,6 @@
 import { parseFloatingAddress } from '../../settings/sections/cluster.ts'
 import type { CommandUsage } from '../command-types.ts'
-import type { FlagValues } from '../flags.ts'
+import { isOn, type FlagValues } from '../flags.ts'
 import {
   JSON_FLAG,
   defineCommand,
@@ -81,14 +81,13 @@ export function parseDeployCommand(
   if (typeof args === 'string') return args
   const duplicate = hosts.find((host, index) => hosts.indexOf(host) !== index)
   if (duplicate !== undefined) return `${duplicate} is listed twice`
-  const isOn = (name: DeployFlag): boolean => flags.get(name) === 'true'
-  const isCluster = isOn('cluster')
+  const isCluster = isOn(flags, 'cluster')
   if (isCluster && (hosts.length < 3 || hosts.length % 2 === 0)) {
     return 'a cluster needs three or five servers: cairn deploy --cluster HOST HOST HOST'
   }
-  if (isCluster && isOn('rollback')) return '--cluster and --rollback cannot be combined'
-  const replacesCa = isOn('replace-ca')
-  if (replacesCa && (isCluster || isOn('rollback'))) {
+  if (isCluster && isOn(flags, 'rollback')) return '--cluster and --rollback cannot be combined'
+  const replacesCa = isOn(flags, 'replace-ca')
+  if (replacesCa && (isCluster || isOn(flags, 'rollback'))) {
     return '--replace-ca cannot be combined with --cluster or --rollback'
   }
   const floating = flags.get('floating-address')
@@ -96,18 +95,18 @@ export function parseDeployCommand(
   if (floating !== undefined && floatingAddress === undefined) {
     return '--floating-address must be an address such as 10.0.0.53, or off'
   }
-  if (floating !== undefined && isOn('rollback')) {
+  if (floating !== undefined && isOn(flags, 'rollback')) {
     return '--floating-address and --rollback cannot be combined'
   }
   return {
     hosts,
     floatingAddress,
     replacesCa,
-    isDryRun: isOn('dry-run'),
-    isConfirmed: isOn('yes'),
-    isRollback: isOn('rollback'),
+    isDryRun: isOn(flags, 'dry-run'),
+    isConfirmed: isOn(flags, 'yes'),
+    isRollback: isOn(flags, 'rollback'),
     isCluster,
-    isOpenSsh: isOn('openssh'),
+    isOpenSsh: isOn(flags, 'openssh'),
     settings: flags.get('settings'),
     node: flags.get('node'),
     isJson: args.output === 'json',

@@ -27,6 +27,7 @@ import {
   sendHostUndrain,
 } from './drain-requests.ts'
 import type { Me, VisibleNamespace } from '../../../api/administration.ts'
+import { isOn } from '../flags.ts'
 
 /** The most rows that the server lists. */
 const LIMIT = '10000'
@@ -103,7 +104,7 @@ async function drainHost(args: HostArgs, context: ClientCommandContext): Promise
   let clearInMs = 0
   const targets = all.filter((one) => isOnline(one) || isHostDrained(one) || one.isDrained === true)
   const exitCode = await changeEach(targets, context, async (instance) => {
-    const outcome = await sendHostDrain(url, instance, args.flags.get('keep') === 'true')
+    const outcome = await sendHostDrain(url, instance, isOn(args.flags, 'keep'))
     clearInMs = Math.max(clearInMs, Number(outcome.clearInMs ?? 0))
     if (outcome.changed === true) report.add(`drained ${nameOf(instance)}`)
     if (instance.copiedFrom !== undefined)
@@ -113,7 +114,7 @@ async function drainHost(args: HostArgs, context: ClientCommandContext): Promise
   const isWhole = await checkCoverage(context)
   const subject = isWhole ? 'the host' : 'that part of the host'
   if (exitCode !== 0) return exitCode
-  if (args.flags.get('wait') === 'true') {
+  if (isOn(args.flags, 'wait')) {
     await waitForCaches(args, context, clearInMs)
     context.writeStderr(`${subject} has expired from DNS caches\n`)
   } else if (clearInMs > 0)

@@ -6,7 +6,7 @@ import type { Env } from '../../settings/read.ts'
 import { toTenantId } from '../../remote/nacos-forms.ts'
 import { parseServerUrl } from '../../settings/urls.ts'
 import type { CommandUsage } from '../command-types.ts'
-import type { FlagValues } from '../flags.ts'
+import { isOn, type FlagValues } from '../flags.ts'
 import {
   JSON_FLAG,
   defineCommand,
@@ -96,7 +96,7 @@ export function parseImportCommand(
   const grpc = parseGrpcFlags(flags)
   if (typeof grpc === 'string') return grpc
   const namespaces = namespace?.split(',').map(toTenantId)
-  const hasUsers = flags.get('users') === 'true'
+  const hasUsers = isOn(flags, 'users')
   return {
     isJson,
     from: {

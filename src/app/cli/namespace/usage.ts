@@ -1,4 +1,4 @@
-import { BOOLEAN_VALUES, type FlagValues, checkArgumentCount } from '../flags.ts'
+import { isOn, BOOLEAN_VALUES, type FlagValues, checkArgumentCount } from '../flags.ts'
 import {
   choiceFlag,
   defineCommand,
@@ -52,6 +52,6 @@ export function parseNamespaceCommand(
 ): NamespaceArgs | string {
   const args = parseArguments(NAMESPACE_NOUN, words, flags)
   if (typeof args === 'string' || args.verb !== 'alias') return args
-  const synopsis = flags.get('undo') === 'true' ? 'NAMESPACE' : 'NAMESPACE LABEL'
+  const synopsis = isOn(flags, 'undo') ? 'NAMESPACE' : 'NAMESPACE LABEL'
   return checkArgumentCount('namespace alias', synopsis, args.positionals) ?? args
 }

@@ -15,6 +15,7 @@ import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact
 import { ownerOf } from './instance-state.ts'
 import { requireInstances } from './resolve-service.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { booleanFlag } from '../flags.ts'
 
 /**
  * Maximum number of polls to confirm a deregistration. In a cluster, the removal takes a moment to
@@ -57,7 +58,7 @@ export async function deregister(
 ): Promise<number> {
   const { url, writeStderr } = context
   const form = instanceParams(args)
-  const kinds = selectKinds(args.flags.get('persistent'))
+  const kinds = selectKinds(booleanFlag(args.flags, 'persistent'))
   const instance = describeInstance(form)
   const found = (await mayReadService(url, form)) ? await findRegistrations(url, form) : undefined
   const cluster = args.flags.get('cluster') || selectCluster(found ?? [])
@@ -135,9 +136,9 @@ function reportUnmatched(
   return cluster === '' || found.some((entry) => entry.cluster === cluster) ? 1 : 0
 }
 
-function selectKinds(persistent: string | undefined): readonly InstanceKind[] {
-  if (persistent === undefined) return ['ephemeral', 'persistent']
-  return persistent === 'true' ? ['persistent'] : ['ephemeral']
+function selectKinds(isPersistent: boolean | undefined): readonly InstanceKind[] {
+  if (isPersistent === undefined) return ['ephemeral', 'persistent']
+  return isPersistent ? ['persistent'] : ['ephemeral']
 }
 
 /**

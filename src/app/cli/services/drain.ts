@@ -16,17 +16,18 @@ import { warn, countOf } from '../changes.ts'
 import { CairnError, ignore } from '../../../kernel/errors.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { isOn } from '../flags.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
 /** Removes an instance from DNS answers without deregistering it, or ends such a drain. */
 export async function runDrain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const { flags, output } = args
-  const method = args.verb === 'undrain' || flags.get('undo') === 'true' ? 'DELETE' : 'POST'
+  const method = args.verb === 'undrain' || isOn(flags, 'undo') ? 'DELETE' : 'POST'
   const form = {
     ...instanceParams(args),
     owner: flags.get('owner') ?? '',
-    nacos: flags.get('nacos') ?? 'false',
+    nacos: String(isOn(flags, 'nacos')),
   }
   if (form.owner !== '') await rejectOldServer(context.url, serviceParams(args))
   if (method === 'POST') {
@@ -60,7 +61,7 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
     const advice = 'use cairn host undrain, or cairn instance set with --enabled true'
     warn(context, `the instance is disabled, so it gets no traffic; ${advice}`)
   }
-  if (method === 'POST' && form.nacos !== 'true') await warnOfSubscribers(args, context)
+  if (method === 'POST' && !isOn(flags, 'nacos')) await warnOfSubscribers(args, context)
   else if (method === 'POST' && nacos !== true) {
     const cause =
       nacos === false
@@ -68,7 +69,7 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
         : 'the server is too old for --nacos; use cairn instance set with --enabled false'
     throw new CairnError('conflict', `Nacos clients keep using the instance, because ${cause}`)
   } else if (method === 'POST') await warnIfLeftDisabled(args, context)
-  if (flags.get('wait') !== 'true') return 0
+  if (!isOn(flags, 'wait')) return 0
   if (await waitForCaches(args, context, response)) {
     writeText(`${instance} has expired from DNS caches\n`)
     return 0

@@ -22,7 +22,7 @@ import type { ServiceArgs } from './usage.ts'
 import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
 import { followHistory } from './follow-history.ts'
 import { resolveService } from './resolve-service.ts'
-import type { Format } from '../flags.ts'
+import { isOn, type Format } from '../flags.ts'
 import { findTerminal, wrapText } from '../terminal.ts'
 import { warn } from '../changes.ts'
 
@@ -48,7 +48,7 @@ export async function showHistory(
   context: ClientCommandContext,
 ): Promise<number> {
   const { flags, name, output } = args
-  if (flags.get('follow') === 'true') return follow(await resolveService(args, context), context)
+  if (isOn(flags, 'follow')) return follow(await resolveService(args, context), context)
   const at = parseTimeFlag(flags.get('at'), Temporal.Now.instant())
   const isPointInTime = name !== '' && at !== undefined
   const since = sinceOf(args)

@@ -1,6 +1,6 @@
 import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { NAME_STATUSES } from '../../../core/routing/status-reasons.ts'
-import { BOOLEAN_VALUES, type FlagValues } from '../flags.ts'
+import { isOn, BOOLEAN_VALUES, type FlagValues } from '../flags.ts'
 import {
   choiceFlag,
   defineCommand,
@@ -153,14 +153,10 @@ export function parseServiceNoun<Verb extends string>(
 ): ServiceArgs<Verb> | string {
   const args = parseArguments(noun, words, flags)
   if (typeof args === 'string') return args
-  if (
-    noun.name === 'instance' &&
-    args.positionals.length === 0 &&
-    flags.get('unhealthy') !== 'true'
-  ) {
+  if (noun.name === 'instance' && args.positionals.length === 0 && !isOn(flags, 'unhealthy')) {
     return 'usage: cairn instance list SERVICE, or cairn instance list --unhealthy'
   }
-  if (flags.get('reset') === 'true' && EDITS.some((flag) => flags.has(flag))) {
+  if (isOn(flags, 'reset') && EDITS.some((flag) => flags.has(flag))) {
     return '--reset cannot be combined with new values'
   }
   return parseServiceArguments({ ...args, flags }, noun.name === 'service')

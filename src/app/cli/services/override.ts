@@ -20,7 +20,7 @@ import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
 import { ownerOf, removeMetadata, valuesOf, type RawInstance } from './instance-state.ts'
 import { findInstances, requireInstances } from './resolve-service.ts'
-import { flagsToObject } from '../flags.ts'
+import { booleanFlag, isOn, flagsToObject } from '../flags.ts'
 
 type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
 
@@ -80,12 +80,12 @@ export async function runOverride(
 }
 
 function editOf(flags: ServiceArgs['flags']): Edit {
-  const { weight, enabled, metadata, standby, reset, undo } = flagsToObject(flags)
-  if ((reset ?? undo) === 'true') return { reset: true }
+  const { weight, metadata, standby } = flagsToObject(flags)
+  if (isOn(flags, 'reset') || isOn(flags, 'undo')) return { reset: true }
   const pairs = { ...parseMetadataFlag(metadata ?? ''), ...(standby && { [STANDBY_KEY]: standby }) }
   return {
     weight: weight === undefined ? undefined : Number(weight),
-    enabled: enabled === undefined ? undefined : enabled === 'true',
+    enabled: booleanFlag(flags, 'enabled'),
     metadata: (metadata ?? standby) === undefined ? undefined : pairs,
   }
 }
@@ -101,7 +101,7 @@ async function confirmEdit(
     warnOfOwners(context, 'the instance', [ownerOf(instance)])
     if (
       asObject<OverrideJson>(instance.override).scope === 'address' &&
-      args.flags.get('address') !== 'true'
+      !isOn(args.flags, 'address')
     ) {
       warn(context, 'without --address, later instances at this address do not get the new values')
     }
@@ -124,7 +124,7 @@ async function sendEdit(
   const fields = Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, JSON.stringify(value)] as const],
   )
-  const scope = args.flags.get('address') === 'true' ? 'address' : 'instance'
+  const scope = isOn(args.flags, 'address') ? 'address' : 'instance'
   const form = { ...params, ...Object.fromEntries(fields), scope, for: args.flags.get('for') ?? '' }
   return asObject(await callCairnApi(url, 'POST', 'instance/override', form))
 }

@@ -11,7 +11,7 @@ import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../
 import { humanize } from '../terminal.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
-import { flagsToObject } from '../flags.ts'
+import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 
 const HEADINGS = { order: 'was primary', last: 'last check', systemId: 'id', evidenceAt: 'as of' }
@@ -43,7 +43,7 @@ async function namePrimary(
   args: ServiceArgs,
   { url, write }: ClientCommandContext,
 ): Promise<number> {
-  const form = { ...instanceParams(args), force: args.flags.get('force') ?? 'false' }
+  const form = { ...instanceParams(args), force: String(isOn(args.flags, 'force')) }
   const response = asObject<NamePrimaryResponse>(
     await callCairnApi(url, 'PUT', 'service/primary', form),
   )

@@ -44,7 +44,7 @@ import { describeChanges, existsError, warn } from '../changes.ts'
 import { rejectMissingNamespace } from '../namespace/lookup.ts'
 import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
 import { instancesAt, ownerOf, valuesOf, type RawInstance } from './instance-state.ts'
-import { flagsToObject } from '../flags.ts'
+import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawServerState } from '../../remote/nacos-responses.ts'
 
@@ -79,10 +79,10 @@ export async function runRegister(
   context: ClientCommandContext,
 ): Promise<number> {
   const { name, address, flags } = args
-  const { weight = '1', metadata = '', check, standby } = flagsToObject(flags)
+  const { weight = '1', metadata = '', check } = flagsToObject(flags)
   const pairs = {
     ...parseMetadataFlag(metadata),
-    ...(standby === 'true' && { [STANDBY_KEY]: standby }),
+    ...(isOn(flags, 'standby') && { [STANDBY_KEY]: 'true' }),
   }
   await rejectShadowing(args, context.url)
   const warning = addressWarning(address?.ip ?? '')
@@ -105,7 +105,7 @@ export async function runRegister(
     for (const line of creations) context.writeStderr(`${line}\n`)
     return printResult(args, context, outcome, change !== undefined, before)
   }
-  if (flags.get('persistent') === 'true') {
+  if (isOn(flags, 'persistent')) {
     const form = {
       ...instanceParams(args),
       weight,
@@ -163,7 +163,7 @@ async function printResult(
   if (args.output !== 'table') {
     const changed = isCheckChanged || outcome !== 'unchanged'
     write(formatRows([{ changed, outcome, address, dns }], args.output))
-  } else if (args.flags.get('persistent') !== 'true') {
+  } else if (!isOn(args.flags, 'persistent')) {
     write(`registered; press Ctrl+C to deregister\nDNS name: ${dns}\n`)
   } else {
     const unchanged = `${address} is already registered${isCheckChanged ? '' : '; nothing changed'}`

@@ -30,6 +30,7 @@ import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
 import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace/lookup.ts'
 import { fetchServices } from './list.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { isOn } from '../flags.ts'
 
 type RawService = Unvalidated<ServiceResponse>
 
@@ -149,7 +150,7 @@ function selectInstances(
 ): readonly RawInstance[] {
   return asObjects<InstanceJson>(instances)
     .filter(({ cluster }) => cluster === (flags.get('cluster') ?? cluster))
-    .filter(({ state }) => flags.get('unhealthy') !== 'true' || state === 'unhealthy')
+    .filter(({ state }) => !isOn(flags, 'unhealthy') || state === 'unhealthy')
 }
 
 /** Lists the unhealthy instances of all services that the caller may read. */

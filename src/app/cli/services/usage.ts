@@ -16,7 +16,7 @@ import { wrapText } from '../terminal.ts'
 import { validateServiceFlags } from './flag-validation.ts'
 import { parsePolicy } from './policy-settings.ts'
 import type { CommandUsage } from '../command-types.ts'
-import type { FlagValues, FlagSpecs } from '../flags.ts'
+import { isOn, type FlagValues, type FlagSpecs } from '../flags.ts'
 
 export const SERVICE_VERBS = [
   'services',
@@ -245,11 +245,10 @@ export function parseServiceCommand(
   if (typeof args === 'string') return args
   const error = verb === 'override' ? checkOverrideFlags(flags) : undefined
   if (error !== undefined) return error
-  if (flags.get('wait') === 'true' && flags.get('undo') === 'true') {
+  if (isOn(flags, 'wait') && isOn(flags, 'undo')) {
     return '--wait cannot be combined with --undo'
   }
-  if (flags.get('follow') === 'true' && flags.has('at'))
-    return '--follow cannot be combined with --at'
+  if (isOn(flags, 'follow') && flags.has('at')) return '--follow cannot be combined with --at'
   return parseServiceArguments({ ...args, verb, flags }, verb === 'policy')
 }
 
@@ -288,7 +287,7 @@ function readPolicy(
 }
 
 function checkOverrideFlags(flags: FlagValues<ServiceFlag>): string | undefined {
-  const isAny = flags.get('undo') === 'true' || OVERRIDE_FLAGS.some((flag) => flags.has(flag))
+  const isAny = isOn(flags, 'undo') || OVERRIDE_FLAGS.some((flag) => flags.has(flag))
   if (isAny) return undefined
   return 'override needs --weight, --enabled or --metadata, or --undo to remove an override'
 }

@@ -4,6 +4,7 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config'
 import { BaseSequencer, parseCLI, type TestSpecification } from 'vitest/node'
 import { HANG_MS } from './test/support/eventually.ts'
 import { IS_LONG } from './test/support/long.ts'
+import SkipReporter from './test/support/skip-reporter.ts'
 import { isSampled, startsCluster } from './test/support/test-files.ts'
 
 if (Number.parseInt(process.versions.node) < 26) {
@@ -20,20 +21,31 @@ const ISOLATED = [
   'test/app/remote/fetch-backup.test.ts',
 ]
 /** `npm run test:dgram` selects its test files explicitly. */
-const HAS_OTHER_ENGINE = process.env['CAIRN_DNS_ENGINE'] !== undefined
-const ROOT = new URL('.', import.meta.url).pathname
-const PROGRAM = new URL('test/support/built-program.ts', import.meta.url).pathname
-const CORES = availableParallelism()
+const HAS_OTHER_ENGINE = process.env['TESTS_DNS_ENGINE'] !== undefined
+const ROOT = `${import.meta.dirname}/`
+const PROGRAM = `${ROOT}test/support/built-program.ts`
+/** More workers would gain little, and each needs its own memory and range of ports. */
+const CORES = Math.min(availableParallelism(), 6)
 
 /** Tests run through Node's own type stripping: what would fail in production fails here. */
 const common = {
   root: ROOT,
   // No module is mocked: `vi.mock` would need each test file parsed once more.
   experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: [`${ROOT}test/support/seed-properties.ts`],
   // Timeouts are generous so that only hung tests hit them, even on a busy machine.
   testTimeout: 3 * HANG_MS,
   hookTimeout: 3 * HANG_MS,
   expect: { poll: { timeout: HANG_MS, interval: 10 } },
+}
+/** A unit test fails within a minute. Its waits end sooner, so that they can say what is missing. */
+const UNIT_WAIT_MS = 50_000
+const unit = {
+  ...common,
+  testTimeout: 60_000,
+  hookTimeout: 60_000,
+  expect: { poll: { timeout: UNIT_WAIT_MS, interval: 10 } },
+  env: { TESTS_HANG_MS: String(UNIT_WAIT_MS) },
 }
 /** The options of projects whose tests start servers. */
 const withServers = { ...common, globalSetup: [PROGRAM] }
@@ -97,14 +109,14 @@ const LONG_PROJECTS = [
 ]
 const SHORT_PROJECTS = [
   {
-    ...common,
+    ...unit,
     name: 'unit',
     include: ['test/**/*.test.ts'],
     exclude: [E2E, LONG, ...ISOLATED, ...LONG_FILES, ...CLUSTER_FILES],
     // One process loads the program once, for all test files that it runs.
     isolate: false,
   },
-  { ...common, name: 'isolated', include: ISOLATED, exclude: LONG_FILES },
+  { ...unit, name: 'isolated', include: ISOLATED, exclude: LONG_FILES },
   {
     ...withServers,
     name: 'e2e',
@@ -128,10 +140,11 @@ const SHORT_PROJECTS = [
 
 const config: ViteUserConfig = defineConfig({
   test: {
-    globalSetup: [new URL('test/support/own-run.ts', import.meta.url).pathname],
+    globalSetup: [`${ROOT}test/support/own-run.ts`],
     // One extra worker fills the waits of the others. Each loads and compiles the program again.
     maxWorkers: CORES + 1,
     sequence: { sequencer: FileOrder },
+    reporters: [['minimal', { summary: true }], new SkipReporter({ isStrict: false })],
     projects: [
       ...(process.env['TESTS'] === 'long' ? [] : SHORT_PROJECTS),
       ...LONG_PROJECTS.filter(({ include }) => include.length > 0),

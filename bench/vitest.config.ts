@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { defineConfig, type ViteUserConfig } from 'vitest/config'
 
 /**
@@ -5,8 +6,8 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config'
  */
 const config: ViteUserConfig = defineConfig({
   test: {
-    root: new URL('..', import.meta.url).pathname,
-    globalSetup: [new URL('../test/support/own-run.ts', import.meta.url).pathname],
+    root: fileURLToPath(new URL('..', import.meta.url)),
+    globalSetup: [fileURLToPath(new URL('../test/support/own-run.ts', import.meta.url))],
     include: ['bench/**/*.test.ts'],
     experimental: { viteModuleRunner: false, nodeLoader: false },
     maxWorkers: 1,

@@ -60,6 +60,17 @@ jobs:
           persist-credentials: false
       - run: ALL_SEEDS=1 npm run test:long -- .sim.test.ts nacos-model
 
+  properties:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: |
+          git grep -lE "from '(fast-check|.*/seed\.ts)'" 'test/*.test.ts' |
+            TESTS=all TESTS_SEED=$((100000 + GITHUB_RUN_NUMBER)) xargs npm test --
+
   mutants:
     name: mutants ${{ matrix.suite }}
     runs-on: ubuntu-latest

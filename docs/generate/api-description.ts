@@ -20,7 +20,8 @@ export function renderApiDescription(): string {
   const descriptions = readDescriptions()
   const documented = new Set(descriptions.map(([route]) => route.replace(PREFIX, '')))
   const missing = Object.keys({ ...responses, ...bodies }).find((key) => !documented.has(key))
-  if (missing !== undefined) throw new Error(`${missing} has no section in ${REFERENCE.pathname}`)
+  if (missing !== undefined)
+    throw new Error(`${missing} has no section in ${fileURLToPath(REFERENCE)}`)
   const operations = descriptions.map(([route, description]) => {
     const key = route.replace(PREFIX, '')
     const [response, body] = [responses[key], bodies[key]].map((type) => type && toOpenApi(type))

@@ -3,10 +3,11 @@ import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'n
 import type { AddressInfo } from 'node:net'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { GrpcResponseError } from '../../src/client/grpc/response.ts'
 import { GrpcChannel } from '../../src/client/grpc/channel.ts'
 import { ignore } from '../../src/kernel/errors.ts'
+import { eventually } from '../support/eventually.ts'
 
 const NEVER = new AbortController().signal
 
@@ -77,7 +78,7 @@ test('a connection closed by GOAWAY does not leak memory', async () => {
   const left = [await open(), await open(), await open()]
   server.close()
   // The last channel may still be referenced.
-  await vi.waitFor(() => {
+  await eventually(() => {
     collect()
     expect(left.filter((ref) => ref.deref() !== undefined).length).toBeLessThan(2)
   }, 30_000)

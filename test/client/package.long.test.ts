@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { downloadEnvironment } from '../support/environment.ts'
 import { TestServer } from '../support/server.ts'
 
 /** Tests the package as users get it, installed from its tarball into an empty project. */
@@ -40,7 +41,13 @@ const dir = mkdtempSync(join(tmpdir(), 'cairn-package-'))
 let server: TestServer
 
 function run(file: string, args: readonly string[], cwd: string = dir): string {
-  return execFileSync(file, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
+  const env = file === 'npm' ? downloadEnvironment() : process.env
+  return execFileSync(file, args, {
+    cwd,
+    env,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
 }
 
 beforeAll(async () => {

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { setImmediate } from 'node:timers/promises'
+import { onTestFinished, vi, expect, test } from 'vitest'
 import type { TokenProvider } from '../../src/client/token-provider.ts'
 import { GrpcClientConnection } from '../../src/client/grpc/connection.ts'
 import { Nacos } from '../../src/client/index.ts'
@@ -129,13 +130,16 @@ test('a server that does not acknowledge the connection setup is polled', async 
 test('a registration that times out is deregistered', async () => {
   const { BatchInstanceRequest: _, ...rest } = BOTH
   await using server = await RecordedServer.start({ ...rest, ConnectionSetupRequest: ACK })
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  onTestFinished(() => void vi.useRealTimers())
   const nacos = new Nacos(`127.0.0.1:${server.port}`, { timeout: 300 })
   const late = nacos.register('g-one', { ip: '10.4.0.1', port: 80 })
+  while (!server.received.some(({ type }) => type === 'BatchInstanceRequest')) await setImmediate()
+  vi.advanceTimersByTime(300)
   await expect(late).rejects.toMatchObject({ code: 'TIMEOUT' })
-  await eventually(() => {
-    const types = server.received.filter(({ type }) => type === 'InstanceRequest')
-    expect(types.at(-1)?.body).toContain('"deregisterInstance"')
-  })
+  await expect
+    .poll(() => server.received.findLast(({ type }) => type === 'InstanceRequest')?.body)
+    .toContain('"deregisterInstance"')
   await nacos.close()
 })
 

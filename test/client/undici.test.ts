@@ -12,13 +12,16 @@ import { NacosError } from '../../src/client/errors.ts'
 import { fetchWith } from '../../src/client/undici.ts'
 import { makeClusterCertificates, readFiles } from '../support/cluster-certificates.ts'
 import { freePort } from '../support/free-port.ts'
+import { SeededRng } from '../../src/kernel/rng.ts'
+import { SEED } from '../support/seed.ts'
 
+const rng = new SeededRng(SEED)
 /** The contents of the fake registry. */
 const services = new Map<string, readonly (readonly [port: number, weight: number])[]>()
 const nacos = {
   async pick(service: string, { group = '' } = {}) {
     for await (const instances of nacos.watch(service, { group })) {
-      const instance = pickWeighted(instances, Math.random())
+      const instance = pickWeighted(instances, rng.f64())
       if (instance !== undefined) return instance
       break
     }

@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -101,7 +102,7 @@ test.runIf(IS_LONG)(
   'the install and uninstall scripts handle the program, command, unit and settings',
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'cairn-install-'))
-    const install = new URL('install.sh', SYSTEMD).pathname
+    const install = fileURLToPath(new URL('install.sh', SYSTEMD))
     // Simulates root, with a restrictive umask, installing from a user's checkout.
     const TAR_OPTIONS = '--owner=someone:65534 --group=some:65534'
     const env = { ...process.env, DESTDIR: folder, TAR_OPTIONS }
@@ -122,7 +123,7 @@ test.runIf(IS_LONG)(
     expect(readFileSync(join(folder, 'etc/cairn/cairn.toml'), 'utf8')).toBe(packaged)
     expect(filesIn(folder)).toContain('usr/lib/systemd/system/cairn-register@.service')
     const uninstall = (...flags: readonly string[]) =>
-      spawnSync('sh', [new URL('uninstall.sh', SYSTEMD).pathname, ...flags], { env }).status
+      spawnSync('sh', [fileURLToPath(new URL('uninstall.sh', SYSTEMD)), ...flags], { env }).status
     expect(uninstall()).toBe(0)
     expect(filesIn(folder)).toEqual(['etc/cairn/cairn.toml'])
     expect(uninstall('--purge')).toBe(0)
@@ -151,12 +152,14 @@ test('the unit lets password and config check threads lower their priority', () 
   expect(unit).toContain('\nSystemCallFilter=setpriority\n')
 })
 
-const UNITS = [UNIT.pathname, ETCD.pathname]
+const UNITS = [fileURLToPath(UNIT), fileURLToPath(ETCD)]
 
 const ALL_UNITS = [
   ...UNITS,
-  new URL('cairn-keepalived.service', SYSTEMD).pathname,
-  ...['register', 'config'].map((name) => new URL(`cairn-${name}@.service`, SYSTEMD).pathname),
+  fileURLToPath(new URL('cairn-keepalived.service', SYSTEMD)),
+  ...['register', 'config'].map((name) =>
+    fileURLToPath(new URL(`cairn-${name}@.service`, SYSTEMD)),
+  ),
 ]
 
 test.skipIf(!hasSystemd).each(ALL_UNITS)(

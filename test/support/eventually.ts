@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Timeout after which a test is considered hung, even on a busy machine. */
-export const HANG_MS = 180_000
+/** Timeout after which a test is considered hung, even on a busy machine. Unit tests lower it. */
+export const HANG_MS: number = Number(process.env['TESTS_HANG_MS'] ?? 180_000)
 
 /**
  * A test pauses as long as its last attempt took, up to this limit, so that polling with a command

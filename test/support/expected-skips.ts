@@ -4,6 +4,8 @@ import { networkInterfaces } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { IS_LONG } from './long.ts'
 import { isSampled } from './test-files.ts'
+import { HAS_IPV6 } from './sockets.ts'
+import { selfTestBatchEngine } from '../../src/adapters/dns/udp-batch/self-test.ts'
 
 export interface SkippedTest {
   /** The absolute path of the test's file. */
@@ -86,11 +88,6 @@ const SKIP_RULES: readonly SkipRule[] = [
     holds: fails('command -v micromamba'),
   },
   {
-    reason: 'only root can install their programs and create namespaces',
-    covers: always,
-    holds: () => process.getuid?.() !== 0,
-  },
-  {
     reason: 'the host forbids network, mount or process namespaces',
     covers: using(NAMESPACES),
     holds: fails('unshare --net --mount --pid --fork --mount-proc true'),
@@ -117,8 +114,8 @@ const SKIP_RULES: readonly SkipRule[] = [
   },
   {
     reason: 'the host has no address ::1',
-    covers: named(/skipped without IPv6/),
-    holds: fails(`grep -q '^0*1 ' /proc/net/if_inet6`),
+    covers: using(/\bHAS_IPV6\b/),
+    holds: () => !HAS_IPV6,
   },
   {
     reason: 'the host has no IPv4 address besides loopback',
@@ -128,6 +125,45 @@ const SKIP_RULES: readonly SkipRule[] = [
         .flatMap((addresses) => addresses ?? [])
         .every(({ internal, family }) => internal || family !== 'IPv4'),
   },
+  {
+    reason: 'only root can install their programs and create namespaces',
+    covers: always,
+    holds: () => process.getuid?.() !== 0,
+  },
+]
+
+/** The optional programs of `npm test`, each with a pattern for the files that use it. */
+const PROGRAMS: Readonly<Record<string, RegExp>> = {
+  age: /'age'/,
+  curl: /'curl'/,
+  dig: /'dig'|HAS\.dig/,
+  drill: /HAS\.drill/,
+  etcd: /hasEtcd/,
+  git: /HAS_GIT/,
+  kdig: /'kdig'|HAS\.kdig/,
+  'ldns-read-zone': /\bLDNS\b/,
+  'named-checkzone': /named-checkzone|isInstalled\(BIND/,
+  openssl: /hasOpenssl/,
+  prometheus: /has\('prometheus'/,
+  promtool: /'promtool'/,
+  'systemd-analyze': /'systemd-analyze'/,
+  unbound: /HAS_UNBOUND/,
+  'chromium or chromium-headless-shell': /HAS_CHROMIUM/,
+}
+
+/** The reasons for a skipped test on a host that `.ci/run` has not prepared. */
+export const ANY_HOST_RULES: readonly SkipRule[] = [
+  ...Object.entries(PROGRAMS).map(([names, pattern]) => ({
+    reason: `the host has no ${names}`,
+    covers: using(pattern),
+    holds: fails(`command -v ${names.replace(' or ', ' || command -v ')}`),
+  })),
+  {
+    reason: 'the host cannot run the batched UDP engine',
+    covers: using(/isBatchEngineAvailable/),
+    holds: () => selfTestBatchEngine() !== undefined,
+  },
+  ...SKIP_RULES,
 ]
 
 /** Groups skipped tests by their reason. Tests without a reason are under the key undefined. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { isolateEnvironment } from './environment.ts'
 
 /** How long to wait for terminating processes, in steps of 100 ms. */
 const STEPS = 100
@@ -32,10 +33,12 @@ export function makeMemoryDirectory(run: string = tmpdir()): string {
 export function setup(): (() => Promise<void>) | undefined {
   if (process.env['TESTS_OF'] === String(process.pid)) return undefined
   process.env['TESTS_OF'] = String(process.pid)
+  process.umask(0o022)
   const folder = mkdtempSync(join(tmpdir(), 'cairn-run-'))
   // Databases drop their privileges and must still traverse this directory.
   chmodSync(folder, 0o755)
   process.env['TMPDIR'] = folder
+  isolateEnvironment(process.env, folder)
   const args = [fileURLToPath(import.meta.url), folder]
   const keeper = spawn(process.execPath, args, {
     detached: true,

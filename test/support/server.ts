@@ -206,15 +206,17 @@ export function spawnCairn(
 /** Variables that are not inherited. npm's would resolve paths against the `npm test` directory. */
 const EXCLUDED_ENV = /^(?:CAIRN_|npm_|(?:JOURNAL_STREAM|NOTIFY_SOCKET)$)/
 
-/** Variables that select the engines, which differ between test runs. */
-const ENGINES = new Set(['CAIRN_DNS_ENGINE', 'CAIRN_GRPC_ENGINE'])
+/** Variables that the run sets for all its servers. */
+const KEPT_ENV = new Set(['CAIRN_DNS_ENGINE', 'CAIRN_GRPC_ENGINE'])
+if (process.env['VITEST'] !== undefined) KEPT_ENV.add('CAIRN_CONFIG')
 
 /**
- * Returns the environment without variables that affect settings or logging, except the engines.
+ * Returns the environment without variables that affect settings or logging. Benchmarks and manual
+ * tests need this, because they run without `isolateEnvironment`.
  */
 function ownEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
-    ([name]) => ENGINES.has(name) || !EXCLUDED_ENV.test(name),
+    ([name]) => KEPT_ENV.has(name) || !EXCLUDED_ENV.test(name),
   )
   return Object.fromEntries(kept)
 }

@@ -1,15 +1,35 @@
 import { basename, relative } from 'node:path'
-import type { Reporter, TestModule } from 'vitest/node'
-import { groupByReason, type SkippedTest } from './expected-skips.ts'
+import type { Reporter, TestModule, Vitest } from 'vitest/node'
+import { ANY_HOST_RULES, groupByReason, type SkippedTest } from './expected-skips.ts'
 
-/** A Vitest reporter that names each group of skipped tests, and fails on an unexpected skip. */
+/** The number of files that a group names, unless the reporter is strict. */
+const FILES_NAMED = 4
+
+/**
+ * A Vitest reporter that names each group of skipped tests with its reason. A strict reporter fails
+ * the run if a program is missing or a skip has no reason.
+ */
 export default class SkipReporter implements Reporter {
+  readonly #isStrict: boolean
+  #isFiltered = false
+
+  constructor({ isStrict = true }: { readonly isStrict?: boolean } = {}) {
+    this.#isStrict = isStrict
+  }
+
+  onInit({ config }: Vitest): void {
+    this.#isFiltered = config.testNamePattern !== undefined
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
+    if (this.#isFiltered) return
     // A failed hook skips the tests after it, and is reported as a failure.
     const skipped = modules.filter((module) => module.ok()).flatMap(listSkippedTests)
-    for (const [reason, tests] of groupByReason(skipped)) {
-      if (reason === undefined) reportUnexpected(tests)
-      else console.log(`Skipped ${describeGroup(tests)}: ${reason}`)
+    const groups = this.#isStrict ? groupByReason(skipped) : groupByReason(skipped, ANY_HOST_RULES)
+    for (const [reason, tests] of groups) {
+      const group = describeGroup(tests, this.#isStrict ? Infinity : FILES_NAMED)
+      if (reason === undefined && this.#isStrict) reportUnexpected(tests)
+      else console.log(`Skipped ${group}: ${reason ?? 'see their conditions'}`)
     }
   }
 }
@@ -21,9 +41,10 @@ function listSkippedTests({ moduleId, children }: TestModule): readonly SkippedT
   }))
 }
 
-function describeGroup(tests: readonly SkippedTest[]): string {
+function describeGroup(tests: readonly SkippedTest[], filesMax: number): string {
   const files = new Set(tests.map(({ path }) => basename(path, '.test.ts')))
-  return `${tests.length} ${tests.length === 1 ? 'test' : 'tests'} in ${[...files].join(', ')}`
+  const where = files.size > filesMax ? `${files.size} files` : [...files].join(', ')
+  return `${tests.length} ${tests.length === 1 ? 'test' : 'tests'} in ${where}`
 }
 
 function reportUnexpected(tests: readonly SkippedTest[]): void {

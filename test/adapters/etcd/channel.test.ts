@@ -4,6 +4,7 @@ import { afterEach, expect, test } from 'vitest'
 import { EtcdChannel } from '../../../src/adapters/etcd/channel.ts'
 import { RANGE } from '../../../src/adapters/etcd/proto/kv.ts'
 import { decodeWatch, WATCH_PATH } from '../../../src/adapters/etcd/proto/watch.ts'
+import { HANG_MS } from '../../support/eventually.ts'
 
 const servers = new Set<Http2Server>()
 afterEach(() => {
@@ -30,8 +31,8 @@ test.each([
   { what: 'a web page', body: Buffer.from('<html>no etcd</html>') },
   { what: 'a truncated message', body: Buffer.from([0, 0, 0, 0, 2, 0x5a, 0x7f]) },
 ])('$what instead of a response counts as a timeout and does not crash', async ({ body }) => {
-  using channel = await EtcdChannel.open(await answering(body), {}, 1_000)
-  const call = channel.call(RANGE.path, GET, { token: '', deadlineMs: 1_000 })
+  using channel = await EtcdChannel.open(await answering(body), {}, 2 * HANG_MS)
+  const call = channel.call(RANGE.path, GET, { token: '', deadlineMs: 2 * HANG_MS })
   await expect(call).rejects.toMatchObject({ code: 'timeout' })
   const ended = Promise.withResolvers<unknown>()
   channel.watch(WATCH_PATH, GET, '', { onMessage: decodeWatch, onEnd: ended.resolve })

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, test } from 'vitest'
 import {
@@ -15,6 +14,7 @@ import {
 import { encodeGrpcFrame } from '../../../src/adapters/grpc/frame.ts'
 import { begin, block, frame, CLIENT_PREFACE, number } from '../http2/frames.ts'
 import { GrpcFixture } from './fixture.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -111,7 +111,7 @@ test('a client that floods frames is disconnected without affecting others', asy
     const socket = connect(fixture.port, '127.0.0.1')
     socket.on('error', () => undefined)
     socket.write(what === 'HTTP/1.1' ? bytes : Buffer.concat([CLIENT_PREFACE, bytes]))
-    await once(socket.resume(), 'close')
+    await whenClosed(socket.resume())
     expected[cause] = (expected[cause] ?? 0) + 1
     const { requests: _, ...refused } = fixture.refused
     expect(refused, what).toEqual(expected)
@@ -132,7 +132,7 @@ test('a client that requests much and reads nothing is closed before memory runs
   const setup = frame(DATA, 0, 1, encodeGrpcFrame('ConnectionSetupRequest', '{}'))
   const preamble = [CLIENT_PREFACE, NO_WINDOW, begin(1, '/BiRequestStream/requestBiStream'), setup]
   socket.write(Buffer.concat([...preamble, many(20, (n) => request(n + 1, query))]))
-  await once(socket.resume(), 'close')
+  await whenClosed(socket.resume())
   expect([fixture.refused, fixture.server.clients.unread.bytes]).toEqual([{ unread: 1 }, 0])
   expect((await honest.request('ConfigQueryRequest', config)).json['resultCode']).toBe(200)
 })
@@ -150,7 +150,7 @@ test('a client that never completes the setup times out', async () => {
     return socket.resume()
   })
   await fixture.until(() => fixture.server.clients.size === sockets.length)
-  const closed = Promise.all(sockets.map((socket) => once(socket, 'close')))
+  const closed = Promise.all(sockets.map((socket) => whenClosed(socket)))
   fixture.built.clock.pass(17_000)
   await closed
   expect(fixture.refused).toEqual({ setup: 3 })

@@ -1,12 +1,12 @@
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
-import { DEFAULT_HTTP_LIMITS } from '../../../src/adapters/http/dependencies.ts'
 import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { HttpFixture } from './fixture.ts'
 import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 
@@ -333,20 +333,26 @@ test('config history records the authenticated account, not the claimed user', a
 })
 
 test('a slow login is not timed out', async () => {
-  const limits = { ...DEFAULT_HTTP_LIMITS, unreadMs: millis(100) }
   const open = { token: undefined, account: undefined, isAdmin: true, ttlMs: millis(1_000) }
-  const login = Promise.withResolvers<typeof open>()
-  await using fixture = new HttpFixture({ limits })
-  fixture.member.sessions.login = () => login.promise
+  const [started, login] = [Promise.withResolvers<void>(), Promise.withResolvers<typeof open>()]
+  await using fixture = new HttpFixture()
+  fixture.member.sessions.login = () => {
+    started.resolve()
+    return login.promise
+  }
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const served: Socket[] = []
+  fixture.server.server.on('request', (request) => served.push(request.socket))
   const socket = connect(Number(new URL(url).port), '127.0.0.1')
   const other = connect(Number(new URL(url).port), '127.0.0.1')
   const head = 'HTTP/1.1\r\nHost: x\r\n'
   socket.write(`POST /nacos/v1/auth/login?username=a&password=b ${head}Content-Length: 0\r\n\r\n`)
-  // Meanwhile, a connection that stalls mid-request is closed.
   other.write(`POST /nacos/v1/ns/instance ${head}Content-Length: 9\r\n\r\nabc`)
-  other.on('error', () => undefined)
-  await new Promise<void>((closed) => other.resume().once('close', () => closed()))
+  await started.promise
+  await expect.poll(() => served).toHaveLength(2)
+  // Both idle timers expire, which closes only the connection that stalls mid-request.
+  await Promise.all(served.map((each) => once(each.setTimeout(1), 'timeout')))
+  await whenClosed(other.resume())
   login.resolve(open)
   const [answer] = (await once(socket, 'data')) as [Buffer]
   expect(answer.toString()).toContain('HTTP/1.1 200 OK')

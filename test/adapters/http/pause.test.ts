@@ -6,6 +6,7 @@ import { TlsListener } from '../../../src/adapters/http/tls-listener.ts'
 import { HttpFixture } from './fixture.ts'
 import { BACKLOG } from '../../../src/adapters/http/admission/accept-backlog.ts'
 import { FairScheduler } from '../../../src/kernel/fair-scheduler.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
 const LIST = `GET ${INSTANCE}/list?serviceName=a`
@@ -78,7 +79,7 @@ test('a write is given up once its client has left and 2.5 s have passed', async
   using _queue = vi.spyOn(FairScheduler.prototype, 'run').mockImplementation(() => undefined)
   const [patient, gone] = [await begin(), await begin()]
   gone.socket.destroy()
-  await once(gone.request.socket, 'close')
+  await whenClosed(gone.request.socket)
   expect(gone.isAbandoned?.()).toBe(false)
   fixture.clock.pass(2_600)
   expect([patient.isAbandoned?.(), gone.isAbandoned?.()]).toEqual([false, true])
@@ -113,7 +114,7 @@ test('an idle connection from before a stall is closed', async () => {
   await send(old, LIST, /}$/)
   fixture.clock.stall(10_000)
   fixture.member.stalls.detect()
-  await once(old.resume(), 'close')
+  await whenClosed(old.resume())
   expect(old.readableEnded).toBe(true)
 })
 

@@ -5,6 +5,7 @@ import type { HttpAdmissionLimits } from '../../../src/adapters/http/admission/h
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from '../../../src/adapters/http/dependencies.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { admissionOf, DEFAULT_ADMISSION_LIMITS, HttpFixture } from './fixture.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const METRICS = 'GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n'
 const LIVEZ = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
@@ -105,7 +106,7 @@ test('a connection closes at the pipelining limit, and later requests are not pa
   socket.write(LIVEZ.repeat(WAITING + 1) + METRICS.repeat(200) + write.repeat(3))
   let text = ''
   socket.on('data', (chunk) => (text += String(chunk)))
-  await once(socket, 'close')
+  await whenClosed(socket)
   expect(text.match(/200 OK/g)).toHaveLength(WAITING + 1)
   expect(text).toMatch(/keep-alive\r\n[^]*\r\nConnection: close\r\n\r\nok$/)
   expect([requests, fixture.scrapes, fixture.refused('pipelined')]).toEqual([WAITING + 1, 0, 1])

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { millis } from '../../../src/kernel/brand.ts'
 import { DEFAULT_HTTP_LIMITS, type HttpDeps } from '../../../src/adapters/http/dependencies.ts'
 import { HttpFixture } from './fixture.ts'
+import { whenClosed, whenEnded } from '../../support/sockets.ts'
 
 const NS = '/nacos/v1/ns'
 const QUICK = {
@@ -88,7 +89,7 @@ test('a client that disconnects mid-body is harmless', async () => {
   const socket = await open(fixture)
   socket.write(`POST ${NS}/instance HTTP/1.1\r\nHost: x\r\nContent-Length: 99\r\n\r\nabc`)
   socket.destroy()
-  await once(socket, 'close')
+  await whenClosed(socket)
   expect(await fixture.text('GET /livez')).toBe('ok')
   expect(fixture.faults).toEqual([])
 })
@@ -176,7 +177,7 @@ test('a rejected client that does not close is disconnected after a second', asy
   const [served] = (await accepted) as [Socket]
   socket.write('HELLO\r\n\r\n')
   socket.resume()
-  await once(socket, 'end')
+  await whenEnded(socket)
   fixture.clock.pass(999)
   expect(served.destroyed).toBe(false)
   fixture.clock.pass(1)
@@ -189,7 +190,7 @@ test('closing the server ends idle connections at once', async () => {
   const socket = await open(fixture)
   socket.write(request('GET /livez'))
   await once(socket, 'data')
-  const ended = once(socket, 'close')
+  const ended = whenClosed(socket)
   await fixture[Symbol.asyncDispose]()
   await ended
   expect(fixture.server.server.listening).toBe(false)
@@ -206,7 +207,7 @@ test('an unread response does not hold its connection forever', async () => {
   const socket = await open(fixture)
   const [served] = (await accepted) as [Socket]
   socket.write(request('GET /metrics'))
-  await once(served, 'close')
+  await whenClosed(served)
   // Node closes the socket on the second timeout.
   expect(new HttpFixture().server.server.timeout).toBe(30_000)
 })

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { TlsListener } from '../../../src/adapters/http/tls-listener.ts'
 import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const SETUP_MAX = 2
 
@@ -42,14 +43,14 @@ describe.skipIf(!hasOpenssl)('a port for HTTP and HTTPS', () => {
   test('frees the slots of clients that disconnect without sending anything', async () => {
     for (let i = 0; i <= SETUP_MAX; i++) {
       const probe = await open()
-      await once(probe.end(), 'close')
+      await whenClosed(probe.end())
     }
     expect(await get()).toBe('ok')
   })
 
   test('closes the oldest stalled TLS handshake and serves other clients', async () => {
     const slow = await Promise.all(Array.from({ length: SETUP_MAX }, open))
-    const ends = slow.map((socket) => once(socket, 'close'))
+    const ends = slow.map((socket) => whenClosed(socket))
     // The record header of a handshake that never arrives.
     for (const socket of slow) socket.write(Buffer.from([22, 3, 1, 2, 0]))
     expect(await get()).toBe('ok')
@@ -60,7 +61,7 @@ describe.skipIf(!hasOpenssl)('a port for HTTP and HTTPS', () => {
 
   test('stops without waiting for clients that sent no request', async () => {
     const slow = await Promise.all(Array.from({ length: SETUP_MAX }, open))
-    const ends = slow.map((socket) => once(socket, 'close'))
+    const ends = slow.map((socket) => whenClosed(socket))
     slow[0]?.write(Buffer.from([22, 3, 1, 2, 0]))
     expect(await get()).toBe('ok')
     listener[Symbol.dispose]()

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { connect, createServer, Socket, type AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { CloseQueue } from '../../../src/adapters/http2/close-queue.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const turn = (): Promise<unknown> => new Promise((next) => void setImmediate(next))
 
@@ -38,7 +39,7 @@ test('data that arrives before the teardown causes no uncaught exception', async
   for (let n = 0; n < 100; n++) closings.add(() => undefined)
   client.write('a late message')
   socket.destroy()
-  await once(socket, 'close')
+  await whenClosed(socket)
   process.off('uncaughtException', record)
   client.destroy()
   server.close()

@@ -43,7 +43,7 @@ test('a server that has started has a fault exactly if it is not ready', () => {
     isOutdated: fc.boolean(),
     tableError: fc.constantFrom(undefined, 'full'),
   })
-  for (const facts of fc.sample(anyFacts, { seed: 1, numRuns: 1_000 })) {
+  for (const facts of fc.sample(anyFacts, { numRuns: 1_000 })) {
     const { reasons, faults } = assess(facts)
     expect(faults.length > 0, JSON.stringify(facts)).toBe(reasons.length > 0)
   }

@@ -1,6 +1,5 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { connect } from 'node:net'
-import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +8,7 @@ import { expect, test } from 'vitest'
 import { makeCertificate } from '../../support/certificate.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
 import { canIsolateNetwork } from '../../support/isolated-network.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const run = promisify(execFile)
 const hasPrograms = ['curl', 'openssl'].every(
@@ -43,7 +43,7 @@ test.skipIf(!hasPrograms)('serves HTTP and HTTPS on one port', async () => {
     stranger.end('\u0016xx'),
   )
   stranger.on('error', () => undefined)
-  await once(stranger.resume(), 'close')
+  await whenClosed(stranger.resume())
   expect(await curl(`${secure}/livez`)).toBe('ok')
   rmSync(folder, { recursive: true })
 })

@@ -8,6 +8,7 @@ import { query } from '../../core/dns/answer/fixture.ts'
 import { readMessage } from '../../core/dns/answer/message-reader.ts'
 import { parseGolden } from '../../golden/edge-cases.ts'
 import { eventually, HANG_MS, TestServer } from '../../support/server.ts'
+import { whenEnded } from '../../support/sockets.ts'
 
 const GOLDEN = new URL('../../golden/edge-cases.golden.txt', import.meta.url)
 const rows = parseGolden(readFileSync(GOLDEN, 'utf8'))
@@ -104,12 +105,10 @@ class TcpSession implements Disposable {
   constructor({ dns }: TestServer = server) {
     this.socket = connect({ port: dns, host: '127.0.0.1', allowHalfOpen: true })
     this.socket.setNoDelay(true)
-    // A reset also counts as a close.
-    this.socket.on('error', () => undefined)
     this.socket.on('data', (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk])
     })
-    this.ended = Promise.race([once(this.socket, 'end'), once(this.socket, 'close')])
+    this.ended = whenEnded(this.socket)
   }
 
   frame(...packets: readonly Uint8Array[]): this {

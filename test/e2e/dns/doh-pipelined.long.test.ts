@@ -1,9 +1,9 @@
 import { encode } from 'dns-packet'
-import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { expect, test } from 'vitest'
 import { hasOpenssl, makeCertificate, tlsFlags } from '../../support/certificate.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 const QUESTION = encode({ type: 'query', questions: [{ name: 'a.nacos', type: 'A' }] })
 const PATH = `/dns-query?dns=${QUESTION.toString('base64url')}`
@@ -20,7 +20,7 @@ async function countAnswers(port: number, count: number): Promise<number> {
   socket.write(REQUEST.repeat(count - 1) + last)
   let text = ''
   socket.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')))
-  await once(socket, 'close')
+  await whenClosed(socket)
   return text.match(/HTTP\/1\.1 200 OK/g)?.length ?? 0
 }
 

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
 import { connect } from 'node:tls'
@@ -7,6 +6,7 @@ import { hasOpenssl, makeCertificate, tlsFlags } from '../../support/certificate
 import { framed, portIn, question, send } from '../../support/dot-doh-client.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 describe.skipIf(!hasOpenssl)(`a server with short timeouts (skipped without openssl)`, () => {
   const server = sharedServer(async () => {
@@ -44,6 +44,6 @@ describe.skipIf(!hasOpenssl)(`a server with short timeouts (skipped without open
     const idleHttp = connect({ ...how, port: doh, ALPNProtocols: ['h2'] })
     const sockets = [silent, half, idle, idleHttp]
     for (const socket of sockets) socket.on('error', () => undefined).resume()
-    await Promise.all(sockets.map((socket) => once(socket, 'close')))
+    await Promise.all(sockets.map((socket) => whenClosed(socket)))
   })
 })

@@ -6,6 +6,7 @@ import { TYPE_CASES } from '../../core/dns/records/type-cases.ts'
 import { hasProgram, KEY, KEY_NAME, KEY_SECRET, recordsIn, serialOf, tool } from './knot.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+import { HAS_IPV6 } from '../../support/sockets.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../../zones/example.test.zone', import.meta.url))
 /** Records that BIND rejects in zone files: MD, MF and a few forms that only Cairn accepts. */
@@ -143,11 +144,14 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
       'example.test',
     ])
     expect(recordsIn(output).length).toBeGreaterThan(2)
-    const six = await tool('kdig', ['@::1', '-p', String(open.dns), 'AXFR', 'example.test'])
-    expect(six).toContain('REFUSED')
     const at = ['@127.0.0.1', '-p', String(open.dns)]
     const signed = await tool('kdig', [...at, 'AXFR', 'example.test', '-y', KEY])
     expect(signed).toContain('BADKEY')
+  })
+
+  test.runIf(HAS_IPV6)('an IPv6 client outside the allowed networks is refused', async () => {
+    const six = await tool('kdig', ['@::1', '-p', String(open.dns), 'AXFR', 'example.test'])
+    expect(six).toContain('REFUSED')
   })
 
   test('a new serial is sent as a delta, and a change without one is logged', async () => {

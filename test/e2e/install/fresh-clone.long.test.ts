@@ -16,17 +16,20 @@ import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { sendRequest } from '../../support/send-request.ts'
+import { downloadEnvironment } from '../../support/environment.ts'
 
 /** Each test runs the host's npm as the first command in a fresh clone. Needs an npm registry. */
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const SLOW = { timeout: 900_000 }
-const INHERITED = /^(npm_(?!config_(registry|cache)$)|ESBUILD_|NODE_(ENV|COMPILE)|INIT_CWD|CAIRN_)/
+const INHERITED = /^(ESBUILD_|NODE_(ENV|COMPILE))/
 const root = mkdtempSync(join(tmpdir(), 'cairn-fresh-clone-'))
 const origin = join(root, 'origin')
 
 /** A user's environment: without the pinned Node and without what `npm test` exports. */
 const env = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !INHERITED.test(name))),
+  ...Object.fromEntries(
+    Object.entries(downloadEnvironment()).filter(([name]) => !INHERITED.test(name)),
+  ),
   PATH: (process.env['PATH'] ?? '')
     .split(':')
     .filter((directory) => !directory.startsWith(ROOT))

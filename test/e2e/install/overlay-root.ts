@@ -19,6 +19,8 @@ export const HAS_OVERLAY: boolean =
 export function runInOverlay(script: string, ...args: readonly string[]): string {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-overlay-'))
   const command = [...NAMESPACES, 'sh', join(import.meta.dirname, script), folder.path, ...args]
-  const { stdout, stderr } = spawnSync('unshare', command, { encoding: 'utf8' })
+  // The scripts test the default settings file, in their own /etc.
+  const env = { ...process.env, CAIRN_CONFIG: undefined }
+  const { stdout, stderr } = spawnSync('unshare', command, { env, encoding: 'utf8' })
   return stdout + stderr
 }

@@ -16,6 +16,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readGitCommit } from '../../../src/app/build.ts'
 import { checkLinks } from '../../architecture/documents.ts'
 import { HAS_OVERLAY, runInOverlay } from './overlay-root.ts'
+import { downloadEnvironment } from '../../support/environment.ts'
 
 const PACKAGES = fileURLToPath(new URL('../../../src/packaging/packages.sh', import.meta.url))
 const RUNTIME = fileURLToPath(new URL('../../../.cache/runtime/node_modules', import.meta.url))
@@ -32,7 +33,7 @@ const hasRpm = spawnSync('rpmbuild', ['--version']).error === undefined
 const folder = mkdtempSync(join(tmpdir(), 'cairn-packages-'))
 
 beforeAll(() => {
-  const env = { ...process.env, PACKAGES: folder, COMPRESS: 'no' }
+  const env = { ...downloadEnvironment(), PACKAGES: folder, COMPRESS: 'no' }
   const debs = hasDpkg ? [DEBIAN, `cli-${DEBIAN}`, `tar-${RPM}`] : []
   const rpms = hasRpm ? [`rpm-${RPM}`, `rpm-cli-${RPM}`] : []
   run('sh', [PACKAGES, 'npm', ...debs, ...rpms], env)

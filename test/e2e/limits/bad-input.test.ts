@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect } from 'node:net'
@@ -7,6 +6,8 @@ import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
+import { whenClosed } from '../../support/sockets.ts'
+import { seededBytes } from '../../support/seed.ts'
 
 /**
  * The server under test. Invalid or malicious input must get a clear response and change nothing.
@@ -104,7 +105,7 @@ async function sendRaw(text: string | Buffer): Promise<string> {
   let response = ''
   socket.on('data', (chunk) => (response += chunk.toString('latin1')))
   socket.end(text)
-  await once(socket, 'close')
+  await whenClosed(socket)
   return response
 }
 
@@ -118,7 +119,7 @@ test('a query string of 1 MiB is answered 431', async () => {
 })
 
 test('garbage on the HTTP port is answered 400 or closed', async () => {
-  const garbage = [randomBytes(4_096), '\u0016\u0003\u0001\u0002\u0000TLS?\r\n\r\n', '\r\n\r\n\r\n']
+  const garbage = [seededBytes(4_096), '\u0016\u0003\u0001\u0002\u0000TLS?\r\n\r\n', '\r\n\r\n\r\n']
   for (const text of [...garbage, 'GET / HTTP/9.9\r\n\r\n', 'GET  HTTP/1.1\r\nhost\r\n\r\n']) {
     const response = await sendRaw(text)
     if (response !== '') expect(response).toMatch(/^HTTP\/1\.1 4\d\d /)
@@ -131,7 +132,7 @@ test('a truncated body changes nothing', async () => {
   const socket = connect(server.http, '127.0.0.1')
   await once(socket, 'connect')
   socket.end(`${head}serviceName=cut&ip=10.9.9.9&port=80`).resume()
-  await once(socket, 'close')
+  await whenClosed(socket)
   await expectUnharmed()
 })
 
@@ -144,7 +145,7 @@ test('random datagrams are dropped or answered as an error, and do no harm', asy
     codes.add(message.readUInt8(3) & 15)
   })
   for (let i = 0; i < 5_000; i++) {
-    const bytes = randomBytes(i % 600)
+    const bytes = seededBytes(i % 600, i)
     // Half of the datagrams have a valid query header.
     if (i % 2 === 0 && bytes.length >= 12) bytes.set([0, 0, 0, 1, 0, 0, 0, 0, 0, 0], 2)
     socket.send(bytes, server.dns, '127.0.0.1')
@@ -165,9 +166,9 @@ test('a partial TCP message blocks no other client, and random ones end their co
     const socket = connect(server.dns, '127.0.0.1')
     socket.on('error', () => undefined)
     await once(socket, 'connect')
-    socket.end(randomBytes(i * 40))
+    socket.end(seededBytes(i * 40))
     socket.resume()
-    await once(socket, 'close')
+    await whenClosed(socket)
   }
   await expectUnharmed()
   half.destroy()

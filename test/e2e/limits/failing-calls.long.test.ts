@@ -6,6 +6,7 @@ import { hasProgram } from '../../support/databases/process.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
+import { whenClosed } from '../../support/sockets.ts'
 
 test.runIf(process.platform === 'linux')(
   'a server without a free descriptor keeps answering, and later drops the abandoned writes',
@@ -23,7 +24,7 @@ test.runIf(process.platform === 'linux')(
     expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
     limitDescriptors(3)
     const abandoned = connect(server.http, '127.0.0.1').resume()
-    const closed = once(abandoned, 'close').catch(() => undefined)
+    const closed = whenClosed(abandoned)
     abandoned.end(
       'POST /nacos/v1/ns/instance?serviceName=shop&port=80&ip=127.0.0.9 HTTP/1.1\r\n' +
         'Host: 127.0.0.1\r\n\r\n',

@@ -236,7 +236,7 @@ test('reading commands print no control character, and suggest the right service
     },
   )
   const examples: [string, string, string][] = [["--server='\u001B[2J", '-h', CONTROLS.join('\n')]]
-  await fc.assert(property, { numRuns: runCount(10, 2), seed: 1, examples, endOnFailure: true })
+  await fc.assert(property, { numRuns: runCount(10, 2), examples, endOnFailure: true })
 })
 
 function toToml(text: string): string {

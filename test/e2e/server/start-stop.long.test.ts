@@ -14,6 +14,7 @@ import { NacosApi } from '../../support/nacos-api.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
+import { HAS_IPV6 } from '../../support/sockets.ts'
 
 const ZONE = `$TTL 60
 @ SOA ns1 host 1 1h 15m 1w 30
@@ -33,8 +34,6 @@ function fill(made: string, files: Readonly<Record<string, string>>): void {
   mkdirSync(join(made, 'zones'))
   for (const [path, text] of Object.entries(files)) writeFileSync(join(made, path), text)
 }
-
-const hasV6 = readIfInet6().includes(`${'0'.repeat(31)}1 `)
 
 /** Stops the server and expects a clean exit. Must be the last test that uses this server. */
 async function expectEnd(server: TestServer, signal: NodeJS.Signals): Promise<void> {
@@ -85,7 +84,7 @@ describe('a server with default settings', () => {
     expect((await sendRequest(`${first.url}/readyz`)).status).toBe(200)
   })
 
-  test.skipIf(!hasV6)('serves ::1 as well as 127.0.0.1 (skipped without IPv6)', async () => {
+  test.skipIf(!HAS_IPV6)('serves ::1 as well as 127.0.0.1 (skipped without IPv6)', async () => {
     const server = running()
     using dns = new DnsClient(server.dns, '::1')
     expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
@@ -357,14 +356,6 @@ test('0.0.0.0 listens on every IPv4 address, even if one is also listed', async 
   expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
   expect((await sendRequest(`http://127.0.0.1:${server.http}/livez`)).status).toBe(200)
 })
-
-function readIfInet6(): string {
-  try {
-    return readFileSync('/proc/net/if_inet6', 'utf8')
-  } catch {
-    return ''
-  }
-}
 
 /** Wrapper command for a network namespace without ::1. */
 const WITHOUT_V6 = [

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -9,6 +8,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
+import { whenEnded } from '../../support/sockets.ts'
 
 /** The listeners open after 100,000 instances. The rest keep the server loading for a while. */
 const [SERVICES, INSTANCES_EACH] = [20_000, 10]
@@ -58,7 +58,7 @@ test('a large registry loads while the server answers, and no answer is wrong', 
       status(`/nacos/v1/ns/instance?${last}`, 'POST'),
     ])
   const known: unknown = expect.stringContaining('"code":10200')
-  const [during] = await Promise.all([observe(), once(connect(server.grpc, '127.0.0.1'), 'end')])
+  const [during] = await Promise.all([observe(), whenEnded(connect(server.grpc, '127.0.0.1'))])
   expect(during).toEqual([200, 503, 'NOERROR', 'SERVFAIL', 'SERVFAIL', 200, 503, known, 503])
   await eventually(async () => expect(await status('/readyz')).toBe(200))
   const after = await observe()

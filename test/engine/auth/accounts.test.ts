@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
 import { parseRight } from '../../../src/core/auth/permissions.ts'
 import {
@@ -12,6 +12,7 @@ import { NO_CREDENTIALS } from '../../../src/engine/auth/authenticator.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { build } from '../build.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 const RIGHT = 'right secret'
@@ -134,7 +135,7 @@ test('the first login replaces a Nacos hash, and its token stays valid', async (
   }
   await member.accountAdmin.create(ADMIN, { ...old, isAdmin: false })
   const { token = '' } = await member.sessions.login('shop', 'short', 'a')
-  await vi.waitFor(() => expect(member.accounts.find(shop)?.password).toBe('hash of short'))
+  await eventually(() => expect(member.accounts.find(shop)?.password).toBe('hash of short'))
   expect(member.access.authorize(write('prod'), 'a', withToken(token))).toMatchObject({
     account: shop,
   })

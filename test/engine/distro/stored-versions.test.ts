@@ -11,6 +11,7 @@ import { newTempDir } from '../../contracts/temp-dir.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { OTHER, startClustered } from '../clustered.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const { key } = instance(1)
 /** With this metadata, the instances of all services need two transactions. */
@@ -43,8 +44,7 @@ test.each(['version', 'instance'])(
     // Virtual time would run on while the empty file is read.
     vi.spyOn(copy, 'load').mockResolvedValue()
     const { member, deliver } = await startClustered({ copy })
-    const flushed = (): Promise<void> =>
-      vi.waitFor(() => expect(copy.usage().waiting).toBe(0), { timeout: 30_000 })
+    const flushed = (): Promise<void> => eventually(() => expect(copy.usage().waiting).toBe(0))
     deliver({ kind: 'records', records: recordsAt(1) })
     await flushed()
     const earlier = write.mock.calls.length

@@ -257,6 +257,16 @@ test('in listed order, neither speed, loss nor a slow name lets the fallback den
 })
 
 describe('in listed order', () => {
+  test("the fallback's denial does not wait for a server that is down", async () => {
+    const site = await SimulatedSite.start(ORDERED)
+    site.second.respond = (name) => (name.endsWith('.lan.') ? NXDOMAIN : undefined)
+    site.first.loss = 1
+    await pass(66)
+    const [lookup] = await settle(site.stream(1, 1, 'new.lan'))
+    expect(lookup?.result).toBe('rcode 3')
+    expect(lookup?.ms).toBeLessThanOrEqual(100)
+  })
+
   test.each([REFUSED, 'silence' as const])(
     'a distant server that gives outside names %j keeps the internal ones',
     async (outside) => {

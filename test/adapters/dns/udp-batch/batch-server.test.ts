@@ -1,6 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
-import { describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { areBlocksIntact, openLibc, SYS } from '../../../../src/adapters/libc/libc.ts'
 import { readMessage, type ReadMessage } from '../../../core/dns/answer/message-reader.ts'
 import { at, DnsFixture, query, u16 } from '../../../core/dns/answer/fixture.ts'
@@ -14,6 +14,7 @@ import {
 import { LibcProxy } from './libc-proxy.ts'
 import { Clients } from './wire.ts'
 import { isBatchEngineAvailable } from './availability.ts'
+import { HAS_IPV6 } from '../../../support/sockets.ts'
 
 const ADDRESSES = ['127.0.0.1', '::1'] as const
 const FORMERR = 1
@@ -110,7 +111,15 @@ function expectOwn(answers: readonly ReadMessage[]): void {
   }
 }
 
+// The engine limits a drain and detects stalls by this clock, which a busy host would advance.
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  return () => void vi.useRealTimers()
+})
+
 describe.runIf(isBatchEngineAvailable).each(ADDRESSES)('at %s', (address) => {
+  beforeEach(({ skip }) => skip(address === '::1' && !HAS_IPV6))
+
   test('forwarded queries are answered later, while other batches continue', async () => {
     const forwarding = new StubForwarding()
     await using harness = await Harness.open(address, { forwarding })

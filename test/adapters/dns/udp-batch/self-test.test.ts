@@ -35,9 +35,12 @@ function refuse(): Libc {
 }
 
 // All engine tests are skipped where the engine does not work, so CI must check that it does.
-test.runIf(process.env['CI'] === 'true')('the batched engine works on this machine', () => {
-  expect(selfTestBatchEngine()).toBeUndefined()
-})
+test.runIf(isBatchEngineAvailable || process.env['CI'] === 'true')(
+  'the batched engine works on this machine',
+  () => {
+    expect(selfTestBatchEngine()).toBeUndefined()
+  },
+)
 
 describe.runIf(isBatchEngineAvailable)('the self-test', () => {
   test('passes on this machine', () => {

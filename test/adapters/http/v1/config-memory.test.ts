@@ -6,8 +6,6 @@ import { admissionOf, HttpFixture } from '../fixture.ts'
 import { LISTENER, listen, poll } from './long-poll.ts'
 
 const MIB = 2 ** 20
-/** A generous timeout for busy test machines. */
-const POLL_OPTIONS = { timeout: 60_000 }
 
 /** Builds a listener list of 10,000 configs with maximal names, all with outdated MD5s. */
 function allChanged(): string {
@@ -19,9 +17,9 @@ test('a large listener response is accounted for until it is read', async () => 
   const admission = admissionOf()
   await using fixture = new HttpFixture({ admission })
   const socket = await poll(await listen(fixture), allChanged())
-  await expect.poll(() => admission.stats().responseBytes, POLL_OPTIONS).toBeGreaterThan(8 * MIB)
+  await expect.poll(() => admission.stats().responseBytes).toBeGreaterThan(8 * MIB)
   socket.destroy()
-  await expect.poll(() => admission.stats().responseBytes, POLL_OPTIONS).toBe(0)
+  await expect.poll(() => admission.stats().responseBytes).toBe(0)
 })
 
 test("changes returned in headers stay within the client's header limit", async () => {

@@ -21,7 +21,6 @@ import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import { IS_LONG } from '../../../support/long.ts'
 
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=DEFAULT_GROUP'
-const POLL = { timeout: 10_000 }
 
 let fixture: HttpFixture
 let [url, dir, file, printed] = ['', '', '', '']
@@ -107,12 +106,12 @@ test.runIf(IS_LONG && CAN_MOUNT).each([
 test('content that fails the check never reaches the file or the command', async () => {
   await publish('good 1')
   watch({ check: 'grep -q good "$NEW_FILE"', run: `cat ${file} >> ${dir}/runs` })
-  await expect.poll(() => read('runs'), POLL).toBe('good 1')
+  await expect.poll(() => read('runs')).toBe('good 1')
   await publish('bad')
-  await expect.poll(() => printed, POLL).toContain('the check failed with exit code 1')
+  await expect.poll(() => printed).toContain('the check failed with exit code 1')
   expect(read('app.conf')).toBe('good 1')
   await publish('good 2')
-  await expect.poll(() => read('runs'), POLL).toBe('good 1good 2')
+  await expect.poll(() => read('runs')).toBe('good 1good 2')
   expect(readdirSync(dir).toSorted()).toEqual(['app.conf', 'runs'])
 })
 
@@ -154,7 +153,7 @@ test.runIf(IS_LONG && CAN_MOUNT && existsSync('/usr/sbin/nginx'))(
 
 test('an unwritable file ends the command, also if the config appears later', async () => {
   watch({ to: dir })
-  await expect.poll(() => printed, POLL).toContain('the config does not exist')
+  await expect.poll(() => printed).toContain('the config does not exist')
   const ended = running?.catch(String)
   await publish('1')
   expect(await ended).toContain('not a regular file')
@@ -180,10 +179,10 @@ test('the command runs only after a change, and the content stays text', async (
   await publish('same')
   writeFileSync(file, 'same')
   watch({ run: `cat ${file} >> ${dir}/runs` })
-  await expect.poll(() => printed, POLL).toContain('app')
+  await expect.poll(() => printed).toContain('app')
   const content = `$(touch ${dir}/executed)`
   await publish(content)
-  await expect.poll(() => printed, POLL).toContain('succeeded')
+  await expect.poll(() => printed).toContain('succeeded')
   expect(read('runs')).toBe(content)
   expect(existsSync(join(dir, 'executed'))).toBe(false)
   stop.resolve(true)
@@ -193,11 +192,11 @@ test('the command runs only after a change, and the content stays text', async (
 test('changes during a run cause one more run with the latest content', async () => {
   await publish('1')
   watch({ run: `until [ -e ${dir}/go ]; do sleep 0.02; done; cat ${file} >> ${dir}/runs` })
-  await expect.poll(() => read('app.conf'), POLL).toBe('1')
+  await expect.poll(() => read('app.conf')).toBe('1')
   await publish('2')
   await publish('3')
   writeFileSync(join(dir, 'go'), '')
-  await expect.poll(() => read('runs'), POLL).toBe('13')
+  await expect.poll(() => read('runs')).toBe('13')
 })
 
 test.each([
@@ -206,9 +205,9 @@ test.each([
 ])('watching continues after a command that %s', async (_, run, timeout, message) => {
   await publish('1')
   watch({ run, timeout })
-  await expect.poll(() => printed, POLL).toContain(message)
+  await expect.poll(() => printed).toContain(message)
   await publish('2')
-  await expect.poll(() => read('app.conf'), POLL).toBe('2')
+  await expect.poll(() => read('app.conf')).toBe('2')
 })
 
 test.runIf(IS_LONG)(
@@ -216,16 +215,16 @@ test.runIf(IS_LONG)(
   async () => {
     await publish('1')
     watch()
-    await expect.poll(() => read('app.conf'), POLL).toBe('1')
+    await expect.poll(() => read('app.conf')).toBe('1')
     await fixture.text(`DELETE ${CONFIG}`)
-    await expect.poll(() => printed, POLL).toContain('the config does not exist')
+    await expect.poll(() => printed).toContain('the config does not exist')
     await fixture[Symbol.asyncDispose]()
-    await expect.poll(() => printed, POLL).toContain('and retrying')
+    await expect.poll(() => printed).toContain('and retrying')
     expect(read('app.conf')).toBe('1')
     fixture = new HttpFixture()
     await publish('2')
     url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
-    await expect.poll(() => read('app.conf'), POLL).toBe('2')
+    await expect.poll(() => read('app.conf')).toBe('2')
   },
 )
 

@@ -98,73 +98,69 @@ test('a vanished service is listed while it is down, even if its namespace is em
   ])
 })
 
-test.for(SEEDS)(
-  'every reader agrees with the DNS answer: seed %i',
-  { timeout: 60_000 },
-  async (seed) => {
-    await using fixture = new HttpFixture()
-    const { member, clock } = fixture
-    const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
-    // The test supplies the roles.
-    member.roles[Symbol.dispose]()
-    const reported = new Map<string, boolean>()
-    fixture.webhook = ({ body }) => {
-      const { events } = JSON.parse(body) as { events: readonly WebhookEvent[] }
-      for (const { event, service, extraName } of events) {
-        reported.set(extraName ?? service, event === 'service_down')
-      }
-      return { status: 200, text: '' }
+test.for(SEEDS)('every reader agrees with the DNS answer: seed %i', async (seed) => {
+  await using fixture = new HttpFixture()
+  const { member, clock } = fixture
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  // The test supplies the roles.
+  member.roles[Symbol.dispose]()
+  const reported = new Map<string, boolean>()
+  fixture.webhook = ({ body }) => {
+    const { events } = JSON.parse(body) as { events: readonly WebhookEvent[] }
+    for (const { event, service, extraName } of events) {
+      reported.set(extraName ?? service, event === 'service_down')
     }
-    const events = NOTIFICATION_EVENTS.filter((event) => event.startsWith('service_'))
-    member.notifier?.setStatic([{ ...HOOK, events }])
-    const engine = { ...aMember([]), serviceHealth: member.serviceHealth }
-    const metrics = createMetrics(someSources({ engine: () => engine }))
-    const [rng, dns, seen] = [new SeededRng(seed), new DnsFixture(), new Set<string>()]
+    return { status: 200, text: '' }
+  }
+  const events = NOTIFICATION_EVENTS.filter((event) => event.startsWith('service_'))
+  member.notifier?.setStatic([{ ...HOOK, events }])
+  const engine = { ...aMember([]), serviceHealth: member.serviceHealth }
+  const metrics = createMetrics(someSources({ engine: () => engine }))
+  const [rng, dns, seen] = [new SeededRng(seed), new DnsFixture(), new Set<string>()]
 
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const name of SERVICES) randomize(fixture, rng, name)
-      // Longer than the grace period for first checks and than the delay of a second outage.
-      for (let step = 0; step < 30; step++) {
-        clock.pass(3_000)
-        await new Promise((resolve) => void setImmediate(resolve))
-      }
-      const { body } = await metrics.render()
-      const rows = await fetchServices({ name: '', flags: new Map() }, url)
-      const overview = (await fixture.json('GET /cairn/v1/overview')) as unknown as OverviewResponse
-      for (const name of SERVICES) {
-        const { snapshot } = member.registry
-        dns.table.publish(ref(name), snapshot)
-        const list = findService(snapshot, ref(name))?.instances.list ?? []
-        const healthy = new Set<string>(list.filter((i) => i.healthy).map(({ ip }) => ip))
-        const statuses = member.nameStatuses.statusesOf(ref(name))
-        for (const { extraName, status, reasons } of statuses) {
-          const label = extraName ?? name
-          const context = `${label} in round ${round}: ${status} ${reasons.join()}`
-          const { answers } = dns.query(`_all.${label}.nacos.`)
-          const isUp = answers.some(({ data }) => healthy.has(data))
-          expect(status === 'ok' || status === 'degraded', context).toBe(isUp)
-          // Webhooks omit an unused extra name, and delay its recovery while its service is down.
-          const isExempt = isUp ? !isNameUp(statuses[0]) : UNUSED.has(reasons[0])
-          if (status !== 'stopped' && (extraName === undefined || !isExempt))
-            expect(reported.get(label) ?? false, context).toBe(!isUp)
-          const series = `service="${name}",extra_name="${extraName ?? ''}",status="${status}"`
-          expect(body, context).toContain(series)
-          seen.add(status)
-        }
-        const [own] = statuses
-        expect(body).toContain(`,service="${name}"} ${Number(own.status === 'down')}\n`)
-        const isDown = statuses.some(({ status }) => status === 'down')
-        const row = rows.find(({ service }) => service === name)
-        const problem = overview.needs.find((item) => item.name === name)
-        expect([row?.status === 'down', problem?.level === 'bad'], name).toEqual([isDown, isDown])
-        if (problem !== undefined) expect(problem.status).toBe(row?.status)
-        else expect(row?.status).toMatch(/^(?:ok|stopped)$/)
-      }
-      expect(overview.well).toBe(rows.filter(({ status }) => status === 'ok').length)
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const name of SERVICES) randomize(fixture, rng, name)
+    // Longer than the grace period for first checks and than the delay of a second outage.
+    for (let step = 0; step < 30; step++) {
+      clock.pass(3_000)
+      await new Promise((resolve) => void setImmediate(resolve))
     }
-    expect([...seen].toSorted()).toEqual(['degraded', 'down', 'ok', 'stopped'])
-  },
-)
+    const { body } = await metrics.render()
+    const rows = await fetchServices({ name: '', flags: new Map() }, url)
+    const overview = (await fixture.json('GET /cairn/v1/overview')) as unknown as OverviewResponse
+    for (const name of SERVICES) {
+      const { snapshot } = member.registry
+      dns.table.publish(ref(name), snapshot)
+      const list = findService(snapshot, ref(name))?.instances.list ?? []
+      const healthy = new Set<string>(list.filter((i) => i.healthy).map(({ ip }) => ip))
+      const statuses = member.nameStatuses.statusesOf(ref(name))
+      for (const { extraName, status, reasons } of statuses) {
+        const label = extraName ?? name
+        const context = `${label} in round ${round}: ${status} ${reasons.join()}`
+        const { answers } = dns.query(`_all.${label}.nacos.`)
+        const isUp = answers.some(({ data }) => healthy.has(data))
+        expect(status === 'ok' || status === 'degraded', context).toBe(isUp)
+        // Webhooks omit an unused extra name, and delay its recovery while its service is down.
+        const isExempt = isUp ? !isNameUp(statuses[0]) : UNUSED.has(reasons[0])
+        if (status !== 'stopped' && (extraName === undefined || !isExempt))
+          expect(reported.get(label) ?? false, context).toBe(!isUp)
+        const series = `service="${name}",extra_name="${extraName ?? ''}",status="${status}"`
+        expect(body, context).toContain(series)
+        seen.add(status)
+      }
+      const [own] = statuses
+      expect(body).toContain(`,service="${name}"} ${Number(own.status === 'down')}\n`)
+      const isDown = statuses.some(({ status }) => status === 'down')
+      const row = rows.find(({ service }) => service === name)
+      const problem = overview.needs.find((item) => item.name === name)
+      expect([row?.status === 'down', problem?.level === 'bad'], name).toEqual([isDown, isDown])
+      if (problem !== undefined) expect(problem.status).toBe(row?.status)
+      else expect(row?.status).toMatch(/^(?:ok|stopped)$/)
+    }
+    expect(overview.well).toBe(rows.filter(({ status }) => status === 'ok').length)
+  }
+  expect([...seen].toSorted()).toEqual(['degraded', 'down', 'ok', 'stopped'])
+})
 
 test('a vanished service that is down stays in the list and in the explanation', async () => {
   await using fixture = new HttpFixture()

@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +10,7 @@ import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
 import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
 import type { ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
 
-const ZONE = new URL('../../../../zones/example.test.zone', import.meta.url).pathname
+const ZONE = fileURLToPath(new URL('../../../../zones/example.test.zone', import.meta.url))
 const READING = readZone(
   readFileSync(ZONE, 'utf8'),
   'example.test.zone',

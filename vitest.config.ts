@@ -38,7 +38,7 @@ const common = {
   hookTimeout: 3 * HANG_MS,
   expect: { poll: { timeout: HANG_MS, interval: 10 } },
 }
-/** A unit test fails within a minute. Its waits end sooner, so that they can say what is missing. */
+/** A unit test fails within a minute. Its waits end sooner, so that they can name the cause. */
 const UNIT_WAIT_MS = 50_000
 const unit = {
   ...common,

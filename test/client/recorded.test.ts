@@ -1,5 +1,4 @@
-import { setImmediate } from 'node:timers/promises'
-import { onTestFinished, vi, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { TokenProvider } from '../../src/client/token-provider.ts'
 import { GrpcClientConnection } from '../../src/client/grpc/connection.ts'
 import { Nacos } from '../../src/client/index.ts'
@@ -7,6 +6,7 @@ import { parseClientOptions } from '../../src/client/options.ts'
 import { eventually, HANG_MS } from '../support/eventually.ts'
 import { RecordedServer, type RecordedResponses } from './recorded-server.ts'
 import { TestRuntime } from './fixture.ts'
+import { NODE_RUNTIME } from '../../src/client/node-runtime.ts'
 
 const DONE = '{"resultCode":200,"errorCode":0,"success":true}'
 const HOST =
@@ -130,12 +130,22 @@ test('a server that does not acknowledge the connection setup is polled', async 
 test('a registration that times out is deregistered', async () => {
   const { BatchInstanceRequest: _, ...rest } = BOTH
   await using server = await RecordedServer.start({ ...rest, ConnectionSetupRequest: ACK })
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
-  onTestFinished(() => void vi.useRealTimers())
-  const nacos = new Nacos(`127.0.0.1:${server.port}`, { timeout: 300 })
+  const deadlines = new Set<() => void>()
+  const after = (ms: number, run: () => void) => {
+    if (ms !== HANG_MS) return NODE_RUNTIME.after(ms, run)
+    deadlines.add(run)
+    return () => void deadlines.delete(run)
+  }
+  const nacos = new Nacos(
+    `127.0.0.1:${server.port}`,
+    { timeout: HANG_MS },
+    { ...NODE_RUNTIME, after },
+  )
   const late = nacos.register('g-one', { ip: '10.4.0.1', port: 80 })
-  while (!server.received.some(({ type }) => type === 'BatchInstanceRequest')) await setImmediate()
-  vi.advanceTimersByTime(300)
+  await eventually(() =>
+    expect(server.received.map(({ type }) => type)).toContain('BatchInstanceRequest'),
+  )
+  for (const expire of Array.from(deadlines)) expire()
   await expect(late).rejects.toMatchObject({ code: 'TIMEOUT' })
   await expect
     .poll(() => server.received.findLast(({ type }) => type === 'InstanceRequest')?.body)

@@ -66,7 +66,7 @@ export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     simpleGet('/', (request) => serve(request, 'index.html', 'no-cache')),
     // Asset names contain a content hash, so they can be cached indefinitely.
     simpleGet('/assets/:name', (request) =>
-      serve(request, request.path.slice('/assets/'.length), 'public, max-age=31536000, immutable'),
+      serve(request, request.path.split('/')[2] ?? '', 'public, max-age=31536000, immutable'),
     ),
     ...Array.from(contextPaths, (path) =>
       simpleGet(`/${path.slice(1)}`, (request) => {

@@ -5,6 +5,7 @@ import { PassThrough, Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
+import type { FastifyReply } from 'fastify'
 import { packConfigs } from '../../../src/adapters/config-archive/pack.ts'
 import { unpackConfigs } from '../../../src/adapters/config-archive/unpack.ts'
 import { sendReply } from '../../../src/adapters/http/messages/send.ts'
@@ -334,7 +335,11 @@ test('concurrent clones run one after the other', async () => {
 test('a streamed body is released if its client has already disconnected', () => {
   const response = new ServerResponse(new IncomingMessage(new Socket())).destroy()
   const body = new PassThrough()
-  sendReply(response, { status: 200, type: 'application/octet-stream', body })
+  sendReply({ raw: response } as FastifyReply, {
+    status: 200,
+    type: 'application/octet-stream',
+    body,
+  })
   expect(body.destroyed).toBe(true)
 })
 

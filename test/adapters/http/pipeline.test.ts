@@ -114,6 +114,8 @@ test('a connection closes at the pipelining limit, and later requests are not pa
 
 test('a partial request does not time out while earlier ones are pending', async () => {
   await using fixture = new LargeResponseFixture({}, { headersMs: millis(50) }, 32)
+  // The timeout applies only while the request is queued, so that a slow host cannot trigger it.
+  fixture.server.server.headersTimeout = 0
   const accepted = once(fixture.server.server, 'connection')
   const socket = await fixture.connect()
   const [served] = (await accepted) as [Socket]
@@ -122,7 +124,10 @@ test('a partial request does not time out while earlier ones are pending', async
   socket.write(METRICS)
   await expect.poll(() => fixture.scrapes).toBe(1)
   socket.write(LIVEZ + LIVEZ.slice(0, 9))
+  await expect.poll(() => fixture.admission.isPaused(served)).toBe(true)
+  fixture.server.server.headersTimeout = 50
   await late
+  fixture.server.server.headersTimeout = 0
   socket.write(LIVEZ.slice(9))
   let text = ''
   socket.on('data', (chunk: Buffer) => (text = (text + String(chunk)).slice(-1_000))).resume()

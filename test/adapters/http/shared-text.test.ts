@@ -3,6 +3,7 @@ import { createServer, get, type IncomingMessage, type ServerResponse } from 'no
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
+import type { FastifyReply } from 'fastify'
 import { resultReply, sendReply, sharedReply } from '../../../src/adapters/http/messages/send.ts'
 import { SLICE_LENGTH } from '../../../src/adapters/http/messages/shared-text.ts'
 
@@ -17,7 +18,7 @@ async function transfer(
   const { port } = server.address() as AddressInfo
   const request = get({ host: '127.0.0.1', port, method, agent: false })
   const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
-  sendReply(response, sharedReply(resultReply, parts))
+  sendReply({ raw: response } as FastifyReply, sharedReply(resultReply, parts))
   const [incoming] = (await once(request, 'response')) as [IncomingMessage]
   onHeaders(response)
   return await text(incoming)

@@ -121,6 +121,7 @@ test('a body over the limit is answered while it is still being sent', async () 
   const socket = await open(fixture)
   const text = await talk(socket, [...pieces, request('GET /livez')], /ok$/)
   expect(text).toMatch(/^HTTP\/1\.1 413 [^]*exceeds 1000 bytes[^]*HTTP\/1\.1 200 OK[^]*ok$/)
+  expect(text).toMatch(/connection: keep-alive\r\n[^]*exceeds/i)
 })
 
 test('chunks over the limit are refused too', async () => {

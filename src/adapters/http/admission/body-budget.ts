@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest, RequestPayload } fr
 import { CairnError } from '../../../kernel/errors.ts'
 import type { HttpAdmission } from './http-admission.ts'
 import { hasBody } from '../messages/forms.ts'
+import { routeOf } from '../messages/exchange.ts'
 
 /**
  * Bytes of each request body that are exempt from the process-wide limit on buffered bodies. The
@@ -50,9 +51,10 @@ export function installBodyBudget(
     }
     done(null, payload)
   })
-  server.addHook('preHandler', ({ raw }, reply, done) => {
+  server.addHook('preHandler', (request, reply, done) => {
+    const { raw } = request
     if (!hasBody(raw)) return done()
-    admission.schedule(raw, reply.raw, () => {
+    admission.schedule(raw, reply.raw, routeOf(request), () => {
       releases.get(raw)?.()
       done()
     })

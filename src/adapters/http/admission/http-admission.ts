@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import type { StallDetector } from '../../../engine/time/stall-detector.ts'
 import type { FairScheduler } from '../../../kernel/fair-scheduler.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
-import { urlPathOf, type RequestAge, NEVER_STALE } from '../messages/request.ts'
+import { type RequestAge, NEVER_STALE } from '../messages/request.ts'
 import { ResponseBudget } from './response-budget.ts'
 import { HttpConnections, type HttpConnection, type HttpConnectionLimits } from './connections.ts'
 import { hasBody } from '../messages/forms.ts'
@@ -114,7 +114,12 @@ export class HttpAdmission {
    * Calls `start` when the request may be read: immediately, or after the previous response on its
    * connection is sent. A request without a body also waits for the fair scheduler; see `schedule`.
    */
-  admitRequest(request: IncomingMessage, response: ServerResponse, start: () => void): void {
+  admitRequest(
+    request: IncomingMessage,
+    response: ServerResponse,
+    route: string,
+    start: () => void,
+  ): void {
     const { socket } = request
     const connection = this.#connections.find(socket)
     // Tests send requests without a real connection.
@@ -123,9 +128,10 @@ export class HttpAdmission {
     this.#connections.markBusy(connection, response)
     if (!READ_METHODS.has(request.method ?? ''))
       this.#ages.set(request, this.#watch(connection, response))
-    if (response.socket === null) this.#queue(connection, request, response, start)
+    const key = schedulerKey(connection, request, route)
+    if (response.socket === null) this.#queue(connection, key, response, start)
     else if (hasBody(request)) start()
-    else this.#run(connection, request, unlessClosed(response, start))
+    else this.#run(connection, key, unlessClosed(response, start))
   }
 
   /** Returns what decides whether a request is stale. GET and HEAD requests never are. */
@@ -142,14 +148,18 @@ export class HttpAdmission {
    * Queues `work`, the handler of a fully received request, in the scheduler that shares processing
    * time fairly among clients.
    */
-  schedule(request: IncomingMessage, response: ServerResponse, work: () => void): void {
+  schedule(
+    request: IncomingMessage,
+    response: ServerResponse,
+    route: string,
+    work: () => void,
+  ): void {
     const connection = this.#connections.find(request.socket)
     if (connection === undefined) return work()
-    this.#run(connection, request, unlessClosed(response, work))
+    this.#run(connection, schedulerKey(connection, request, route), unlessClosed(response, work))
   }
 
-  #run(connection: HttpConnection, request: IncomingMessage, work: () => void): void {
-    const key = schedulerKey(connection, request)
+  #run(connection: HttpConnection, key: string, work: () => void): void {
     if (connection.backlogMs === 0 || !this.#stalls.mayBeOverdue(connection.backlogMs)) {
       return this.#scheduler.run(key, work)
     }
@@ -159,12 +169,12 @@ export class HttpAdmission {
 
   #queue(
     connection: HttpConnection,
-    request: IncomingMessage,
+    key: string,
     response: ServerResponse,
     start: () => void,
   ): void {
     const work = unlessClosed(response, start)
-    const schedule = (): void => this.#scheduler.enqueue(schedulerKey(connection, request), work)
+    const schedule = (): void => this.#scheduler.enqueue(key, work)
     if (!this.#pipeline.enqueue(connection, response, schedule)) this.recordRejection('pipelined')
   }
 
@@ -236,9 +246,10 @@ const READ_METHODS = new Set(['GET', 'HEAD'])
  */
 function schedulerKey(
   { client, leaseKey }: HttpConnection,
-  { method = '', url = '' }: IncomingMessage,
+  { method = '' }: IncomingMessage,
+  route: string,
 ): string {
-  return !READ_METHODS.has(method) && urlPathOf(url).includes('/ns/instance') ? leaseKey : client
+  return !READ_METHODS.has(method) && route.includes('/ns/instance') ? leaseKey : client
 }
 
 function unlessClosed(response: ServerResponse, work: () => void): () => void {

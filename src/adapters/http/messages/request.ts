@@ -16,19 +16,19 @@ import { UTF8_FORM } from '../../../core/nacos/percent-decode.ts'
  * Matches the routes that store no text although they use POST or PUT. Go 1.x clients do not escape
  * `%` in heartbeats, and rejecting those would remove live instances.
  */
-const STORES_NO_TEXT = /\/(?:beat|listener|login)\/?$/
+const STORES_NO_TEXT = /\/(?:beat|listener|login)$/
 
 /** Returns true if the request may store its parameters, which must therefore not be garbled. */
-function storesText({ method, url = '' }: IncomingMessage): boolean {
+function storesText({ method }: IncomingMessage, route: string): boolean {
   const isWrite = method === 'POST' || method === 'PUT' || method === 'PATCH'
-  return isWrite && !STORES_NO_TEXT.test(urlPathOf(url))
+  return isWrite && !STORES_NO_TEXT.test(route)
 }
 
 /** Merges the query and form parameters of a request. */
-function paramsOf({ request, body }: HttpExchange): RequestParams {
+function paramsOf({ request, body, route }: HttpExchange): RequestParams {
   const { headers, url = '' } = request
   const parse = (form: string, encoding = UTF8_FORM): RequestParams =>
-    parseParams(queryOf(url), form, encoding, storesText(request))
+    parseParams(queryOf(url), form, encoding, storesText(request, route))
   if (!(body instanceof Buffer)) return parse(typeof body === 'string' ? body : '')
   if (isMultipart(headers['content-type'] ?? '')) {
     return withMultipartFields(parse(''), readMultipartFields(headers, body))
@@ -50,7 +50,8 @@ function decodeUtf16({ headers }: IncomingMessage, body: Buffer): string | undef
 export function urlPathOf(url: string): string {
   const end = url.indexOf('?')
   const path = end === -1 ? url : url.slice(0, end)
-  return path.includes('//') ? path.replace(/\/{2,}/g, '/') : path
+  // A request line may have a whole URL (RFC 9112 §3.2.2).
+  return path.includes('//') ? path.replace(/^https?:\/\/[^/]*/i, '').replace(/\/{2,}/g, '/') : path
 }
 
 /**

@@ -7,7 +7,6 @@ import type { ParamName } from '../../../core/nacos/param-names.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { ScrapeTarget, ScrapeTargetsQuery } from '../../../engine/views/prometheus-targets.ts'
-import { invalid } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { basicCredentials } from '../credentials.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -76,16 +75,9 @@ function listTargets(
 
 /** Parses the filter from a path of the form `…/namespaceId/ID/service/NAME`. */
 function parsePathFilter({ path }: ApiRequest): ScrapeTargetsQuery {
-  const [, , , , id = '', , name] = path.split('/').map(decode)
+  // The router has rejected invalid percent-encoding.
+  const [, , , , id = '', , name] = path.split('/').map(decodeURIComponent)
   return { ...ALL_TARGETS, namespace: parseNamespaceId(id), name }
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    throw invalid(`invalid percent-encoding in the path: ${text}`)
-  }
 }
 
 function parseQueryFilter(params: RequestParams): ScrapeTargetsQuery {

@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { HttpFixture } from './fixture.ts'
 
-// Short forms sent over a socket bypass Fastify, unlike requests injected by the fixture.
+// These forms travel over a socket, so that they arrive in pieces.
 
 const INSTANCE = '/nacos/v1/ns/instance'
 const WHO = 'serviceName=x&ip=1.1.1.1&port=80'

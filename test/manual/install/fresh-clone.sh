@@ -1,67 +1,116 @@
 #!/bin/sh
-# Verifies the README on a fresh clone in a Debian with its own Node and npm, as an unprivileged
-# user: `npm start` serves and `npm test` passes. Then starts again with the pinned Node first in
-# PATH. Needs network access for packages. See ../trials/README.md.
-#   fresh-clone.sh CLONE BASE [TEST...]
+# Tries the README's two commands on a stranger's machine: a Debian with only npm, an ordinary user,
+# a path with a space and Chinese characters, and no .git. After the downloads, the machine loses its
+# network and IPv6, and gets proxy variables and an installed Cairn. See ../trials/README.md.
+#   fresh-clone.sh CLONE INSTALLED BASE [TEST...]
 set -eu
-project=$1
-base=$2
-shift 2
-work=$(mktemp -d)
-root="$work/root"
-clean() {
-  # Processes left by a failed run would keep the mounts busy.
-  for one in /proc/[0-9]*; do
-    [ "$(readlink "$one/root")" != "$root" ] || kill -KILL "${one#/proc/}" 2>/dev/null || true
-  done
-  for one in proc dev; do ! mountpoint -q "$root/$one" || umount -l "$root/$one"; done
-  rm -rf --one-file-system "$work"
+# The mounts and processes end with these namespaces.
+if [ $$ != 1 ]; then
+  WORK=$(mktemp -d)
+  export WORK
+  trap 'rm -rf --one-file-system "$WORK"' EXIT
+  trap 'exit 1' INT TERM
+  unshare --mount --pid --kill-child --mount-proc sh "$0" "$@"
+  exit
+fi
+project=$1 installed=$2 base=$3
+shift 3
+root=$WORK/root
+checkout='/home/tester/my 项目/cairn'
+runtime=$checkout/.cache/runtime/node_modules
+# The command that enters the machine's network, and the user's variables.
+network='' variables='' path=/usr/bin:/bin
+
+fail() { echo "FAILED: $*" >&2 && exit 1; }
+
+# Replaces the shell with a command of the user.
+# shellcheck disable=SC2086
+as_user() {
+  exec $network chroot --userspec=12345:12345 "$root" env -i -C "$checkout" HOME=/home/tester \
+    PATH="$path" NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt NO_COLOR=1 $variables "$@"
 }
-trap clean EXIT
-trap 'exit 1' INT TERM
+
+# await TEXT LOG: waits until the last background command has printed the text.
+await() {
+  for _ in $(seq 3000); do
+    ! grep -qs "$1" "$2" || return 0
+    kill -0 $! || break
+    sleep 0.2
+  done
+  fail "no $1 in: $(cat "$2")"
+}
+
+start() {
+  rm -f "$WORK/start.log"
+  as_user npm start -- "$@" >"$WORK/start.log" 2>&1 &
+  server=$!
+  await readyz "$WORK/start.log"
+  cat "$WORK/start.log"
+}
+
+stop() { kill -TERM "$server" && wait "$server"; }
+
+# Prints the installed server's data, and the requests that it has received from others.
+describe_installed() {
+  $network curl -sSf --noproxy '*' http://127.0.0.1:8848/cairn/v1/backup
+  $network curl -sSf --noproxy '*' http://127.0.0.1:8848/metrics |
+    grep -E '^cairn_(http|grpc)_requests_total' | grep -v -e /metrics -e /backup
+  (cd "$root/var/lib/cairn" && sha256sum operator-key access-mode)
+}
 
 cp -a "$base" "$root"
 # The settings that this host's network requires.
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
 cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
 chroot "$root" useradd --create-home --uid 12345 tester
-mount --rbind --make-rslave /dev "$root/dev"
+mount --rbind /dev "$root/dev"
 mount -t proc proc "$root/proc"
-git clone -q --no-hardlinks "$project" "$root/home/tester/cairn"
+mkdir -p "$root$checkout"
+git -C "$project" archive HEAD | tar x -C "$root$checkout"
 chown -R 12345:12345 "$root/home/tester"
 
-cat >"$root/tmp/try.sh" <<'TRY'
-set -eu
-cd ~/cairn
-echo "== node $(node -v), npm $(npm -v), user $(id -un)"
-: >/tmp/start.log
-npm start -- --http.port=0 --dns.port=0 >/tmp/start.log 2>&1 &
-started=$(date +%s)
-# Installing packages is slow on a busy host, so the elapsed time is printed.
-until grep -q readyz /tmp/start.log; do
-  [ $(($(date +%s) - started)) -lt 180 ] || { cat /tmp/start.log; exit 1; }
-  sleep 0.1
+echo "== the first start, with node $(as_user node -v) and npm $(as_user npm -v)"
+start --http.port=0 --dns.port=0
+stop
+(as_user npm test -- test/kernel/ip)
+
+echo '== a Nacos client and dig, without IPv6 and with proxy variables'
+touch "$WORK/network"
+unshare --net="$WORK/network" sh -ec 'sysctl -q net.ipv6.conf.all.disable_ipv6=1; ip link set lo up'
+network="nsenter --net=$WORK/network"
+for name in http_proxy https_proxy HTTP_PROXY HTTPS_PROXY all_proxy; do
+  variables="$variables $name=http://127.0.0.1:9"
 done
-echo "== serving after $(($(date +%s) - started)) s"
-http=$(sed -n 's|.*metrics *http://\([^/]*\)/.*|\1|p' /tmp/start.log)
-dns=$(sed -n 's|.*dns *127.0.0.1:\([0-9]*\) .*|\1|p' /tmp/start.log)
-curl -sf -X POST "http://$http/nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080" && echo
-[ "$(dig +short @127.0.0.1 -p "$dns" orders.nacos)" = 10.0.0.7 ]
-kill -TERM $!
-wait $! && echo "== exited with 0"
-cat /tmp/start.log
-rm /tmp/start.log
-echo "== $(du -sm node_modules | cut -f1) MB of runtime packages"
-npm test -- "$@"
-TRY
-in_chroot() {
-  path=$1
-  libraries=$2
-  shift 2
-  chroot --userspec=12345:12345 "$root" /usr/bin/env -i \
-    HOME=/home/tester PATH="$path:/usr/bin:/bin" LD_LIBRARY_PATH="$libraries" \
-    NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt /bin/sh /tmp/try.sh "$@"
-}
-runtime=/home/tester/cairn/.cache/runtime/node_modules
-in_chroot /usr/bin '' "$@"
-in_chroot "$runtime/node-linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')/bin" "$runtime/.lib" test/kernel
+start
+as_user node -e '
+  const { NacosNamingClient } = require("nacos")
+  const client = new NacosNamingClient({ logger: console, serverList: "127.0.0.1:8848" })
+  client.ready()
+    .then(() => client.registerInstance("orders", { ip: "127.0.0.7", port: 8080 }))
+    .then(() => console.log("has registered"))' >"$WORK/client.log" 2>&1 &
+await 'has registered' "$WORK/client.log"
+$network dig +short @127.0.0.1 -p 5300 orders.default.public.nacos SRV | grep ' 8080 '
+kill $!
+stop
+
+echo '== beside an installed Cairn'
+tar c -C "$installed" . | tar x --keep-directory-symlink --no-overwrite-dir -C "$root"
+$network chroot "$root" env -i /usr/bin/cairn server >"$WORK/installed.log" 2>&1 &
+await readyz "$WORK/installed.log"
+$network curl -sSf --noproxy '*' -d 'dataId=own&group=G&content=1' http://127.0.0.1:8848/nacos/v1/cs/configs
+describe_installed >"$WORK/before"
+refusal=$(as_user timeout 120 npm start --silent 2>&1) && fail 'two servers share one data directory'
+echo "$refusal"
+[ "$(echo "$refusal" | wc -l)" = 1 ] || fail 'the refusal has more than one line'
+# shellcheck disable=SC2086
+start ${refusal##*npm start -- }
+stop
+(as_user env CAIRN_SERVER=http://127.0.0.1:8848 CAIRN_KEY=wrong npm test -- "$@") >"$WORK/test.log" 2>&1 ||
+  fail "$(cat "$WORK/test.log")"
+cat "$WORK/test.log"
+! grep -q 'see their conditions' "$WORK/test.log" || fail 'a test was skipped without a reason'
+describe_installed | diff "$WORK/before" - || fail 'the tests reached the installed server'
+
+echo '== with the pinned Node first in PATH'
+path=$runtime/node-linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')/bin:$path
+(as_user env LD_LIBRARY_PATH="$runtime/.lib" sh -ec 'npm start -- --version; npm test -- test/kernel/ip')

@@ -18,7 +18,7 @@ export interface Trial {
 }
 
 const MEMBER = ['etcd-server', 'keepalived']
-const DEVELOPER = ['ca-certificates', 'npm', 'git', 'procps', 'curl', 'bind9-dnsutils']
+const DEVELOPER = ['ca-certificates', 'npm']
 
 export const TRIALS: readonly Trial[] = [
   {
@@ -43,7 +43,7 @@ export const TRIALS: readonly Trial[] = [
   },
   {
     name: 'develop',
-    command: ({ next, tree }) => ['install/fresh-clone.sh', next.clone, tree(...DEVELOPER)],
+    command: ({ next, tree }) => ['install/fresh-clone.sh', next.clone, next.installed, tree(...DEVELOPER)],
   },
   {
     name: 'cli-package',

@@ -12,6 +12,7 @@ import { DRAIN_MAX_MS } from '../adapters/grpc/gradual-drain.ts'
 import type { Build } from './build.ts'
 import { describeStartFailure, EXIT } from './cli/exit-codes.ts'
 import type { Command } from './cli/parse-command.ts'
+import { DEFAULT_FILE } from './settings/files.ts'
 
 /** Time allowed for shutdown after draining. The process then exits with an error. */
 const STOP_MAX_MS = 10_000
@@ -37,6 +38,17 @@ function openLog({ settings, warnings }: ServeCommand, isJournal: boolean): Log 
     else log.event('warn', 'setting_retired', { where, message })
   }
   return log
+}
+
+/**
+ * Adds a way out to a start failure, if `npm start` in a checkout has read the settings of an
+ * installed Cairn and cannot have its data directory.
+ */
+function adviseSecondServer(text: string, { file }: ServeCommand, isStorageOpen: boolean): string {
+  const isNpmStart = process.env['npm_lifecycle_event'] === 'start'
+  if (!isNpmStart || file !== DEFAULT_FILE || isStorageOpen) return text
+  const command = 'npm start -- --config=/dev/null --http.port=8858'
+  return `${text.trimEnd()}. To run beside the installed Cairn: ${command}\n`
 }
 
 /** Runs the server until a signal stops it, and ends the process. */
@@ -86,7 +98,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
     })
   } catch (error) {
     const { text, exitCode } = describeStartFailure(error, settings)
-    printError(text)
+    printError(adviseSecondServer(text, command, isStorageOpen))
     // Reject queries instead of queueing them while systemd retries the start.
     systemd?.sockets.retain(() => false)
     process.exit(exitCode)

@@ -32,6 +32,7 @@ const common = {
   root: ROOT,
   // No module is mocked: `vi.mock` would need each test file parsed once more.
   experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ['--disable-warning=ExperimentalWarning'],
   setupFiles: [`${ROOT}test/support/seed-properties.ts`],
   // Timeouts are generous so that only hung tests hit them, even on a busy machine.
   testTimeout: 3 * HANG_MS,
@@ -74,7 +75,7 @@ function namedLongFiles(): string[] {
 
 /** Small but slow test files. If started last, one of them would run alone at the end. */
 const SLOW =
-  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover)\.long|fuzz\/http2|nacos-model|inputs\.prop|nouns)\.test\.ts$/
+  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover|nouns)\.long|fuzz\/http2|nacos-model|inputs\.prop)\.test\.ts$/
 
 /** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
 class FileOrder extends BaseSequencer {

@@ -42,8 +42,8 @@ async function start(): Promise<DrivenServer & AsyncDisposable> {
 }
 
 test.each([
-  ['service', compareService, runCount(seedCount(1_500, 300), 20)],
-  ['config', compareConfig, runCount(seedCount(300, 100), 10)],
+  ['service', compareService, runCount(seedCount(1_500, 300), 4)],
+  ['config', compareConfig, runCount(seedCount(300, 100), 3)],
 ])('clients see a %s as in Nacos, apart from the listed differences', async (_, compare, seeds) => {
   for (let seed = 1; seed <= seeds; seed++) {
     await using server = await start()

@@ -2,8 +2,14 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { GENERATED_FILES, PAGES_WITH_TABLES, ROOT } from '../../docs/generate/generate.ts'
 import { MISSING_CELL } from '../../docs/generate/reference-tables.ts'
+import { IS_LONG } from '../support/long.ts'
 
-test.each(GENERATED_FILES)('$path is up to date', async ({ path, render }) => {
+/** The API's schemas need the TypeScript compiler, which takes seconds to load. */
+const FILES = GENERATED_FILES.filter(
+  ({ path }) => IS_LONG || !path.endsWith('api-description.json'),
+)
+
+test.each(FILES)('$path is up to date', async ({ path, render }) => {
   const isCurrent = readFileSync(new URL(path, ROOT), 'utf8') === (await render())
   expect(isCurrent, `${path} is stale: run \`npm run generate\``).toBe(true)
 })

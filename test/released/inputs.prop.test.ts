@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { readCommand } from '../../src/app/cli/parse-command.ts'
 import { HttpFixture } from '../adapters/http/fixture.ts'
-import { IS_LONG } from '../support/long.ts'
+import { sampleOf, IS_LONG } from '../support/long.ts'
 import { play, type Outcome, type Scenario, type Step } from './play-inputs.ts'
 
 /**
@@ -17,7 +17,12 @@ function isException(refusal: string, { deadNames }: Outcome): boolean {
   return errors.length > 0 && errors.every(isProven)
 }
 
-describe.each(globSync('*/inputs.jsonl', { cwd: import.meta.dirname }))('%s', (file) => {
+/** The newest release comes first. It repeats most inputs of the others. */
+const FILES = globSync('*/inputs.jsonl', { cwd: import.meta.dirname })
+  .toSorted()
+  .toReversed()
+
+describe.each(sampleOf(FILES, 1))('%s', (file) => {
   const scenarios = readFileSync(join(import.meta.dirname, file), 'utf8')
     .trimEnd()
     .split('\n')

@@ -14,7 +14,7 @@ import { toWrite } from '../engine/grants.ts'
 const SEEDS = Array.from({ length: seedCount(60, 20) }, (_, i) => i + 1)
 
 describe('a simulated standalone member', () => {
-  test.each([...sampleOf(SEEDS, 1), ...readRegressionSeeds()])(
+  test.each(sampleOf([...SEEDS, ...readRegressionSeeds()], 1))(
     'upholds its invariants with seed %i',
     async (seed) => {
       const { violation } = await runSeed(seed)
@@ -22,7 +22,7 @@ describe('a simulated standalone member', () => {
     },
   )
 
-  test('the same seed reproduces the run event by event', async () => {
+  test.runIf(IS_LONG)('the same seed reproduces the run event by event', async () => {
     const [first, second] = [await runSeed(42), await runSeed(42)]
     expect(second).toEqual(first)
     expect(first.events).toBeGreaterThan(1_000)

@@ -137,7 +137,6 @@ const PROGRAMS: Readonly<Record<string, RegExp>> = {
   age: /'age'/,
   curl: /'curl'/,
   dig: /'dig'|HAS\.dig/,
-  drill: /HAS\.drill/,
   etcd: /hasEtcd/,
   git: /HAS_GIT/,
   kdig: /'kdig'|HAS\.kdig/,

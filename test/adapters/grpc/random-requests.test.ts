@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { build } from '../../engine/build.ts'
 import { MemoryEphemeralStore } from '../../engine/memory-ephemeral-store.ts'
 import { GrpcFixture } from './fixture.ts'
+import { runCount } from '../../support/long.ts'
 
 /** Values that are valid in JSON but problematic in names, files, headers or numbers. */
 const TEXTS = ['half of a fox \ud83e', '\0', 'a\nb', '中', 'a/b', '%2F', 'a#1#D#e', '..', ' ']
@@ -70,7 +71,7 @@ test('random requests cause no internal error, and the stored data loads on rest
       answered.add(json['errorCode'])
       expect(fixture.faults).toEqual([])
     }),
-    { numRuns: 1_000 },
+    { numRuns: runCount(1_000, 150) },
   )
   expect(answered).toEqual(new Set([0, 300, 400]))
   const { member, store } = fixture.built

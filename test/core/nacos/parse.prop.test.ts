@@ -19,6 +19,7 @@ import {
   parseServicePageQuery,
   parseServiceRef,
 } from '../../../src/core/nacos/parse-service.ts'
+import { runCount } from '../../support/long.ts'
 
 const LIMITS = { keysMax: 64, bytesMax: 8_192 }
 const CLUSTER = parseClusterName('')
@@ -85,7 +86,7 @@ test('parsers throw only CairnError for arbitrary values', () => {
     fc.property(params, (values) =>
       expectOnlyCairnErrors(new Map(Object.entries(values)) as RequestParams),
     ),
-    { numRuns: 2_000 },
+    { numRuns: runCount(2_000, 300) },
   )
 })
 

@@ -6,7 +6,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { LOST, REFUSED, HEALTHY_TARGET, type ProbeBehavior } from '../../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
-import { runCount } from '../../support/long.ts'
+import { IS_LONG, runCount } from '../../support/long.ts'
 
 const ORDERS = ref('orders')
 const ONE = instance(1)
@@ -116,7 +116,7 @@ describe('heartbeat expiry', () => {
     }
   })
 
-  test('checks a bounded number of leases per tick', () => {
+  test.runIf(IS_LONG)('checks a bounded number of leases per tick', () => {
     const { member, clock, telemetry } = build()
     const renew = () => {
       for (let n = 0; n < 25_000; n++)
@@ -374,20 +374,23 @@ describe('an empty service', () => {
     expect(findService(member.registry.snapshot, ORDERS)).toBeUndefined()
   })
 
-  test('is deferred by a tick when many services are checked before it', async () => {
-    const { member, clock } = build({ emptyServiceMs: millis(1_000) })
-    const persistent = instance(1, { kind: 'persistent' })
-    for (let n = 0; n < 1_000; n++) {
-      await member.naming.register(toWrite(ref(`used-again-${n}`)), persistent)
-      await member.naming.deregister(toWrite(ref(`used-again-${n}`)), persistent.key)
-      await member.naming.register(toWrite(ref(`used-again-${n}`)), persistent)
-    }
-    await member.naming.register(toWrite(ORDERS), persistent)
-    await member.naming.deregister(toWrite(ORDERS), persistent.key)
-    clock.pass(1_000)
-    expect(findService(member.registry.snapshot, ORDERS)).toBeDefined()
-    clock.pass(100)
-    expect(findService(member.registry.snapshot, ORDERS)).toBeUndefined()
-    expect(member.counts.instanceCount).toBe(1_000)
-  })
+  test.runIf(IS_LONG)(
+    'is deferred by a tick when many services are checked before it',
+    async () => {
+      const { member, clock } = build({ emptyServiceMs: millis(1_000) })
+      const persistent = instance(1, { kind: 'persistent' })
+      for (let n = 0; n < 1_000; n++) {
+        await member.naming.register(toWrite(ref(`used-again-${n}`)), persistent)
+        await member.naming.deregister(toWrite(ref(`used-again-${n}`)), persistent.key)
+        await member.naming.register(toWrite(ref(`used-again-${n}`)), persistent)
+      }
+      await member.naming.register(toWrite(ORDERS), persistent)
+      await member.naming.deregister(toWrite(ORDERS), persistent.key)
+      clock.pass(1_000)
+      expect(findService(member.registry.snapshot, ORDERS)).toBeDefined()
+      clock.pass(100)
+      expect(findService(member.registry.snapshot, ORDERS)).toBeUndefined()
+      expect(member.counts.instanceCount).toBe(1_000)
+    },
+  )
 })

@@ -105,6 +105,6 @@ test('no cache holds a drained instance after the reported clearAt time', () => 
       expect(heldUntil).toBeLessThanOrEqual(drain?.clearAt ?? 0)
       member[Symbol.dispose]()
     }),
-    { numRuns: runCount(200, 60) },
+    { numRuns: runCount(200, 15) },
   )
 })

@@ -48,16 +48,19 @@ const FOUND_LATER = [
 ]
 
 describe('a simulated cluster', () => {
-  test.each([...sampleOf(FIRST, 1), ...sampleOf(FOUND_LATER, 1)])(
+  test.each(sampleOf([...FIRST, ...FOUND_LATER], 1))(
     'upholds its invariants with seed %i',
     async (seed) => {
       expect((await runSeed(seed)).violation).toBeUndefined()
     },
   )
 
-  test.each(sampleOf(FOUND, 1))('upholds its invariants with regression seed %i', async (seed) => {
-    expect((await runSeed(seed, FIRST_FAULTS)).violation).toBeUndefined()
-  })
+  test.runIf(IS_LONG).each(FOUND)(
+    'upholds its invariants with regression seed %i',
+    async (seed) => {
+      expect((await runSeed(seed, FIRST_FAULTS)).violation).toBeUndefined()
+    },
+  )
 
   test.runIf(IS_LONG)('the same seed reproduces the run event by event', async () => {
     const [first, second] = [await runSeed(7), await runSeed(7)]

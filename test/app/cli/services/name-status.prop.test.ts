@@ -21,7 +21,7 @@ import { IS_LONG } from '../../../support/long.ts'
 
 const SERVICES = Array.from({ length: 40 }, (_, n) => `s${n}`)
 const ROUNDS = 4
-const SEEDS = Array.from({ length: IS_LONG ? 20 : 2 }, (_, n) => n + 1)
+const SEEDS = Array.from({ length: IS_LONG ? 20 : 1 }, (_, n) => n + 1)
 const ROUTES = ['*', 'v=2', 'v=2;*', 'role=primary', 'role=replica', 'role=replica;role=primary']
 const DRAIN = { by: 'operator', outAt: millis(0), clearAt: millis(0), phase: 'drained' } as const
 const FAILED = { healthy: false, down: 'checks' } as const

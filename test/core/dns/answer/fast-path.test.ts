@@ -284,7 +284,7 @@ function sendMany(twin: PathComparator, seed: number, names: readonly string[]):
 }
 
 describe('for arbitrary input', () => {
-  test.each([1, 2])('both paths agree, or the fast path declines: seed %i', (seed) => {
+  test.each(sampleOf([1, 2], 1))('both paths agree, or the fast path declines: seed %i', (seed) => {
     const services = 'order uneven six mixed sick empty big nope'.split(' ')
     const small = { fixture: createFixture(), names: services.map((name) => `${name}.nacos`) }
     const { fixture, names } = seed === 1 ? createFuzzFixture() : small

@@ -105,7 +105,7 @@ test('every instance is either in the answer or has a reason for its exclusion',
         }
       },
     ),
-    { numRuns: runCount(300, 60) },
+    { numRuns: runCount(300, 20) },
   )
 })
 

@@ -4,7 +4,7 @@ import { runCount } from '../../../support/long.ts'
 import { query } from '../answer/fixture.ts'
 import { ForwardFixture, type FakeUpstream } from './forward-fixture.ts'
 
-const RUNS = runCount(200, 50)
+const RUNS = runCount(200, 12)
 const SOA = 'example. 600 SOA ns.example. host.example. 60'
 
 /**

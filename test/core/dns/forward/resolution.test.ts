@@ -11,6 +11,7 @@ import { Upstream } from '../../../../src/core/dns/forward/upstream.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
 import { LIMITS } from './forward-fixture.ts'
 import { answerTo, nameIn, type AnswerParts } from './upstream-message.ts'
+import { IS_LONG } from '../../../support/long.ts'
 
 const GENUINE: AnswerParts = { answers: ['www.example.com. 300 A 192.0.2.1'] }
 const FORGED: AnswerParts = { answers: ['www.example.com. 300 A 6.6.6.6'] }
@@ -292,7 +293,7 @@ describe('timing:', () => {
   })
 })
 
-test('none of 100,000 off-path guesses is accepted', () => {
+test.runIf(IS_LONG)('none of 100,000 off-path guesses is accepted', () => {
   const { flight, first } = resolve()
   const rng = new SeededRng(77)
   for (let i = 0; i < 100_000; i++) {

@@ -171,7 +171,7 @@ describe('each type rejects invalid data', () => {
           expect(parse(type, written)).toEqual(rdata)
         }
       }),
-      { numRuns: runCount(700, 150) },
+      { numRuns: runCount(700, 40) },
     )
   })
 })

@@ -7,7 +7,7 @@ import { ServerCookies } from '../../../../src/core/dns/cookie/cookies.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { createFuzzFixture } from '../../../fuzz/dns-fuzz.ts'
 import { PacketSource } from '../../../fuzz/dns-packets.ts'
-import { runCount } from '../../../support/long.ts'
+import { IS_LONG, runCount } from '../../../support/long.ts'
 import { query, RESPONDER, type DnsFixture } from '../answer/fixture.ts'
 
 /** An untrusted client address in TEST-NET-3. */
@@ -92,7 +92,7 @@ function sum(responder: Responder, next: () => Uint8Array): Sums {
   return sums
 }
 
-test('without rate limiting some fuzzed queries are amplified 20 times', () => {
+test.runIf(IS_LONG)('without rate limiting some fuzzed queries are amplified 20 times', () => {
   const source = new PacketSource(new SeededRng(11), names)
   expect(sum(untrustedResponder(0), () => source.next()).largest).toBeGreaterThan(20)
 })

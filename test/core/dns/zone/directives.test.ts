@@ -5,6 +5,7 @@ import { typeName } from '../../../../src/core/dns/records/type-names.ts'
 import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
 import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
 import { formatZoneError, type ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
+import { IS_LONG } from '../../../support/long.ts'
 
 const APEX = parseName('example.test.')
 
@@ -60,7 +61,7 @@ describe('$GENERATE', () => {
     ])
   })
 
-  test('generates up to 65,536 lines', () => {
+  test.runIf(IS_LONG)('generates up to 65,536 lines', () => {
     expect(added('$GENERATE 0-65535 g$ TXT x')).toHaveLength(65_536)
   })
 })

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseCommandLine, type CommandLine } from '../../../src/app/cli/argv.ts'
-import { runCount } from '../../support/long.ts'
 import { TestServer } from '../../support/server.ts'
 import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
@@ -236,7 +235,7 @@ test('reading commands print no control character, and suggest the right service
     },
   )
   const examples: [string, string, string][] = [["--server='\u001B[2J", '-h', CONTROLS.join('\n')]]
-  await fc.assert(property, { numRuns: runCount(10, 2), examples, endOnFailure: true })
+  await fc.assert(property, { numRuns: 10, examples, endOnFailure: true })
 })
 
 function toToml(text: string): string {

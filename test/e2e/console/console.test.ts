@@ -34,6 +34,8 @@ test.skipIf(!HAS_CHROMIUM)(
       await eventually(async () => {
         expect(await dns.addresses('_all.orders.nacos')).toHaveLength(2)
       })
+      await page.getByText('nginx', { exact: true }).click()
+      await page.getByText(/a full share[^]*proxy_set_header Host \$host;/).waitFor()
     })
   },
 )

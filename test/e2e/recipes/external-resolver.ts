@@ -117,10 +117,12 @@ export class ExternalResolver implements AsyncDisposable {
     name: 'coredns' | 'corefile',
     program: string,
     cairn: number,
+    ...otherMembers: readonly number[]
   ): Promise<ExternalResolver> {
     return await ExternalResolver.#start((folder, port) => {
       const file = join(folder, 'Corefile')
-      const settings = recipe(name, '127.0.0.1', cairn)
+      const others = otherMembers.map((member) => ` 127.0.0.1:${member}`).join('')
+      const settings = recipe(name, '127.0.0.1', cairn).replace('forward .', `forward .${others}`)
       const own = `nacos:${port} {\n    bind 127.0.0.1`
       writeFileSync(file, settings.replace(/^nacos(?::53)? \{/, own))
       return [program, '-conf', file]

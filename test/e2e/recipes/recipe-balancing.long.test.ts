@@ -29,6 +29,11 @@ test.skipIf(!HAS_GRPC)('gRPC uses all instances round-robin', async () => {
   const call = (target: string): string => network.run('python3', program, target).trim()
   // On a busy host the first connection may get all calls before the second is established.
   await eventually(() => expect(call('dns:///_all.orders.nacos:8080')).toBe(BOTH))
+  // grpc-java accepts only this target.
+  const service = `${network.server.url}/nacos/v1/ns/service`
+  const form = 'serviceName=orders&protectThreshold=0&metadata=dns.answers%3Dall'
+  network.run('curl', '-fsS', '--retry', '5', '-X', 'PUT', service, '-d', form)
+  await eventually(() => expect(call('dns:///orders.nacos:8080')).toBe(BOTH))
 })
 
 const LOOK = `class Look {

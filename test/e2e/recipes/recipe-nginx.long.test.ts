@@ -27,11 +27,15 @@ ${block} }`
 }
 
 test.skipIf(!HAS_NGINX)(
-  'nginx recipe: all instances get requests, including a new one',
+  'nginx recipe: all instances get requests, including a new one, with the Host of the client',
   async () => {
     await using server = await TestServer.start()
     const api = new NacosApi(server.url)
-    const backend = createServer((request, reply) => reply.end(request.socket.localAddress))
+    const hostHeaders = new Set<string | undefined>()
+    const backend = createServer((request, reply) => {
+      hostHeaders.add(request.headers.host)
+      reply.end(request.socket.localAddress)
+    })
     await once(backend.listen(0, '0.0.0.0'), 'listening')
     const { port } = backend.address() as AddressInfo
     const front = await freePort()
@@ -55,6 +59,8 @@ test.skipIf(!HAS_NGINX)(
       await eventually(async () => expect(await reached()).toEqual(HOSTS.slice(0, 2)))
       await register(HOSTS[2] ?? '')
       await eventually(async () => expect(await reached()).toEqual(HOSTS))
+      // Tomcat would reject the underscore in the name that nginx resolves.
+      expect([...hostHeaders]).toEqual(['127.0.0.1'])
     } finally {
       child.kill('SIGTERM')
       await gone

@@ -191,3 +191,13 @@ describe.concurrent('the resolver recipe works with', AGAIN, () => {
       })
     })
 })
+
+test.skipIf(!HAS_COREDNS)('CoreDNS asks the next member after SERVFAIL', async () => {
+  await new NacosApi(server.url).register('known', '10.20.3.1', 80, '&ephemeral=false')
+  using direct = new DnsClient(server.dns)
+  await eventually(async () => expect(await direct.addresses('known.nacos')).toHaveLength(1))
+  await using box = await ExternalResolver.coredns('coredns', COREDNS, server.dns, early.dns)
+  using dns = new DnsClient(box.port)
+  // CoreDNS draws the first member at random.
+  for (let i = 0; i < 30; i++) expect(await dns.addresses('known.nacos')).toEqual(['10.20.3.1'])
+})

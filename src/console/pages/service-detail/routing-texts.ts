@@ -19,7 +19,8 @@ export const routingTexts = defineTexts(
     split: 'Canary (traffic split)',
     splitHint:
       'Each selector receives a fixed percentage of the lookups, and the other instances share ' +
-      'the rest. Deleting a row gives its instances a full share; to stop a canary, roll it back.',
+      'the rest. Deleting a row gives its instances a full share; to stop a canary, ' +
+      'roll it back. Lookups with _all., as in the nginx example, ignore the percentages.',
     splitFields: {
       key: (row: number) => `Selector ${number(row)}`,
       value: (row: number) => `Percentage ${number(row)}`,
@@ -73,7 +74,8 @@ export const routingTexts = defineTexts(
     split: '灰度（按比例分流）',
     splitHint:
       '每个选择器获得固定比例的解析，剩余比例由其他实例分担。' +
-      '删除一行会让其实例获得完整份额；如需停止灰度，请使用回滚。',
+      '删除一行会让其实例获得完整份额；如需停止灰度，请使用回滚。' +
+      '带 _all. 前缀的解析（如 nginx 示例）会忽略这些比例。',
     splitFields: {
       key: (row) => `选择器 ${number(row)}`,
       value: (row) => `百分比 ${number(row)}`,

@@ -178,6 +178,7 @@ export const sideTexts = defineTexts(
     allHealthy: 'all eligible instances',
     withPorts: 'addresses with ports and weights',
     notNameServer: 'If this host does not use Cairn as its resolver:',
+    ignoresSplits: '_all. ignores weights and gives a canary a full share.',
     copy: 'Copy',
   },
   {
@@ -203,6 +204,7 @@ export const sideTexts = defineTexts(
     allHealthy: '全部可解析实例',
     withPorts: '带端口和权重',
     notNameServer: '本机未使用 Cairn 作为 DNS 服务器时：',
+    ignoresSplits: '_all. 会忽略权重，灰度实例也会获得完整份额。',
     copy: '复制',
   },
 )

@@ -100,7 +100,9 @@ function exampleFor(
   const at = port === 53 && !address.includes(':') ? address : formatAddress(address, port)
   return `resolver ${at} ipv6=off;
 location / {
+    # ${texts.ignoresSplits}
     set $service _all.${dns};
     proxy_pass http://$service:${instancePort};
+    proxy_set_header Host $host;
 }`
 }

@@ -34,8 +34,10 @@ test('an encoded path decides like its route whether invalid text is allowed', a
 })
 
 test('a stream that fails before its first byte gets an error response', async () => {
-  const backup = () => new PassThrough().destroy(new CairnError('overloaded', 'no disk'))
-  await using fixture = new HttpFixture({ backup })
+  const stream = new PassThrough()
+  await using fixture = new HttpFixture({
+    backup: () => stream.destroy(new CairnError('overloaded', 'no disk')),
+  })
   expect(await fixture.text('GET /cairn/v1/backup')).toMatch(/^503 .*no disk/)
 })
 

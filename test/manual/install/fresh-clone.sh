@@ -95,7 +95,8 @@ stop
 
 echo '== beside an installed Cairn'
 tar c -C "$installed" . | tar x --keep-directory-symlink --no-overwrite-dir -C "$root"
-$network chroot "$root" env -i /usr/bin/cairn server >"$WORK/installed.log" 2>&1 &
+$network chroot "$root" env -i LD_LIBRARY_PATH="$runtime/.lib" /usr/bin/cairn server \
+  >"$WORK/installed.log" 2>&1 &
 await readyz "$WORK/installed.log"
 $network curl -sSf --noproxy '*' -d 'dataId=own&group=G&content=1' http://127.0.0.1:8848/nacos/v1/cs/configs
 describe_installed >"$WORK/before"

@@ -136,10 +136,10 @@ const SKIP_RULES: readonly SkipRule[] = [
 const PROGRAMS: Readonly<Record<string, RegExp>> = {
   age: /'age'/,
   curl: /'curl'/,
-  dig: /'dig'|HAS\.dig/,
+  dig: /'dig'|hasDig/,
   etcd: /hasEtcd/,
   git: /HAS_GIT/,
-  kdig: /'kdig'|HAS\.kdig/,
+  kdig: /'kdig'/,
   'ldns-read-zone': /\bLDNS\b/,
   'named-checkzone': /named-checkzone|isInstalled\(BIND/,
   openssl: /hasOpenssl/,
@@ -162,7 +162,8 @@ export const ANY_HOST_RULES: readonly SkipRule[] = [
     covers: using(/isBatchEngineAvailable/),
     holds: () => selfTestBatchEngine() !== undefined,
   },
-  ...SKIP_RULES,
+  ...SKIP_RULES.filter(({ covers }) => covers !== always),
+  { reason: 'they need root', covers: using(/getuid/), holds: () => process.getuid?.() !== 0 },
 ]
 
 /** Groups skipped tests by their reason. Tests without a reason are under the key undefined. */

@@ -106,7 +106,8 @@ describe.skipIf(!hasDig)(`with dig ${NOTICE}`, () => {
   })
 })
 
-test('metrics count answers by locality and ECS outcome', async () => {
+// The queries of the tests above are counted.
+test.skipIf(!hasDig)('metrics count answers by locality and ECS outcome', async () => {
   const text = await api.call('GET', '/metrics')
   expect(text).toMatch(/^cairn_dns_locality_total\{area="local"\} [1-9]/m)
   expect(text).toMatch(/^cairn_dns_ecs_total\{outcome="used"\} [1-9]/m)

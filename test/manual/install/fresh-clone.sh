@@ -98,7 +98,7 @@ tar c -C "$installed" . | tar x --keep-directory-symlink --no-overwrite-dir -C "
 $network chroot "$root" env -i LD_LIBRARY_PATH="$runtime/.lib" /usr/bin/cairn server \
   >"$WORK/installed.log" 2>&1 &
 await readyz "$WORK/installed.log"
-$network curl -sSf --noproxy '*' -d 'dataId=own&group=G&content=1' http://127.0.0.1:8848/nacos/v1/cs/configs
+$network curl -sSf --noproxy '*' -d 'dataId=own&group=G&content=1' http://127.0.0.1:8848/nacos/v1/cs/configs >/dev/null
 describe_installed >"$WORK/before"
 refusal=$(as_user timeout 120 npm start --silent 2>&1) && fail 'two servers share one data directory'
 echo "$refusal"

@@ -175,6 +175,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     ...engine('auth', 'push', 'health', 'naming', 'namespaces', 'config', 'cluster', 'notify'),
     types: [API, 'src/engine/bridge/', 'src/engine/distro/', 'src/engine/roles/'],
   },
+  'src/engine/status/': { ...engineBase('cluster', 'views'), types: ['src/engine/bridge/'] },
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,
   [LIBC]: { imports: [] },

@@ -15,6 +15,7 @@ import type { BackupStats } from '../../adapters/telemetry/metrics/backups.ts'
 import type { EtcdClient } from '../../adapters/etcd/client.ts'
 import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
 import type { EngineClock, DurableStore } from '../../engine/ports.ts'
+import type { BackupProgress } from '../../engine/status/backup-deadline.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import { formatTimeOfDay } from '../settings/sections/backup.ts'
@@ -32,8 +33,6 @@ const STALL_TIMEOUT_MS = 5_000
 const STARTUP_DELAY_MS = millis(10_000)
 /** A daily backup that starts more than this after its due time is logged as late. */
 const LATE_THRESHOLD_MS = 60_000
-/** How long a backup may take before it counts as missing. */
-const GRACE_MS = 3_600_000
 
 /** Creates the running server's daily backups and streams backups to clients on request. */
 export class BackupManager {
@@ -90,14 +89,16 @@ export class BackupManager {
     return this.#stats
   }
 
-  /** Whether the last scheduled backup has failed, or has not ended in time. */
-  get isOverdue(): boolean {
+  /** Undefined if no backups are scheduled. */
+  get progress(): BackupProgress | undefined {
     const { time } = this.#settings.backup
-    if (time === 'off') return false
-    if (this.#hasLastFailed) return true
-    if (this.#clock.now() - this.#startedAt < GRACE_MS) return false
-    const due = lastDue(time, new Date(this.#clock.wall() - GRACE_MS))
-    return this.#stats.lastSeconds * 1_000 < due.getTime() - GRACE_MS
+    if (time === 'off') return undefined
+    return {
+      hasLastFailed: this.#hasLastFailed,
+      lastMadeAt: this.#stats.lastSeconds * 1_000,
+      uptimeMs: this.#clock.now() - this.#startedAt,
+      lastDueAt: (at) => lastDue(time, new Date(at)).getTime(),
+    }
   }
 
   /** Lists the automatic backups in the backup directory. */

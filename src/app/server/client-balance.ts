@@ -8,7 +8,7 @@ import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { asObject, asString } from '../../kernel/json.ts'
 import type { Settings } from '../settings/settings.ts'
 import { startMinorityExit } from '../../adapters/grpc/minority-exit.ts'
-import type { ConditionReader } from './condition.ts'
+import type { ConditionReader } from '../../engine/status/condition.ts'
 
 /** A member is busy if its event loop was active for this share of the last few seconds. */
 const BUSY_UTILIZATION = 0.8

@@ -36,17 +36,16 @@ import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { readConsoleFiles } from './console-files.ts'
 import { PortError } from '../../kernel/port-error.ts'
-import { ClusterHealthMonitor } from './cluster-health.ts'
+import type { ClusterHealthMonitor } from '../../engine/status/cluster-health.ts'
 import { createClusterView } from './cluster-view.ts'
 import { createExplainHandler } from './dns/explain.ts'
 import { createDnsStats } from './dns/stats.ts'
-import type { ConditionReader } from './condition.ts'
-import type { RequestErrors } from './request-errors.ts'
+import type { ConditionReader } from '../../engine/status/condition.ts'
+import type { RequestErrors } from '../../engine/status/request-errors.ts'
 import { createCacheFlush } from './dns/cache-flush.ts'
 import type { DnsForwarding } from './dns/forwarding.ts'
 import { isAbsentLoopback, isLoopbackOnly, withoutCovered } from './listen-addresses.ts'
 import type { BackupManager } from './backups.ts'
-import type { FloatingAddress } from './floating-address.ts'
 import type { DnsTimeSeries } from './dns-time-series.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
@@ -94,13 +93,13 @@ export interface HttpListenersOptions {
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly zones: () => readonly ZoneInfo[]
-  readonly storage: Pick<Storage, 'read' | 'shared' | 'crashes'>
-  readonly backups: Pick<BackupManager, 'stream' | 'list' | 'open' | 'isOverdue'>
+  readonly storage: Pick<Storage, 'read' | 'shared'>
+  readonly backups: Pick<BackupManager, 'stream' | 'list' | 'open'>
   /** The peer network, or undefined in standalone mode. */
   readonly peers: PeerNetwork | undefined
   readonly certificates: () => CertificateExpiries
   readonly sharedSettings: SharedSettingsSource
-  readonly floating: FloatingAddress | undefined
+  readonly health: Pick<ClusterHealthMonitor, 'read' | 'readRecent'>
   readonly raft: Pick<RaftStatusReader, 'read'>
   /**
    * Returns the interface for listing and redirecting gRPC clients, or undefined if the gRPC
@@ -117,7 +116,6 @@ export class HttpListeners {
   readonly #options: HttpListenersOptions
   /** The list of cluster members, in the form that the Nacos APIs return. */
   readonly cluster: ClusterView
-  readonly health: ClusterHealthMonitor
   readonly #machines: HttpDeps['hostStats']
   readonly #metrics: HttpDeps['metrics']
   readonly #dnsStats: ReturnType<typeof createDnsStats>
@@ -152,7 +150,6 @@ export class HttpListeners {
       membership: engine.cluster?.membership,
       clock,
     })
-    this.health = new ClusterHealthMonitor(options, this.cluster)
   }
 
   get certificateExpiries(): CertificateExpiries | undefined {
@@ -298,8 +295,8 @@ export class HttpListeners {
       selfAddress: () => this.#selfAddress(),
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),
-      clusterHealth: () => this.health.read(),
-      recentHealth: () => this.health.readRecent(),
+      clusterHealth: () => this.#options.health.read(),
+      recentHealth: () => this.#options.health.readRecent(),
       hostStats: this.#machines,
       sharedSettings: this.#options.sharedSettings,
       grpcClients: () => this.#options.callers(),

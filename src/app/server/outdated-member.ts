@@ -1,7 +1,7 @@
 import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
-import type { ConditionReader } from './condition.ts'
+import type { ConditionReader } from '../../engine/status/condition.ts'
 import type { GrpcSubsystem } from './grpc.ts'
 
 const POLL_MS = millis(1_000)

@@ -6,6 +6,7 @@ import { errorMessage } from '../../kernel/errors.ts'
 import { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import { limitListCache } from '../../core/nacos/list-cache.ts'
 import { createEngine, type Engine, type EngineSettings } from '../../engine/engine.ts'
+import { createServerStatus, type ServerStatus } from '../../engine/status/server-status.ts'
 import { StallDetector } from '../../engine/time/stall-detector.ts'
 import { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
 import { createDataAgeReader } from '../../adapters/libc/tcp-info.ts'
@@ -30,13 +31,12 @@ import { BackupManager } from './backups.ts'
 import { createCheckResolver } from './check-resolver.ts'
 import { createBridgeLoader } from './bridge-loader.ts'
 import { ClusterSubsystem } from './cluster.ts'
-import { ConditionReader } from './condition.ts'
-import { RequestErrors } from './request-errors.ts'
 import { DnsSubsystem } from './dns.ts'
 import { FloatingAddress } from './floating-address.ts'
 import { GrpcSubsystem } from './grpc.ts'
 import { RaftStatusReader } from './raft-status.ts'
 import { SharedSettingsSource } from './shared-settings.ts'
+import { createStatusPorts } from './status-ports.ts'
 import type { Storage } from './storage.ts'
 import type { Systemd } from './systemd.ts'
 import { createWebhookClient, loadWebhooks } from './webhooks.ts'
@@ -45,7 +45,6 @@ import { LastGoodFiles } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
-import { readScalar } from '../../core/dns/counters.ts'
 
 /** Time without a report after which a DNS worker counts as hung for the watchdog. */
 const WORKER_HUNG_MS = 10_000
@@ -94,7 +93,7 @@ export interface RunningServer {
 
 interface Subsystems {
   readonly engine: Engine
-  readonly condition: ConditionReader
+  readonly status: ServerStatus
   readonly dns: DnsSubsystem
   readonly http: HttpListeners
   readonly grpc: GrpcSubsystem
@@ -124,7 +123,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const secrets = new LastGoodFiles(options.log)
   limitListCache(settings.naming.memoryMax / 8)
   const subsystems = createSubsystems(options, backups, raft)
-  const { engine, dns, http, grpc, cluster, floating, condition } = subsystems
+  const { engine, dns, http, grpc, cluster, floating } = subsystems
+  const { condition, health } = subsystems.status
   let memberPublisher: Disposable | undefined
   const stop = async (hasStarted: boolean): Promise<void> => {
     backups.stop()
@@ -170,7 +170,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   grpc.balance(http.cluster, condition)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
-  const healthRefresh = http.health.start(grpc.listening)
+  const healthRefresh = health.start()
   const { listening: addresses, port, ports } = dns.workers
   return {
     http: http.listening,
@@ -331,36 +331,31 @@ function createSubsystems(
     addresses: settings.server.listen,
   }))
   const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine, backups })
-  const condition: ConditionReader = new ConditionReader({
+  const certificates = (): CertificateExpiries => certificateExpiries(subsystems, storage)
+  const statusPorts = createStatusPorts({
     settings,
+    clock,
+    log,
     engine,
+    onFatalError,
     storage,
+    backups,
     dns,
+    admission,
     peers: cluster?.peers,
-    observed: () => ({
-      ...http.health.jobs,
-      members: http.cluster.members(),
-      isOpenToNetwork: http.isOpenToNetwork,
-    }),
+    raft,
+    sharedSettings,
+    certificates,
+    http: (): HttpListeners => http,
+    grpc: (): GrpcSubsystem => grpc,
+    floating: () => subsystems.floating,
   })
+  const status = (subsystems.status = createServerStatus(statusPorts))
+  const { condition, requestErrors, health } = status
   const priority = (): number => condition.read().floatingPriority
   const floating = (subsystems.floating = FloatingAddress.create({ settings, log, priority }))
-  const requestErrors = new RequestErrors({
-    log,
-    clock,
-    onFatalError,
-    countUnsentResponses: () =>
-      readScalar(dns.workers.counters, 'drop_send').reduce((a, b) => a + b, 0),
-    refusals: () => ({
-      HTTP: admission.stats().refused,
-      gRPC: subsystems.grpc?.read().refused ?? [],
-      'DNS over TCP': [
-        ['connections', readScalar(dns.workers.counters, 'tcp_refused').reduce((a, b) => a + b, 0)],
-      ],
-    }),
-  })
   const http = (subsystems.http = new HttpListeners({
-    floating,
+    health,
     sharedSettings,
     settings,
     rows,
@@ -382,14 +377,14 @@ function createSubsystems(
     backups,
     peers: cluster?.peers,
     raft,
-    certificates: () => certificateExpiries(subsystems, storage),
+    certificates,
     callers: () => subsystems.grpc,
   }))
   const grpcOptions = { settings, log, requestErrors, engine, clock, scheduler, metrics }
   const grpc = (subsystems.grpc = new GrpcSubsystem(grpcOptions))
   return {
     engine,
-    condition,
+    status,
     dns,
     http,
     grpc,
@@ -429,7 +424,7 @@ function createServerMetrics(
     history: () => storage.history?.read(),
     backups: () => backups.read(),
     peers: () => subsystems.cluster?.read(),
-    clusterHealth: () => subsystems.http?.health.latest,
+    clusterHealth: () => subsystems.status?.health.latest,
     floatingAddress: () => subsystems.floating?.report(),
     sharedStore: () => storage.shared?.store.stats(),
     certificates: () => certificateExpiries(subsystems, storage),

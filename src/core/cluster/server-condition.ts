@@ -8,7 +8,7 @@ import { serverFault, type ServerFault } from './server-faults.ts'
 
 export type ServerPhase = 'starting' | 'serving' | 'stopping'
 
-interface KnownMember extends Pick<ServerFacts, 'name' | 'state'> {
+export interface KnownMember extends Pick<ServerFacts, 'name' | 'state'> {
   readonly address: string
   readonly lastSeenAt: number
 }

@@ -19,7 +19,7 @@ interface DiskUsage {
   readonly hasFailedWrite: boolean
 }
 
-interface Forwarding {
+export interface ForwardingFacts {
   readonly routes: readonly {
     readonly suffix: string
     readonly servers: readonly string[]
@@ -68,7 +68,7 @@ export function findUpstreamFaults({
   routes,
   emptyResolvConf,
   failure: ownFailure,
-}: Forwarding): readonly ServerFault[] {
+}: ForwardingFacts): readonly ServerFault[] {
   const failures = routes.flatMap(({ suffix, servers, down }) =>
     down.map((each) => ({ ...each, suffix, isLast: down.length === servers.length })),
   )

@@ -13,7 +13,7 @@ export interface AggregatedReplies<Value> {
 
 export interface ClusterAggregatorDeps {
   /** Sends queries to the other members. Undefined in standalone mode. */
-  readonly queries: ClusterQueries | undefined
+  readonly queries: Pick<ClusterQueries, 'handle' | 'query'> | undefined
   readonly clock: Pick<EngineClock, 'now'>
 }
 

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { lastDue } from '../../../src/adapters/schedule/daily.ts'
 import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { BackupManager } from '../../../src/app/server/backups.ts'
+import { isBackupOverdue } from '../../../src/engine/status/backup-deadline.ts'
 import { resolveSettings, type Env } from '../../../src/app/settings/read.ts'
 import type { DurableStore } from '../../../src/engine/ports.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
@@ -95,13 +96,14 @@ test.each([
   const dir = newTempDir()
   await using store = await SqliteStore.open(join(dir, 'durable.db'))
   const settings = settingsIn(dir, { CAIRN_BACKUP_TIME: time })
-  const backups = new BackupManager(settings, store, { event: () => undefined }, new SimClock())
+  const clock = new SimClock()
+  const backups = new BackupManager(settings, store, { event: () => undefined }, clock)
   writeFileSync(join(dir, 'backups'), '')
   await backups.create()
-  expect(backups.isOverdue).toBe(isOverdue)
+  expect(isBackupOverdue(backups.progress, clock.wall())).toBe(isOverdue)
   rmSync(join(dir, 'backups'))
   await backups.create()
-  expect(backups.isOverdue).toBe(false)
+  expect(isBackupOverdue(backups.progress, clock.wall())).toBe(false)
 })
 
 test('a missing backup is overdue an hour after the start or after its due time', async () => {
@@ -114,12 +116,12 @@ test('a missing backup is overdue an hour after the start or after its due time'
   clock.pass(nextDue() - clock.wall())
   const backups = new BackupManager(settings, store, { event: () => undefined }, clock)
   clock.pass(HOUR_MS - 1)
-  expect(backups.isOverdue).toBe(false)
+  expect(isBackupOverdue(backups.progress, clock.wall())).toBe(false)
   clock.pass(1)
-  expect(backups.isOverdue).toBe(true)
+  expect(isBackupOverdue(backups.progress, clock.wall())).toBe(true)
   await backups.create()
   clock.pass(nextDue() + HOUR_MS - 1 - clock.wall())
-  expect(backups.isOverdue).toBe(false)
+  expect(isBackupOverdue(backups.progress, clock.wall())).toBe(false)
   clock.pass(1)
-  expect(backups.isOverdue).toBe(true)
+  expect(isBackupOverdue(backups.progress, clock.wall())).toBe(true)
 })

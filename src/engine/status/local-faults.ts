@@ -1,6 +1,3 @@
-import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
-import { readDiskSpace } from '../../adapters/files/disk-space.ts'
 import type { ServerCondition } from '../../core/cluster/server-condition.ts'
 import {
   findCrashFaults,
@@ -8,29 +5,17 @@ import {
   serverFault,
   type ServerFault,
 } from '../../core/cluster/server-faults.ts'
-import type { BridgeStatus } from '../../engine/bridge/bridge.ts'
-import type { Engine } from '../../engine/engine.ts'
-import type { EngineClock } from '../../engine/ports.ts'
-import { memberPaths } from '../cluster/member-paths.ts'
-import type { Settings } from '../settings/settings.ts'
-import type { BackupManager } from './backups.ts'
+import { isBackupOverdue } from './backup-deadline.ts'
 import type { ConditionReader } from './condition.ts'
+import type { BridgeFacts, StatusPorts } from './ports.ts'
 import type { RequestErrors } from './request-errors.ts'
-import type { Storage } from './storage.ts'
-import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 
 /** Maximum number of configs that are reported at a time. */
 const CONFIGS_MAX = 10
 
-export interface FaultSources {
-  readonly settings: Settings
-  readonly engine: Engine
-  readonly clock: EngineClock
-  readonly storage: Pick<Storage, 'shared' | 'crashes'>
+export interface FaultSources extends StatusPorts {
   readonly condition: Pick<ConditionReader, 'read' | 'phase'>
   readonly requestErrors: Pick<RequestErrors, 'sample'>
-  readonly backups: Pick<BackupManager, 'isOverdue'>
-  readonly peers: Pick<PeerNetwork, 'duplicates'> | undefined
 }
 
 /** Lists this server's faults, except those of upstream servers, which the DNS workers know. */
@@ -38,26 +23,24 @@ export function* readLocalFaults(
   sources: FaultSources,
   socketError: string | undefined,
 ): Iterable<ServerFault> {
-  const { settings, engine, clock, storage, backups } = sources
-  const path = resolve(settings.server.dataDir)
+  const { engine, clock, storage, cluster } = sources
   const condition = sources.condition.read()
   const hasFailedWrite = condition.needs.some(({ code }) => code === 'disk_full')
-  const space = readDiskSpace(path) ?? { freeBytes: 0, totalBytes: 0 }
-  yield* findDiskFaults({ path, hasFailedWrite, ...space })
+  const space = storage.readDiskSpace() ?? { freeBytes: 0, totalBytes: 0 }
+  yield* findDiskFaults({ path: storage.dataDir, hasFailedWrite, ...space })
   yield* readFailingJobs(sources, condition, socketError)
-  for (const { member, addresses } of sources.peers?.duplicates.list() ?? [])
+  for (const { member, addresses } of cluster.duplicates())
     yield serverFault('member_duplicated', member, addresses)
-  yield* findCrashFaults(storage.crashes, clock.wall())
+  yield* findCrashFaults(storage.crashes(), clock.wall())
   if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')
   const scraper = engine.access.refusedScraper
   if (scraper !== undefined) yield serverFault('metrics_key_refused', '', scraper)
   for (const config of [...engine.unencryptedConfigs].toSorted().slice(0, CONFIGS_MAX))
     yield serverFault('config_unencrypted', config)
-  if (backups.isOverdue) yield serverFault('backup_overdue')
-  const { joinKey } = memberPaths(path)
-  if (storage.shared === undefined && existsSync(joinKey))
-    yield serverFault('join_unfinished', joinKey)
+  if (isBackupOverdue(storage.backups(), clock.wall())) yield serverFault('backup_overdue')
+  const joinKey = cluster.store() === undefined ? storage.findJoinKey() : undefined
+  if (joinKey !== undefined) yield serverFault('join_unfinished', joinKey)
   for (const bridge of engine.bridges.read()) yield* findBridgeFaults(bridge)
   for (const { name, fault, waiting } of engine.notifier?.stats ?? []) {
     // An empty queue means that another member has delivered the notifications.
@@ -82,7 +65,7 @@ function* readFailingJobs(
     yield serverFault('credentials_expired', account, address)
 }
 
-function findBridgeFaults(bridge: BridgeStatus): readonly ServerFault[] {
+function findBridgeFaults(bridge: BridgeFacts): readonly ServerFault[] {
   const { name, connections, unreachableSince, namesError, leftOut } = bridge
   const closed = connections.filter(({ isOpen }) => !isOpen)
   if (unreachableSince !== undefined && closed.length === connections.length) {

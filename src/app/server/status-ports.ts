@@ -1,0 +1,121 @@
+/** Connects the ports of `engine/status` to the server's adapters. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { readDiskSpace } from '../../adapters/files/disk-space.ts'
+import type { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
+import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
+import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
+import { readScalar } from '../../core/dns/counters.ts'
+import type { StatusPorts } from '../../engine/status/ports.ts'
+import { memberPaths } from '../cluster/member-paths.ts'
+import type { Settings } from '../settings/settings.ts'
+import type { BackupManager } from './backups.ts'
+import { readCaState, readValidities } from './certificate-facts.ts'
+import type { DnsSubsystem } from './dns.ts'
+import type { FloatingAddress } from './floating-address.ts'
+import type { GrpcSubsystem } from './grpc.ts'
+import type { HttpListeners } from './http.ts'
+import type { RaftStatusReader } from './raft-status.ts'
+import { findUnreachableListener } from './self-connection.ts'
+import type { SharedSettingsSource } from './shared-settings.ts'
+import type { Storage } from './storage.ts'
+
+interface StatusSources extends Pick<StatusPorts, 'clock' | 'log' | 'engine' | 'onFatalError'> {
+  readonly settings: Settings
+  readonly storage: Storage
+  readonly backups: BackupManager
+  readonly dns: DnsSubsystem
+  readonly admission: HttpAdmission
+  readonly peers: PeerNetwork | undefined
+  readonly raft: RaftStatusReader
+  readonly sharedSettings: SharedSettingsSource
+  readonly certificates: () => CertificateExpiries
+  // These subsystems read the status themselves, and are created later.
+  readonly http: () => HttpListeners
+  readonly grpc: () => GrpcSubsystem
+  readonly floating: () => FloatingAddress | undefined
+}
+
+export function createStatusPorts(sources: StatusSources): StatusPorts {
+  const { settings, clock, log, engine, onFatalError } = sources
+  return {
+    self: settings.server.name,
+    clock,
+    log,
+    engine,
+    onFatalError,
+    storage: createStoragePort(sources),
+    dns: createDnsPort(sources),
+    listeners: createListenersPort(sources),
+    cluster: createClusterPort(sources),
+  }
+}
+
+function createStoragePort({ settings, storage, backups }: StatusSources): StatusPorts['storage'] {
+  const dataDir = resolve(settings.server.dataDir)
+  const { joinKey } = memberPaths(dataDir)
+  return {
+    dataDir,
+    crashes: () => storage.crashes,
+    fullFiles: () => [...storage.fullFiles],
+    readDiskSpace: () => readDiskSpace(dataDir),
+    findJoinKey: () => (existsSync(joinKey) ? joinKey : undefined),
+    backups: () => backups.progress,
+  }
+}
+
+function createDnsPort({ dns }: StatusSources): StatusPorts['dns'] {
+  return {
+    isAlive: (withinMs) =>
+      dns.workers.isAlive(performance.timeOrigin + performance.now(), withinMs),
+    isTableFull: () => dns.publisher.isFull,
+    zones: () => dns.zones,
+    countUnsentResponses: () => sumOverWorkers(dns, 'drop_send'),
+    querySelf: () => dns.workers.findFailure(),
+    readForwarding: () => dns.forwarding.read(),
+  }
+}
+
+function createListenersPort(sources: StatusSources): StatusPorts['listeners'] {
+  const { settings, storage, dns, admission, certificates, http, grpc } = sources
+  return {
+    isOpenToNetwork: () => http().isOpenToNetwork,
+    certificates: () =>
+      readValidities(certificates(), storage.shared?.credentials.tls.cert, settings),
+    refusals: () => ({
+      HTTP: admission.stats().refused,
+      gRPC: grpc().read().refused,
+      'DNS over TCP': [['connections', sumOverWorkers(dns, 'tcp_refused')]],
+    }),
+    findUnreachable: ({ includesDns }) => {
+      const { listening: addresses, port } = dns.workers
+      return findUnreachableListener({
+        gRPC: grpc().listening,
+        'DNS over TCP': includesDns ? { addresses, port } : undefined,
+      })
+    },
+  }
+}
+
+function createClusterPort(sources: StatusSources): StatusPorts['cluster'] {
+  const { settings, storage, peers, raft, sharedSettings, http, floating } = sources
+  return {
+    members: () => http().cluster.members(),
+    peers: () =>
+      peers?.others.map((name) => ({
+        name,
+        isOutdated: peers.infoOf(name)?.isOutdated === true,
+      })) ?? [],
+    duplicates: () => peers?.duplicates.list() ?? [],
+    store: () => storage.shared?.store.stats(),
+    isReplicaBlocked: () => storage.shared?.replica.isBlocked === true,
+    readRaft: () => raft.read(),
+    readCaState: () => readCaState(settings),
+    digests: () => sharedSettings.digests(),
+    floatingAddress: () => (floating()?.isSettled === true ? floating()?.report() : undefined),
+  }
+}
+
+function sumOverWorkers({ workers }: DnsSubsystem, counter: 'drop_send' | 'tcp_refused'): number {
+  return readScalar(workers.counters, counter).reduce((a, b) => a + b, 0)
+}

@@ -1,0 +1,121 @@
+/** The sources of the facts from which a server derives its status. The sources decide nothing. */
+import type { FloatingReport, MemberReport, ServiceFacts } from '../../core/cluster/facts.ts'
+import type { MemberView } from '../../core/cluster/members.ts'
+import type { RaftView, StoreStatus } from '../../core/cluster/raft-status.ts'
+import type { ConditionFacts, KnownMember } from '../../core/cluster/server-condition.ts'
+import type { ForwardingFacts } from '../../core/cluster/server-faults.ts'
+import type { BridgeStatus } from '../bridge/bridge.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
+import type { EngineClock, Telemetry } from '../ports.ts'
+import type { BackupProgress } from './backup-deadline.ts'
+
+export interface StatusPorts {
+  /** This server's name. */
+  readonly self: string
+  readonly clock: EngineClock
+  readonly log: Pick<Telemetry, 'event'>
+  readonly engine: EngineFacts
+  readonly storage: StoragePort
+  readonly dns: DnsPort
+  readonly listeners: ListenersPort
+  readonly cluster: ClusterPort
+  /** Called when a request has violated an invariant. */
+  readonly onFatalError: (error: unknown) => void
+}
+
+interface StoragePort {
+  /** The absolute path of the data directory. */
+  readonly dataDir: string
+  /** Returns the wall-clock times of the starts that followed no orderly stop. */
+  crashes(): readonly number[]
+  fullFiles(): ConditionFacts['fullFiles']
+  /** Returns undefined if the file system does not tell. */
+  readDiskSpace(): { readonly freeBytes: number; readonly totalBytes: number } | undefined
+  /** Returns the path of the key that `cairn cluster join` has left, if the file exists. */
+  findJoinKey(): string | undefined
+  /** Returns undefined if no backups are scheduled. */
+  backups(): BackupProgress | undefined
+}
+
+export interface DnsSelfTest {
+  readonly failure?: string | undefined
+  /** Set if the process has no free descriptor, so that it cannot accept a client either. */
+  readonly socketError?: string | undefined
+}
+
+interface DnsPort {
+  /** Returns true if every worker has reported within that time. */
+  isAlive(withinMs: number): boolean
+  isTableFull(): boolean
+  zones(): ConditionFacts['zones']
+  countUnsentResponses(): number
+  /** Sends queries to the server's own UDP listeners. */
+  querySelf(): Promise<DnsSelfTest>
+  readForwarding(): Promise<ForwardingFacts>
+}
+
+interface ListenersPort {
+  isOpenToNetwork(): boolean
+  certificates(): MemberReport['certificates']
+  /** Returns the refusals of each protocol as rows of a cause and a count, as in the metrics. */
+  refusals(): Readonly<Record<string, Iterable<readonly (string | number)[]>>>
+  /** Connects to the server's own TCP listeners, and describes the first that is unreachable. */
+  findUnreachable(options: { readonly includesDns: boolean }): Promise<string | undefined>
+}
+
+interface ClusterPort {
+  /** Lists all servers, including this one. A standalone server has the name ''. */
+  members(): readonly (KnownMember & { readonly version: string })[]
+  peers(): readonly { readonly name: string; readonly isOutdated: boolean }[]
+  /** Lists the members as which two processes have run lately. */
+  duplicates(): readonly { readonly member: string; readonly addresses: string }[]
+  /** Returns the state of the shared store. Returns undefined on a standalone server. */
+  store(): Omit<StoreStatus, 'etcd' | 'revision'> | undefined
+  /** Returns true if the local replica cannot follow the store for lack of disk space. */
+  isReplicaBlocked(): boolean
+  readRaft(): Promise<RaftView>
+  /** Returns undefined if the process cannot open any file now. */
+  readCaState(): MemberReport['ca'] | undefined
+  digests(): Pick<MemberReport, 'settings' | 'zones' | 'mayDiffer'>
+  /** Returns undefined without a floating address, and until keepalived has had time to start. */
+  floatingAddress(): FloatingReport | undefined
+}
+
+export interface BridgeFacts extends Pick<
+  BridgeStatus,
+  'unreachableSince' | 'namesError' | 'leftOut' | 'configErrors'
+> {
+  readonly name: string
+  readonly connections: readonly Pick<BridgeStatus['connections'][number], 'isOpen' | 'reason'>[]
+  readonly serviceErrors: () => Iterable<unknown>
+}
+
+interface WebhookFacts {
+  readonly name: string
+  readonly fault: { readonly text: string } | undefined
+  readonly waiting: number
+}
+
+interface MemberFacts {
+  readonly distro: { readonly isReady: boolean; readonly isSettled: boolean }
+  readonly state: { may(action: 'speak_for_cluster'): boolean }
+  readonly membership: { readonly members: readonly MemberView[] }
+  readonly queries: Pick<ClusterQueries, 'self' | 'handle' | 'query'>
+}
+
+/** The part of `Engine` that the status reads. */
+export interface EngineFacts {
+  readonly naming: { readonly isLoading: boolean }
+  readonly registry: { readonly snapshot: { readonly memory: number } }
+  readonly limits: { readonly memoryMax: number }
+  readonly durable: { readonly unreadable: number }
+  readonly probes: { read(): { readonly isIsolated: boolean } }
+  readonly health: { readonly isIsolated: boolean }
+  readonly access: { readonly refusedScraper: string | undefined }
+  readonly logins: { readonly expiredClients: ReadonlyMap<string, string> }
+  readonly unencryptedConfigs: ReadonlySet<string>
+  readonly bridges: { read(): Iterable<BridgeFacts> }
+  readonly notifier: { readonly stats: readonly WebhookFacts[] } | undefined
+  readonly serviceFacts: { read(): Promise<ServiceFacts> }
+  readonly cluster: MemberFacts | undefined
+}

@@ -1,58 +1,11 @@
 /** The panels that the overview and the cluster dashboard share. */
-import type { ProblemCode } from '../src/core/cluster/problem-codes.ts'
+import { CLUSTER_PROBLEMS as CLUSTER_KINDS } from '../src/core/cluster/problem-kinds/cluster.ts'
+import { SERVER_PROBLEMS as SERVER_KINDS } from '../src/core/cluster/problem-kinds/server.ts'
 import { bars, stat, table, timeline, type Labels, type Panel } from './panels.ts'
 import { labelled, trusted, ZERO } from './promql.ts'
 
-/** The problems that need no words of their own appear as their codes. */
-const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
-  no_quorum: ['No quorum: writes fail'],
-  data_lost: ['etcd has lost its data'],
-  etcd_full: ['etcd is full: writes fail'],
-  member_cannot_write: ['Member cannot use etcd'],
-  member_starting: ['Member is starting'],
-  member_down: ['Member is unreachable'],
-  etcd_down: ['etcd is unreachable'],
-  etcd_learner: ['etcd does not vote yet'],
-  etcd_nearly_full: ['etcd is nearly full'],
-  compaction_refused: ['etcd refuses compaction'],
-  certificate_expiring: ['A certificate expires soon'],
-  certificate_expired: ['A certificate has expired'],
-  ca_key_missing: ['The CA key is missing'],
-  ca_replacement_unfinished: ['The CA is being replaced'],
-  etcd_versions_apart: ['etcd versions apart'],
-  versions_differ: ['Versions differ'],
-  setting_differs: ['A setting differs'],
-  zone_differs: ['A zone file differs'],
-  floating_address_unheld: ['Floating address is unheld'],
-  floating_address_shared: ['Floating address is held twice'],
-  keepalived_down: ['keepalived is down'],
-  peer_lost: ['Two members have lost contact'],
-  two_members: ['A third member is missing'],
-  disk_full: ['The disk is full'],
-  disk_low: ['The disk is nearly full'],
-  not_ready: ['A server is not ready'],
-  dns_failing: ['DNS does not respond'],
-  registry_full: ['The registry is full'],
-  forwarding_failing: ['Forwarded queries fail'],
-  requests_failing: ['Requests keep failing'],
-  entries_unreadable: ['Stored entries are unreadable'],
-  config_unencrypted: ['A config has lost its encryption'],
-  credentials_expired: ['A token or key has expired'],
-  crash_loop: ['Cairn keeps crashing'],
-  forwarding_down: ['No upstream server works'],
-  upstream_down: ['An upstream server is down'],
-  zone_broken: ['A zone file has errors'],
-  checks_cut_off: ['Health checks reach no host'],
-  clients_cut_off: ['Most clients are unreachable'],
-  backup_overdue: ['A backup is missing'],
-  member_duplicated: ['A member runs twice'],
-  member_outdated: ['A member is outdated'],
-  join_unfinished: ['A join has failed'],
-  metrics_key_refused: ['A metrics key is refused'],
-  bridge_disconnected: ['A bridge is disconnected'],
-  bridge_incomplete: ['A bridge is incomplete'],
-  webhook_failing: ['A webhook is failing'],
-}
+const KINDS = Object.entries({ ...CLUSTER_KINDS, ...SERVER_KINDS })
+const PROBLEMS: Labels = Object.fromEntries(KINDS.map(([code, { label }]) => [code, [label]]))
 
 const SEVERITIES: Labels = {
   0: ['OK', 'dark-green'],
@@ -81,9 +34,8 @@ function problems(matchers: string): string {
     or label_join(cairn_server_problems{$S${matchers}} > 0, "member", "", "instance"))`
 }
 
-const FAILING =
-  ',problem=~"no_quorum|data_lost|etcd_full|floating_address_unheld|disk_full|forwarding_down' +
-  '|dns_failing|registry_full"'
+const OUTAGES = KINDS.filter(([, { isOutage }]) => isOutage).map(([code]) => code)
+const FAILING = `,problem=~"${OUTAGES.join('|')}"`
 
 export const CLUSTER_PROBLEMS: Panel = table({
   title: 'Server and cluster problems',

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { DASHBOARDS, textOf } from '../../grafana/build.ts'
+import { withProblemAlerts } from '../../grafana/problem-alerts.ts'
 import { renderApiDescription } from './api-description.ts'
 import { withReferenceTables } from './reference-tables.ts'
 import { renderServiceFileSchema } from './service-file-schema.ts'
@@ -20,7 +21,10 @@ export const PAGES_WITH_TABLES: readonly string[] = [
   'docs/reference/metadata.md',
   'docs/reference/service-files.md',
   'docs/reference/health-checks.md',
+  'docs/reference/problems.md',
 ]
+
+const ALERT_RULES = 'grafana/alerts/cairn.rules.yml'
 
 /** The files that `npm run generate` writes. A test fails if one of them is stale. */
 export const GENERATED_FILES: readonly GeneratedFile[] = [
@@ -30,6 +34,10 @@ export const GENERATED_FILES: readonly GeneratedFile[] = [
     path,
     render: () => withReferenceTables(readFileSync(new URL(path, ROOT), 'utf8')),
   })),
+  {
+    path: ALERT_RULES,
+    render: () => withProblemAlerts(readFileSync(new URL(ALERT_RULES, ROOT), 'utf8')),
+  },
   ...DASHBOARDS.map((dashboard) => ({
     path: `grafana/dashboards/${dashboard.uid}.json`,
     render: () => textOf(dashboard),

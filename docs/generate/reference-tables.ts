@@ -1,3 +1,5 @@
+import { alertNameOf } from '../../grafana/problem-alerts.ts'
+import { areaOf, PROBLEM_KINDS, type ProblemArea } from '../../src/core/cluster/problem-codes.ts'
 import { CHECK_OPTIONS } from '../../src/core/registry/checkers/check-options.ts'
 import { CHECK_TYPES, COMMON_OPTIONS } from '../../src/core/registry/checkers/check-types.ts'
 import { POLICY_KEYS, type ValueForm } from '../../src/core/registry/policy-keys.ts'
@@ -47,12 +49,24 @@ function commandRows(name: string): readonly (readonly string[])[] {
   return pages.flatMap((page) => (page ? [[code(page.usage), toSentence(page.summary)]] : []))
 }
 
+function problemRows(area: ProblemArea): readonly (readonly string[])[] {
+  return Object.entries(PROBLEM_KINDS)
+    .filter(([name]) => areaOf(name) === area)
+    .map(([name, { alert, meaning }]) => {
+      const runbook = `../operations/alerts.md#${alertNameOf(alert).toLowerCase()}`
+      return [`[${code(name)}](${runbook})`, meaning]
+    })
+}
+
 const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
   commands: COMMAND_NAMES.toSorted().flatMap(commandRows),
   'former-commands': FORMER_SPELLINGS.map((row) => row.map((words) => code(`cairn ${words}`))),
   'check-types': Object.entries(CHECK_TYPES).map(([name, { healthyIf, options }]) => {
     return [code(name.toLowerCase()), healthyIf, options.map(code).join(', ')]
   }),
+  'server-problems': problemRows('server'),
+  'service-problems': problemRows('service'),
+  'cluster-problems': problemRows('cluster'),
   'common-options': optionRows(true),
   'type-options': optionRows(false),
   'policy-keys': POLICY.map(([name, { form, expected, description }]) => {

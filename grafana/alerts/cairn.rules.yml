@@ -149,61 +149,6 @@ groups:
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
             rejects the login of its health check or has no free connection. A failover would go unseen.
           runbook_url: docs/operations/alerts.md#cairnprimaryunconfirmed
-      - alert: CairnMonitorRejected
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_rejected"})
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
-            cannot log in to {{ $labels.subject }}. A failover to that server would fail.
-          runbook_url: docs/operations/alerts.md#cairnmonitorrejected
-      - alert: CairnReplicaSuperseded
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            A former primary of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
-            is read-only, but does not follow the primary.
-          runbook_url: docs/operations/alerts.md#cairnreplicasuperseded
-      - alert: CairnMonitorLacksGrant
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="monitor_lacks_grant"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
-            lacks a grant to see replication.
-          runbook_url: docs/operations/alerts.md#cairnmonitorlacksgrant
-      - alert: CairnCheckOverruled
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_overruled"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
-            passes only on some members.
-          runbook_url: docs/operations/alerts.md#cairncheckoverruled
-      - alert: CairnInstancesUnchecked
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_unchecked"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
-            cannot run for some instances.
-          runbook_url: docs/operations/alerts.md#cairninstancesunchecked
       - alert: CairnHostDown
         # If a name is down, the alert of that name has the host in its summary.
         expr: |
@@ -328,13 +273,6 @@ groups:
         annotations:
           summary: 'Cairn keeps crashing on {{ $labels.instance }}. Its clients get no answer during each restart.'
           runbook_url: docs/operations/alerts.md#cairncrashloop
-      - alert: CairnNotReady
-        expr: max by (job, instance) (cairn_server_problems{problem="not_ready"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} is running, but has not been ready for five minutes.'
-          runbook_url: docs/operations/alerts.md#cairnnotready
       - alert: CairnDnsFailing
         expr: max by (job, instance) (cairn_server_problems{problem="dns_failing"}) > 0 unless on (job, instance) cairn_dns_worker_age_seconds > 15
         for: 30s
@@ -349,36 +287,6 @@ groups:
         annotations:
           summary: 'Requests to {{ $labels.instance }} keep failing for a reason on that server.'
           runbook_url: docs/operations/alerts.md#cairnrequestsfailing
-      - alert: CairnStartSlow
-        expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Member {{ $labels.member }} has been starting for ten minutes.'
-          runbook_url: docs/operations/alerts.md#cairnstartslow
-      - alert: CairnMemberDuplicated
-        expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Two processes run as one member, probably from a cloned disk.'
-          runbook_url: docs/operations/alerts.md#cairnmemberduplicated
-
-      - alert: CairnConfigUnencrypted
-        expr: max by (job) (cairn_server_problems{problem="config_unencrypted"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Plain text has replaced an encrypted config.'
-          runbook_url: docs/operations/alerts.md#cairnconfigunencrypted
-
-      - alert: CairnJoinUnfinished
-        expr: max by (job, instance) (cairn_server_problems{problem="join_unfinished"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} has failed to join a cluster, and still answers from its own data.'
-          runbook_url: docs/operations/alerts.md#cairnjoinunfinished
       - alert: CairnMemberDead
         # It does not start while the quorum is lost, and losing the quorum does not resolve it.
         expr: |
@@ -412,20 +320,6 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot use etcd, so it rejects writes to configs and persistent instances.'
           runbook_url: docs/operations/alerts.md#cairnmembercannotwrite
-      - alert: CairnEtcdDataLost
-        expr: max by (job) (cairn_cluster_problems{problem="data_lost"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: 'etcd has lost the data of the cluster in job {{ $labels.job }}. Writes fail.'
-          runbook_url: docs/operations/alerts.md#cairnetcddatalost
-      - alert: CairnEtcdFull
-        expr: max by (job) (cairn_cluster_problems{problem="etcd_full"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: 'etcd is full in job {{ $labels.job }}. Writes fail.'
-          runbook_url: docs/operations/alerts.md#cairnetcdfull
       - alert: CairnEtcdDown
         expr: |
           min by (job, member) (
@@ -448,20 +342,6 @@ groups:
         annotations:
           summary: 'No member of {{ $labels.job }} holds the floating address, so DNS queries to it fail.'
           runbook_url: docs/operations/alerts.md#cairnfloatingaddressunheld
-      - alert: CairnEtcdNearlyFull
-        expr: max by (job) (cairn_cluster_problems{problem="etcd_nearly_full"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'etcd uses over 80% of its quota in job {{ $labels.job }}.'
-          runbook_url: docs/operations/alerts.md#cairnetcdnearlyfull
-      - alert: CairnEtcdCompactionRefused
-        expr: max by (job) (cairn_cluster_problems{problem="compaction_refused"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'etcd grows quickly and refuses compaction in job {{ $labels.job }}.'
-          runbook_url: docs/operations/alerts.md#cairnetcdcompactionrefused
       - alert: CairnEtcdCertificateExpiring
         expr: max by (job, member) (cairn_cluster_problems{problem=~"certificate_expir(ing|ed)", subject="etcd"}) > 0
         for: 5m
@@ -469,20 +349,6 @@ groups:
         annotations:
           summary: 'The certificate of etcd on {{ $labels.member }} expires within 30 days.'
           runbook_url: docs/operations/alerts.md#cairnetcdcertificateexpiring
-      - alert: CairnSettingDiffers
-        expr: max by (job, subject) (cairn_cluster_problems{problem="setting_differs"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The setting {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
-          runbook_url: docs/operations/alerts.md#cairnsettingdiffers
-      - alert: CairnZoneDiffers
-        expr: max by (job, subject) (cairn_cluster_problems{problem="zone_differs"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
-          runbook_url: docs/operations/alerts.md#cairnzonediffers
       - alert: CairnClusterChangeUnfinished
         expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|etcd_versions_apart|two_members|etcd_learner|ca_key_missing|ca_replacement_unfinished"}) > 0
         for: 6h
@@ -564,13 +430,6 @@ groups:
         annotations:
           summary: 'The upstream DNS server {{ $labels.subject }} is down, and no other is left. Forwarded names get stale answers or fail.'
           runbook_url: docs/operations/alerts.md#cairnforwardingdown
-      - alert: CairnUpstreamDown
-        expr: max by (job, subject) (cairn_server_problems{problem="upstream_down"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The upstream DNS server {{ $labels.subject }} is down. The others still work.'
-          runbook_url: docs/operations/alerts.md#cairnupstreamdown
       - alert: CairnDnsServfail
         expr: max by (job) (cairn:dns_servfail:ratio) > 0.01 unless on (job) (cairn:no_quorum or cairn_server_problems{problem="forwarding_down"} > 0)
         for: 5m
@@ -653,13 +512,6 @@ groups:
         annotations:
           summary: 'The disk on {{ $labels.instance }} is full, so that server cannot store changes.'
           runbook_url: docs/operations/alerts.md#cairndiskfull
-      - alert: CairnDiskLow
-        expr: max by (job, instance) (cairn_server_problems{problem="disk_low"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The disk on {{ $labels.instance }} is nearly full.'
-          runbook_url: docs/operations/alerts.md#cairndisklow
       - alert: CairnDnsTableFull
         expr: |
           cairn_dns_table_bytes{state="used"}
@@ -769,3 +621,159 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} dropped {{ $value | humanize }} log lines.'
           runbook_url: docs/operations/alerts.md#cairnlogdropping
+
+      # npm run generate writes the remaining rules from src/core/cluster/problem-kinds.
+      - alert: CairnEtcdDataLost
+        expr: max by (job) (cairn_cluster_problems{problem="data_lost"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            etcd has lost the data of the cluster in job {{ $labels.job }}. Writes fail.
+          runbook_url: docs/operations/alerts.md#cairnetcddatalost
+      - alert: CairnEtcdFull
+        expr: max by (job) (cairn_cluster_problems{problem="etcd_full"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            etcd is full in job {{ $labels.job }}. Writes fail.
+          runbook_url: docs/operations/alerts.md#cairnetcdfull
+      - alert: CairnStartSlow
+        expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Member {{ $labels.member }} has been starting for ten minutes.
+          runbook_url: docs/operations/alerts.md#cairnstartslow
+      - alert: CairnEtcdNearlyFull
+        expr: max by (job) (cairn_cluster_problems{problem="etcd_nearly_full"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            etcd uses over 80% of its quota in job {{ $labels.job }}.
+          runbook_url: docs/operations/alerts.md#cairnetcdnearlyfull
+      - alert: CairnEtcdCompactionRefused
+        expr: max by (job) (cairn_cluster_problems{problem="compaction_refused"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            etcd grows quickly and refuses compaction in job {{ $labels.job }}.
+          runbook_url: docs/operations/alerts.md#cairnetcdcompactionrefused
+      - alert: CairnSettingDiffers
+        expr: max by (job, subject) (cairn_cluster_problems{problem="setting_differs"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The setting {{ $labels.subject }} differs between the members in job {{ $labels.job }}.
+          runbook_url: docs/operations/alerts.md#cairnsettingdiffers
+      - alert: CairnZoneDiffers
+        expr: max by (job, subject) (cairn_cluster_problems{problem="zone_differs"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.
+          runbook_url: docs/operations/alerts.md#cairnzonediffers
+      - alert: CairnDiskLow
+        expr: max by (job, instance) (cairn_server_problems{problem="disk_low"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The disk on {{ $labels.instance }} is nearly full.
+          runbook_url: docs/operations/alerts.md#cairndisklow
+      - alert: CairnNotReady
+        expr: max by (job, instance) (cairn_server_problems{problem="not_ready"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is running, but has not been ready for five minutes.
+          runbook_url: docs/operations/alerts.md#cairnnotready
+      - alert: CairnConfigUnencrypted
+        expr: max by (job) (cairn_server_problems{problem="config_unencrypted"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Plain text has replaced an encrypted config.
+          runbook_url: docs/operations/alerts.md#cairnconfigunencrypted
+      - alert: CairnUpstreamDown
+        expr: max by (job, subject) (cairn_server_problems{problem="upstream_down"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The upstream DNS server {{ $labels.subject }} is down. The others still work.
+          runbook_url: docs/operations/alerts.md#cairnupstreamdown
+      - alert: CairnMemberDuplicated
+        expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Two processes run as one member, probably from a cloned disk.
+          runbook_url: docs/operations/alerts.md#cairnmemberduplicated
+      - alert: CairnJoinUnfinished
+        expr: max by (job, instance) (cairn_server_problems{problem="join_unfinished"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has failed to join a cluster, and still answers from its own data.
+          runbook_url: docs/operations/alerts.md#cairnjoinunfinished
+      - alert: CairnMonitorRejected
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_rejected"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot log in to {{ $labels.subject }}. A failover to that server would fail.
+          runbook_url: docs/operations/alerts.md#cairnmonitorrejected
+      - alert: CairnInstancesUnchecked
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_unchecked"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot run for some instances.
+          runbook_url: docs/operations/alerts.md#cairninstancesunchecked
+      - alert: CairnCheckOverruled
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_overruled"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} passes only on some members.
+          runbook_url: docs/operations/alerts.md#cairncheckoverruled
+      - alert: CairnMonitorLacksGrant
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="monitor_lacks_grant"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} lacks a grant to see replication.
+          runbook_url: docs/operations/alerts.md#cairnmonitorlacksgrant
+      - alert: CairnReplicaSuperseded
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A former primary of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is read-only, but does not follow the primary.
+          runbook_url: docs/operations/alerts.md#cairnreplicasuperseded

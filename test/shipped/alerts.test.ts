@@ -7,7 +7,9 @@ import { hasProgram, notice } from '../support/databases/process.ts'
 import { IS_LONG } from '../support/long.ts'
 import { makeDirectory } from '../support/server.ts'
 import { ALERT_CASES, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
+import { PROBLEM_ALERT_CASES } from './problem-alert-cases.ts'
 
+const CASES = [...ALERT_CASES, ...PROBLEM_ALERT_CASES]
 const RUNBOOK = 'https://wiki.example.com/alerts'
 const SHIPPED = new URL('../../grafana/alerts/', import.meta.url)
 const rules = readFileSync(new URL('cairn.rules.yml', SHIPPED), 'utf8')
@@ -215,24 +217,22 @@ function runPromtool(tests: readonly object[]): string {
 }
 
 test('every alert has a case', () => {
-  expect(ALERT_CASES.map(({ alert }) => alert).toSorted()).toEqual(names.toSorted())
+  expect([...new Set(CASES.map(({ alert }) => alert))].toSorted()).toEqual(names.toSorted())
 })
 
 test.skipIf(!IS_LONG || !HAS_PROMTOOL)(`every alert fires, and stays quiet ${NOTICE}`, () => {
-  const tests = ALERT_CASES.flatMap(
-    ({ alert, firing, quiet, summary, labels = '', minute = 3 }) => {
-      const all = { job: 'cairn', severity: 'warning', ...labelsOf(labels) }
-      const annotations = { summary, runbook_url: `${RUNBOOK}#${alert.toLowerCase()}` }
-      const expected = [{ exp_labels: all, exp_annotations: annotations }]
-      return [
-        {
-          ...scenario(`${alert} fires`, firing, minute, [`${alert} ${all.severity}`]),
-          alert_rule_test: [{ eval_time: `${minute}m`, alertname: alert, exp_alerts: expected }],
-        },
-        scenario(`${alert} stays quiet`, quiet, minute, []),
-      ]
-    },
-  )
+  const tests = CASES.flatMap(({ alert, firing, quiet, summary, labels = '', minute = 3 }) => {
+    const all = { job: 'cairn', severity: 'warning', ...labelsOf(labels) }
+    const annotations = { summary, runbook_url: `${RUNBOOK}#${alert.toLowerCase()}` }
+    const expected = [{ exp_labels: all, exp_annotations: annotations }]
+    return [
+      {
+        ...scenario(`${alert} fires`, firing, minute, [`${alert} ${all.severity}`]),
+        alert_rule_test: [{ eval_time: `${minute}m`, alertname: alert, exp_alerts: expected }],
+      },
+      scenario(`${alert} stays quiet`, quiet, minute, []),
+    ]
+  })
   expect(runPromtool(tests)).toContain('SUCCESS')
 })
 

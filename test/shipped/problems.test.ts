@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { globSync, readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { alertNameOf } from '../../grafana/problem-alerts.ts'
 import { CHINESE_PROBLEMS } from '../../src/console/pages/cluster/chinese-problems.ts'
-import { PROBLEM_EFFECTS } from '../../src/core/cluster/problem-codes.ts'
+import { PROBLEM_KINDS } from '../../src/core/cluster/problem-codes.ts'
 
 const read = (path: string): string =>
   readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -26,20 +27,37 @@ const EXPRESSIONS: Readonly<Record<string, string>> = {
   webhook_failing: 'cairn_notify_messages_total',
 }
 
-// The type `Problem` requires the English message, advice and command.
-test.each(Object.entries(PROBLEM_EFFECTS))(
-  '%s has its texts, an alert and a runbook entry',
-  (code, effect) => {
+/** The source of the files that report problems. */
+const detections = globSync('src/{core,engine}/**/*.ts', { cwd: new URL('../..', import.meta.url) })
+  .map(read)
+  .filter((source) => /\b(?:createProblem|serverFault)\(/.test(source))
+  .join('\n')
+
+// The type `ProblemKind` requires the other columns of a row.
+describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert }) => {
+  const name = alertNameOf(alert).toLowerCase()
+
+  test('has a detection', () => {
+    // The code is an argument or a branch of a conditional. A comparison does not count.
+    const use = new RegExp(String.raw`(?:createProblem\(|serverFault\(|\s[?:])\s*'${code}'`)
+    expect(use.test(detections)).toBe(true)
+  })
+
+  test('has its effect and its Chinese texts', () => {
     expect(effect).toMatch(/^[A-Z].+\.$/)
     const [message, chineseEffect, advice] = CHINESE_PROBLEMS[code] ?? []
     for (const text of [message, chineseEffect, advice]) expect(text).toMatch(/\p{Script=Han}/u)
-    const [, alert] = new RegExp(`\\[\`${code}\`\\]\\(\\S+alerts.md#(\\w+)`).exec(reference) ?? []
-    expect(alert, 'the link in docs/reference/problems.md').toBeDefined()
-    const [, expression] = new RegExp(`alert: ${alert}\n([^]*?)labels:`).exec(rules) ?? []
+  })
+
+  test('has an alert rule', () => {
+    const [, expression] = new RegExp(`alert: ${name}\n([^]*?)labels:`).exec(rules) ?? []
     expect(expression).toContain(EXPRESSIONS[code] ?? code)
-    expect(runbook).toMatch(new RegExp(`## ${alert}\n\n[^#]`))
-  },
-)
+  })
+
+  test('has a runbook entry', () => {
+    expect(runbook).toMatch(new RegExp(`## ${name}\n\n[^#]`))
+  })
+})
 
 test('every alert has a problem or a stated exception', () => {
   const alerts = [...rules.matchAll(/alert: (\w+)/g)].map(([, name = '']) => name)

@@ -1,6 +1,6 @@
 /** Decides which versions of etcd can share a cluster. etcd supports adjacent minor versions. */
 import { CairnError } from '../../kernel/errors.ts'
-import { listNames, type Problem } from './problems.ts'
+import { createProblem, type Problem } from './problems.ts'
 import type { RaftView } from './raft-status.ts'
 
 /**
@@ -28,16 +28,11 @@ export function* findEtcdVersionProblems({ members }: RaftView): Iterable<Proble
     .filter(({ version }) => minorOf(version) < newest - 1)
     .map(({ name }) => name)
   if (behind.length === 0) return
-  const list = known.map(({ name, version }) => `${version} on ${name}`).join(', ')
-  yield {
-    code: 'etcd_versions_apart',
-    severity: 'warning',
+  yield createProblem('etcd_versions_apart', {
     members: behind,
     subjects: [...new Set(known.map(({ version }) => version))],
-    message: `The versions of etcd are too far apart: ${list}.`,
-    advice: `Install the next minor version on ${listNames(behind)}, and run on one host at a time`,
-    command: 'systemctl restart cairn-etcd',
-  }
+    versions: known.map(({ name, version }) => `${version} on ${name}`),
+  })
 }
 
 /** Returns NaN unless the text is a version of etcd 3. */

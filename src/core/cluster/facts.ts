@@ -3,6 +3,7 @@ import { asObject, asString, asStrings } from '../../kernel/json.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { parseServerFaults, type ServerFault } from './server-faults.ts'
 import type { Digests } from './differences.ts'
+import type { CaState } from './problem-kinds/certificates.ts'
 import type { CertificateValidity, RaftView } from './raft-status.ts'
 
 /** What a member says about itself. Members send it to each other as JSON. */
@@ -15,11 +16,7 @@ export interface MemberReport {
   readonly isCompactionRefused: boolean
   /** The certificates in use, by the setting that names their file. */
   readonly certificates: Readonly<Record<string, CertificateValidity>>
-  /**
-   * `missing_key` means that the member cannot renew its certificate or admit members. `external`
-   * means that the user issues the certificates.
-   */
-  readonly ca: 'ready' | 'missing_key' | 'replacing' | 'external'
+  readonly ca: CaState
   readonly settings: Digests
   readonly zones: Digests
   readonly mayDiffer: readonly string[]

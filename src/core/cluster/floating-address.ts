@@ -1,7 +1,6 @@
 /** Decides which member should hold the floating address, and finds the problems with it. */
 import type { ServerFacts } from './facts.ts'
-import { listNames, type Problem } from './problems.ts'
-import { formatCommand } from '../../kernel/command-line.ts'
+import { createProblem, type Problem } from './problems.ts'
 
 interface MemberFitness {
   readonly isStopping: boolean
@@ -78,47 +77,14 @@ export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable
       .map(({ name }) => name),
   )
   for (const { address, holders } of findHolders(servers)) {
-    if (holders.length === 0 && isComplete) yield describeUnheld(address)
+    if (holders.length === 0 && isComplete)
+      yield createProblem('floating_address_unheld', { subjects: [address] })
     if (holders.filter((name) => !unready.has(name)).length > 1)
-      yield describeShared(address, holders)
+      yield createProblem('floating_address_shared', { members: holders, subjects: [address] })
   }
   for (const { name, state, report } of servers) {
     if (state !== 'UP' || report?.floating?.hasKeepalived !== false) continue
     const { address } = report.floating
-    yield {
-      code: 'keepalived_down',
-      severity: 'warning',
-      members: [name],
-      subjects: [address],
-      message: `keepalived does not run on ${name}, so ${name} cannot take over ${address}.`,
-      advice:
-        'Install keepalived, or fix what `journalctl -u cairn-keepalived` shows. ' +
-        `Then run on ${name}`,
-      command: formatCommand('cluster float', [address]),
-    }
-  }
-}
-
-function describeUnheld(address: string): Problem {
-  return {
-    code: 'floating_address_unheld',
-    severity: 'error',
-    members: [],
-    subjects: [address],
-    message: `No reachable member holds the floating address ${address}.`,
-    advice: 'Find the cause on each member',
-    command: 'journalctl -u cairn-keepalived',
-  }
-}
-
-function describeShared(address: string, holders: readonly string[]): Problem {
-  return {
-    code: 'floating_address_shared',
-    severity: 'warning',
-    members: holders,
-    subjects: [address],
-    message: `Several members hold the floating address ${address}: ${listNames(holders)}.`,
-    advice: 'Let VRRP (IP protocol 112, multicast) pass between them. With firewalld',
-    command: 'firewall-cmd --permanent --add-protocol=vrrp && firewall-cmd --reload',
+    yield createProblem('keepalived_down', { members: [name], subjects: [address] })
   }
 }

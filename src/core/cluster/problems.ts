@@ -1,10 +1,16 @@
 import type { ServiceRef } from '../registry/state.ts'
-import type { ProblemArea, ProblemCode } from './problem-codes.ts'
+import { listNames } from './list-names.ts'
+import {
+  areaOf,
+  PROBLEM_KINDS,
+  type ProblemArea,
+  type ProblemCode,
+  type ProblemFacts,
+} from './problem-codes.ts'
+import type { ProblemKind, ProblemSeverity, ProblemWording } from './problem-kinds/problem-kind.ts'
 
-export interface Problem {
-  readonly code: ProblemCode
-  /** `error` means that some requests fail now. */
-  readonly severity: 'error' | 'warning'
+/** The part of a problem that its detection supplies. */
+interface Finding {
   /** The names of the affected members. */
   readonly members: readonly string[]
   /** The affected settings, zones, certificates, versions, addresses, bridges or webhooks. */
@@ -13,22 +19,32 @@ export interface Problem {
   readonly services?: readonly ServiceRef[] | undefined
   /** The figure or error text in `message`, for translations. */
   readonly detail?: string | undefined
-  readonly message: string
-  /** When and where to run `command`, without a final colon. */
-  readonly advice: string
-  readonly command: string
 }
 
-/** A problem with the properties of its kind. */
-export interface ListedProblem extends Problem {
+export interface Problem extends Finding, ProblemWording {
+  readonly code: ProblemCode
+  readonly severity: ProblemSeverity
   readonly area: ProblemArea
   readonly effect: string
 }
 
-const LISTED_MAX = 10
-
-/** Joins names with commas, and counts those beyond the first ten. */
-export function listNames(names: readonly string[]): string {
-  const more = names.length - LISTED_MAX
-  return names.slice(0, LISTED_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '')
+/** Completes a finding with the severity, wording and effect from the row of its code. */
+export function createProblem<Code extends ProblemCode>(
+  code: Code,
+  facts: Partial<Finding> & ProblemFacts[Code],
+): Problem {
+  const { severity, describe, effect }: ProblemKind<ProblemFacts[Code]> = PROBLEM_KINDS[code]
+  const { members = [], subjects = [], services, detail }: Partial<Finding> = facts
+  const texts = { on: listNames(members), subject: subjects[0] ?? '', detail: detail ?? '' }
+  return {
+    code,
+    severity: typeof severity === 'string' ? severity : severity(facts),
+    members,
+    subjects,
+    services,
+    detail,
+    ...describe({ ...facts, members, subjects, ...texts }),
+    area: areaOf(code),
+    effect,
+  }
 }

@@ -1,6 +1,11 @@
 /** Decides what is wrong with one server. Members send the result to each other. */
 import { asObjects, asString } from '../../kernel/json.ts'
-import { isServerProblemCode, type ServerProblemCode } from './problem-codes.ts'
+import { isServerProblemCode } from './problem-codes.ts'
+import {
+  CRASH_WINDOW_MS,
+  NO_SERVER_IN_FILE,
+  type ServerProblemCode,
+} from './problem-kinds/server.ts'
 
 /** A problem of one server, without its wording. */
 export interface ServerFault {
@@ -39,7 +44,6 @@ const MIB = 2 ** 20
 /** Space is low below both limits. The first is over an hour of logs on a busy server. */
 const LOW_BYTES = 1_024 * MIB
 const LOW_SHARE = 0.2
-export const CRASH_WINDOW_MS = 900_000
 const CRASHES_MIN = 3
 
 export function serverFault(code: ServerProblemCode, subject = '', detail = ''): ServerFault {
@@ -59,9 +63,6 @@ export function findCrashFaults(crashes: readonly number[], now: number): readon
   const { length } = crashes.filter((at) => Math.abs(now - at) < CRASH_WINDOW_MS)
   return length < CRASHES_MIN ? [] : [serverFault('crash_loop', '', String(length))]
 }
-
-/** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
-export const NO_SERVER_IN_FILE = 'the file names no server'
 
 /** Returns a fault for each upstream server that is down. It is grave if a route has no other. */
 export function findUpstreamFaults({

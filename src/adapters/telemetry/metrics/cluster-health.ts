@@ -1,6 +1,6 @@
 import type { FloatingReport } from '../../../core/cluster/facts.ts'
 import type { ClusterAssessment } from '../../../core/cluster/health.ts'
-import { areaOf, PROBLEM_EFFECTS, type ProblemArea } from '../../../core/cluster/problem-codes.ts'
+import { areaOf, PROBLEM_KINDS, type ProblemArea } from '../../../core/cluster/problem-codes.ts'
 import type { Problem } from '../../../core/cluster/problems.ts'
 import type { EtcdStatus, RaftView } from '../../../core/cluster/raft-status.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
@@ -60,7 +60,7 @@ export function declareServerProblemMetrics({ gauge }: MetricCollectors<ClusterA
 }
 
 function codesOf(area: ProblemArea): readonly string[] {
-  return Object.keys(PROBLEM_EFFECTS).filter((code) => areaOf(code) === area)
+  return Object.keys(PROBLEM_KINDS).filter((code) => areaOf(code) === area)
 }
 
 export function declareFloatingAddressMetrics({ gauge }: MetricCollectors<FloatingReport>): void {

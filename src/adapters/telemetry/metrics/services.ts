@@ -1,4 +1,4 @@
-import type { ListedProblem } from '../../../core/cluster/problems.ts'
+import type { Problem } from '../../../core/cluster/problems.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { Engine } from '../../../engine/engine.ts'
@@ -13,7 +13,7 @@ export interface Scrape {
   readonly engine: Engine
   readonly mayName: (subject: ServiceRef | NamespaceId) => boolean
   readonly selection: ServiceSelection
-  readonly problems: readonly ListedProblem[]
+  readonly problems: readonly Problem[]
 }
 
 export function declareNamespaceMetrics({ gauge }: MetricCollectors<Scrape>): void {

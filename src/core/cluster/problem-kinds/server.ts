@@ -1,0 +1,396 @@
+/** The problems that each server finds in itself, and reports to its peers as `ServerFault`. */
+import { formatCommand } from '../../../kernel/command-line.ts'
+import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
+
+export const CRASH_WINDOW_MS = 900_000
+/** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
+export const NO_SERVER_IN_FILE = 'the file names no server'
+
+export type ServerProblemCode =
+  | 'disk_full'
+  | 'disk_low'
+  | 'not_ready'
+  | 'dns_failing'
+  | 'registry_full'
+  | 'requests_failing'
+  | 'entries_unreadable'
+  | 'credentials_expired'
+  | 'config_unencrypted'
+  | 'crash_loop'
+  | 'forwarding_failing'
+  | 'forwarding_down'
+  | 'upstream_down'
+  | 'zone_broken'
+  | 'checks_cut_off'
+  | 'clients_cut_off'
+  | 'backup_overdue'
+  | 'member_duplicated'
+  | 'member_outdated'
+  | 'join_unfinished'
+  | 'metrics_key_refused'
+  | 'bridge_disconnected'
+  | 'bridge_incomplete'
+  | 'webhook_failing'
+
+export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, DashboardEntry> = {
+  disk_full: {
+    label: 'The disk is full',
+    severity: 'error',
+    isOutage: true,
+    degrades: true,
+    meaning:
+      "The data directory's disk has less than 1 MiB free, or the last write failed for lack of " +
+      'space.',
+    effect: 'The server cannot store changes. It still answers DNS queries and heartbeats.',
+    alert: 'CairnDiskFull',
+    describe: ({ on, subject }) => ({
+      message: `The disk of ${on} is full.`,
+      advice: `Free some space on ${on}, but keep the data files. To find the disk`,
+      command: `df -h ${subject}`,
+    }),
+  },
+  disk_low: {
+    label: 'The disk is nearly full',
+    severity: 'warning',
+    meaning: 'That disk has less than 1 GiB and less than 20% free.',
+    effect: 'The server cannot store changes once the disk is full.',
+    alert: {
+      name: 'CairnDiskLow',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The disk on {instance} is nearly full.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `The disk of ${on} has only ${detail} free.`,
+      advice: `Free some space on ${on}, but keep the data files. To find the disk`,
+      command: `df -h ${subject}`,
+    }),
+  },
+  not_ready: {
+    label: 'A server is not ready',
+    severity: 'warning',
+    meaning:
+      '`/readyz` fails because the server is stopping, or is loading data again after an absence.',
+    effect: 'Load balancers send clients to other servers, if there are any.',
+    alert: {
+      name: 'CairnNotReady',
+      for: '5m',
+      severity: 'warning',
+      summary: '{instance} is running, but has not been ready for five minutes.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `Cairn is not ready on ${on}: ${detail}.`,
+      advice: `Wait, or follow its progress on ${on}`,
+      command: 'journalctl -u cairn -f',
+    }),
+  },
+  dns_failing: {
+    label: 'DNS does not respond',
+    severity: 'error',
+    isOutage: true,
+    meaning:
+      'The server gets no response to three UDP queries to its own listener, or a DNS thread ' +
+      'hangs or keeps dying.',
+    effect: 'Some or all DNS queries to the server get no response.',
+    alert: 'CairnDnsFailing',
+    describe: ({ on, detail }) => ({
+      message: `DNS fails on ${on}: ${detail}.`,
+      advice: `Check the firewall of ${on}, and find the cause there`,
+      command: 'journalctl -u cairn -p warning',
+    }),
+  },
+  registry_full: {
+    label: 'The registry is full',
+    severity: 'error',
+    isOutage: true,
+    meaning: 'The registry has reached `naming.memory_max` or `dns.table_bytes`.',
+    effect: 'New services and instances are rejected. Existing ones are not affected.',
+    alert: 'CairnRegistrationsRefused',
+    describe: ({ on, subject }) => ({
+      message: `The registry on ${on} has reached ${subject}.`,
+      advice: `Raise ${subject} and restart, or look for a client that registers by mistake`,
+      command: 'cairn service list',
+    }),
+  },
+  requests_failing: {
+    label: 'Requests keep failing',
+    severity: 'error',
+    meaning:
+      "Requests keep failing for a reason on the server's side that no other problem explains: " +
+      'an internal error, overload, a full quota, the limit on all connections, no free ' +
+      'descriptor, a TCP port that accepts no connection, or DNS responses that the host does ' +
+      'not send.',
+    effect: 'Some clients cannot connect, register or publish.',
+    alert: 'CairnRequestsFailing',
+    describe: ({ on, detail }) => ({
+      message: `Requests to ${on} keep failing. The last error is from ${detail}`,
+      advice: `Raise a limit that has been reached, or else find the cause on ${on}`,
+      command: 'journalctl -u cairn -g request_failed',
+    }),
+  },
+  entries_unreadable: {
+    label: 'Stored entries are unreadable',
+    severity: 'warning',
+    meaning: 'Stored entries are corrupt, or were written by a newer version.',
+    effect: 'The services, configs or accounts in those entries are missing.',
+    alert: 'CairnEntriesUnreadable',
+    describe: ({ on, detail }) => ({
+      message: `Cairn cannot read ${detail} of the stored entries on ${on}.`,
+      advice: `Upgrade Cairn if a newer version wrote them. To list them on ${on}`,
+      command: 'journalctl -u cairn -g unreadable',
+    }),
+  },
+  credentials_expired: {
+    label: 'A token or key has expired',
+    severity: 'warning',
+    meaning:
+      'An application keeps sending an expired token or key of an existing account. Revoked ' +
+      'ones and console sessions do not count.',
+    effect: 'The application cannot register, and gets no changes.',
+    alert: 'CairnClientsRefused',
+    describe: ({ subject, detail }) => ({
+      message: `A client at ${detail} keeps sending an expired token or key of ${subject}.`,
+      advice: 'Restart the application, with a new key if it uses one. To see the denials',
+      command: 'cairn auth status',
+    }),
+  },
+  config_unencrypted: {
+    label: 'A config has lost its encryption',
+    severity: 'warning',
+    meaning:
+      'Content without a data key has replaced an encrypted config. Up to ten configs are listed.',
+    effect: 'Its secrets are readable on disk, in backups and over HTTP.',
+    alert: {
+      name: 'CairnConfigUnencrypted',
+      for: '5m',
+      severity: 'warning',
+      summary: 'Plain text has replaced an encrypted config.',
+    },
+    describe: ({ subject }) => {
+      const [namespace, group, dataId = ''] = subject.split('/')
+      return {
+        message: `Plain text has replaced the encrypted config ${subject}.`,
+        advice:
+          'Publish it from a client with the encryption plugin, or roll it back. Its versions',
+        command: formatCommand('config history', [dataId], { namespace, group }),
+      }
+    },
+  },
+  crash_loop: {
+    label: 'Cairn keeps crashing',
+    severity: 'error',
+    meaning:
+      'Three starts within 15 minutes followed a crash. An orderly restart resets the count, ' +
+      'which is kept in `crashes.json`.',
+    effect: 'Queries and requests to the server fail during each restart.',
+    alert: 'CairnCrashLoop',
+    describe: ({ on, detail }) => ({
+      message: `Cairn has crashed ${detail} times in ${CRASH_WINDOW_MS / 60_000} minutes on ${on}.`,
+      advice: `Find the cause on ${on}, such as a lack of memory`,
+      command: 'journalctl -u cairn -p warning',
+    }),
+  },
+  forwarding_failing: {
+    label: 'Forwarded queries fail',
+    severity: 'error',
+    meaning:
+      'Forwarded queries keep being dropped at a limit that working domains have filled, or ' +
+      'keep meeting an internal error.',
+    effect: 'Some forwarded names get stale answers from the cache, or SERVFAIL.',
+    alert: 'CairnRequestsFailing',
+    describe: ({ on, detail }) => ({
+      message: `Forwarded queries keep failing on ${on}: ${detail}.`,
+      advice: `Raise a named limit and restart, or else find the cause on ${on}`,
+      command: 'journalctl -u cairn -g dns_forward',
+    }),
+  },
+  forwarding_down: {
+    label: 'No upstream server works',
+    severity: 'error',
+    isOutage: true,
+    meaning:
+      'Every upstream server of a forwarded domain fails its probe, or `dns.resolv_conf` is ' +
+      'the only source of default servers and names none.',
+    effect: 'The affected names get stale answers from the cache, or SERVFAIL.',
+    alert: 'CairnForwardingDown',
+    describe: ({ on, subject, detail }) => ({
+      message: `${describeUpstream(on, subject, detail)}; no other server can take over.`,
+      advice: `Repair it, or change the setting that names it and reload. On ${on}`,
+      command: 'cairn settings | grep -E "forward|resolv"',
+    }),
+  },
+  upstream_down: {
+    label: 'An upstream server is down',
+    severity: 'warning',
+    meaning:
+      'An upstream DNS server [fails its ' +
+      'probe](../dns/forwarding.md#while-upstream-servers-are-down). Cairn repeats the probe ' +
+      'after 5 s until it passes. Or `dns.resolv_conf` no longer names a server, and its last ' +
+      'servers stay in use.',
+    effect: 'Forwarded names still resolve if the other upstream servers know them.',
+    alert: {
+      name: 'CairnUpstreamDown',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The upstream DNS server {subject} is down. The others still work.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `${describeUpstream(on, subject, detail)}.`,
+      advice: `Repair it, or change the setting that names it and reload. On ${on}`,
+      command: 'cairn settings | grep -E "forward|resolv"',
+    }),
+  },
+  zone_broken: {
+    label: 'A zone file has errors',
+    severity: 'warning',
+    meaning: 'A zone file has errors.',
+    effect: 'DNS serves the last valid version of the zone, or SERVFAIL if there is none.',
+    alert: 'CairnZoneBroken',
+    describe: ({ on, subject }) => ({
+      message: `The zone file of ${subject} on ${on} has errors.`,
+      advice: `List the errors on ${on}, and correct them`,
+      command: 'cairn server --check-config',
+    }),
+  },
+  checks_cut_off: {
+    label: 'Health checks reach no host',
+    severity: 'error',
+    meaning: "The checked hosts do not respond, and Cairn's own network is the likely cause.",
+    effect: 'DNS may return instances that have failed.',
+    alert: 'CairnChecksCutOff',
+    describe: ({ on }) => ({
+      message: `Health checks from ${on} get no response from the checked hosts.`,
+      advice: `Check the network of ${on}`,
+      command: 'ip route; ip neighbour',
+    }),
+  },
+  clients_cut_off: {
+    label: 'Most clients are unreachable',
+    severity: 'warning',
+    meaning: 'Most clients have stopped sending heartbeats and are unreachable.',
+    effect: 'Their instances are unhealthy, and are removed up to ten minutes late.',
+    alert: 'CairnClientsCutOff',
+    describe: ({ on }) => ({
+      message: `Most clients of ${on} have stopped sending heartbeats and are unreachable.`,
+      advice: `Check the network of ${on}`,
+      command: 'ip route; ip neighbour',
+    }),
+  },
+  backup_overdue: {
+    label: 'A backup is missing',
+    severity: 'warning',
+    meaning: '`backup.time` is set, and the last backup has failed or is an hour late.',
+    effect: 'A restore would lose all changes since the last backup.',
+    alert: 'CairnBackupFailed',
+    describe: ({ on }) => ({
+      message: `The last scheduled backup on ${on} is missing.`,
+      advice: `Find the cause on ${on}`,
+      command: 'journalctl -u cairn -g backup_',
+    }),
+  },
+  member_duplicated: {
+    label: 'A member runs twice',
+    severity: 'error',
+    meaning: "Two processes have run with one member's certificate in the last five minutes.",
+    effect: 'Registrations can reach the members late, and answers can differ.',
+    alert: {
+      name: 'CairnMemberDuplicated',
+      for: '1m',
+      severity: 'warning',
+      summary: 'Two processes run as one member, probably from a cloned disk.',
+    },
+    describe: ({ subject, detail }) => ({
+      message: `Two processes have run as member ${subject} in the last five minutes: ${detail}.`,
+      advice: `On the host with the copy of the disk of ${subject}, run`,
+      command: 'systemctl disable --now cairn cairn-etcd cairn-keepalived',
+    }),
+  },
+  member_outdated: {
+    label: 'A member is outdated',
+    severity: 'error',
+    meaning:
+      'A member with a full disk [cannot follow the cluster](cluster.md#a-members-state) in ' +
+      'memory any more.',
+    effect: 'The member answers DNS from outdated data, and is not ready.',
+    alert: 'CairnDiskFull',
+    describe: ({ on, subject }) => ({
+      message: `${on} cannot follow the cluster without disk space.`,
+      advice: `Free some space on ${on}, or stop Cairn there. To find the disk`,
+      command: `df -h ${subject}`,
+    }),
+  },
+  join_unfinished: {
+    label: 'A join has failed',
+    severity: 'warning',
+    meaning:
+      '`cairn cluster join` reached the cluster but failed, and the server is still standalone.',
+    effect: "The server answers from its own data, not from the cluster's.",
+    alert: {
+      name: 'CairnJoinUnfinished',
+      for: '15m',
+      severity: 'warning',
+      summary: '{instance} has failed to join a cluster, and still answers from its own data.',
+    },
+    describe: ({ on, subject }) => ({
+      message: `${on} has failed to join a cluster, and still runs alone.`,
+      advice: `Repeat \`cairn cluster join\`. If ${on} should stay alone, run`,
+      command: `rm ${subject}`,
+    }),
+  },
+  metrics_key_refused: {
+    label: 'A metrics key is refused',
+    severity: 'warning',
+    meaning:
+      'The metrics were requested with a revoked, expired or unknown key in the last two minutes.',
+    effect: 'The scraper gets no metrics, so it cannot alert on new outages.',
+    alert: 'CairnDown',
+    describe: ({ on, detail }) => ({
+      message: `${detail || 'A client'} requests metrics from ${on} with a revoked or unknown key.`,
+      advice: 'Give Prometheus a job with a new key',
+      command: 'cairn prometheus job',
+    }),
+  },
+  bridge_disconnected: {
+    label: 'A bridge is disconnected',
+    severity: 'error',
+    meaning: 'A bridge has no connection to its remote registry.',
+    effect: 'Changes do not pass between the two registries.',
+    alert: 'CairnBridgeCut',
+    describe: ({ on, subject, detail }) => ({
+      message: `Bridge ${subject} is disconnected: ${detail}`,
+      advice: `Find the cause on ${on}`,
+      command: 'cairn bridge check',
+    }),
+  },
+  bridge_incomplete: {
+    label: 'A bridge is incomplete',
+    severity: 'warning',
+    meaning: 'A bridge cannot copy some services or configs.',
+    effect: 'Some services or configs are missing or outdated in one registry.',
+    alert: 'CairnBridgeMissing',
+    describe: ({ on, subject }) => ({
+      message: `Bridge ${subject} is not fully synchronized.`,
+      advice: `List the errors on ${on}`,
+      command: 'cairn bridge status',
+    }),
+  },
+  webhook_failing: {
+    label: 'A webhook is failing',
+    severity: 'warning',
+    meaning: 'The last delivery to a webhook failed, and notifications are waiting.',
+    effect: 'Notifications wait until the webhook works again.',
+    alert: 'CairnMessagesFail',
+    describe: ({ subject, detail }) => ({
+      message: `Webhook ${subject} is failing: ${detail}`,
+      advice: 'Repair the receiver, and then run',
+      command: formatCommand('webhook test', [subject]),
+    }),
+  },
+}
+
+/** Members of 0.5.0 send no cause, because they report only silence. */
+function describeUpstream(on: string, server: string, cause: string): string {
+  if (cause === NO_SERVER_IN_FILE)
+    return `The file ${server} on ${on} is unreadable or names no upstream DNS server`
+  return `The upstream DNS server ${server} fails on ${on} (${cause || 'no response'})`
+}

@@ -1,0 +1,131 @@
+/** The problems of services that the status of a name does not show. */
+import { formatScopedCommand } from '../../../kernel/command-line.ts'
+import { listNames } from '../list-names.ts'
+import type { ProblemTable } from './problem-kind.ts'
+
+const MYSQL_GRANTS = ['connection', 'applier']
+  .map((part) => `GRANT SELECT ON performance_schema.replication_${part}_status TO USER`)
+  .join('; ')
+
+interface OfService {
+  /** The service that the message and the command name. */
+  readonly ref: Readonly<Record<'namespace' | 'group' | 'name', string>>
+}
+
+/** The further facts that each problem's wording needs. */
+export interface ServiceProblemFacts {
+  readonly host_down: OfService & { readonly isAnyDown: boolean }
+  readonly monitor_rejected: OfService
+  readonly instances_unchecked: OfService
+  readonly check_overruled: OfService
+  readonly monitor_lacks_grant: OfService
+  readonly replica_superseded: OfService & { readonly cause: string }
+}
+
+export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
+  host_down: {
+    severity: ({ isAnyDown }) => (isAnyDown ? 'error' : 'warning'),
+    meaning:
+      'An address has no healthy instance, and at least two services are down or degraded with ' +
+      'a failed instance there. A removed instance counts only if it was the last of its ' +
+      'service, and expired or lost its connection without deregistering.',
+    effect: 'Services without a healthy instance on another host are down.',
+    alert: 'CairnHostDown',
+    describe: ({ ref, subject, detail }) => ({
+      message: `Host ${subject} has no healthy instance left, which affects ${detail} services.`,
+      advice: 'Check the host and its network. To see how an instance failed',
+      command: formatScopedCommand('history', ref),
+    }),
+  },
+  monitor_rejected: {
+    severity: 'warning',
+    meaning: 'A database server other than the primary rejects the login of its health check.',
+    effect: 'After a failover to this server, the name of the primary would be empty.',
+    alert: {
+      name: 'CairnMonitorRejected',
+      for: '2m',
+      severity: 'warning',
+      summary:
+        'The health check of {service} cannot log in to {subject}. A failover to that server ' +
+        'would fail.',
+    },
+    describe: ({ ref, subjects }) => ({
+      message: `The health check of ${ref.name} cannot log in to ${listNames(subjects)}.`,
+      advice: "Correct the check's account on that database server. For the error",
+      command: formatScopedCommand('primary', ref),
+    }),
+  },
+  instances_unchecked: {
+    severity: 'warning',
+    meaning:
+      'No member could run the last three checks of an instance. Checks that a setting forbids ' +
+      'do not count.',
+    effect: 'The instances keep their last health, so DNS may return a failed one.',
+    alert: {
+      name: 'CairnInstancesUnchecked',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The health check of {service} cannot run for some instances.',
+    },
+    describe: ({ ref, subjects, detail }) => ({
+      message: `The health check of ${ref.name} cannot run for ${listNames(subjects)}: ${detail}.`,
+      advice: "Repair the name, or the resolver and the routes of Cairn's hosts. For the results",
+      command: formatScopedCommand('service show', ref),
+    }),
+  },
+  check_overruled: {
+    severity: 'warning',
+    meaning:
+      'Five checks of an instance in a row have failed on a member and passed on another. That ' +
+      'member does not count towards the tolerated failures.',
+    effect: 'The instances leave DNS if the members that reach them fail.',
+    alert: {
+      name: 'CairnCheckOverruled',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The health check of {service} passes only on some members.',
+    },
+    describe: ({ ref, on, subjects, detail }) => ({
+      message:
+        `The health check of ${ref.name} passes for ${listNames(subjects)}, ` +
+        `but not from ${on}: ${detail}.`,
+      advice: `Admit ${on} in the firewalls and access rules. For the results`,
+      command: formatScopedCommand('service show', ref),
+    }),
+  },
+  monitor_lacks_grant: {
+    severity: 'warning',
+    meaning:
+      "A MySQL replica has no GTIDs, and the check's account may not read its replication status.",
+    effect: 'After a failover, DNS could return a former primary that replicates nothing.',
+    alert: {
+      name: 'CairnMonitorLacksGrant',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The health check of {service} lacks a grant to see replication.',
+    },
+    describe: ({ ref, subjects }) => ({
+      message: `The health check of ${ref.name} cannot see replication on ${listNames(subjects)}.`,
+      advice: "On the primary, with the check's account as USER, run",
+      command: `mysql -e '${MYSQL_GRANTS}'`,
+    }),
+  },
+  replica_superseded: {
+    severity: 'warning',
+    meaning:
+      'A former primary is read-only and not drained, but [does not follow the ' +
+      'primary](database-roles.md#superseded-primaries). The message says why.',
+    effect: "The replicas' name omits the server, and a failover to it would give no primary.",
+    alert: {
+      name: 'CairnReplicaSuperseded',
+      for: '5m',
+      severity: 'warning',
+      summary: 'A former primary of {service} is read-only, but does not follow the primary.',
+    },
+    describe: ({ ref, subject, cause }) => ({
+      message: `Server ${subject} of ${ref.name} stays superseded: ${cause}.`,
+      advice: 'Repair its replication, or rebuild it from the primary. To compare the servers',
+      command: formatScopedCommand('primary', ref),
+    }),
+  },
+}

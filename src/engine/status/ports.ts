@@ -77,7 +77,7 @@ interface ClusterPort {
   /** Returns undefined if the process cannot open any file now. */
   readCaState(): MemberReport['ca'] | undefined
   digests(): Pick<MemberReport, 'settings' | 'zones' | 'mayDiffer'>
-  /** Returns undefined without a floating address, and until keepalived has had time to start. */
+  /** Returns undefined without a floating address, and while its supervisor may still connect. */
   floatingAddress(): FloatingReport | undefined
 }
 

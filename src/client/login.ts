@@ -8,6 +8,9 @@ import type { ClientSettings } from './options.ts'
 import type { NacosServerAddress } from './servers.ts'
 import type { ClientRuntime } from './runtime.ts'
 
+/** A request was denied because the login had failed, not for lack of a permission. */
+export class LoginError extends NacosError {}
+
 /** The login paths to try in order: that of Nacos 3, then those of earlier versions. */
 export const LOGIN_PATHS: readonly string[] = [
   '/v3/auth/user/login',
@@ -117,12 +120,13 @@ export class PasswordLogin implements TokenProvider {
   }
 
   #explain(error: NacosError, { failure }: Token): NacosError {
+    const user = `user ${this.#settings.login?.username}`
+    const details = { server: error.server, cause: failure ?? error }
     // After a failed login the server reports only an unknown user, so report the login failure
     // instead.
-    const reason =
-      failure === undefined ? `: ${error.message}` : ` cannot log in: ${failure.message}`
-    const message = `user ${this.#settings.login?.username}${reason}`
-    return new NacosError('DENIED', message, { server: error.server, cause: failure ?? error })
+    return failure === undefined
+      ? new NacosError('DENIED', `${user}: ${error.message}`, details)
+      : new LoginError('DENIED', `${user} cannot log in: ${failure.message}`, details)
   }
 }
 

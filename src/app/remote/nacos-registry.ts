@@ -1,5 +1,6 @@
 import { RemoteNacos, type RemoteNacosOptions } from '../../adapters/bridge/remote-nacos.ts'
 import { instanceFromHost } from '../../client/json.ts'
+import { LoginError } from '../../client/login.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
 import { parseDataId, type DataId } from '../../core/config/ids.ts'
 import { serviceRefOf } from '../../core/nacos/parse-service.ts'
@@ -162,7 +163,7 @@ export class NacosRegistry implements RemoteRegistry {
 
 /** Returns true if a request was denied because the bridge's user could not log in. */
 export function isLoginFailure(error: unknown): boolean {
-  return error instanceof CairnError && error.message.includes('cannot log in')
+  return error instanceof CairnError && error.cause instanceof LoginError
 }
 
 function remoteNameOf(ref: ServiceRef): RemoteServiceName {

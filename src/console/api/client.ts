@@ -7,9 +7,12 @@ export class ApiRequestError extends Error {
   /** The HTTP status, or 0 if no response arrived. */
   readonly status: number
   readonly reason: ErrorReason | undefined
+  /** The `code` of an error in the format of Nacos' v2 and v3 APIs. */
+  readonly nacosCode: number | undefined
 
-  constructor(status: number, message: string, reason?: ErrorReason) {
+  constructor(status: number, message: string, reason?: ErrorReason, nacosCode?: number) {
     super(message)
+    this.nacosCode = nacosCode
     this.reason = reason
     this.status = status
   }
@@ -168,11 +171,11 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   if (isOfSession && response.status === 403 && url !== ME_API) await checkSession()
   const status =
     response.status === 403 && isOfSession && isSignedOut.peek() ? 401 : response.status
-  const message = errorMessageOf(await response.text())
+  const { message, nacosCode } = parseErrorBody(await response.text())
   const reason = readErrorReason(response.headers.get(REASON_HEADER), message)
   // The server has not processed a request that was queued while its process was paused.
   if (tries > 1 && reason === 'late') return call(url, init, tries - 1)
-  throw new ApiRequestError(status, message, reason)
+  throw new ApiRequestError(status, message, reason, nacosCode)
 }
 
 async function parseResponse<Result>(response: Response): Promise<Result> {
@@ -183,12 +186,16 @@ async function parseResponse<Result>(response: Response): Promise<Result> {
   return result
 }
 
-/** Extracts the error message from a response body in any of the API formats. */
-function errorMessageOf(text: string): string {
+/** Parses the body of an error response in any of the API formats. */
+function parseErrorBody(text: string): Pick<ApiRequestError, 'message' | 'nacosCode'> {
   try {
-    const { message, data }: { message?: string; data?: unknown } = JSON.parse(text)
-    return typeof data === 'string' && data !== '' ? data : (message ?? text)
+    const { code, message, data }: { code?: unknown; message?: string; data?: unknown } =
+      JSON.parse(text)
+    return {
+      message: typeof data === 'string' && data !== '' ? data : (message ?? text),
+      nacosCode: typeof code === 'number' ? code : undefined,
+    }
   } catch {
-    return text.trim()
+    return { message: text.trim(), nacosCode: undefined }
   }
 }

@@ -8,6 +8,7 @@ import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
 
 const NAMESPACE_API = 'nacos/v3/admin/core/namespace'
+const NAMESPACE_EXISTS = 22002
 const GRANTS_MAX = 5
 
 export async function submitNewNamespace({
@@ -50,7 +51,7 @@ export async function submitNamespaceRename(
     await apiSend(isCreated ? 'PUT' : 'POST', NAMESPACE_API, { ...idParams, ...about, expected })
   } catch (error) {
     // Nacos' API reports an existing namespace with status 400.
-    const exists = error instanceof ApiRequestError && error.message.includes('already exist')
+    const exists = error instanceof ApiRequestError && error.nacosCode === NAMESPACE_EXISTS
     throw exists ? new ApiRequestError(409, error.message) : error
   }
   await loadMe()

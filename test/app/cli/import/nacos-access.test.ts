@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { unpackConfigs } from '../../../../src/adapters/config-archive/unpack.ts'
 import { parseImportCommand } from '../../../../src/app/cli/import/usage.ts'
 import { NacosHttpSession } from '../../../../src/app/remote/nacos-http.ts'
-import { NacosRegistry } from '../../../../src/app/remote/nacos-registry.ts'
+import { isLoginFailure, NacosRegistry } from '../../../../src/app/remote/nacos-registry.ts'
 import { parseConfigGroup, parseDataId } from '../../../../src/core/config/ids.ts'
 import { RemoteNacos } from '../../../../src/adapters/bridge/remote-nacos.ts'
 import { parseNamespaceId, PUBLIC_NAMESPACE } from '../../../../src/core/registry/ids.ts'
@@ -19,6 +19,20 @@ test('the import logs in to a Nacos 3 whose v1 routes are switched off', async (
     url.includes('/v1/') && Boolean(response.writeHead(410).end())
   expect(await target.runJson({ url: await nacos.listen() })).toMatchObject({ result: 0 })
 })
+
+test.each([true, false])(
+  'a bridge tells whether a denial follows a failed login: %s',
+  async (fails) => {
+    await using nacos = new FakeNacos(3)
+    nacos.rejectsLogins = fails
+    nacos.intercept = (url, response) =>
+      !url.includes('/login') && Boolean(response.writeHead(403).end('guests cannot log in'))
+    using registry = new NacosRegistry({ url: await nacos.listen(), ...LOGIN, ca: '' })
+    const error = await registry.namespaces().catch((thrown: unknown) => thrown)
+    expect(error).toMatchObject({ code: fails ? 'permission_denied' : 'not_found' })
+    expect(isLoginFailure(error)).toBe(fails)
+  },
+)
 
 test('a bridge sends one config search at a time', async () => {
   await using nacos = new FakeNacos(3)

@@ -25,6 +25,8 @@ import { MemoryEphemeralStore } from '../test/engine/memory-ephemeral-store.ts'
 import { MemoryStore } from '../test/engine/memory-store.ts'
 import { SeededRng } from '../src/kernel/rng.ts'
 import { toWrite } from '../test/engine/grants.ts'
+import { internalGrant } from '../src/engine/auth/authorizer.ts'
+import type { StoreClient } from '../src/engine/store/store-client.ts'
 
 /**
  * Measures the cost of one change through the whole engine, with no-op ports, for registries of
@@ -32,6 +34,7 @@ import { toWrite } from '../test/engine/grants.ts'
  */
 
 const SIZES = [1_000, 10_000, 100_000]
+const DRAINED_HOSTS = Number(process.env['DRAINED_HOSTS'] ?? 0)
 const OPS = 20_000
 /** Number of rounds. The first is a discarded warm-up; the table shows the median of the rest. */
 const ROUNDS = 7
@@ -45,6 +48,8 @@ interface Cost {
 /** A clock that the benchmark advances manually. */
 class ManualClock implements EngineClock {
   nowMs = 0
+  /** Set once the store is used, whose writes have timeouts. */
+  ignoresTimers = false
   tick: () => void = () => {}
   readonly #deferred: (() => void)[] = []
 
@@ -57,6 +62,7 @@ class ManualClock implements EngineClock {
   }
 
   after(delayMs: Millis, run: () => void): Disposable {
+    if (delayMs > 0 && this.ignoresTimers) return { [Symbol.dispose]: () => {} }
     if (delayMs > 0) throw new Error('the registry does not use one-shot timers')
     this.#deferred.push(run)
     return { [Symbol.dispose]: () => {} }
@@ -80,7 +86,7 @@ interface Subject {
   readonly clock: ManualClock
 }
 
-function build(services: number): Subject {
+async function build(services: number, drainedHosts = 0): Promise<Subject> {
   const clock = new ManualClock()
   const member = createEngine(
     {
@@ -105,6 +111,7 @@ function build(services: number): Subject {
       health: HEALTH,
     },
   )
+  if (drainedHosts > 0) await drainHosts(member, clock, drainedHosts)
   for (let n = 0; n < services; n++) void member.naming.register(toWrite(refOf(n)), specOf(0))
   return { member, clock }
 }
@@ -175,10 +182,21 @@ function median(costs: readonly Cost[], field: keyof Cost): number {
   return values[Math.floor(values.length / 2)] ?? Number.NaN
 }
 
-function measureChanges(): void {
+/** Stores a rule for each of `count` hosts, which the measured instances are not on. */
+async function drainHosts(member: Engine, clock: ManualClock, count: number): Promise<void> {
+  clock.ignoresTimers = true
+  // Only the store starts, so that the engine is otherwise the same as without rules.
+  await (member.durable as StoreClient).start()
+  for (let n = 0; n < count; n++) {
+    const request = { host: specOf(2 ** 20 + n).ip, keeps: true, allowsEmpty: true }
+    await member.hostDrains.begin(internalGrant({ action: 'drain_hosts' }), request)
+  }
+}
+
+async function measureChanges(): Promise<void> {
   console.log('| services | change | ns | changes/s | bytes allocated |\n|---|---|---|---|---|')
   for (const services of SIZES) {
-    const subject = build(services)
+    const subject = await build(services, DRAINED_HOSTS)
     const rounds = Array.from({ length: ROUNDS }, () => measureRound(subject, services)).slice(1)
     for (const name of ['register new', 'update', 'beat', 'deregister']) {
       const costs = rounds.flatMap((round) => round[name] ?? [])
@@ -196,9 +214,9 @@ function measureChanges(): void {
  * Measures ticks with 100,000 leases: when none is due, all are renewed, all time out and all
  * expire.
  */
-function measureTicks(): void {
+async function measureTicks(): Promise<void> {
   const leases = 100_000
-  const { member, clock } = build(leases)
+  const { member, clock } = await build(leases)
   const calm = tickFor({ member, clock }, 10_000)
   for (let n = 0; n < leases; n++)
     member.naming.lightBeat(toWrite(refOf(n)), instanceKeyOf(specOf(0)))
@@ -242,5 +260,5 @@ function machine(): string {
 }
 
 console.log(`${machine()}\n`)
-measureChanges()
-measureTicks()
+await measureChanges()
+await measureTicks()

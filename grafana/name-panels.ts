@@ -18,6 +18,7 @@ const REASONS: Partial<Record<StatusReason, readonly [string]>> = {
   some_unhealthy: ['Some instances are unhealthy'],
   all_draining: ['All instances are draining'],
   fallback: ['A fallback route answers'],
+  zero_share: ['A version at 0% answers'],
   standby: ['Only standbys answer'],
   remote: ['Another data centre answers'],
   superseded_running: ['A former primary takes writes'],

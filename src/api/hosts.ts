@@ -10,6 +10,8 @@ interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
   readonly ip: string
   /** How many of the `off` instances a drain has disabled. Absent if none. */
   readonly offDrained?: number | undefined
+  /** Present if a rule drains the instances that register on the host. */
+  readonly isKept?: true | undefined
 }
 
 export interface HostResponse {
@@ -18,6 +20,42 @@ export interface HostResponse {
   readonly instances: readonly HostInstanceJson[]
   /** The addresses that the host's drain still covers, although their instances are gone. */
   readonly kept?: readonly HostAddressJson[]
+  readonly rules?: readonly HostRuleJson[]
+}
+/** A rule that drains the instances that register on a host. */
+export interface HostRuleJson {
+  readonly by: string
+  readonly until: string
+  /** The services that the rule covers. `*` is a wildcard. */
+  readonly services: readonly Pick<HostInstanceJson, 'namespace' | 'group' | 'name'>[]
+}
+export interface WholeHostDrainResponse extends HostDrainResponse {
+  readonly instances: readonly HostDrainResultJson[]
+  /** True if the request has stored or ended a rule for later instances. */
+  readonly isRuleChanged: boolean
+  /** Present if a member may run 0.6.0. `keep` then covers only the present ephemeral ports. */
+  readonly isMixed?: true | undefined
+}
+export interface HostDrainResultJson extends HostAddressJson {
+  readonly changed: boolean
+  /** Present if the instance could not be changed. */
+  readonly error?: { readonly code: string; readonly message: string } | undefined
+}
+export interface HostTrafficResponse {
+  readonly instances: readonly HostTrafficJson[]
+  /** The members that did not reply. */
+  readonly missedMembers: readonly string[]
+}
+/** An instance that a member or one of its subscribers may still send traffic to. */
+export interface HostTrafficJson extends HostAddressJson {
+  /** Empty on a standalone server. */
+  readonly member: string
+  /** True if the member knows of nothing that drains or disables the instance. */
+  readonly isInDns: boolean
+  /** True if the member lists the instance for Nacos clients. False for an import. */
+  readonly isInNacos: boolean
+  /** Up to 10 gRPC subscribers that have not acknowledged a list without the instance. */
+  readonly subscribers: readonly string[]
 }
 export type HostAddressJson = Pick<
   HostInstanceJson,
@@ -27,7 +65,7 @@ export interface HostDrainResponse {
   readonly changed: boolean
   /** Milliseconds until the instance has expired from DNS caches. */
   readonly clearInMs?: number
-  /** Present if the member could not read the cluster's store, so a rule of `keep` may remain. */
+  /** Present if a rule of `keep` may remain, as when the member cannot read the store. */
   readonly mayBeKept?: true | undefined
 }
 export interface HostInstanceJson extends Pick<
@@ -51,8 +89,10 @@ export interface HostInstanceJson extends Pick<
   readonly isLast: boolean
   /** The service's DNS names that would have no healthy instance without the host. Since 0.5.0. */
   readonly namesAtRisk?: readonly string[]
-  /** Present if an override keeps the address offline after the application restarts. */
+  /** The names whose lookups would go to a version that the split gives 0%. Absent if none. */
+  readonly namesOnZeroShare?: readonly string[] | undefined
+  /** Present if a rule or an override keeps the address offline after the application restarts. */
   readonly isKeptOffline?: true | undefined
-  /** Present if a host drain has marked the instance with the metadata key `host-drain`. */
+  /** Present if the instance is drained with its host. */
   readonly hasHostDrainKey?: true | undefined
 }

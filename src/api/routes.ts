@@ -55,6 +55,9 @@ export interface ApiResponses {
   'GET /host': hosts.HostResponse
   'POST /host/drain': hosts.HostDrainResponse
   'DELETE /host/drain': hosts.HostDrainResponse
+  'POST /hosts/drain': hosts.WholeHostDrainResponse
+  'DELETE /hosts/drain': hosts.WholeHostDrainResponse
+  'GET /host/traffic': hosts.HostTrafficResponse
   'GET /targets': readonly { targets: readonly string[]; labels: Record<string, string> }[]
   'GET /changes': history.ChangesResponse
   'GET /service/history': history.HistoryResponse | history.ServiceHistoryResponse

@@ -121,6 +121,8 @@ export interface InstanceJson {
   readonly reason: StateReason | null
   /** Present if the state is `off` because a drain also covers Nacos clients. */
   readonly isDrained?: true | undefined
+  /** Present if the instance is drained with its host, even if it is also disabled. */
+  readonly isHostDrained?: true | undefined
   /** Present if no member can run the check, so that the instance keeps its last health. */
   readonly isUnchecked?: true | undefined
   readonly error: string | null
@@ -241,6 +243,8 @@ export interface InstanceEditJson extends InstanceSelector {
 export interface ImpactResponse {
   /** The DNS names that have a healthy instance, and would have none after the change. */
   readonly namesAtRisk: readonly string[]
+  /** The names whose lookups would go to a version that the split gives 0%. Absent if none. */
+  readonly namesOnZeroShare?: readonly string[] | undefined
 }
 
 export interface ThresholdResponse {

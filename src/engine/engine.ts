@@ -71,6 +71,10 @@ import { MemberStateMachine } from './cluster/member-state-machine.ts'
 import type { ConnectionSilence } from '../core/distro/expiry.ts'
 import { NamespaceAccess } from './namespaces/namespace-access.ts'
 import { trackUnencryptedConfigs } from './config/unencrypted-configs.ts'
+import { HostDrains } from './naming/host-drains.ts'
+import { HostRules } from './naming/host-rules.ts'
+import { AddressRules } from './naming/address-rules.ts'
+import { RuleExpiry } from './naming/rule-expiry.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -117,6 +121,7 @@ export interface Engine extends Disposable, Views {
   readonly metadataEdits: MetadataEdits
   readonly definitions: Definitions
   readonly overrides: InstanceOverrides
+  readonly hostDrains: HostDrains
   readonly catalog: Catalog
   readonly contents: ContentValidator
   readonly namespaces: Namespaces
@@ -208,10 +213,12 @@ export function createEngine(
   const aliases = new NamespaceAliases(registry, settings.aliases)
   const namespaces = new Namespaces(audit, rng, settings.limits.namespacesMax, aliases)
   const collisions = new NameCollisions(registry, namespaces, aliases, telemetry)
+  const ruleExpiry = new RuleExpiry(clock, expiryClock)
+  const hostRules = new HostRules({ durable, clock, ruleExpiry })
   const builder = new InstanceBuilder(
     registry,
     drains,
-    { clock, expiryClock, telemetry, featureGate },
+    { clock, expiryClock, telemetry, featureGate, hostRules },
     settings.limits,
     collisions,
   )
@@ -290,7 +297,9 @@ export function createEngine(
     bridges,
     cluster: distro,
   })
-  const overrides = new InstanceOverrides({ registry, clock, expiryClock, builder, naming })
+  const ruleDeps = { registry, durable, clock, expiryClock, naming }
+  const addressRules = new AddressRules({ ...ruleDeps, builder, collisions, ruleExpiry })
+  const overrides = new InstanceOverrides({ ...ruleDeps, drains, addressRules })
   const roles: RoleDriver = new RoleDriver(
     {
       ...ports,
@@ -337,6 +346,7 @@ export function createEngine(
       registry,
       durable,
       naming,
+      hostRules,
       connections,
       subscriptions,
       health,
@@ -381,6 +391,7 @@ export function createEngine(
       featureGate,
       drains,
       overrides,
+      ruleExpiry,
       probes,
       roles,
       pendingRecords,
@@ -406,6 +417,7 @@ export function createEngine(
     bridges,
     bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
     overrides,
+    hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, featureGate }),
     metadataEdits,
     definitions: new Definitions({ registry, durable, builder, collisions, primaries }),
     catalog,

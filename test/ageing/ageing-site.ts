@@ -86,6 +86,13 @@ export class AgeingSite extends AsyncDisposableStack {
     )
     for (const { creation, changes } of lives)
       await perform(this.send, [...creation, ...changes.flat()])
+    // Nobody ends these two rules, or deletes the service.
+    const job = { serviceName: `${mark}-job`, ip: this.#nextAddress(), port: '1' }
+    await perform(this.send, [
+      ['POST /nacos/v1/ns/instance', job],
+      ['POST /cairn/v1/instance/override', { ...job, weight: '2', scope: 'address', for: '10s' }],
+      ['POST /cairn/v1/hosts/drain', { ip: `${mark}.test`, keep: 'true', allowEmpty: 'true' }],
+    ])
     await this.#runClients(mark, clients)
     await this.pass(15)
     for (const { deletion } of lives) await perform(this.send, deletion)

@@ -87,6 +87,10 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
         ['DELETE /nacos/v1/ns/instance', restarting],
         ['DELETE /cairn/v1/host/drain', restarting],
       ],
+      [
+        ['POST /cairn/v1/hosts/drain', { ip, keep: 'true' }],
+        ['DELETE /cairn/v1/hosts/drain', { ip }],
+      ],
       [['POST /cairn/v1/webhooks/test', { name }]],
       [
         [

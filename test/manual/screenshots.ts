@@ -47,7 +47,7 @@ await page.getByRole('textbox', { name: 'Password' }).fill(password)
 await page.getByRole('button', { name: 'Sign in' }).click()
 const row = page.getByRole('row').filter({ hasText: '10.2.3.25' })
 await row.getByRole('button', { name: 'Drain' }).click()
-await page.getByRole('button', { name: 'Stop draining' }).first().waitFor()
+await page.getByRole('button', { name: 'Return to service' }).first().waitFor()
 await page.mouse.move(0, 0)
 // Reloading removes the notification and the focus.
 await page.reload()

@@ -156,6 +156,7 @@ type UseCase =
   | 'metadataEdits'
   | 'definitions'
   | 'overrides'
+  | 'hostDrains'
   | 'probes'
   | 'checkTests'
   | 'roles'

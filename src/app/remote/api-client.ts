@@ -188,6 +188,8 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'PUT /cairn/v1/instance',
   'POST /cairn/v1/instance/drain',
   'DELETE /cairn/v1/instance/drain',
+  'POST /cairn/v1/hosts/drain',
+  'DELETE /cairn/v1/hosts/drain',
   'POST /cairn/v1/host/drain',
   'DELETE /cairn/v1/host/drain',
   'POST /cairn/v1/instance/override',

@@ -6,10 +6,19 @@ interface Props {
   readonly label?: string
   /** If set, disables the button and is shown as its tooltip. */
   readonly disabledReason?: string | undefined
+  /** For a button that takes the place of its opposite, which a double click must not undo. */
+  readonly ignoresSecondClick?: boolean
   readonly onClick: () => unknown
 }
 
-export function Button({ text, variant = '', label, disabledReason, onClick }: Props) {
+export function Button({
+  text,
+  variant = '',
+  label,
+  disabledReason,
+  ignoresSecondClick,
+  onClick,
+}: Props) {
   return (
     <button
       type="button"
@@ -17,7 +26,9 @@ export function Button({ text, variant = '', label, disabledReason, onClick }: P
       aria-label={label}
       aria-disabled={disabledReason === undefined ? undefined : true}
       title={disabledReason}
-      onClick={() => disabledReason === undefined && onClick()}
+      onClick={({ detail }) =>
+        disabledReason === undefined && !(ignoresSecondClick && detail > 1) && onClick()
+      }
     >
       {text}
     </button>

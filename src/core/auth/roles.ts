@@ -8,6 +8,7 @@ import {
   type Permission,
 } from './permissions.ts'
 import type { Account, Role } from './state.ts'
+import type { ServiceScope } from '../registry/host-rules.ts'
 
 /**
  * Role name that is displayed for administrators. It is not a stored role, because administrators
@@ -137,4 +138,15 @@ export function isPermittedOnAny(
 /** Returns true if the permissions allow writing at least one config in any namespace. */
 export function mayWriteAnyConfig({ isAdmin, permissions }: EffectivePermissions): boolean {
   return isAdmin || permissions.some(({ write, subject }) => write && subject !== 'naming')
+}
+
+/** Returns the services that the permissions allow reading or writing. */
+export function permittedServices(
+  { isAdmin, permissions }: EffectivePermissions,
+  verb: RequiredPermission['verb'],
+): readonly ServiceScope[] {
+  if (isAdmin) return [{ namespace: '*', group: '*', name: '*' }]
+  return permissions
+    .filter((permission) => permission[verb] && permission.subject !== 'config')
+    .map(({ namespace, group, name, except }) => ({ namespace, group, name, except }))
 }

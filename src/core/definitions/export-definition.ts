@@ -15,7 +15,7 @@ import { omitKeys } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
-import { DRAIN_MARKS, isDisabledByDrain } from '../registry/drain-marks.ts'
+import { DRAIN_MARKS, withoutDrains } from '../registry/drain-marks.ts'
 
 export interface ExportedDefinition {
   /** Applying it to the same service changes nothing. */
@@ -113,8 +113,7 @@ function exportAddress({ ip, port }: Instance): string {
 function exportInstance(instance: Instance): string | JsonObject {
   const address = exportAddress(instance)
   // With `enabled = false` in the file, `apply` would make a drain permanent.
-  const enabled = instance.enabled || isDisabledByDrain(instance)
-  const options = instanceOptions({ ...instance, enabled })
+  const options = instanceOptions(withoutDrains(instance))
   return Object.keys(options).length === 0 ? address : { address, ...options }
 }
 

@@ -4,13 +4,7 @@ import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { findSelectorWarnings, rejectNewNegation } from '../routing/selector-warnings.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
-import {
-  DRAIN_KEY,
-  NO_METADATA,
-  type Drain,
-  type Instance,
-  type Metadata,
-} from '../registry/instance.ts'
+import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
 import { DEFAULT_ROUTING, routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
@@ -29,7 +23,7 @@ import {
 } from './policy.ts'
 import { declaredSplitOf, SPLIT_POLICY_KEY } from './overruled-split.ts'
 import { checkNotes } from './check-notes.ts'
-import { DRAIN_MARKS } from '../registry/drain-marks.ts'
+import { withoutDrains } from '../registry/drain-marks.ts'
 import { formatScopedCommand } from '../../kernel/command-line.ts'
 
 /** Maximum stored size of a service's owners in characters, because they share one record. */
@@ -77,8 +71,8 @@ interface InstancePut {
   readonly declared: InstanceDefinition
   readonly before: Instance | undefined
   readonly to: InstanceFields
-  /** For a new instance, the drain of the same address in another cluster. */
-  readonly drain: Drain | undefined
+  /** For a new instance, the drained or disabled one at the same address in another cluster. */
+  readonly previous: Instance | undefined
 }
 
 /**
@@ -264,22 +258,21 @@ class Planner {
     const metadata = new Map(instance.metadata)
     // A new `cluster` makes a new instance, which must not bring the address back into DNS.
     const previous = before ?? this.#outOfService.get(addressKeyOf(instance))
-    for (const key of [DRAIN_KEY, ...(instance.enabled === undefined ? DRAIN_MARKS : [])]) {
-      const value = previous?.metadata.get(key)
-      if (value !== undefined) metadata.set(key, value)
-    }
+    const own = previous && withoutDrains(previous)
+    const drainValue = own?.metadata.get(DRAIN_KEY)
+    if (drainValue !== undefined) metadata.set(DRAIN_KEY, drainValue)
     const label = owner ?? previousOwner
     if (label !== undefined) metadata.set(OWNER_KEY, label)
-    const to = { ...instance, metadata, enabled: instance.enabled ?? previous?.enabled ?? true }
-    if (before !== undefined && hasFields(before, to)) return []
+    const to = { ...instance, metadata, enabled: instance.enabled ?? own?.enabled ?? true }
+    if (before !== undefined && hasFields(withoutDrains(before), to)) return []
     if (previousOwner !== undefined && previousOwner !== owner && !isForce) {
       this.#conflicts.push(`instance ${name} belongs to owner ${previousOwner}`)
     }
     checkMetadata(before?.metadata ?? NO_METADATA, metadata, 'instance')
     const action = before === undefined ? 'add' : 'change'
-    const from = before && describe(before)
+    const from = before && describe(withoutDrains(before))
     this.#differences.push({ action, kind: 'instance', name, from, to: describe(to) })
-    return [{ declared: instance, before, to, drain: previous?.drain }]
+    return [{ declared: instance, before, to, previous }]
   }
 
   #pruneInstances(): readonly InstanceKey[] {

@@ -4,7 +4,8 @@ import { ownCheckerOf } from '../registry/clusters.ts'
 import { NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import type { ServiceSettings } from '../registry/state.ts'
 import type { FieldEdit } from './change-types.ts'
-import { describeDrains, withoutMarks } from '../registry/drain-marks.ts'
+import { withoutDrains, withoutMarks } from '../registry/drain-marks.ts'
+import { describeDrains } from '../registry/drain-reasons.ts'
 
 /** Edits beyond this number are replaced by one with the field `more` and their count in `to`. */
 const EDITS_MAX = 6
@@ -24,6 +25,7 @@ export function editsOf(change: AppliedChange): readonly FieldEdit[] | undefined
     before.weight === after.weight &&
     before.metadata === after.metadata &&
     before.drain === after.drain &&
+    before.drains === after.drains &&
     before.enabled === after.enabled
   return isSame ? undefined : limitEdits(instanceEdits(before, after))
 }
@@ -34,6 +36,10 @@ function instanceEdits(before: Instance, after: Instance): readonly FieldEdit[] 
     ...valueEdit('weight', before.weight, after.weight),
     // The start of the first drain and the end of the last are events of their own.
     ...(from === '' || to === '' ? [] : valueEdit('drain', from, to)),
+    // A drain can hide this change, which is otherwise an event of its own.
+    ...(before.enabled || after.enabled
+      ? []
+      : valueEdit('enabled', withoutDrains(before).enabled, withoutDrains(after).enabled)),
     ...metadataEdits('metadata', withoutMarks(before.metadata), withoutMarks(after.metadata)),
   ]
 }

@@ -157,7 +157,15 @@ type UserParam = 'admin' | 'days' | SessionParam
 type SessionParam = 'session' | 'sessionSecret' | 'ticket' | 'query' | 'returnTo'
 
 /** Cairn-specific parameters for health checks, policy and drains. */
-type CheckParam = 'check' | 'dryRun' | 'pending' | 'pendingIfChecked' | 'owner' | 'nacos' | 'keep'
+type CheckParam =
+  | 'check'
+  | 'dryRun'
+  | 'pending'
+  | 'pendingIfChecked'
+  | 'owner'
+  | 'nacos'
+  | 'keep'
+  | 'allowEmpty'
 
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
@@ -228,6 +236,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   pendingIfChecked: SHORT,
   nacos: SHORT,
   keep: SHORT,
+  allowEmpty: SHORT,
   owner: 128,
   ownUnit: SHORT,
   valid: SHORT,

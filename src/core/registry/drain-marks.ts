@@ -1,113 +1,155 @@
 /**
- * A drain that also covers Nacos clients disables the instance with an override, and marks it with
- * a metadata key. The mark tells such an instance from one that was disabled for another reason.
- * Members of 0.5.0 store and obey all of this, because it consists of released fields.
+ * Derives an instance's `enabled`, metadata, override and drain label from its own values and its
+ * drains. Readers see only the derived fields, which 0.6.0 also stores and obeys. A write changes
+ * the result of `withoutDrains`, and `withDrains` derives the fields again.
  */
-import { millis, type Millis } from '../../kernel/brand.ts'
-import type { Instance, InstancePatch, Metadata } from './instance.ts'
-import { pickAddressOverride, type AddressOverride } from './override.ts'
+import {
+  DRAIN_KEY,
+  type AppliedDrains,
+  type Drain,
+  type DrainReasons,
+  type Instance,
+  type Metadata,
+  type Override,
+} from './instance.ts'
+import { pickOverride } from './override.ts'
 
-/** The mark of a host's drain, and the label of the drains that it starts. */
+/** The metadata key that shows a host's drain, and the label of its schedule. */
 export const HOST_MARK = 'host-drain'
-/** The mark of a single instance's drain. Its value is the drain's label, or `true`. */
-export const INSTANCE_MARK = 'instance-drain'
-export type DrainMark = typeof HOST_MARK | typeof INSTANCE_MARK
+/** The metadata key that shows an instance's drain from Nacos clients. It holds the label. */
+const INSTANCE_MARK = 'instance-drain'
+const LABEL_LENGTH_MAX = 128
+const NO_LABEL = 'true'
 export const DRAIN_MARKS: readonly string[] = [HOST_MARK, INSTANCE_MARK]
+const DERIVED_FIELDS = new Set(['enabled', ...DRAIN_MARKS.map((mark) => `metadata.${mark}`)])
 
-/** The override fields that a host's drain sets. */
-const HOST_DRAIN_FIELDS: readonly string[] = ['enabled', `metadata.${HOST_MARK}`]
-
-/** A host drain of 0.5.0 may have left only its label. */
-export function isHostDrained({ metadata, drain }: Instance): boolean {
-  return metadata.has(HOST_MARK) || drain?.owner === HOST_MARK
+/** Returns the drains that operators have begun on an instance, or undefined if there are none. */
+export function drainsOf(instance: Instance): Omit<AppliedDrains, 'stamp'> | undefined {
+  const { enabled, drain, drains } = instance
+  if (enabled && drain === undefined) return undefined
+  return drains?.stamp === stampOf(instance) ? drains : inferDrains(instance)
 }
 
-function isMarked(instance: Instance): boolean {
-  return isHostDrained(instance) || instance.metadata.has(INSTANCE_MARK)
+/** Reads the drains of an instance that an older release has written. */
+function inferDrains(instance: Instance): ReturnType<typeof drainsOf> {
+  const { enabled, copiedFrom, metadata, drain, override, since } = instance
+  const isOff = !enabled && copiedFrom === undefined
+  const label = isOff ? metadata.get(INSTANCE_MARK) : undefined
+  // A host drain of 0.5.0 may have left only its label.
+  const hasHost = (isOff && metadata.has(HOST_MARK)) || drain?.owner === HOST_MARK
+  const hasDns = drain?.by === 'operator' && drain.owner !== HOST_MARK
+  if (!hasHost && !hasDns && label === undefined) return undefined
+  const until = override?.ends.find(([field]) => field === `metadata.${HOST_MARK}`)?.[1]
+  return {
+    host: hasHost ? { until: drain?.owner === HOST_MARK ? undefined : until } : undefined,
+    dns: hasDns ? { owner: drain.owner, isClusterOnly: drain.isClusterOnly } : undefined,
+    nacos: label === undefined ? undefined : { owner: label === NO_LABEL ? undefined : label },
+    by: override?.by ?? '',
+    at: override?.at ?? since,
+    hasDisabled: (isOff && (hasHost || label !== undefined)) || undefined,
+  }
+}
+
+function stampOf({ enabled, metadata, drain }: Instance): string {
+  const marks = DRAIN_MARKS.map((mark) => metadata.get(mark)?.slice(0, LABEL_LENGTH_MAX))
+  return [enabled, ...marks, drain?.by, drain?.owner, drain?.isClusterOnly, drain?.outAt].join()
+}
+
+/** Returns an instance with the `enabled`, metadata and override that it has after its drains. */
+export function withoutDrains(instance: Instance): Instance {
+  const drains = drainsOf(instance)
+  if (drains?.hasDisabled !== true) return instance
+  const { hiddenEnds } = drains
+  const isForced = hiddenEnds !== undefined
+  const isOwn = (field: string): boolean =>
+    !DERIVED_FIELDS.has(field) || (isForced && field === 'enabled')
+  const override = instance.override && pickOverride(instance.override, isOwn)
+  return {
+    ...instance,
+    enabled: isForced || (instance.override?.said.enabled ?? true),
+    metadata: withoutMarks(instance.metadata),
+    override: override && { ...override, ends: [...override.ends, ...(hiddenEnds ?? [])] },
+  }
+}
+
+/**
+ * Returns the instance that readers see. `own` has the instance's own values, and its schedule so
+ * far. `plan` returns the schedule of a drain that begins now.
+ */
+export function withDrains(
+  own: Instance,
+  reasons: DrainReasons | undefined,
+  plan: () => Drain,
+): Instance {
+  const label = chooseLabel(own, reasons)
+  const schedule = label && (own.drain ?? plan())
+  const isSame =
+    schedule?.by === label?.by &&
+    schedule?.owner === label?.owner &&
+    schedule?.isClusterOnly === label?.isClusterOnly
+  const drain = isSame
+    ? schedule
+    : schedule && { ...schedule, owner: undefined, isClusterOnly: undefined, ...label }
+  if (reasons === undefined) {
+    return drain === own.drain && own.drains === undefined
+      ? own
+      : { ...own, drain, drains: undefined }
+  }
+  const marks: (readonly [string, string])[] = []
+  if (reasons.host) marks.push([HOST_MARK, NO_LABEL])
+  if (reasons.nacos) marks.push([INSTANCE_MARK, reasons.nacos.owner ?? NO_LABEL])
+  const coversNacos = marks.length > 0 && own.copiedFrom === undefined
+  const after = { ...own, ...(coversNacos && hideFromNacos(own, reasons, marks)), drain }
+  const hasDisabled = (coversNacos && own.enabled) || undefined
+  const hidden = hasDisabled && own.override?.said.enabled !== undefined ? own.override : undefined
+  const hiddenEnds = hidden?.ends.filter(([field]) => field === 'enabled')
+  return { ...after, drains: { ...reasons, hasDisabled, hiddenEnds, stamp: stampOf(after) } }
+}
+
+function chooseLabel(
+  { enabled, metadata }: Instance,
+  reasons: DrainReasons | undefined,
+): Pick<Drain, 'by' | 'owner' | 'isClusterOnly'> | undefined {
+  const own = reasons?.dns ?? reasons?.nacos
+  if (own !== undefined) return { by: 'operator', ...own }
+  if (requestsDrain(metadata)) return { by: 'metadata' }
+  // At the end of a host's drain, 0.6.0 enables every instance that has its label or its mark.
+  return reasons?.host && enabled ? { by: 'operator', owner: HOST_MARK } : undefined
+}
+
+function hideFromNacos(
+  own: Instance,
+  { by, at }: DrainReasons,
+  marks: readonly (readonly [string, string])[],
+): Partial<Instance> {
+  // A client that edits the metadata which it has read sends the marks back.
+  const metadata = withoutMarks(own.metadata)
+  const rest =
+    own.override &&
+    pickOverride(own.override, (field) => field === 'enabled' || !DERIVED_FIELDS.has(field))
+  if (!own.enabled) return { metadata, override: rest }
+  const { weight, enabled = true, metadata: pairs = [] } = rest?.said ?? {}
+  const override: Override = {
+    scope: 'instance',
+    by,
+    at,
+    ...rest,
+    ends: rest?.ends.filter(([field]) => field !== 'enabled') ?? [],
+    said: { weight, enabled, metadata: [...pairs, ...marks.map(([key]) => [key, null] as const)] },
+  }
+  return { enabled: false, metadata: new Map([...metadata, ...marks]), override }
+}
+
+/** Returns true if an instance's metadata asks for a drain from DNS. */
+export function requestsDrain(metadata: Metadata): boolean {
+  return metadata.size > 0 && metadata.get(DRAIN_KEY)?.toLowerCase() === 'true'
 }
 
 /** Returns true if a drain has disabled an instance. */
 export function isDisabledByDrain(instance: Instance): boolean {
-  return !instance.enabled && isMarked(instance)
+  return drainsOf(instance)?.hasDisabled === true
 }
 
-/** Names the drains that hold an instance, such as `host and instance`. Returns '' for none. */
-export function describeDrains(instance: Instance): string {
-  const { drain, enabled, metadata } = instance
-  if (drain === undefined && enabled) return ''
-  const names = isHostDrained(instance) ? ['host'] : []
-  if (!enabled && metadata.has(INSTANCE_MARK)) names.push('instance')
-  else if (drain !== undefined && drain.owner !== HOST_MARK) names.push('instance (DNS)')
-  return names.join(' and ')
-}
-
-/**
- * Returns the patch that takes an instance from Nacos clients. Returns undefined if that is done
- * already, or if the instance is imported or disabled for another reason. A label never replaces
- * the value of an existing mark.
- */
-export function planMark(
-  instance: Instance,
-  mark: DrainMark,
-  label?: string,
-): InstancePatch | undefined {
-  const { enabled, metadata, copiedFrom } = instance
-  if (copiedFrom !== undefined || (!enabled && !isMarked(instance))) return undefined
-  const value = label === undefined || mark === HOST_MARK ? 'true' : (metadata.get(mark) ?? label)
-  if (!enabled && metadata.get(mark) === value) return undefined
-  const marked = new Map(metadata).set(mark, value)
-  if (!enabled && isHostDrained(instance)) marked.set(HOST_MARK, 'true')
-  return { enabled: false, metadata: marked }
-}
-
-/**
- * Returns the patch that undoes `planMark`, or undefined if the instance lacks the mark. It stays
- * disabled while it has the other mark, or if its client has disabled it meanwhile.
- */
-export function planUnmark(
-  instance: Instance,
-  mark: DrainMark,
-  label?: string,
-): InstancePatch | undefined {
-  const value = instance.metadata.get(mark)
-  const isOwn =
-    mark === HOST_MARK ? isHostDrained(instance) : value !== undefined && value === (label ?? value)
-  if (!isOwn || instance.copiedFrom !== undefined) return undefined
-  const metadata = withoutMarks(instance.metadata, [mark])
-  if (instance.enabled || DRAIN_MARKS.some((other) => metadata.has(other))) return { metadata }
-  return { metadata, enabled: instance.override?.said.enabled ?? true }
-}
-
-export function withoutMarks(metadata: Metadata, marks: readonly string[] = DRAIN_MARKS): Metadata {
-  return new Map(metadata.entries().filter(([key]) => !marks.includes(key)))
-}
-
-/** Returns when a host's drain stops covering new instances at an address, if it covers them. */
-export function keptUntil(rule: AddressOverride | undefined): Millis | undefined {
-  return rule?.ends.find(([field]) => field === `metadata.${HOST_MARK}`)?.[1]
-}
-
-/** Adds a host's drain to the override of an address, which is created if necessary. */
-export function withKeptDrain(
-  rule: AddressOverride | undefined,
-  { key, by, at }: Pick<AddressOverride, 'key' | 'by' | 'at'>,
-  until: Millis,
-): AddressOverride {
-  const rest = rule && withoutKeptDrain(rule)
-  return {
-    key,
-    by,
-    at,
-    until: millis(Math.max(until, rest?.until ?? 0)),
-    ends: [...(rest?.ends ?? []), ...HOST_DRAIN_FIELDS.map((field) => [field, until] as const)],
-    set: {
-      ...rest?.set,
-      enabled: false,
-      metadata: [...(rest?.set.metadata ?? []), [HOST_MARK, 'true']],
-    },
-  }
-}
-
-export function withoutKeptDrain(rule: AddressOverride): AddressOverride | undefined {
-  return pickAddressOverride(rule, (field) => !HOST_DRAIN_FIELDS.includes(field))
+export function withoutMarks(metadata: Metadata): Metadata {
+  return new Map(metadata.entries().filter(([key]) => !DRAIN_MARKS.includes(key)))
 }

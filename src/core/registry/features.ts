@@ -11,10 +11,12 @@ export const LEVELS = {
   V0_5: 3,
   /** Members keep the mark of a database that applies nothing, and show their presence in etcd. */
   V0_6: 4,
+  /** Members keep the drains of an instance apart, and obey host rules. */
+  V0_7: 5,
 } as const
 
 export type Release = keyof typeof LEVELS
 export type FeatureLevel = (typeof LEVELS)[Release]
 
 /** The level that this version announces. */
-export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_6
+export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_7

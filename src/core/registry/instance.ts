@@ -54,12 +54,27 @@ export interface Drain {
 /** What a request to drain adds to the schedule. */
 export type DrainOptions = Pick<Drain, 'owner' | 'isClusterOnly'>
 
-/** Returns true if a request to drain leaves `drain` unchanged. */
-export function keepsDrain(drain: Drain | undefined, request: DrainOptions): boolean {
-  if (drain === undefined) return false
-  if (request.owner !== undefined) return true
-  const isManual = drain.by === 'operator' && drain.owner === undefined
-  return isManual && (request.isClusterOnly !== true || drain.isClusterOnly === true)
+/** The drains that operators have begun on an instance. Each begins and ends independently. */
+export interface DrainReasons {
+  /** The drain of the host. It has an end only if the instance got it from a host's rule. */
+  readonly host?: { readonly until?: Millis | undefined } | undefined
+  /** The instance's own drain from DNS. */
+  readonly dns?: DrainOptions | undefined
+  /** The instance's own drain from DNS and Nacos clients. */
+  readonly nacos?: Pick<Drain, 'owner'> | undefined
+  /** Who began the latest drain, and when. */
+  readonly by: string
+  readonly at: Millis
+}
+
+/** An instance's drains, with what is needed to undo their effect on its other fields. */
+export interface AppliedDrains extends DrainReasons {
+  /** Set if the drains have disabled and marked the instance. */
+  readonly hasDisabled?: true | undefined
+  /** The expiries of an override `enabled = true` that the drains hide. Absent without one. */
+  readonly hiddenEnds?: OverrideExpiries | undefined
+  /** The derived fields. If they differ, 0.6.0 has changed them, and this record is outdated. */
+  readonly stamp: string
 }
 
 /**
@@ -118,7 +133,7 @@ export interface Instance {
   readonly port: Port
   readonly cluster: ClusterName
   readonly weight: Weight
-  /** False if an operator took the instance out of traffic. */
+  /** False if the instance is disabled, or drained from Nacos clients (see `withoutDrains`). */
   readonly enabled: boolean
   readonly healthy: boolean
   /**
@@ -142,7 +157,10 @@ export interface Instance {
   readonly override?: Override | undefined
   /** Wall-clock time of the last change in health or traffic status. */
   readonly since: Millis
+  /** The schedule that all drains of the instance share. */
   readonly drain: Drain | undefined
+  /** Read it with `drainsOf`. */
+  readonly drains?: AppliedDrains | undefined
   /**
    * The gRPC connection that keeps the instance registered. Without one, an ephemeral instance
    * needs heartbeats.
@@ -255,7 +273,8 @@ export function isSameRegistration(a?: Registration, b?: Registration): boolean 
 export function isSameExceptHolders(a: Instance, b: Instance): boolean {
   return (
     hasSameRouting(a, b) &&
-    isSameOverride(a.override, b.override) &&
+    isSameJson(a.override, b.override) &&
+    isSameJson(a.drains, b.drains) &&
     isSameTimes(a.times, b.times) &&
     isSameMetadata(a.metadata, b.metadata)
   )
@@ -287,7 +306,7 @@ export function isRepeatedRegistration(before: Instance, after: Instance): boole
   return leaseKindOf(after) === 'beating' && isSameInstance(before, after)
 }
 
-function isSameOverride(a: Override | undefined, b: Override | undefined): boolean {
+function isSameJson(a: object | undefined, b: object | undefined): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b)
 }
 

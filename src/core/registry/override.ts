@@ -28,6 +28,11 @@ export interface AddressOverride extends Pick<Override, 'by' | 'at' | 'ends'> {
 
 type Entry = readonly [field: string, value: string | number | boolean | null | undefined]
 
+/**
+ * Default duration of a rule that applies to any instance at an address. It is finite because
+ * addresses are eventually reused by other applications.
+ */
+export const ADDRESS_RULE_MS: number = 7 * 86_400_000
 /** Prefix of override fields that refer to a metadata key, as in `metadata.zone`. */
 const METADATA_PREFIX = 'metadata.'
 /**
@@ -54,16 +59,21 @@ export function withoutExpiredOverrides(instance: Instance, wall: Millis): Insta
   const { override } = instance
   if (override === undefined) return instance
   const expired = new Set(override.ends.filter(([, at]) => at <= wall).map(([field]) => field))
-  const reported = pick(override.said, (field) => !expired.has(field))
-  const ends = override.ends.filter(([field]) => !expired.has(field))
   const after = withFields(
     instance,
     pick(override.said, (field) => expired.has(field)),
   )
-  return {
-    ...after,
-    override: isEmpty(reported) ? undefined : { ...override, ends, said: reported },
-  }
+  return { ...after, override: pickOverride(override, (field) => !expired.has(field)) }
+}
+
+/** Returns the selected fields of an override, or undefined if there are none. */
+export function pickOverride(
+  override: Override,
+  isSelected: (field: string) => boolean,
+): Override | undefined {
+  const said = pick(override.said, isSelected)
+  const ends = override.ends.filter(([field]) => isSelected(field))
+  return isEmpty(said) ? undefined : { ...override, ends, said }
 }
 
 /** Returns the earliest expiry time of an override's fields, if any. */

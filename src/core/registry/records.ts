@@ -24,6 +24,7 @@ import {
   parseRecordJson,
   readPairs,
   type JsonObject,
+  asString,
 } from '../../kernel/json.ts'
 import { readFailure } from './check-failures.ts'
 import { parseLeaseTimes } from './lease-times.ts'
@@ -35,6 +36,8 @@ import {
   type Metadata,
   type Override,
   type Registration,
+  type AppliedDrains,
+  type DrainOptions,
 } from './instance.ts'
 import {
   overriddenValues,
@@ -216,6 +219,7 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     times: parseLeaseTimes(pairs),
     since: millis(requireNumber(since)),
     drain: drain === undefined ? undefined : readDrain(drain),
+    drains: readDrains(json['drains']),
     down: down === 'operator' || down === 'checks' ? down : undefined,
     failure: down === 'checks' ? readFailure(json['failure']) : undefined,
     // A release without this field keeps it after a check has passed.
@@ -283,6 +287,34 @@ function readDrain(value: unknown): Drain {
     phase: phase === 'drained' ? 'drained' : 'leaving',
     outAt: millis(requireNumber(outAt)),
     clearAt: millis(requireNumber(clearAt)),
+  }
+}
+
+function readDrains(value: unknown): AppliedDrains | undefined {
+  if (!isObject(value)) return undefined
+  const { host, dns, nacos, by, at, hasDisabled, hiddenEnds, stamp } = value
+  const until =
+    isObject(host) && typeof host['until'] === 'number' ? millis(host['until']) : undefined
+  return {
+    ...value,
+    host: isObject(host) ? { ...host, until } : undefined,
+    dns: readDrainOptions(dns),
+    nacos: readDrainOptions(nacos),
+    by: asString(by),
+    at: millis(requireNumber(at)),
+    hasDisabled: hasDisabled === true || undefined,
+    hiddenEnds: hiddenEnds === undefined ? undefined : readExpiries(hiddenEnds),
+    stamp: asString(stamp),
+  }
+}
+
+function readDrainOptions(value: unknown): DrainOptions | undefined {
+  if (!isObject(value)) return undefined
+  const { owner, isClusterOnly } = value
+  return {
+    ...value,
+    owner: asString(owner) || undefined,
+    isClusterOnly: isClusterOnly === true || undefined,
   }
 }
 

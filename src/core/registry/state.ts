@@ -31,6 +31,8 @@ export interface ServiceSettings extends CheckSettings {
   readonly selector: string
   /** Operator overrides that apply to any instance at an address. Absent if there are none. */
   readonly overrides?: readonly AddressOverride[] | undefined
+  /** Set if the service is stored only for its `overrides`, so that the record ends with them. */
+  readonly isImplicit?: true | undefined
   /** The owners that list the service in their service files. Absent if there are none. */
   readonly owners?: readonly ServiceOwner[] | undefined
   /**
@@ -46,6 +48,12 @@ export const DEFAULT_SETTINGS: ServiceSettings = {
   metadata: NO_METADATA,
   selector: '{"type":"none","contextType":"NONE"}',
   clusters: NO_CLUSTERS,
+}
+
+export function areDefaultSettings(settings: ServiceSettings): boolean {
+  const { protectThreshold, metadata, clusters, selector, check, overrides, owners } = settings
+  if (protectThreshold !== 0 || metadata.size > 0 || clusters.size > 0) return false
+  return selector === DEFAULT_SETTINGS.selector && (check ?? overrides ?? owners) === undefined
 }
 
 export type ServiceRoles = ReadonlyMap<

@@ -10,26 +10,45 @@ export interface IntendedChange {
   readonly metadata?: Metadata | undefined
 }
 
+export interface Impact<Name> {
+  /** The names that have a healthy instance, and would have none. */
+  readonly namesAtRisk: readonly Name[]
+  /** The names whose lookups would go to a part of the split that has 0%. */
+  readonly namesOnZeroShare: readonly Name[]
+}
+
 /**
- * Returns the labels of the names that have a healthy instance, and would have none after a change.
+ * Returns the labels of the names that a change would harm.
  * The service's own name has the label undefined. A drain that has begun counts as finished.
  */
 export function findNamesAtRisk(
   service: RegistryService,
   { edit, metadata }: IntendedChange,
   context: StatusContext,
-): readonly (string | undefined)[] {
+): Impact<string | undefined> {
+  /** Maps each name that has a healthy instance to whether a part with 0% answers. */
   const namesUp = (
     list: readonly Instance[],
     settings = service.settings,
-  ): ReadonlySet<string | undefined> => {
+  ): ReadonlyMap<string | undefined, boolean> => {
     const instances = Instances.of(
       list.map((one) => (one.drain ? { ...one, enabled: false } : one)),
     )
     const statuses = deriveStatuses({ ...service, settings, instances }, context)
-    return new Set(statuses.filter(isUp).map(({ extraName }) => extraName))
+    return new Map(
+      statuses
+        .filter(isUp)
+        .map(({ extraName, reasons }) => [extraName, reasons.includes('zero_share')]),
+    )
   }
   const { list } = service.instances
   const after = namesUp(list.map(edit), metadata && { ...service.settings, metadata })
-  return [...namesUp(list).difference(after)]
+  const before = namesUp(list)
+  const names = [...before.keys()]
+  return {
+    namesAtRisk: names.filter((name) => !after.has(name)),
+    namesOnZeroShare: names.filter(
+      (name) => after.get(name) === true && before.get(name) === false,
+    ),
+  }
 }

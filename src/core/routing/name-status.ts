@@ -6,7 +6,13 @@ import type { RegistryService } from '../registry/state.ts'
 import { dnsSideOf } from './candidates.ts'
 import { allRolesOf, serviceRoutingOf } from './imported-routes.ts'
 import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
-import { lacksRoles, planServiceRoute, routedInstances, type RoutePlan } from './route-plan.ts'
+import {
+  lacksRoles,
+  planServiceRoute,
+  routedInstances,
+  type RoutePlan,
+  answersFromZeroShare,
+} from './route-plan.ts'
 import type { NameStatus, StatusReason } from './status-reasons.ts'
 import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
 
@@ -163,6 +169,7 @@ function findDegradations(
   }
   if (!selectableBy(plan, list).some(isStaying)) reasons.push('all_draining')
   if (plan.step > 0) reasons.push('fallback')
+  if (answersFromZeroShare(list, plan)) reasons.push('zero_share')
   if (isStandby(answering)) reasons.push('standby')
   if (dnsSideOf(routedInstances(list, plan)) === 'there') reasons.push('remote')
   if (watched.some((instance) => !instance.healthy && !isWithdrawn(instance))) {

@@ -158,6 +158,18 @@ function withoutZeroShares<Item extends Routable>(
   return others.some((item) => isHealthy(input.statusOf(item))) ? others : items
 }
 
+/** Returns true if a part of the split that has 0% answers, because no other part is healthy. */
+export function answersFromZeroShare<Item extends Routable>(
+  instances: readonly Item[],
+  plan: RoutePlan<Item>,
+): boolean {
+  if (plan.route.split.length === 0) return false
+  const percents = percentsOf(plan.route)
+  return routedInstances(instances, plan).some(
+    (item) => isHealthy(plan.statusOf(item)) && percents[partOf(item, plan)] === 0,
+  )
+}
+
 /** Returns the percentage of each part of a split, followed by that of the remaining instances. */
 function percentsOf({ split }: Route): readonly number[] {
   return [...split.map(({ percent }) => percent), remainingPercent(split)]

@@ -9,6 +9,7 @@ const STATUS_REASON_TEXT = {
   superseded_running: 'a superseded primary still accepts writes',
   all_draining: 'all healthy instances are about to be drained',
   fallback: 'a fallback step of the route answers',
+  zero_share: 'a version that the split gives 0% gets all lookups',
   standby: 'only standbys answer',
   remote: 'only instances of another data centre answer',
   some_unhealthy: 'some instances are unhealthy',

@@ -7,6 +7,7 @@ import {
   mayWriteAnyConfig,
   METRICS_ROLE,
   type EffectivePermissions,
+  permittedServices,
 } from '../../core/auth/roles.ts'
 import type { ConfigRef } from '../../core/config/state.ts'
 import type { GroupName, NamespaceId } from '../../core/registry/ids.ts'
@@ -23,6 +24,7 @@ export type Action =
   | AdminAction
   | ReadService
   | WriteService
+  | DrainHosts
   | ReadServices
   | ReadConfig
   | WriteConfig
@@ -59,6 +61,11 @@ export interface WriteService {
   readonly service: ServiceRef
   /** The instances named in a heartbeat or registration request. Absent for other writes. */
   readonly alive?: readonly Pick<Instance, 'kind' | 'ip' | 'port'>[]
+}
+
+/** Permission to request a host's drain or its end. Each service is then checked separately. */
+export interface DrainHosts {
+  readonly action: 'drain_hosts'
 }
 
 /** Permission to list the services of a namespace or of one of its groups. */
@@ -155,6 +162,7 @@ export interface ReadMetrics {
 export const WRITE_ACTIONS: ReadonlySet<Action['action']> = new Set<Action['action']>([
   'admin',
   'write',
+  'drain_hosts',
   'write_config',
   'write_configs',
   'copy_configs',
@@ -214,6 +222,8 @@ export function allows(
       return action.account === account && account !== ANONYMOUS
     case 'list_namespaces':
       return permissions.permissions.length > 0
+    case 'drain_hosts':
+      return permittedServices(permissions, 'write').length > 0
     case 'remove_configs':
       return mayWriteAnyConfig(permissions)
     case 'listen_configs':

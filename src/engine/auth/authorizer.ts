@@ -9,6 +9,7 @@ import {
   NO_PERMISSIONS,
   mergePermissions,
   type EffectivePermissions,
+  permittedServices,
 } from '../../core/auth/roles.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -44,8 +45,10 @@ import {
   type BrowseConfigs,
   type Action,
   type WriteConfigs,
+  type WriteService,
 } from './actions.ts'
 import type { DenialAudit } from './denial-audit.ts'
+import type { ServiceScope } from '../../core/registry/host-rules.ts'
 
 /**
  * The sender of a request. Also holds the data needed to detect that this server process was paused
@@ -173,6 +176,17 @@ class AccessGrant<W extends Action> {
     const later = this.#origin.credentials.client
     if (later === undefined) return false
     return isPermitted(this.#permissionsOf(later.account, later.credentialId), required)
+  }
+
+  serviceScopes(verb: RequiredPermission['verb']): readonly ServiceScope[] {
+    return permittedServices(this.#permissions, verb)
+  }
+
+  /** Returns a grant for one service of a bulk request, or undefined if it is not permitted. */
+  toWrite(service: ServiceRef): Grant<WriteService> | undefined {
+    if (!this.may({ verb: 'write', subject: 'naming', ...service })) return undefined
+    const caller = { account: this.account, credentialId: this.#credentialId }
+    return new AccessGrant({ action: 'write', service }, this.#origin, caller, this.#permissionsOf)
   }
 
   mayEnter(namespace: NamespaceId): boolean {

@@ -7,10 +7,10 @@ import { metadataCharCount } from '../../core/registry/instances.ts'
 import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
 import { overriddenValues, remainingOverride } from '../../core/registry/override.ts'
 import {
-  DEFAULT_SETTINGS,
   findService,
   type RegistryService,
   type ServiceSettings,
+  areDefaultSettings,
 } from '../../core/registry/state.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
 import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
@@ -19,6 +19,7 @@ import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import { registryEntriesOf } from '../registry/registry-entries.ts'
 import type { NamingDeps } from './naming.ts'
+import { withoutDrains } from '../../core/registry/drain-marks.ts'
 
 /** Each added or removed entry also needs a marker in the write (see `guardWrite`). */
 const BATCH_MAX = CHANGES_PER_WRITE_MAX / 2
@@ -145,7 +146,7 @@ export class Definitions {
     if (batch.length > 0) yield batch
     if (plan.pruned === undefined) return
     // Deleting the record keeps any remaining instances.
-    if (isDefault(plan.pruned)) yield [{ kind: 'service_removed', ref }]
+    if (areDefaultSettings(plan.pruned)) yield [{ kind: 'service_removed', ref }]
     else yield [this.#putSettings(grant, plan.pruned, owner)]
   }
 
@@ -156,24 +157,29 @@ export class Definitions {
   ): RegistryChange {
     const { collisions } = this.#deps
     collisions.checkExtraNames(grant, fields, owner)
-    const settings = { ...fields, yields: collisions.mustYield(grant, owner) }
+    const settings = {
+      ...fields,
+      isImplicit: undefined,
+      yields: collisions.mustYield(grant, owner),
+    }
     return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
   }
 
   #putInstance(grant: Grant<WriteService>, put: Plan['puts'][number]): RegistryChange {
-    const { before, to, drain } = put
+    const { before, to, previous } = put
     const { builder, registry } = this.#deps
     const ref = grant.action.service
     const fields = { ...to, times: parseLeaseTimes(to.metadata) }
     if (before !== undefined) {
-      const override = remainingOverride(before.override, overriddenValues(before), to)
+      const own = withoutDrains(before)
+      const override = remainingOverride(own.override, overriddenValues(own), to)
       const after = builder.build(ref, before, { ...before, ...fields, override })
       return { kind: 'instance_put', ref, after, reason: 'updated' }
     }
     const spec = { ...fields, kind: 'persistent', healthy: true, pending: true } as const
     const service = findService(registry.snapshot, ref)
     const added = builder.register(grant, { service, before }, spec)
-    const after = drain === undefined ? added : { ...added, drain }
+    const after = previous === undefined ? added : builder.inheritDrains(ref, added, previous)
     return { kind: 'instance_put', ref, after, reason: 'registered' }
   }
 }
@@ -211,10 +217,4 @@ function describeOmittedPrimary(
   return [
     `the primary ${address} stays; if its address has changed, use --prune to avoid a contest`,
   ]
-}
-
-function isDefault(settings: ServiceSettings): boolean {
-  const { protectThreshold, metadata, clusters, selector, check, overrides, owners } = settings
-  if (protectThreshold !== 0 || metadata.size > 0 || clusters.size > 0) return false
-  return selector === DEFAULT_SETTINGS.selector && (check ?? overrides ?? owners) === undefined
 }

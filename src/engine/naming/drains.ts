@@ -7,10 +7,8 @@ import {
   withInstanceFields,
   type Drain,
   type Instance,
-  type Metadata,
-  type DrainOptions,
-  type InstancePatch,
-  keepsDrain,
+  hasSameStatus,
+  type DrainReasons,
 } from '../../core/registry/instance.ts'
 import {
   serviceId,
@@ -22,14 +20,12 @@ import type { Registry } from '../registry/registry.ts'
 import type { EnginePorts } from '../ports.ts'
 import { InstanceTimers } from './instance-timers.ts'
 import {
-  type DrainMark,
-  HOST_MARK,
-  INSTANCE_MARK,
-  isDisabledByDrain,
-  planMark,
-  planUnmark,
+  withDrains,
+  withoutDrains,
+  drainsOf,
+  requestsDrain,
 } from '../../core/registry/drain-marks.ts'
-import { applyInstancePatch } from './patches.ts'
+import { addDrain, removeDrain, type DrainRequest } from '../../core/registry/drain-reasons.ts'
 
 /**
  * Time allowed for a change to take effect in DNS, including answers that are still on their way to
@@ -47,11 +43,6 @@ const TTL_MAX_MS = 3_600_000
  * Maximum number of services whose recent TTL reduction is remembered. The oldest entry is evicted.
  */
 const LOWERED_MAX = 10_000
-
-export interface DrainRequest extends DrainOptions {
-  /** If set, the drain also disables the instance for Nacos clients. */
-  readonly mark?: DrainMark | undefined
-}
 
 /**
  * Removes (drains) instances from DNS answers on a predictable schedule. First the service's TTL is
@@ -83,48 +74,34 @@ export class Drains implements Disposable {
     return this.#timers.size
   }
 
-  /**
-   * Returns an instance's drain state after a registration, whose metadata may start or end a
-   * drain.
-   */
-  next(ref: ServiceRef, before: Instance | undefined, metadata: Metadata): Drain | undefined {
-    const drain = before?.drain
-    // An operator's drain survives re-registration and ends only with the instance.
-    if (drain?.by === 'operator') return drain
-    if (!requestsDrain(metadata)) return undefined
-    return drain ?? this.plan(ref, 'metadata')
+  /** Returns the instance that readers see, given its own values and its drains. */
+  derive(ref: ServiceRef, own: Instance, reasons: DrainReasons | undefined): Instance {
+    return withDrains(own, reasons, () => this.plan(ref, 'operator'))
   }
 
   /** Returns the instance after the operator `by` has drained it, or `before` without a change. */
   begin(ref: ServiceRef, before: Instance, request: DrainRequest, by: string): Instance {
-    const { owner, isClusterOnly, mark } = request
-    const patch = mark && planMark(before, mark, owner)
-    // A host drain's label on a disabled instance would make the drain's end enable it.
-    const isLeftAlone = mark === HOST_MARK && !before.enabled && !isDisabledByDrain(before)
-    if (isLeftAlone || keepsDrain(before.drain, request)) return this.#patch(before, patch, by)
-    const schedule = before.drain ?? this.plan(ref, 'operator')
-    const drain: Drain = { ...schedule, by: 'operator', owner, isClusterOnly }
-    return withInstanceFields(this.#patch(before, patch, by), { drain }, this.#ports.clock.wall())
-  }
-
-  /** Undoes `begin`. With an `owner`, it undoes only what a request with that label did. */
-  end(before: Instance, { owner, mark = INSTANCE_MARK }: DrainRequest, by: string): Instance {
-    const after = this.#patch(before, planUnmark(before, mark, owner), by)
-    const { drain } = before
-    if (drain === undefined || drain.owner !== (owner ?? drain.owner)) return after
-    const metadata = new Map(after.metadata)
-    // The client's own request to drain outlasts the drain of its host.
-    if (mark !== HOST_MARK) metadata.delete(DRAIN_KEY)
-    const rest: Drain | undefined = requestsDrain(metadata)
-      ? { ...drain, by: 'metadata', owner: undefined }
-      : undefined
-    return withInstanceFields(after, { metadata, drain: rest }, this.#ports.clock.wall())
-  }
-
-  #patch(before: Instance, patch: InstancePatch | undefined, by: string): Instance {
-    if (patch === undefined) return before
     const at = this.#ports.clock.wall()
-    return withInstanceFields(before, applyInstancePatch(before, patch, { by, at }), at)
+    const old = drainsOf(before)
+    const reasons = addDrain(old, request, { by, at })
+    const after = this.derive(ref, withoutDrains(before), reasons)
+    // An older release may have left half of the drain.
+    if (reasons === old && hasSameStatus(before, after)) return before
+    return withInstanceFields(before, after, at)
+  }
+
+  /**
+   * Undoes `begin`. With an `owner`, it undoes only what a request with that label did. Without
+   * one, it also removes the metadata with which a client has drained the instance.
+   */
+  end(ref: ServiceRef, before: Instance, owner: string | undefined): Instance {
+    const [own, old] = [withoutDrains(before), drainsOf(before)]
+    const reasons = removeDrain(old, owner)
+    const metadata = new Map(own.metadata)
+    if (owner === undefined && requestsDrain(metadata)) metadata.delete(DRAIN_KEY)
+    else if (reasons === old) return before
+    const after = this.derive(ref, { ...own, metadata }, reasons)
+    return withInstanceFields(before, after, this.#ports.clock.wall())
   }
 
   /** Returns the schedule of a drain that starts now. */
@@ -205,8 +182,4 @@ export class Drains implements Disposable {
  */
 function clearAfter(outAt: number): Millis {
   return millis(outAt + DRAINING_TTL * 1_000 + PROPAGATION_MS + ROUNDING_MS)
-}
-
-function requestsDrain(metadata: Metadata): boolean {
-  return metadata.size > 0 && metadata.get(DRAIN_KEY)?.toLowerCase() === 'true'
 }

@@ -2,7 +2,12 @@ import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
 import { PENDING_HEALTH, preservedHealth } from '../../core/health/health-precedence.ts'
 import { startsPending } from '../../core/registry/clusters.ts'
 import { instanceKey, type ConnectionId, type InstanceKey } from '../../core/registry/ids.ts'
-import { isSameMetadata, withInstanceFields, type Instance } from '../../core/registry/instance.ts'
+import {
+  isSameMetadata,
+  type Instance,
+  hasSameStatus,
+  type DrainReasons,
+} from '../../core/registry/instance.ts'
 import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
@@ -13,11 +18,13 @@ import type { Drains } from './drains.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { EngineClock, ExpiryClock, Telemetry } from '../ports.ts'
 import { checkStepQuota, type NamingLimits } from './quota.ts'
+import { drainsOf, withoutDrains } from '../../core/registry/drain-marks.ts'
+import type { HostRules } from './host-rules.ts'
 
 /**
  * The instance fields supplied by a registration or full heartbeat. The server derives the rest.
  */
-export type InstanceSpec = Omit<Instance, 'key' | 'since' | 'drain'>
+export type InstanceSpec = Omit<Instance, 'key' | 'since' | 'drain' | 'drains'>
 
 export interface RegistrationOptions {
   /** Refuses the registration by throwing. */
@@ -40,6 +47,7 @@ interface PriorState {
 }
 
 interface BuilderPorts {
+  readonly hostRules: Pick<HostRules, 'find'>
   /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
   readonly featureGate: { check(changes: ApplyResult['applied']): void } | undefined
   readonly clock: Pick<EngineClock, 'wall'>
@@ -48,7 +56,7 @@ interface BuilderPorts {
 }
 
 /** An instance's new fields, excluding those that the server maintains. */
-type InstanceDraft = Omit<Instance, 'since' | 'drain'>
+type InstanceDraft = Omit<Instance, 'since' | 'drain' | 'drains'>
 
 const CLEARED_FIELDS = {
   closedConnection: undefined,
@@ -79,6 +87,7 @@ const INSTANCE_SHAPE = {
   times: undefined,
   since: undefined,
   drain: undefined,
+  drains: undefined,
   connection: undefined,
   closedConnection: undefined,
   httpRegistration: undefined,
@@ -101,12 +110,13 @@ export class InstanceBuilder {
   readonly #telemetry: Pick<Telemetry, 'count'>
   readonly #limits: NamingLimits
   readonly #collisions: NameCollisions
+  readonly #hostRules: BuilderPorts['hostRules']
   readonly #featureGate: BuilderPorts['featureGate']
 
   constructor(
     registry: Registry,
     drains: Drains,
-    { clock, expiryClock, telemetry, featureGate }: BuilderPorts,
+    { clock, expiryClock, telemetry, featureGate, hostRules }: BuilderPorts,
     limits: NamingLimits,
     collisions: NameCollisions,
   ) {
@@ -117,6 +127,7 @@ export class InstanceBuilder {
     this.#telemetry = telemetry
     this.#limits = limits
     this.#collisions = collisions
+    this.#hostRules = hostRules
     this.#featureGate = featureGate
   }
 
@@ -146,8 +157,8 @@ export class InstanceBuilder {
   }
 
   /**
-   * Builds an instance from a registration. Fields that the registration omits are cleared. Three
-   * things carry over from `before`: health set by checks or operators, operator overrides, and
+   * Builds an instance from a registration. Fields that the registration omits are cleared. Four
+   * things carry over from `before`: health set by checks or operators, overrides, drains, and
    * fields written by a newer Cairn version.
    */
   fromRegistration(
@@ -156,7 +167,7 @@ export class InstanceBuilder {
     spec: InstanceSpec,
     connection: ConnectionId | undefined,
   ): Instance {
-    const overridden = before === undefined ? spec : keepOverride(before, spec)
+    const overridden = before === undefined ? spec : keepOverride(withoutDrains(before), spec)
     const draft = {
       ...CLEARED_FIELDS,
       ...overridden,
@@ -184,14 +195,36 @@ export class InstanceBuilder {
   }
 
   /**
-   * Completes `draft` with the fields that the server maintains (`since` and `drain`). The draft's
-   * metadata may start or end a drain.
+   * Completes `draft`, which has the instance's own values (`withoutDrains`), with its drains and
+   * `since`. The draft's metadata may start or end a drain.
    */
   build(ref: ServiceRef, before: Instance | undefined, draft: InstanceDraft): Instance {
-    const drain = this.#drains.next(ref, before, draft.metadata)
     const wall = this.#clock.wall()
-    if (before === undefined) return { ...INSTANCE_SHAPE, ...draft, drain, since: wall }
-    return withInstanceFields(before, { ...draft, drain }, wall)
+    if (before === undefined) {
+      const added = { ...INSTANCE_SHAPE, ...draft, drain: undefined, since: wall }
+      // A registration can replace an imported instance.
+      return this.inheritDrains(ref, added, this.#registry.find(ref, draft.key) ?? added)
+    }
+    const { drain, since } = before
+    const after = this.#drains.derive(ref, { ...before, ...draft, drain, since }, drainsOf(before))
+    return hasSameStatus(before, after) ? after : { ...after, since: wall }
+  }
+
+  /** Gives a new instance the drains of the one that it replaces, and that of its host's rule. */
+  inheritDrains(ref: ServiceRef, added: Instance, previous: Instance): Instance {
+    const [own, rule] = [withoutDrains(added), this.#hostRules.find(ref, added)]
+    let reasons: DrainReasons | undefined = drainsOf(previous) ?? drainsOf(added)
+    if (rule !== undefined && reasons?.host === undefined) {
+      reasons = { ...reasons, by: rule.by, at: rule.at, host: { until: rule.until } }
+    }
+    const drain = previous.drain ?? own.drain
+    return this.#drains.derive(ref, drain === own.drain ? own : { ...own, drain }, reasons)
+  }
+
+  /** Returns an instance whose overridden values have become its registered ones. */
+  forgetOverride(ref: ServiceRef, before: Instance): Instance {
+    if (before.override === undefined) return before
+    return this.build(ref, before, { ...withoutDrains(before), override: undefined })
   }
 
   /**

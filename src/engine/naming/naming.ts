@@ -40,7 +40,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
-import type { Drains, DrainRequest } from './drains.ts'
+import type { Drains } from './drains.ts'
 import {
   authorOf,
   type StoreClient,
@@ -70,7 +70,8 @@ import {
 import { registryEntriesOf } from '../registry/registry-entries.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import { instanceRecordKey } from '../../core/registry/records.ts'
-import type { DrainMark } from '../../core/registry/drain-marks.ts'
+import { withoutDrains } from '../../core/registry/drain-marks.ts'
+import { describeDrains, type DrainRequest } from '../../core/registry/drain-reasons.ts'
 
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
@@ -188,7 +189,9 @@ export class Naming {
         const service = this.#service(ref)
         const before = unlessImported(service?.instances.get(key))
         check?.(before !== undefined)
-        const prior = keepsOverride ? before : before && { ...before, override: undefined }
+        const prior = keepsOverride
+          ? before
+          : before && this.#deps.builder.forgetOverride(ref, before)
         const after =
           this.#deps.http.outranked(ref, before, spec) ??
           this.#deps.builder.register(grant, { service, before: prior }, spec)
@@ -355,15 +358,14 @@ export class Naming {
     grant: Grant<WriteService>,
     key: InstanceKey,
     owner?: string,
-    mark?: DrainMark,
   ): MaybePromise<'undrained' | 'not_draining' | 'kept' | 'no_instance'> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
       if (before === undefined) return { outcome: 'no_instance' }
-      const after = this.#deps.drains.end(before, { owner, mark }, authorOf(grant) ?? '')
-      if (after === before) return { outcome: before.drain ? 'kept' : 'not_draining' }
-      return put(ref, after, 'undrained', after.drain ? 'kept' : 'undrained')
+      const after = this.#deps.drains.end(ref, before, owner)
+      if (after === before) return { outcome: describeDrains(before) ? 'kept' : 'not_draining' }
+      return put(ref, after, 'undrained', describeDrains(after) ? 'kept' : 'undrained')
     })
   }
 
@@ -466,7 +468,11 @@ export class Naming {
 
   #declare(grant: Grant<WriteService>, fields: ServiceSettings): RegistryChange {
     this.#deps.collisions.checkExtraNames(grant, fields)
-    const settings = { ...fields, yields: this.#deps.collisions.mustYield(grant) }
+    const settings = {
+      ...fields,
+      isImplicit: undefined,
+      yields: this.#deps.collisions.mustYield(grant),
+    }
     return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
   }
 
@@ -487,7 +493,8 @@ export class Naming {
     return this.#decide(grant, kind, () => {
       const existing = keys.flatMap((key) => this.#find(ref, key) ?? [])
       const changes = existing.map((before): RegistryChange => {
-        const patched = applyInstancePatch(before, makePatch(before), setter)
+        const own = withoutDrains(before)
+        const patched = applyInstancePatch(own, makePatch(own), setter)
         // Without its connection, the instance relies on heartbeats, and this update is one. In a
         // cluster, an unreachable peer may still hold the connection.
         const isHeld = this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)

@@ -1,5 +1,5 @@
 import { CairnError } from '../../kernel/errors.ts'
-import { millis } from '../../kernel/brand.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import {
@@ -7,17 +7,16 @@ import {
   type Instance,
   type InstancePatch,
   type Override,
+  withInstanceFields,
 } from '../../core/registry/instance.ts'
 import {
-  findAddressOverride,
   withoutOverride,
   overrideEntries,
   nextOverrideExpiry,
   pruneAddressOverride,
   toAddressOverride,
   withoutExpiredOverrides,
-  withAddressOverride,
-  type AddressOverride,
+  ADDRESS_RULE_MS,
 } from '../../core/registry/override.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -25,19 +24,13 @@ import type { Action, WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry/registry.ts'
 import { authorOf, type MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
-import type { InstanceBuilder } from './instance-builder.ts'
 import { InstanceTimers } from './instance-timers.ts'
 import type { Naming } from './naming.ts'
 import { applyInstancePatch } from './patches.ts'
-import {
-  HOST_MARK,
-  isDisabledByDrain,
-  keptUntil,
-  planMark,
-  withKeptDrain,
-  withoutKeptDrain,
-  isHostDrained,
-} from '../../core/registry/drain-marks.ts'
+import { drainsOf, withoutDrains } from '../../core/registry/drain-marks.ts'
+import { withoutExpiredDrain } from '../../core/registry/drain-reasons.ts'
+import type { Drains } from './drains.ts'
+import type { AddressRules } from './address-rules.ts'
 
 /** An operator's request to override instance fields, with its scope and duration. */
 export interface InstanceOverrideRequest {
@@ -51,11 +44,6 @@ export interface InstanceOverrideRequest {
 }
 
 const DAY_MS = 86_400_000
-/**
- * Default duration of an override that applies to any instance at an address. It is finite because
- * addresses are eventually reused by other applications.
- */
-const ADDRESS_DEFAULT_MS = 7 * DAY_MS
 const DURATION_MAX_MS = 365 * DAY_MS
 /** How often an override's expiry is rechecked, because the wall clock may be adjusted. */
 const RECHECK_MS = 60_000
@@ -64,7 +52,8 @@ interface OverridesDeps {
   readonly registry: Registry
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
   readonly expiryClock: ExpiryClock
-  readonly builder: Pick<InstanceBuilder, 'build'>
+  readonly drains: Drains
+  readonly addressRules: AddressRules
   readonly naming: Naming
 }
 
@@ -76,15 +65,17 @@ export class InstanceOverrides implements Disposable {
   readonly #registry: Registry
   readonly #clock: Pick<EngineClock, 'wall' | 'after'>
   readonly #expiryClock: ExpiryClock
-  readonly #builder: Pick<InstanceBuilder, 'build'>
+  readonly #drains: Drains
+  readonly #rules: AddressRules
   readonly #naming: Naming
   readonly #timers: InstanceTimers
 
-  constructor({ registry, clock, expiryClock, builder, naming }: OverridesDeps) {
+  constructor({ registry, clock, expiryClock, drains, addressRules, naming }: OverridesDeps) {
     this.#registry = registry
     this.#clock = clock
     this.#expiryClock = expiryClock
-    this.#builder = builder
+    this.#drains = drains
+    this.#rules = addressRules
     this.#naming = naming
     this.#timers = new InstanceTimers(clock, (ref, key) => this.#expire(ref, key))
     registry.onCommit((changes) => {
@@ -100,13 +91,13 @@ export class InstanceOverrides implements Disposable {
     key: InstanceKey,
     { makePatch, scope, forMs }: InstanceOverrideRequest,
   ): Promise<Instance | undefined> {
-    const before = this.#naming.find(grant)?.instances.get(key)
+    const before = this.#findOwn(grant, key)
     if (before === undefined) return undefined
     const isTemporary = forMs !== undefined || scope === 'address'
     if (before.kind === 'persistent' && isTemporary) throw persistentError()
     if (forMs !== undefined && forMs > DURATION_MAX_MS) throw tooLongError()
     const wall = this.#clock.wall()
-    const defaultMs = scope === 'address' ? ADDRESS_DEFAULT_MS : Infinity
+    const defaultMs = scope === 'address' ? ADDRESS_RULE_MS : Infinity
     const endsAt = wall + (forMs ?? defaultMs)
     const until = endsAt === Infinity ? undefined : millis(endsAt)
     const { metadata, ...rest } = makePatch({ ...before, metadata: NO_METADATA })
@@ -121,14 +112,7 @@ export class InstanceOverrides implements Disposable {
         by: authorOf(grant) ?? '',
         at: wall,
       })
-      const [stored, rule] = [this.#findRule(grant, key), toAddressOverride(after)]
-      // A host's drain does not expire on the instance, so `rule` lacks it.
-      const kept = after.enabled ? undefined : keptUntil(stored)
-      await this.#setRule(
-        grant,
-        key,
-        stored && kept ? withKeptDrain(rule, rule ?? stored, kept) : rule,
-      )
+      await this.#rules.set(grant, key, toAddressOverride(after))
     }
     await this.patch(grant, key, change)
     return this.#registry.find(grant.action.service, key)
@@ -146,16 +130,14 @@ export class InstanceOverrides implements Disposable {
   ): MaybePromise<readonly Instance[]> {
     const change = (): MaybePromise<readonly Instance[]> =>
       this.#naming.patchMany(grant, [key], makePatch)
-    const service = this.#naming.find(grant)
-    const before = service?.instances.get(key)
-    const rule = findAddressOverride(service?.settings.overrides, key)
+    const [before, rule] = [this.#findOwn(grant, key), this.#rules.find(grant, key)]
     if (rule === undefined || before === undefined) return change()
     const remaining = pruneAddressOverride(
       rule,
       applyInstancePatch(before, makePatch(before), rule),
     )
     // The durable write can fail, so it goes first.
-    return remaining === rule ? change() : this.#setRule(grant, key, remaining).then(change)
+    return remaining === rule ? change() : this.#rules.set(grant, key, remaining).then(change)
   }
 
   /**
@@ -167,55 +149,20 @@ export class InstanceOverrides implements Disposable {
     key: InstanceKey,
   ): Promise<'ended' | 'nothing_set' | 'no_instance'> {
     // Rules for addresses are durable: another member may have just stored one.
-    const known = this.#registry.find(grant.action.service, key)
-    if (known?.override?.scope !== 'instance' || isHostDrained(known))
+    if (this.#findOwn(grant, key)?.override?.scope !== 'instance')
       await this.#naming.afterSync(grant, () => undefined)
-    const service = this.#naming.find(grant)
-    const before = service?.instances.get(key)
-    const hasRule = findAddressOverride(service?.settings.overrides, key) !== undefined
-    if (hasRule) await this.#setRule(grant, key, undefined)
+    const before = this.#findOwn(grant, key)
+    // Without an instance, a kept address is listed as an override, and can be removed as one.
+    const wasKept = before === undefined && (await this.#rules.release(grant, key))
+    const hasRule = this.#rules.find(grant, key) !== undefined
+    if (hasRule) await this.#rules.set(grant, key, undefined)
     if (before?.override !== undefined) {
       await this.#naming.patchMany(grant, [key], (instance) => {
         const { weight, enabled, metadata } = withoutOverride(instance)
         return { weight, enabled, metadata }
       })
-    } else if (!hasRule) return before === undefined ? 'no_instance' : 'nothing_set'
+    } else if (!hasRule && !wasKept) return before === undefined ? 'no_instance' : 'nothing_set'
     return 'ended'
-  }
-
-  /**
-   * Drains an instance as part of its host, for DNS and Nacos clients. With `keeps`, the drain also
-   * covers the next instances at an ephemeral address. Returns true if anything has changed.
-   */
-  async beginHostDrain(
-    grant: Grant<WriteService>,
-    before: Instance,
-    keeps: boolean,
-  ): Promise<boolean> {
-    const { key, kind, copiedFrom } = before
-    if (!before.enabled && !isDisabledByDrain(before)) return false
-    const [rule, at] = [this.#findRule(grant, key), this.#clock.wall()]
-    const mayRestart = kind === 'ephemeral' && copiedFrom === undefined
-    const addsRule = keeps && mayRestart && (keptUntil(rule) ?? 0) <= at
-    // The durable write can fail, so it goes first.
-    if (addsRule) {
-      const origin = { key, by: authorOf(grant) ?? '', at }
-      await this.#setRule(grant, key, withKeptDrain(rule, origin, millis(at + ADDRESS_DEFAULT_MS)))
-    }
-    await this.#naming.drain(grant, key, { owner: HOST_MARK, mark: HOST_MARK })
-    return addsRule || before.drain === undefined || planMark(before, HOST_MARK) !== undefined
-  }
-
-  /** Undoes `beginHostDrain`, even if the instance is gone. Returns true if anything changed. */
-  async endHostDrain(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
-    const before = this.#registry.find(grant.action.service, key)
-    const rule = this.#findRule(grant, key)
-    const isDrained =
-      keptUntil(rule) !== undefined || (before !== undefined && isHostDrained(before))
-    if (!isDrained) return false
-    if (rule !== undefined) await this.#setRule(grant, key, withoutKeptDrain(rule))
-    await this.#naming.undrain(grant, key, HOST_MARK, HOST_MARK)
-    return true
   }
 
   /** Returns a service's overridden instances, or none if the caller may not read the service. */
@@ -229,52 +176,49 @@ export class InstanceOverrides implements Disposable {
     this.#timers[Symbol.dispose]()
   }
 
-  #findRule(grant: Grant<WriteService>, key: InstanceKey): AddressOverride | undefined {
-    return findAddressOverride(this.#naming.find(grant)?.settings.overrides, key)
+  #findOwn(grant: Grant<WriteService>, key: InstanceKey): Instance | undefined {
+    const instance = this.#naming.find(grant)?.instances.get(key)
+    return instance && withoutDrains(instance)
   }
 
-  async #setRule(
-    grant: Grant<WriteService>,
-    key: InstanceKey,
-    rule: AddressOverride | undefined,
-  ): Promise<void> {
-    await this.#naming.updateSettings(grant, (before) => {
-      const overrides = withAddressOverride(before.overrides, key, rule, this.#expiryClock.now())
-      return { ...before, overrides }
-    })
+  /** Updates the expiry timer of a changed instance, unless it has no override and no drain. */
+  #onChange(change: AppliedChange): void {
+    if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return
+    const { ref, before } = change
+    const after = change.kind === 'instance_put' ? change.after : undefined
+    if (after?.override ?? after?.drains) this.#scheduleExpiry(ref, after)
+    else if (before?.override ?? before?.drains) this.#timers.set(ref, before.key, undefined)
+  }
+
+  #scheduleExpiry(ref: ServiceRef, instance: Instance): void {
+    const remainingMs = nextExpiry(instance) - this.#nowFor(instance)
+    const at = millis(this.#clock.wall() + Math.min(remainingMs, RECHECK_MS))
+    this.#timers.set(ref, instance.key, remainingMs === Infinity ? undefined : at)
+  }
+
+  #nowFor({ override, drains }: Instance): Millis {
+    return this.#expiryClock.now((override ?? drains)?.at)
   }
 
   /**
-   * Updates the expiry timer of a changed instance. Returns early in the common case that it has no
-   * override.
+   * Removes an instance's expired override fields, and the drain of an expired host rule. Each
+   * member does this independently.
    */
-  #onChange(change: AppliedChange): void {
-    if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return
-    const after = change.kind === 'instance_put' ? change.after : undefined
-    const until = nextOverrideExpiry(after?.override)
-    const { ref, before } = change
-    if (until === undefined && before?.override === undefined) return
-    const key = after?.key ?? before?.key
-    if (key !== undefined) this.#scheduleExpiry(ref, key, after?.override)
-  }
-
-  #scheduleExpiry(ref: ServiceRef, key: InstanceKey, override: Override | undefined): void {
-    const until = nextOverrideExpiry(override)
-    if (until === undefined) return this.#timers.set(ref, key, undefined)
-    const remainingMs = until - this.#expiryClock.now(override?.at)
-    this.#timers.set(ref, key, millis(this.#clock.wall() + Math.min(remainingMs, RECHECK_MS)))
-  }
-
-  /** Removes an instance's expired override fields. Each member does this independently. */
   #expire(ref: ServiceRef, key: InstanceKey): void {
     const before = this.#registry.find(ref, key)
-    const until = nextOverrideExpiry(before?.override)
-    if (before === undefined || until === undefined) return
-    const now = this.#expiryClock.now(before.override?.at)
-    if (until > now) return this.#scheduleExpiry(ref, key, before.override)
-    const after = this.#builder.build(ref, before, withoutExpiredOverrides(before, now))
+    if (before === undefined) return
+    const now = this.#nowFor(before)
+    if (nextExpiry(before) > now) return this.#scheduleExpiry(ref, before)
+    const own = withoutExpiredOverrides(withoutDrains(before), now)
+    const fields = this.#drains.derive(ref, own, withoutExpiredDrain(drainsOf(before), now))
+    const after = withInstanceFields(before, fields, this.#clock.wall())
     this.#registry.commit([{ kind: 'instance_put', ref, after, reason: 'override_ended' }])
   }
+}
+
+function nextExpiry(instance: Instance): number {
+  const ofOverride = nextOverrideExpiry(withoutDrains(instance).override)
+  return Math.min(ofOverride ?? Infinity, drainsOf(instance)?.host?.until ?? Infinity)
 }
 
 function persistentError(): CairnError {

@@ -3,7 +3,6 @@ import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance, InstancePatch, OverrideTerms } from '../../core/registry/instance.ts'
 import { overriddenValues, overrideOf, remainingOverride } from '../../core/registry/override.ts'
 import { rejectImported } from './write-errors.ts'
-import { isDisabledByDrain, withoutMarks } from '../../core/registry/drain-marks.ts'
 
 /** A compare-and-swap update of an instance's weight, from the expected value to a new one. */
 export interface WeightChange {
@@ -13,8 +12,8 @@ export interface WeightChange {
 }
 
 /**
- * Returns the instance with a patch applied. `setter` identifies who made the change and when.
- * Throws `conflict` for an imported instance.
+ * Applies a patch to an instance's own values (`withoutDrains`). `setter` identifies who made the
+ * change and when. Throws `conflict` for an imported instance.
  */
 export function applyInstancePatch(
   before: Instance,
@@ -25,8 +24,6 @@ export function applyInstancePatch(
   const { healthy } = patch
   const health = healthy === undefined ? {} : operatorHealth(before, healthy)
   const after = { ...before, ...patch, ...health }
-  // A leftover mark would let the end of the drain enable an instance that is disabled later.
-  if (after.enabled && isDisabledByDrain(before)) after.metadata = withoutMarks(after.metadata)
   const override = isCopied
     ? remainingOverride(before.override, overriddenValues(before), after)
     : overrideOf(before, after, { ...terms, ...setter })

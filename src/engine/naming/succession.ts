@@ -84,7 +84,9 @@ export class Succession {
     if (listed !== undefined) return this.onRenewal(ref, listed)
     const removed = registrations.removedAt(ref, key)
     const change = removed && this.#replace(ref, withHttpRegistration(removed, undefined), 'ended')
-    return change && { ...change, reason: 'registered' }
+    if (change === undefined) return undefined
+    const after = this.#deps.builder.inheritDrains(ref, change.after, change.after)
+    return { ...change, after, reason: 'registered' }
   }
 
   /** Like `onClientActive`, for an instance that exists. */

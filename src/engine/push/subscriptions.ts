@@ -17,6 +17,7 @@ import type { ReadService } from '../auth/actions.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { Deliveries, Delivery, PushCallback } from '../push-delivery.ts'
 import type { EngineClock } from '../ports.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
 
 /**
  * A client subscribed to a service, and the means to push to it. Each protocol server implements
@@ -54,6 +55,8 @@ interface WatchedService {
   /** When the latest push was sent or is scheduled. */
   dueAt: number
   isDue: boolean
+  /** The instances at the time of the latest push. */
+  pushed?: RegistryService['instances']
 }
 
 /** A subscribed client and the start of its subscription, in wall-clock seconds. */
@@ -117,6 +120,11 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
 
   get isPolled(): boolean {
     return this.#subscriber.isPolled === true
+  }
+
+  /** True if the client has acknowledged the latest push. */
+  get isConfirmed(): boolean {
+    return this.state === 'idle' && !this.isBehind && this.lostInRow === 0 && !this.#hasMissed
   }
 
   send(end: PushCallback): boolean {
@@ -246,6 +254,17 @@ export class ServiceSubscriptions {
     return this.#byService.get(serviceId(ref))?.subscriptions.size ?? 0
   }
 
+  /** Returns up to `limit` connected subscribers that may not know that an instance is disabled. */
+  listUnconfirmed(ref: ServiceRef, key: InstanceKey, limit: number): readonly NamingClient[] {
+    const watched = this.#byService.get(serviceId(ref))
+    if (watched === undefined) return []
+    const isUnsent = watched.isDue && watched.pushed?.get(key)?.enabled !== false
+    const late = watched.subscriptions
+      .values()
+      .filter(({ isPolled, isConfirmed }) => !isPolled && (isUnsent || !isConfirmed))
+    return Array.from(late.take(limit), ({ client }) => client)
+  }
+
   /** Returns true if a connected client other than a bridge subscribes to the service here. */
   hasClients(ref: ServiceRef): boolean {
     const all = this.#byService.get(serviceId(ref))?.subscriptions.values()
@@ -311,6 +330,7 @@ export class ServiceSubscriptions {
     watched.dueAt = Math.max(now + DEBOUNCE_MS, watched.dueAt + PUSH_INTERVAL_MS)
     this.#clock.after(millis(watched.dueAt - now), () => {
       watched.isDue = false
+      watched.pushed = this.find(ref).instances
       this.#deliveries.offer(watched.subscriptions)
     })
   }

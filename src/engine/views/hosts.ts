@@ -10,7 +10,7 @@ import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { instanceStateOf, stateReasonOf } from './instance-state.ts'
 import { createVisibilityFilter } from './visibility.ts'
-import { visitServices } from './visit-services.ts'
+import { visitServices } from '../naming/visit-services.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
 import { canonicalHost } from '../../kernel/address.ts'
@@ -19,11 +19,15 @@ import { listNamesAtRisk } from './names-at-risk.ts'
 import type { ServiceViews } from './service-views.ts'
 import type { HostAddressJson } from '../../api/hosts.ts'
 import { findAddressOverride } from '../../core/registry/override.ts'
-import { isDisabledByDrain, keptUntil } from '../../core/registry/drain-marks.ts'
+import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
 import { splitInstanceKey } from '../../core/registry/ids.ts'
+import { keptUntil } from '../../core/registry/kept-address.ts'
+import type { Impact } from '../../core/routing/impact.ts'
+import type { HostRule } from '../../core/registry/host-rules.ts'
+import type { HostRules } from '../naming/host-rules.ts'
 
 /** The number of instances on one address, by state. */
-type HostCounts = Record<InstanceStateCode, number> & { offDrained?: number }
+type HostCounts = Record<InstanceStateCode, number> & { offDrained?: number; isKept?: true }
 
 interface HostList {
   /** The number of matching hosts, including those beyond the limit. */
@@ -31,7 +35,7 @@ interface HostList {
   readonly hosts: readonly (Readonly<HostCounts> & { readonly ip: string })[]
 }
 
-export interface HostInstanceView {
+export interface HostInstanceView extends Impact<string> {
   readonly ref: ServiceRef
   readonly instance: Instance
   readonly state: InstanceStateCode
@@ -42,8 +46,6 @@ export interface HostInstanceView {
   readonly isLast: boolean
   /** True if the host's drain also covers the next instance at this address. */
   readonly isKept: boolean
-  /** The DNS names, without the zone, that would have no healthy instance without the host. */
-  readonly namesAtRisk: readonly string[]
 }
 
 interface HostView {
@@ -51,9 +53,11 @@ interface HostView {
   readonly count: number
   readonly instances: readonly HostInstanceView[]
   readonly kept: readonly HostAddressJson[]
+  readonly rules: readonly HostRule[]
 }
 
 interface Deps {
+  readonly hostRules: HostRules
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly serviceViews: ServiceViews
   readonly registry: Pick<Registry, 'snapshot'>
@@ -85,6 +89,11 @@ export class HostViews {
         hosts.set(ip, counts)
       }
     })
+    const { hostRules } = this.#deps
+    for (const ip of hostRules.hosts) {
+      if (!(ip.includes(host) || hosts.has(ip)) || hostRules.list(grant, ip).length === 0) continue
+      hosts.set(ip, { well: 0, unhealthy: 0, draining: 0, off: 0, ...hosts.get(ip), isKept: true })
+    }
     const listed = hosts.entries().take(limit)
     return { count: hosts.size, hosts: Array.from(listed, ([ip, counts]) => ({ ip, ...counts })) }
   }
@@ -113,17 +122,25 @@ export class HostViews {
       count += local.length
       const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')
       const edit = (one: Instance): Instance => (isOnHost(one) ? { ...one, enabled: false } : one)
-      const namesAtRisk = listNamesAtRisk(this.#deps, service, { edit })
+      const impact = listNamesAtRisk(this.#deps, service, { edit })
       for (const instance of local.slice(0, limit - instances.length)) {
         const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
         const role = allRolesOf(service)?.get(instance.key)
-        const isKept = findAddressOverride(rules, instance.key) !== undefined
+        const rule =
+          this.#deps.hostRules.find(ref, instance) ?? findAddressOverride(rules, instance.key)
         const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
         const condition = { state, reason, role, isUnchecked }
-        instances.push({ ref, instance, ...condition, isLast, isKept, namesAtRisk })
+        instances.push({
+          ref,
+          instance,
+          ...condition,
+          isLast,
+          isKept: rule !== undefined,
+          ...impact,
+        })
       }
     })
-    return { count, instances, kept }
+    return { count, instances, kept, rules: this.#deps.hostRules.list(grant, address) }
   }
 
   #visit(grant: Grant<ListNamespaces>, visit: (service: RegistryService) => void): Promise<void> {

@@ -1,11 +1,11 @@
 import { isPublishableHost } from '../../core/dns/compile/address.ts'
 import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
-import { findNamesAtRisk, type IntendedChange } from '../../core/routing/impact.ts'
+import { findNamesAtRisk, type IntendedChange, type Impact } from '../../core/routing/impact.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ServiceViews } from './service-views.ts'
 
-/** Returns the DNS names, without the zone, that a change would leave with no healthy instance. */
+/** Returns the DNS names, without the zone, that a change would harm. */
 export function listNamesAtRisk(
   {
     serviceViews,
@@ -13,11 +13,13 @@ export function listNamesAtRisk(
   }: { readonly serviceViews: ServiceViews; readonly clock: Pick<EngineClock, 'wall'> },
   service: RegistryService,
   change: IntendedChange,
-): readonly string[] {
+): Impact<string> {
   const context = { now: clock.wall(), isPublishable: isPublishableHost }
-  return findNamesAtRisk(service, change, context).map((label) => {
+  const { namesAtRisk, namesOnZeroShare } = findNamesAtRisk(service, change, context)
+  const nameOf = (label: string | undefined): string => {
     return label === undefined
       ? serviceViews.describe(service).dns
       : serviceViews.nameOf(extraNameRef(service.ref, label))
-  })
+  }
+  return { namesAtRisk: namesAtRisk.map(nameOf), namesOnZeroShare: namesOnZeroShare.map(nameOf) }
 }

@@ -9,7 +9,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { instanceStateOf } from './instance-state.ts'
-import { visitServices, type ServiceNameFilter } from './visit-services.ts'
+import { visitServices, type ServiceNameFilter } from '../naming/visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
 

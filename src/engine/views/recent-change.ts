@@ -4,7 +4,7 @@ import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
 import { instanceStateOf } from './instance-state.ts'
-import { describeDrains } from '../../core/registry/drain-marks.ts'
+import { describeDrains } from '../../core/registry/drain-reasons.ts'
 
 /** A change that is shown to users in the activity feed. */
 export interface RecentChange {

@@ -31,7 +31,7 @@ import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
-import type { IntendedChange } from '../../core/routing/impact.ts'
+import type { IntendedChange, Impact } from '../../core/routing/impact.ts'
 import { listNamesAtRisk } from './names-at-risk.ts'
 
 /** Number of instances described per event-loop tick. */
@@ -228,10 +228,7 @@ export class ServiceDetails {
   }
 
   /** Returns the names that a change puts at risk, or undefined if the service does not exist. */
-  impact(
-    grant: Grant<ReadService>,
-    change: IntendedChange,
-  ): Promise<readonly string[] | undefined> {
+  impact(grant: Grant<ReadService>, change: IntendedChange): Promise<Impact<string> | undefined> {
     return this.#scans.enqueue(grant.client, async () => {
       const service = this.#deps.naming.find(grant)
       if (service === undefined) return undefined

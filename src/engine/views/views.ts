@@ -33,6 +33,8 @@ import { ServiceViews } from './service-views.ts'
 import { PrometheusTargets } from './prometheus-targets.ts'
 import { ClusterHistory } from './history.ts'
 import { HistoryWriter } from './history-writer.ts'
+import { HostTraffic } from './host-traffic.ts'
+import type { HostRules } from '../naming/host-rules.ts'
 
 /** The read models that the console and the admin API use. */
 export interface Views {
@@ -40,6 +42,7 @@ export interface Views {
   readonly serviceViews: ServiceViews
   readonly serviceDetails: ServiceDetails
   readonly hostViews: HostViews
+  readonly hostTraffic: HostTraffic
   readonly nameStatuses: NameStatuses
   readonly serviceHealth: ServiceHealthView
   readonly serviceFacts: ServiceFactsView
@@ -60,6 +63,7 @@ export interface Views {
 interface ViewSources {
   readonly registry: Registry
   readonly durable: StoreClient
+  readonly hostRules: HostRules
   readonly naming: Naming
   readonly connections: ClientConnections
   readonly subscriptions: ServiceSubscriptions
@@ -122,6 +126,7 @@ export function createViews(
     namespaceList: new NamespaceListView(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceViews, failOpen }),
     hostViews: new HostViews({ ...deps, serviceViews }),
+    hostTraffic: new HostTraffic(deps),
     serviceHealth: new ServiceHealthView(deps),
     serviceFacts: new ServiceFactsView(deps),
     targets: new PrometheusTargets(deps),

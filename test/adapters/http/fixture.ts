@@ -124,7 +124,11 @@ export class HttpFixture implements AsyncDisposable {
   reasons: readonly string[] = []
   members: readonly ListedMember[] = [listed(1, 'UP'), listed(2, 'SUSPICIOUS'), listed(3, 'DOWN')]
 
-  constructor(overrides: Partial<HttpDeps> = {}, store: DurableStore = new MemoryStore()) {
+  constructor(
+    overrides: Partial<HttpDeps> = {},
+    store: DurableStore = new MemoryStore(),
+    copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
+  ) {
     const zones = new TableZones()
     const { telemetry } = this
     this.member = createEngine(
@@ -133,7 +137,7 @@ export class HttpFixture implements AsyncDisposable {
         zones,
         telemetry,
         store,
-        copy: new MemoryEphemeralStore(),
+        copy,
         rng: new SeededRng(1),
         prober: this.prober,
         passwords: new SimPasswords(),
@@ -217,6 +221,8 @@ export class HttpFixture implements AsyncDisposable {
       probes: this.member.probes,
       checkTests: this.member.checkTests,
       hostViews: this.member.hostViews,
+      hostDrains: this.member.hostDrains,
+      hostTraffic: this.member.hostTraffic,
       roles: this.member.roles,
       bridges: this.member.bridges,
       catalog: this.member.catalog,

@@ -9,7 +9,7 @@ import { instance, ref } from '../registry/build.ts'
 function namesAtRiskBeside(other: Instance): readonly unknown[] {
   const service = { ...emptyService(ref('web')), instances: Instances.of([instance(1), other]) }
   const edit = (each: Instance): Instance => ({ ...each, enabled: each === other })
-  return findNamesAtRisk(service, { edit }, { now: 0, isPublishable: () => true })
+  return findNamesAtRisk(service, { edit }, { now: 0, isPublishable: () => true }).namesAtRisk
 }
 
 test('an instance whose drain has begun does not keep a name up', () => {

@@ -94,7 +94,7 @@ describe.skipIf(!HAS_CHROMIUM || !hasOpenssl)(
           const row = page.getByRole('row', { name: '10.0.0.4:80' })
           await row.getByRole('button', { name: 'Drain' }).click()
           await row.getByText(/^drain(?:ing|ed)$/i).waitFor()
-          await page.getByRole('button', { name: 'Stop draining' }).click()
+          await page.getByRole('button', { name: 'Return to service' }).click()
           await row.getByRole('button', { name: 'Drain' }).waitFor()
           await page.goto(`${base()}/#/configs/shop/orders.yaml`)
           await write(page, `way: '${path}'\n`)

@@ -109,7 +109,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       // this drain.
       const last = page.getByRole('row', { name: '10.0.0.6:80' })
       await last.getByRole('button', { name: 'Drain' }).click()
-      const draining = page.getByRole('button', { name: 'Stop draining' })
+      const draining = page.getByRole('button', { name: 'Return to service' })
       await draining.first().waitFor()
       expect(await draining.count()).toBe(1)
     })
@@ -155,6 +155,22 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     })
   })
 
+  test('one button returns an instance that is offline and drained twice', async () => {
+    const api = new NacosApi(server().url)
+    const id = 'serviceName=out&ip=127.0.9.1&port=80&ephemeral=false'
+    await api.register('out', '127.0.9.1', 80, '&enabled=false')
+    await api.call('POST', `/cairn/v1/instance/drain?${id}&nacos=true`)
+    await api.call('POST', '/cairn/v1/hosts/drain?ip=127.0.9.1')
+    await browser.visit(pageOf('out'), async (page) => {
+      await page.getByRole('button', { name: 'Return to service' }).click()
+      const dialog = page.getByRole('dialog')
+      await dialog.getByText(/taken offline.*drain of its own.*host is drained/).waitFor()
+      await dialog.getByRole('button', { name: 'Return to service' }).click()
+      await page.getByText('127.0.9.1:80 is online.').waitFor()
+      expect(await api.listed('out')).toContain('127.0.9.1')
+    })
+  })
+
   async function connectAndRegister(service: string): Promise<GrpcClient> {
     const client = new GrpcClient(server().grpc)
     client.setUp({ abilityTable: {} })
@@ -171,12 +187,12 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       await clickRemove(page, '10.0.0.1:8080')
       await dialog.getByText('A connected gRPC client holds the instance').waitFor()
       await dialog.getByRole('button', { name: 'Drain' }).click()
-      await page.getByRole('button', { name: 'Stop draining' }).waitFor()
+      await page.getByRole('button', { name: 'Return to service' }).waitFor()
       await clickRemove(page, '10.0.0.1:8080')
       await dialog.waitFor()
       expect(await dialog.getByRole('button').allInnerTexts()).toEqual(['Cancel', 'Take offline'])
       await dialog.getByRole('button', { name: 'Take offline' }).click()
-      await page.getByRole('button', { name: 'Bring online' }).waitFor()
+      await page.getByRole('button', { name: 'Keep offline after restarts' }).waitFor()
 
       client[Symbol.dispose]()
       await eventually(async () => {

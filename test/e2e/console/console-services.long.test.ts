@@ -238,7 +238,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       await button(page, 'Keep offline after restarts').press('Enter')
       await page.getByText('even if the application restarts').waitFor()
       expect(await restartApp()).toMatchObject({ off: 1 })
-      await button(page, 'Bring online').click()
+      await button(page, 'Return to service').click()
       await page.getByText('127.0.4.1:80 is online.').waitFor()
       expect(await restartApp()).toMatchObject({ off: 0, overrides: [] })
     })

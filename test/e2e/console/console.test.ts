@@ -30,7 +30,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await row.getByRole('button', { name: 'Drain' }).click()
       await page.getByText('Safe to stop. DNS caches expired at').waitFor()
       expect(await dns.addresses('_all.orders.nacos')).toEqual(['10.0.0.2'])
-      await page.getByRole('button', { name: 'Stop draining' }).click()
+      await page.getByRole('button', { name: 'Return to service' }).click()
       await eventually(async () => {
         expect(await dns.addresses('_all.orders.nacos')).toHaveLength(2)
       })

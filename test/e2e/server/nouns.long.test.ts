@@ -427,3 +427,9 @@ test("the ID of a namespace with only configs wins over another namespace's name
 test('a flag that a release ignored gives a warning', async () => {
   expect(await cairn('cluster status --discard')).toContain('warning: --discard does not apply')
 })
+
+test('enabling a drained instance says how to end the drain', async () => {
+  await cairn('instance add parked 127.0.8.1:80', 'host drain 127.0.8.1')
+  const { stderr } = await run('instance set parked 127.0.8.1:80 --enabled true')
+  expect(stderr).toContain('still drained; to end that: cairn host undrain 127.0.8.1\n')
+})

@@ -1,7 +1,7 @@
 import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../../api/services.ts'
 import { optionalParam, type RequestParams, booleanParam } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
-import { keepsDrain, type Drain, type Instance } from '../../../core/registry/instance.ts'
+import type { Drain, Instance } from '../../../core/registry/instance.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -13,8 +13,8 @@ import {
   instanceIdentityToJson,
 } from './instance-params.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
-import type { DrainRequest } from '../../../engine/naming/drains.ts'
-import { INSTANCE_MARK, planMark, planUnmark } from '../../../core/registry/drain-marks.ts'
+import { hasSameDrains, type DrainRequest } from '../../../core/registry/drain-reasons.ts'
+import type { RegistryService } from '../../../core/registry/state.ts'
 
 /** The outcome to report for several instances at one address is the first that occurs. */
 const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
@@ -33,7 +33,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
         const instances = requireInstances(service, address)
         const inAllClusters = requireInstances(service, { ...address, cluster: undefined })
         const isClusterOnly = inAllClusters.length > instances.length || undefined
-        const options = { owner: address.owner, isClusterOnly, mark: address.mark }
+        const options = { owner: address.owner, isClusterOnly, coversNacos: address.coversNacos }
         const drains: Drain[] = []
         for (const instance of instances) {
           const pending = naming.drain(grant, instance.key, options)
@@ -47,8 +47,9 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
           ...instanceIdentityToJson(address.ref, instances[0]),
           ...drainToJson(last),
           clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
-          changed: instances.some((instance) => changesDrain(instance, options)),
-          nacos: address.mark && instances.every(({ copiedFrom }) => copiedFrom === undefined),
+          changed: haveChanged(instances, naming.find(grant)),
+          nacos:
+            address.coversNacos && instances.every(({ copiedFrom }) => copiedFrom === undefined),
         })
       }),
   })
@@ -74,11 +75,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
         return jsonReply({
           ...instanceIdentityToJson(address.ref, instances[0]),
           drain,
-          changed:
-            drain === 'undrained' ||
-            instances.some(
-              (one) => !kept.includes(one) && planUnmark(one, INSTANCE_MARK, address.owner),
-            ),
+          changed: haveChanged(instances, naming.find(grant)),
           keptClusters:
             kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
         } satisfies DrainResponse)
@@ -87,17 +84,16 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
   return [begin, cancel]
 }
 
-function changesDrain(instance: Instance, request: DrainRequest): boolean {
-  const patch = request.mark && planMark(instance, request.mark, request.owner)
-  return patch !== undefined || !keepsDrain(instance.drain, request)
+function haveChanged(before: readonly Instance[], service: RegistryService | undefined): boolean {
+  return before.some((one) => !hasSameDrains(one, service?.instances.get(one.key)))
 }
 
 function parseDrainRequest(params: RequestParams): InstanceAddress & DrainRequest {
   const owner = optionalParam(params, 'owner')
-  const mark = booleanParam(params, 'nacos', false) ? INSTANCE_MARK : undefined
+  const coversNacos = booleanParam(params, 'nacos', false) || undefined
   return {
     ...parseInstanceAddress(params),
-    mark,
+    coversNacos,
     owner: owner === '' ? undefined : parseOwner(owner),
   }
 }

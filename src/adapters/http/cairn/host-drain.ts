@@ -1,26 +1,72 @@
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
-import type { HostDrainResponse } from '../../../api/hosts.ts'
+import type { HostDrainResponse, WholeHostDrainResponse } from '../../../api/hosts.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import { booleanParam } from '../../../core/nacos/params.ts'
+import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import { findInstance, resolveCluster } from '../../../core/nacos/find-instance.ts'
 import { instanceAuditName, requireInstance } from './instance-params.ts'
-import { instanceKey } from '../../../core/registry/ids.ts'
+import { instanceKey, parseHost, splitInstanceKey } from '../../../core/registry/ids.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { writesService } from '../auth-actions.ts'
+import type { Grant } from '../../../engine/auth/authorizer.ts'
+import type { DrainHosts } from '../../../engine/auth/actions.ts'
+import type { HostDrainOutcome } from '../../../engine/naming/host-drains.ts'
 
-/**
- * Returns the endpoints that begin and end a host's drain. A client calls them for each row of
- * `GET /host`, so that each service is authorized and audited separately.
- */
-export function hostDrainEndpoints({
-  naming,
-  overrides,
-  audit,
-  clock,
-}: HttpDeps): readonly AnyEndpoint[] {
+/** Returns the endpoints that begin and end a host's drain. */
+export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  const { hostDrains, audit } = deps
+  const report = (
+    grant: Grant<DrainHosts>,
+    host: string,
+    verb: 'drained' | 'undrained',
+    outcome: HostDrainOutcome,
+  ): WholeHostDrainResponse => {
+    if (outcome.isRuleChanged) void audit.log(grant, `host_${verb}`, host, 'done')
+    const instances = outcome.instances.flatMap(({ ref, key, changed, error }) => {
+      const { ip, port, cluster, kind } = splitInstanceKey(key)
+      const subject = instanceAuditName(ref, { ip, port, cluster })
+      if (error === undefined) void audit.log(grant, `instance_${verb}`, subject, 'done')
+      if (error === undefined && !grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
+      const { namespace, group, name } = ref
+      const failure = error && { code: error.code, message: error.message }
+      const isEphemeral = kind === 'ephemeral'
+      return { namespace, group, name, ip, port, cluster, isEphemeral, changed, error: failure }
+    })
+    const changed = outcome.isRuleChanged || outcome.instances.some((one) => one.changed)
+    return { ...outcome, instances, changed }
+  }
+  const begin = endpoint({
+    route: 'POST /hosts/drain',
+    parse: ({ params }) => ({
+      host: parseHost(requiredParam(params, 'ip')),
+      keeps: booleanParam(params, 'keep', false),
+      allowsEmpty: booleanParam(params, 'allowEmpty', false),
+    }),
+    access: drainsHosts,
+    async handle(request, grant) {
+      const outcome = await hostDrains.begin(grant, request)
+      const clearInMs = hostDrains.clearInMs(outcome.instances)
+      return jsonReply({ ...report(grant, request.host, 'drained', outcome), clearInMs })
+    },
+  })
+  const end = endpoint({
+    route: 'DELETE /hosts/drain',
+    parse: ({ params }) => parseHost(requiredParam(params, 'ip')),
+    access: drainsHosts,
+    handle: async (host, grant) =>
+      jsonReply(report(grant, host, 'undrained', await hostDrains.end(grant, host))),
+  })
+  return [begin, end, ...singleInstanceEndpoints(deps)]
+}
+
+function drainsHosts(): DrainHosts {
+  return { action: 'drain_hosts' }
+}
+
+/** Returns the endpoints that begin and end a host's drain for one of its instances. */
+function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): readonly AnyEndpoint[] {
   const begin = endpoint({
     route: 'POST /host/drain',
     parse: ({ params }) => ({
@@ -31,11 +77,10 @@ export function hostDrainEndpoints({
     handle(address, grant) {
       const drain = async (service: RegistryService | undefined): Promise<HttpReply> => {
         const instance = requireInstance(service, address)
-        const pending = overrides.beginHostDrain(grant, instance, address.keeps)
+        const pending = hostDrains.beginAt(grant, instance.key, address.keeps)
         const subject = instanceAuditName(address.ref, instance)
         const changed = await audit.log(grant, 'instance_drained', subject, pending)
-        const clearAt = naming.find(grant)?.instances.get(instance.key)?.drain?.clearAt ?? 0
-        const clearInMs = Math.max(0, Math.ceil(clearAt - clock.wall()))
+        const clearInMs = hostDrains.clearInMs([{ ref: address.ref, key: instance.key }])
         return jsonReply({ changed, clearInMs } satisfies HostDrainResponse)
       }
       return address.keeps
@@ -50,15 +95,15 @@ export function hostDrainEndpoints({
     async handle(address, grant) {
       // A lagging member would miss the rule of `--keep`. Other drains also end without a quorum.
       const [sync] = await Promise.allSettled([naming.afterSync(grant, () => undefined)])
-      const mayBeKept = sync.status === 'rejected' || undefined
       return await naming.withTargets(grant, [address], async (service) => {
         const { ref, kind, ip, port } = address
         const cluster = resolveCluster(service, address)
         const key =
           findInstance(service, address, cluster)?.key ?? instanceKey(kind, ip, port, cluster)
         const subject = instanceAuditName(ref, { ip, port, cluster })
-        const pending = overrides.endHostDrain(grant, key)
+        const pending = hostDrains.endAt(grant, key)
         const changed = await audit.log(grant, 'instance_undrained', subject, pending)
+        const mayBeKept = sync.status === 'rejected' || hostDrains.isKept(grant, key) || undefined
         return jsonReply({ changed, mayBeKept } satisfies HostDrainResponse)
       })
     },

@@ -1,4 +1,9 @@
-import type { HostInstanceJson, HostListResponse, HostResponse } from '../../../api/hosts.ts'
+import type {
+  HostInstanceJson,
+  HostListResponse,
+  HostResponse,
+  HostRuleJson,
+} from '../../../api/hosts.ts'
 import { optionalParam, requiredParam } from '../../../core/nacos/params.ts'
 import { parseHost } from '../../../core/registry/ids.ts'
 import type { HostInstanceView } from '../../../engine/views/hosts.ts'
@@ -6,10 +11,13 @@ import { listsNamespaces } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceDrainToJson } from './drain.ts'
-import { listReply, stringifyRows } from './json-replies.ts'
+import { listReply, stringifyRows, isoDate, jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { HOST_MARK, isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 import { hostDrainEndpoints } from './host-drain.ts'
+import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
+import type { HostRule } from '../../../core/registry/host-rules.ts'
+import { impactToJson } from './impact.ts'
 
 /** Returns the endpoints that list the hosts, and the instances on one host. */
 export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -35,13 +43,28 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     }),
     access: listsNamespaces,
     async handle({ ip, limit }, grant) {
-      const { count, instances, kept } = await hostViews.get(grant, ip, limit)
+      const { count, instances, kept, rules } = await hostViews.get(grant, ip, limit)
       const { zone } = deps.dns()
       const rows = await stringifyRows(clock, instances, (view) => instanceToJson(view, zone))
-      return listReply<HostResponse>({ count, kept }, 'instances', rows)
+      return listReply<HostResponse>(
+        { count, kept, rules: rules.map(ruleToJson) },
+        'instances',
+        rows,
+      )
     },
   })
-  return [list, get, ...hostDrainEndpoints(deps)]
+  const traffic = endpoint({
+    route: 'GET /host/traffic',
+    parse: ({ params }) => parseHost(requiredParam(params, 'ip')),
+    access: listsNamespaces,
+    handle: async (ip, grant) => jsonReply(await deps.hostTraffic.read(grant, ip)),
+  })
+  return [list, get, traffic, ...hostDrainEndpoints(deps)]
+}
+
+function ruleToJson({ by, until, scopes }: HostRule): HostRuleJson {
+  const services = scopes.map(({ namespace, group, name }) => ({ namespace, group, name }))
+  return { by, until: isoDate(until), services }
 }
 
 function instanceToJson(
@@ -61,9 +84,9 @@ function instanceToJson(
     isEphemeral: kind === 'ephemeral',
     copiedFrom,
     ...status,
-    namesAtRisk: status.namesAtRisk.map((dns) => `${dns}.${zone}`),
+    ...impactToJson(status, zone),
     isKeptOffline: isKeptOffline || undefined,
-    hasHostDrainKey: instance.metadata.has(HOST_MARK) || undefined,
+    hasHostDrainKey: isHostDrained(instance) || instance.metadata.has(HOST_MARK) || undefined,
     isUnchecked: status.isUnchecked || undefined,
     isDrained: isDisabledByDrain(instance) || undefined,
     reason: reason ?? null,

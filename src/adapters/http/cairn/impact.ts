@@ -6,7 +6,7 @@ import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../../core/registry/instances.ts'
 import { withoutOverride } from '../../../core/registry/override.ts'
-import type { IntendedChange } from '../../../core/routing/impact.ts'
+import type { IntendedChange, Impact } from '../../../core/routing/impact.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../../kernel/json.ts'
@@ -35,12 +35,20 @@ export function impactEndpoint(deps: HttpDeps): AnyEndpoint {
     async handle(change, grant) {
       const names = await deps.serviceDetails.impact(grant, change)
       if (names === undefined) throw new CairnError('not_found', 'the service does not exist')
-      const { zone } = deps.dns()
-      return jsonReply({
-        namesAtRisk: names.map((name) => `${name}.${zone}`),
-      } satisfies ImpactResponse)
+      return jsonReply(impactToJson(names, deps.dns().zone))
     },
   })
+}
+
+export function impactToJson(
+  { namesAtRisk, namesOnZeroShare }: Impact<string>,
+  zone: string,
+): ImpactResponse {
+  const qualify = (name: string): string => `${name}.${zone}`
+  return {
+    namesAtRisk: namesAtRisk.map(qualify),
+    namesOnZeroShare: namesOnZeroShare.length === 0 ? undefined : namesOnZeroShare.map(qualify),
+  }
 }
 
 function disable(instance: Instance): Instance {

@@ -28,6 +28,7 @@ import { serviceRowToJson } from './service-list.ts'
 import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
+import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -129,6 +130,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     removedAt: isoDateOrNull(view.removedAt),
     isUnchecked: view.isUnchecked || undefined,
     isDrained: isDisabledByDrain(view.instance) || undefined,
+    isHostDrained: isHostDrained(view.instance) || undefined,
     drain: instanceDrainToJson(drain),
     override: overrideToJson(view.instance),
     share: view.share,

@@ -8,7 +8,7 @@ import {
 import type { CommandUsage } from '../command-types.ts'
 
 export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
-type HostFlag = 'wait' | 'keep'
+type HostFlag = 'wait' | 'keep' | 'allow-empty'
 export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
 export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
@@ -22,8 +22,9 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
       synopsis: 'HOST',
       summary: "remove a host's instances from DNS and from Nacos clients",
       flags: {
-        wait: switchFlag('return only when DNS caches have expired'),
+        wait: switchFlag('wait for all members, subscribers and DNS caches'),
         keep: switchFlag('keep applications that restart out of traffic, for up to 7 days'),
+        'allow-empty': switchFlag('with --keep: accept a host that has no instance now'),
         ...YES_FLAG,
       },
     },

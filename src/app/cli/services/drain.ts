@@ -15,8 +15,10 @@ import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
 import { warn, countOf } from '../changes.ts'
 import { CairnError, ignore } from '../../../kernel/errors.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
 import { isOn } from '../flags.ts'
+import { confirmDrain, describeExpiry } from '../host/confirm-drain.ts'
+import type { HostInstance } from '../host/host-state.ts'
+import { hasHostDrain } from './instance-state.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -68,14 +70,43 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
         ? 'it is imported; disable it in its own registry'
         : 'the server is too old for --nacos; use cairn instance set with --enabled false'
     throw new CairnError('conflict', `Nacos clients keep using the instance, because ${cause}`)
-  } else if (method === 'POST') await warnIfLeftDisabled(args, context)
+  }
   if (!isOn(flags, 'wait')) return 0
+  const isConfirmed = await confirmOnMembers(args, context, response)
   if (await waitForCaches(args, context, response)) {
-    writeText(`${instance} has expired from DNS caches\n`)
+    writeText(`${instance} ${describeExpiry(isConfirmed)}\n`)
     return 0
   }
   context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
   return 1
+}
+
+function confirmOnMembers(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  response: RawDrain,
+): Promise<boolean> {
+  const { ip, nacos } = response
+  return confirmDrain(context, {
+    ip: asString(ip),
+    coversNacos: nacos === true,
+    includes: (row) => isTarget(row, response, args.flags.get('cluster')),
+    async isEnded() {
+      const instances = await findInstances(args, context.url)
+      return instances.length > 0 && instances.every(({ drain }) => drain === null)
+    },
+  })
+}
+
+function isTarget(row: HostInstance, drain: RawDrain, cluster: string | undefined): boolean {
+  const isInService =
+    row.namespace === drain.namespace &&
+    `${asString(row.group)}@@${asString(row.name)}` === drain.service
+  return (
+    isInService &&
+    row.port === drain.port &&
+    (cluster === undefined || row.cluster === drain.cluster)
+  )
 }
 
 /** The warning is advice, so a failed lookup is no error. */
@@ -91,16 +122,6 @@ async function warnOfSubscribers(args: ServiceArgs, context: ClientCommandContex
   warn(context, `${subscribers} can still use the instance; to prevent that, add --nacos`)
 }
 
-/** A drain leaves a disabled instance unmarked, so that its end does not enable the instance. */
-async function warnIfLeftDisabled(args: ServiceArgs, context: ClientCommandContext): Promise<void> {
-  const instances = await findInstances(args, context.url).catch(() => [])
-  if (instances.some(({ state, isDrained }) => state === 'off' && isDrained !== true))
-    warn(
-      context,
-      'the instance was already disabled; Nacos clients use it again once it is enabled',
-    )
-}
-
 /** Returns what keeps an instance out of traffic after the end of its own drain, if anything. */
 async function findObstacle(
   args: ServiceArgs,
@@ -108,7 +129,7 @@ async function findObstacle(
 ): Promise<'host_drain' | 'disabled' | undefined> {
   const instances = await findInstances(args, url).catch(() => [])
   const disabled = instances.filter(({ reason }) => reason === 'switched_off')
-  if (disabled.some(({ metadata }) => HOST_MARK in asObject(metadata))) return 'host_drain'
+  if (instances.some(hasHostDrain)) return 'host_drain'
   return disabled.some(({ isDrained }) => isDrained !== true) ? 'disabled' : undefined
 }
 

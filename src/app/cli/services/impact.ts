@@ -8,7 +8,7 @@ import { hasCode, mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
 
 /**
- * Returns the DNS names that a change would leave without a healthy instance. Returns none if the
+ * Returns a warning for each DNS name that a change would harm. Returns none if the
  * caller may not read the service or the server cannot tell, which must not prevent the change.
  */
 export async function fetchImpact(
@@ -20,7 +20,7 @@ export async function fetchImpact(
   if (!(await mayReadService(url, params))) return []
   try {
     const response = await callCairnApi(url, 'POST', 'service/impact', { ...params, ...change })
-    return asStrings(asObject<ImpactResponse>(response).namesAtRisk)
+    return describeImpact(asObject<ImpactResponse>(response))
   } catch (error) {
     if (
       hasCode(
@@ -37,6 +37,18 @@ export async function fetchImpact(
   }
 }
 
+export function describeImpact({
+  namesAtRisk,
+  namesOnZeroShare,
+}: Unvalidated<ImpactResponse>): readonly string[] {
+  return [
+    ...asStrings(namesAtRisk).map((name) => `${name} would have no healthy instance`),
+    ...asStrings(namesOnZeroShare).map(
+      (name) => `all lookups of ${name} would go to a version that the split gives 0%`,
+    ),
+  ]
+}
+
 /** Returns the parameters of `fetchImpact` for an edit of the instance on the command line. */
 export function instanceEdit(
   { address, flags }: ServiceArgs,
@@ -46,18 +58,18 @@ export function instanceEdit(
   return { instances: JSON.stringify([{ ...target, ...edit }]) }
 }
 
-export function warnOfOutages(context: ClientCommandContext, names: readonly string[]): void {
-  for (const name of new Set(names)) warn(context, `${name} would have no healthy instance`)
+export function warnOfOutages(context: ClientCommandContext, risks: readonly string[]): void {
+  for (const risk of new Set(risks)) warn(context, risk)
 }
 
-/** Warns of the names that would have no healthy instance, and asks if there are any. */
+/** Prints the warnings of `fetchImpact`, and asks if there are any. */
 export async function confirmOutages(
   args: Pick<ServiceArgs, 'mayAsk'>,
   context: ClientCommandContext,
-  names: readonly string[],
+  risks: readonly string[],
 ): Promise<void> {
-  warnOfOutages(context, names)
-  if (names.length > 0) await confirm(args, context, 'Continue?')
+  warnOfOutages(context, risks)
+  if (risks.length > 0) await confirm(args, context, 'Continue?')
 }
 
 /** Warns that the service files of `owners` declare `subject`. */

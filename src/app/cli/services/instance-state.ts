@@ -1,11 +1,12 @@
 import type { InstanceJson, ServiceResponse, StateReason } from '../../../api/services.ts'
 import { OWNER_KEY } from '../../../core/registry/owners.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
-import { isSameHost } from '../../../kernel/address.ts'
+import { isSameHost, formatAddress } from '../../../kernel/address.ts'
 import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { callNacosApi, type Form } from '../../remote/api-client.ts'
 import type { ServiceArgs } from './usage.ts'
-import { DRAIN_MARKS } from '../../../core/registry/drain-marks.ts'
+import { DRAIN_MARKS, HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 export type RawInstance = Unvalidated<InstanceJson>
 
@@ -28,6 +29,25 @@ export function describeState({
   if (isDrained === true) return 'drained'
   if (typeof reason === 'string') return STATES[reason] ?? reason
   return isUnchecked === true ? 'unchecked' : 'healthy'
+}
+
+/** A server of 0.6.0 shows a host's drain only by its mark. */
+export function hasHostDrain({ isHostDrained, isDrained, metadata }: RawInstance): boolean {
+  return isHostDrained === true || (isDrained === true && HOST_MARK in asObject(metadata))
+}
+
+/** Says that an instance is still drained, and how to end that. Returns '' if it is not drained. */
+export function describeRemainingDrain(instance: RawInstance | undefined, service: string): string {
+  if (instance === undefined) return ''
+  const { drain, ip, port } = instance
+  const commands = hasHostDrain(instance) ? [formatCommand('host undrain', [asString(ip)])] : []
+  if (Boolean(drain) && asObject(drain)['owner'] !== HOST_MARK)
+    commands.push(
+      formatCommand('instance undrain', [service, formatAddress(asString(ip), Number(port))]),
+    )
+  return commands.length === 0
+    ? ''
+    : `the instance is still drained; to end that: ${commands.join(' && ')}\n`
 }
 
 /** Returns the instances at the address on the command line, those of the default cluster first. */
@@ -55,7 +75,7 @@ const KEY_NAMES: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Returns the values of an instance that commands can change. */
-export function valuesOf({ weight, reason, metadata }: RawInstance): Form {
+export function valuesOf({ weight, reason, metadata, isDrained }: RawInstance): Form {
   const pairs = Object.entries(asObject(metadata))
     .filter(([key]) => !DRAIN_MARKS.includes(key))
     .map(([key, value]) => {
@@ -63,7 +83,7 @@ export function valuesOf({ weight, reason, metadata }: RawInstance): Form {
     })
   return {
     weight: String(weight),
-    enabled: String(reason !== 'switched_off'),
+    enabled: String(reason !== 'switched_off' || isDrained === true),
     ...Object.fromEntries(pairs),
   }
 }

@@ -9,7 +9,7 @@ import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { callCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { instanceParams } from './instance-params.ts'
+import { instanceParams, serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
 import { parseMetadataFlag } from './flag-validation.ts'
 import { formatAddress } from '../../../kernel/address.ts'
@@ -18,9 +18,17 @@ import { invalid } from '../../../kernel/errors.ts'
 import { ChangeReport, describeChanges, warn } from '../changes.ts'
 import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
-import { ownerOf, removeMetadata, valuesOf, type RawInstance } from './instance-state.ts'
-import { findInstances, requireInstances } from './resolve-service.ts'
+import {
+  ownerOf,
+  removeMetadata,
+  valuesOf,
+  type RawInstance,
+  describeRemainingDrain,
+  instancesAt,
+} from './instance-state.ts'
+import { findInstances, requireInstances, findService } from './resolve-service.ts'
 import { booleanFlag, isOn, flagsToObject } from '../flags.ts'
+import { mayReadService } from './lookups.ts'
 
 type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
 
@@ -60,6 +68,7 @@ export async function setInstance(
     )
     report.add(args.output === 'table' ? humanize(result) : result)
   }
+  await noteRemainingDrain(args, context)
   return report.finish()
 }
 
@@ -76,7 +85,20 @@ export async function runOverride(
   const suffix = changed === false ? '; nothing changed' : ''
   if (output === 'table') write(`${humanize(describeResult(target, result, flags))}${suffix}\n`)
   else write(formatRows([{ ...stringifyFields(target), override: JSON.stringify(result) }], output))
+  await noteRemainingDrain(args, context)
   return 0
+}
+
+/** Enabling or resetting an instance ends no drain. The note is advice, so its lookup may fail. */
+async function noteRemainingDrain(
+  args: ServiceArgs,
+  { url, writeStderr }: ClientCommandContext,
+): Promise<void> {
+  const { enabled, reset } = editOf(args.flags)
+  if ((enabled ?? reset) !== true || !(await mayReadService(url, serviceParams(args)))) return
+  const service = await findService(url, serviceParams(args)).catch(() => undefined)
+  const note = describeRemainingDrain(instancesAt(service, args)[0], asString(service?.dns))
+  if (note !== '') writeStderr(note)
 }
 
 function editOf(flags: ServiceArgs['flags']): Edit {

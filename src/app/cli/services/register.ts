@@ -43,7 +43,13 @@ import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { describeChanges, existsError, warn } from '../changes.ts'
 import { rejectMissingNamespace } from '../namespace/lookup.ts'
 import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
-import { instancesAt, ownerOf, valuesOf, type RawInstance } from './instance-state.ts'
+import {
+  instancesAt,
+  ownerOf,
+  valuesOf,
+  type RawInstance,
+  describeRemainingDrain,
+} from './instance-state.ts'
 import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawServerState } from '../../remote/nacos-responses.ts'
@@ -178,10 +184,9 @@ async function printResult(
     )
     warnOfOwners(context, 'the instance', [ownerOf(before)])
   }
-  if (found !== undefined && found.drain !== null) {
-    const command = formatCommand('instance undrain', [dns, address])
-    writeStderr(`the instance is still drained; to end that: ${command}\n`)
-  } else if (found?.reason === 'pending') {
+  const drainNote = describeRemainingDrain(found, dns)
+  if (drainNote !== '') writeStderr(drainNote)
+  else if (found?.reason === 'pending') {
     writeStderr(
       `the instance is pending until a check passes; see ${formatCommand('service show', [dns])}\n`,
     )

@@ -1,25 +1,20 @@
 import type {
   HostInstanceJson,
   HostAddressJson,
-  HostDrainResponse,
   HostResponse,
+  WholeHostDrainResponse,
 } from '../../../api/hosts.ts'
-import { apiSend } from '../../api/client.ts'
+import { apiSend, apiGet } from '../../api/client.ts'
 import { runBulkJob } from '../../shell/bulk-job.tsx'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
-import { instanceParamsOf, type ServiceIdParams } from '../service-detail/instance-params.ts'
-import { sendInstanceAction } from '../service-detail/instance-requests.ts'
+import { instanceRowKey } from '../service-detail/instance-params.ts'
+import { sendInstanceAction, isDisabled, hasOwnDrain } from '../service-detail/instance-requests.ts'
 import { listOf } from '../service-list/texts.ts'
 import { hostTexts } from './texts.ts'
 
-/**
- * The label of the drains that a host drain starts. Returning the host to service ends only these,
- * so an instance that was drained or taken offline for another reason stays out of traffic.
- */
-const DRAIN_OWNER = 'host-drain'
-const HOST_DRAIN_API = 'cairn/v1/host/drain'
+const HOST_DRAIN_API = 'cairn/v1/hosts/drain'
 
 type Instances = readonly HostInstanceJson[]
 
@@ -27,12 +22,8 @@ export function isOnline({ reason }: HostInstanceJson): boolean {
   return reason !== 'switched_off'
 }
 
-export function isHostDrained({ drain, hasHostDrainKey }: HostInstanceJson): boolean {
-  return drain?.owner === DRAIN_OWNER || hasHostDrainKey === true
-}
-
-function hasOtherDrain({ drain }: HostInstanceJson): boolean {
-  return drain !== null && drain.owner !== DRAIN_OWNER
+export function isHostDrained({ hasHostDrainKey }: HostInstanceJson): boolean {
+  return hasHostDrainKey === true
 }
 
 /** Describes what draining the `targets` of a host does, and what it puts at risk. */
@@ -44,35 +35,68 @@ export function describeDrain(targets: Instances): string {
   const primaries = targets.filter(({ role }) => role === 'primary')
   return sentences(
     warn(texts.drainsLast, last),
+    warn(
+      texts.drainsStable,
+      targets.filter(({ namesOnZeroShare }) => namesOnZeroShare),
+    ),
     warn(texts.drainsPrimary, primaries),
     texts.drainText(targets.length),
   )
 }
 
-/** Drains instances from DNS and takes them offline. Rejects if none could be changed. */
-export async function drainHost(
-  targets: Instances,
-  keepsOffline: boolean,
-  refetch: () => void,
-): Promise<void> {
+/** Drains a host from DNS and Nacos clients. Rejects if nothing could be changed. */
+export async function drainHost(ip: string, keep: boolean, refetch: () => void): Promise<void> {
   const texts = hostTexts()
-  const { done, failure } = await run(texts.draining, targets, async (id, instance) => {
-    await apiSend('POST', HOST_DRAIN_API, { ...instanceParamsOf(id, instance), keep: keepsOffline })
+  const response = await apiSend<WholeHostDrainResponse>('POST', HOST_DRAIN_API, {
+    ip,
+    keep,
+    allowEmpty: keep,
   })
   refetch()
-  if (done.length === 0) throw new Error(failure)
+  const { done, failure } = await readOutcome(ip, response)
+  if (!response.changed && failure !== '') throw new Error(failure)
   const imported = done.filter(({ copiedFrom }) => copiedFrom !== undefined).length
-  const note = imported > 0 ? texts.stillImported(imported) : ''
-  toast(sentences(texts.drained(done.length), note, failure), () => void restore(done, refetch, 0))
+  const text = sentences(
+    texts.drained(done.filter((one) => !isDisabled(one)).length),
+    imported > 0 ? texts.stillImported(imported) : '',
+    response.isMixed ? texts.mixed : '',
+    failure,
+  )
+  toast(text, () => void toastOnError(restoreHost(ip, refetch)))
 }
 
-/** Ends the host drain of a host's instances. */
-export async function restoreHost(
-  { instances: all, kept }: HostResponse,
-  refetch: () => void,
-): Promise<void> {
-  const offline = all.filter((instance) => !isHostDrained(instance) && !isOnline(instance))
-  await restore(all.filter(isHostDrained), refetch, offline.length, kept)
+/** Ends a host's drain. */
+export async function restoreHost(ip: string, refetch: () => void): Promise<void> {
+  const texts = hostTexts()
+  const response = await apiSend<WholeHostDrainResponse>('DELETE', HOST_DRAIN_API, { ip })
+  refetch()
+  const { all, done, failure } = await readOutcome(ip, response)
+  const [draining, offline] = [done.filter(hasOwnDrain).length, all.filter(isDisabled).length]
+  const text = sentences(
+    texts.restored(done.filter((one) => isOnline(one) && one.drain === null).length),
+    failure,
+    response.mayBeKept ? texts.mayBeKept : '',
+    draining > 0 ? texts.stillDrained(draining) : '',
+    offline > 0 ? texts.stillOffline(offline) : '',
+  )
+  const undo = (): void => void toastOnError(drainHost(ip, response.isRuleChanged, refetch))
+  toast(text, response.changed ? undo : undefined)
+}
+
+/** Returns the host's instances after a request, and those for which it has succeeded. */
+async function readOutcome(
+  ip: string,
+  { instances }: WholeHostDrainResponse,
+): Promise<{ readonly all: Instances; readonly done: Instances; readonly failure: string }> {
+  const { instances: all } = await apiGet<HostResponse>('cairn/v1/host', { ip })
+  const keys = new Set(instances.filter(({ error }) => error === undefined).map(hostRowKey))
+  const errors = instances.flatMap(({ error }) => error?.message ?? [])
+  const done = all.filter((instance) => keys.has(hostRowKey(instance)))
+  return { all, done, failure: describeFailure(errors.length, errors[0]) }
+}
+
+export function hostRowKey(row: HostAddressJson): string {
+  return JSON.stringify([row.namespace, row.group, row.name, instanceRowKey(row)])
 }
 
 /** Brings instances online after confirmation. */
@@ -82,63 +106,19 @@ export async function confirmAndBringOnline(
 ): Promise<void> {
   const texts = hostTexts()
   const [title, text] = [texts.onlineTitle(offline.length), texts.onlineText(namesOf(offline))]
-  if (!(await confirmDialog({ title, text, confirmText: texts.online }))) return
-  const { done, failure } = await run(texts.restoring, offline, (id, instance) =>
-    sendInstanceAction(id, instance, 'on'),
-  )
-  refetch()
-  toast(sentences(texts.areOnline(done.length), failure))
-}
-
-async function restore(
-  targets: Instances,
-  refetch: () => void,
-  offline: number,
-  kept: readonly HostAddressJson[] = [],
-): Promise<void> {
-  const texts = hostTexts()
-  let mayBeKept = false
-  const { done: ended, failure } = await run(
-    texts.restoring,
-    [...targets, ...kept],
-    async (id, instance) => {
-      const params = instanceParamsOf(id, instance)
-      const response = await apiSend<HostDrainResponse>('DELETE', HOST_DRAIN_API, params)
-      mayBeKept ||= response.mayBeKept === true
-    },
-  )
-  const done = targets.filter((target) => ended.includes(target))
-  refetch()
-  const draining = done.filter(hasOtherDrain).length
-  const text = sentences(
-    texts.restored(ended.length - draining),
-    failure,
-    mayBeKept ? texts.mayBeKept : '',
-    draining > 0 ? texts.stillDrained(draining) : '',
-    offline > 0 ? texts.stillOffline(offline) : '',
-  )
-  const undo = (): void =>
-    void toastOnError(
-      drainHost(
-        done,
-        done.some(({ isKeptOffline }) => isKeptOffline),
-        refetch,
-      ),
-    )
-  toast(text, done.length === 0 ? undefined : undo)
-}
-
-async function run<Target extends HostAddressJson>(
-  progress: string,
-  targets: readonly Target[],
-  change: (serviceId: ServiceIdParams, instance: Target) => Promise<unknown>,
-): Promise<{ readonly done: readonly Target[]; readonly failure: string }> {
-  const { done, error = '' } = await runBulkJob(progress, targets, async (instance) => {
+  if (!(await confirmDialog({ title, text, confirmText: texts.restore }))) return
+  const { done, error } = await runBulkJob(texts.restoring, offline, (instance) => {
     const { namespace: namespaceId, group: groupName, name: serviceName } = instance
-    await change({ namespaceId, groupName, serviceName }, instance)
+    return sendInstanceAction({ namespaceId, groupName, serviceName }, instance, 'on')
   })
-  const rest = targets.length - done.length
-  return { done, failure: rest === 0 ? '' : sentences(hostTexts().failed(rest), error) }
+  refetch()
+  toast(
+    sentences(texts.areOnline(done.length), describeFailure(offline.length - done.length, error)),
+  )
+}
+
+function describeFailure(count: number, error = ''): string {
+  return count === 0 ? '' : sentences(hostTexts().failed(count), error)
 }
 
 function namesOf(instances: Instances): string {

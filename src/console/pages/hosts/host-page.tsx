@@ -16,7 +16,6 @@ import { adminTexts, detailTexts } from '../service-detail/admin-texts.ts'
 import { isClearOfCaches, useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
 import { CheckboxField } from '../service-detail/form-fields.tsx'
 import { RoleTag } from '../service-detail/instance-details.tsx'
-import { instanceRowKey } from '../service-detail/instance-params.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
 import {
   confirmAndBringOnline,
@@ -25,8 +24,11 @@ import {
   isHostDrained,
   isOnline,
   restoreHost,
+  hostRowKey,
 } from './drain-host.ts'
 import { hostTexts } from './texts.ts'
+import { isDisabled } from '../service-detail/instance-requests.ts'
+import { toastOnError } from '../../shell/error-toast.ts'
 
 const NO_INSTANCES: HostResponse['instances'] = []
 const POLL_MS = 5_000
@@ -50,8 +52,10 @@ export function HostPage({ host }: { host: string }) {
   useRefetchAtDeadline(instances, refetch)
   const writable = instances.filter((instance) => namespaceOf(instance)?.mayWriteServices)
   const offline = writable.filter(
-    (instance) => !isOnline(instance) && instance.copiedFrom === undefined,
+    (instance) => isDisabled(instance) && instance.copiedFrom === undefined,
   )
+  const rules = value?.rules ?? []
+  const isDrained = writable.some(isHostDrained) || rules.length > 0 || Boolean(value?.kept?.length)
   const [targets, setTargets] = useState<HostResponse['instances']>()
   return (
     <>
@@ -61,11 +65,11 @@ export function HostPage({ host }: { host: string }) {
         note={value && texts.hostSummary(value.count)}
       >
         <div class="actions">
-          {value && (writable.some(isHostDrained) || Boolean(value.kept?.length)) && (
-            <Button text={texts.restore} onClick={() => restoreHost(value, refetch)} />
+          {isDrained && (
+            <Button text={texts.restore} onClick={() => toastOnError(restoreHost(host, refetch))} />
           )}
-          {offline.length > 0 && !writable.some(isHostDrained) && (
-            <Button text={texts.online} onClick={() => confirmAndBringOnline(offline, refetch)} />
+          {offline.length > 0 && !isDrained && (
+            <Button text={texts.restore} onClick={() => confirmAndBringOnline(offline, refetch)} />
           )}
           {writable.some(isOnline) && (
             <Button
@@ -77,6 +81,11 @@ export function HostPage({ host }: { host: string }) {
         </div>
       </PageHeader>
       <div role="status">{value && !refusal && <DrainStatus {...value} />}</div>
+      {rules.map(({ by, until }) => (
+        <p key={by} class="note above">
+          {texts.keptUntil(shortTime(until), by)}
+        </p>
+      ))}
       <section class="panel">
         <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
       </section>
@@ -103,20 +112,16 @@ function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
       title={texts.drainTitle(host)}
       confirmText={texts.drain}
       isDestructive
-      save={() => drainHost(targets, keepsOffline, refetch)}
+      save={() => drainHost(host, keepsOffline, refetch)}
       onClose={onClose}
     >
       <p>{describeDrain(targets)}</p>
-      {targets.some(({ isEphemeral }) => isEphemeral) && (
-        <>
-          <CheckboxField
-            label={detailTexts().keepOffline}
-            checked={keepsOffline}
-            onChange={setKeepsOffline}
-          />
-          <p class="field-hint">{texts.restartHint}</p>
-        </>
-      )}
+      <CheckboxField
+        label={detailTexts().keepOffline}
+        checked={keepsOffline}
+        onChange={setKeepsOffline}
+      />
+      <p class="field-hint">{texts.restartHint}</p>
     </FormDialog>
   )
 }
@@ -165,7 +170,7 @@ function InstanceTable({ count, instances }: HostResponse) {
           serviceTexts().state,
         ]}
         items={instances}
-        keyOf={(row) => JSON.stringify([row.namespace, row.group, row.name, instanceRowKey(row)])}
+        keyOf={hostRowKey}
         isHigh={() => true}
         row={(instance) => <Row instance={instance} />}
       />

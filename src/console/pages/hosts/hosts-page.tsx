@@ -72,6 +72,7 @@ function HostTable({ count, hosts }: HostListResponse) {
               <span class="health">
                 <InstanceDots {...counts} />
                 <span class="quiet">{number(totalInstances(counts))}</span>
+                {counts.isKept && <span class="tag long">{hostTexts().kept}</span>}
               </span>
             </td>
           </tr>

@@ -17,6 +17,9 @@ import {
   sendRemoval,
   OVERRIDE_API,
   sendNacosDrain,
+  isDisabled,
+  hasOwnDrain,
+  sendReturn,
 } from './instance-requests.ts'
 import {
   instanceRowKey,
@@ -27,11 +30,13 @@ import {
   type ServiceIdParams,
 } from './instance-params.ts'
 import { detailTexts } from './admin-texts.ts'
-import { describeOverride } from './override-note.tsx'
+import { describeOverride, ownOverrideOf } from './override-note.tsx'
 import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
+
+const NO_IMPACT: ImpactResponse = { namesAtRisk: [] }
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
 export async function confirmAndClearOverride(
@@ -81,8 +86,8 @@ export class InstanceActions {
 
   async drain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    const names = await this.#namesServedOnlyBy(instance)
-    if (!(await this.#confirmRisk(names, texts.drain))) return
+    const impact = await this.#impactWithout(instance)
+    if (!(await this.#confirmRisk(impact, texts.drain))) return
     let clearAt = ''
     const isDone = await this.#run(
       sendInstanceAction(this.#serviceId, instance, 'drain').then(({ clearOfCachesAt = '' }) => {
@@ -91,7 +96,7 @@ export class InstanceActions {
     )
     if (!isDone) return
     const isUsed = subscriberWarning(this.#service, instance) !== undefined
-    const text = isUsed || names.length > 0 ? texts.drainingDns : texts.draining
+    const text = isUsed || impact.namesAtRisk.length > 0 ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
@@ -104,10 +109,24 @@ export class InstanceActions {
     const isManual = instance.drain?.by === 'operator' && instance.drain.owner === undefined
     if (!isManual || instance.copiedFrom !== undefined) return this.setEnabled(instance, false)
     if (!(await this.#run(sendNacosDrain(this.#serviceId, instance)))) return
-    toast(
-      serviceTexts().isOffline(formatInstanceEndpoint(instance)),
-      () => void this.setEnabled(instance, true),
-    )
+    toast(serviceTexts().isOffline(formatInstanceEndpoint(instance)))
+  }
+
+  /** Returns an instance to traffic. Asks first if that ends its host's drain, or two reasons. */
+  async returnToService(instance: InstanceJson): Promise<void> {
+    const texts = serviceTexts()
+    const [isOff, isDrained] = [isDisabled(instance), hasOwnDrain(instance)]
+    if (!instance.isHostDrained && !(isOff && isDrained))
+      return isOff ? this.setEnabled(instance, true) : this.undrain(instance)
+    const address = formatInstanceEndpoint(instance)
+    const reasons = [
+      isOff && texts.wasTakenOffline,
+      isDrained && texts.hasOwnDrain,
+      instance.isHostDrained && texts.hasHostDrain,
+    ]
+    const [title, text] = [texts.returnTitle(address), reasons.filter(Boolean).join(' ')]
+    if (!(await confirmDialog({ title, text, confirmText: texts.returnToService }))) return
+    if (await this.#run(sendReturn(this.#serviceId, instance))) toast(texts.isOnline(address))
   }
 
   async undrain(instance: InstanceJson): Promise<void> {
@@ -117,11 +136,13 @@ export class InstanceActions {
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
     const texts = serviceTexts()
-    const names = enabled ? [] : await this.#namesServedOnlyBy(instance)
-    if (!(await this.#confirmRisk(names, texts.takeOffline))) return
+    const impact = enabled ? NO_IMPACT : await this.#impactWithout(instance)
+    if (!(await this.#confirmRisk(impact, texts.takeOffline))) return
     const action = enabled ? 'on' : 'off'
     if (!(await this.#run(sendInstanceAction(this.#serviceId, instance, action)))) return
-    const text = enabled ? texts.isOnline : texts.isOffline
+    const ifEnabled =
+      instance.drain !== null || instance.isHostDrained ? texts.staysDrained : texts.isOnline
+    const text = enabled ? ifEnabled : texts.isOffline
     toast(text(formatInstanceEndpoint(instance)), () => void this.setEnabled(instance, !enabled))
   }
 
@@ -130,7 +151,8 @@ export class InstanceActions {
   }
 
   async clearOverride(instance: InstanceJson): Promise<void> {
-    const lines = instance.override ? describeOverride(instance.override) : []
+    const override = ownOverrideOf(instance)
+    const lines = override ? describeOverride(override) : []
     await confirmAndClearOverride(this.#serviceId, instance, lines)
     this.#refetch()
   }
@@ -140,7 +162,8 @@ export class InstanceActions {
     const texts = serviceTexts()
     const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
     const address = formatInstanceEndpoint(instance)
-    const last = (await this.#namesServedOnlyBy(instance)).length > 0 ? `${texts.removesLast} ` : ''
+    const last =
+      (await this.#impactWithout(instance)).namesAtRisk.length > 0 ? `${texts.removesLast} ` : ''
     const effect = instance.isEphemeral ? removeEphemeral : removePersistent
     const text = withOwnerWarning(last + effect, instanceOwners(instance))
     if (!(await confirmDialog({ title: removeTitle(address), text, confirmText: texts.remove })))
@@ -174,8 +197,10 @@ export class InstanceActions {
       return to === undefined || to === from ? [] : [{ ip, port, cluster, from, to }]
     })
     const edits = weights.map(({ ip, port, cluster, to }) => ({ ip, port, cluster, weight: to }))
-    const names = edits.some(({ weight }) => weight === 0) ? await this.#namesAtRisk(edits) : []
-    if (!(await this.#confirmRisk(names, serviceTexts().saveWeights))) return false
+    const impact = edits.some(({ weight }) => weight === 0)
+      ? await this.#fetchImpact(edits)
+      : NO_IMPACT
+    if (!(await this.#confirmRisk(impact, serviceTexts().saveWeights))) return false
     return this.#putWeights(weights, true)
   }
 
@@ -201,21 +226,28 @@ export class InstanceActions {
     return isDone
   }
 
-  /** Returns the names that edits would leave without a healthy instance, if the server tells. */
-  async #namesAtRisk(edits: readonly InstanceEditJson[]): Promise<readonly string[]> {
+  /** Returns the names that edits would harm, if the server tells. */
+  async #fetchImpact(edits: readonly InstanceEditJson[]): Promise<ImpactResponse> {
     const params = { ...this.#serviceId, instances: JSON.stringify(edits) }
     const request = apiSend<ImpactResponse>('POST', 'cairn/v1/service/impact', params)
-    return (await request.catch(() => undefined))?.namesAtRisk ?? []
+    return request.catch(() => NO_IMPACT)
   }
 
-  #namesServedOnlyBy({ ip, port, cluster, isEphemeral }: InstanceJson): Promise<readonly string[]> {
-    return this.#namesAtRisk([{ ip, port, cluster, isEphemeral, enabled: false }])
+  #impactWithout({ ip, port, cluster, isEphemeral }: InstanceJson): Promise<ImpactResponse> {
+    return this.#fetchImpact([{ ip, port, cluster, isEphemeral, enabled: false }])
   }
 
   /** Asks for confirmation if any name is at risk. */
-  async #confirmRisk(names: readonly string[], confirmText: string): Promise<boolean> {
-    const { lastHealthy: title, lastHealthyDetail } = serviceTexts()
-    const text = `${names.join(', ')}: ${lastHealthyDetail}`
+  async #confirmRisk(
+    { namesAtRisk, namesOnZeroShare = [] }: ImpactResponse,
+    confirmText: string,
+  ): Promise<boolean> {
+    const texts = serviceTexts()
+    const [names, title, detail] =
+      namesAtRisk.length > 0
+        ? [namesAtRisk, texts.lastHealthy, texts.lastHealthyDetail]
+        : [namesOnZeroShare, texts.zeroShare, texts.zeroShareDetail]
+    const text = `${names.join(', ')}: ${detail}`
     return names.length === 0 || confirmDialog({ title, text, confirmText })
   }
 }

@@ -61,9 +61,9 @@ export function CanaryNotes(props: ServiceTabProps) {
   )
 }
 
-function describePart(selector: string, { percent }: RouteJson['split'][number]): string {
+function describePart(selector: string, { percent, current }: RouteJson['split'][number]): string {
   const texts = canaryTexts()
-  if (percent === 0) return texts.none(selector)
+  if (percent === 0) return current > 0 ? texts.unwanted(selector) : texts.none(selector)
   return percent === 100 ? texts.all(selector) : texts.running(selector, percent)
 }
 

@@ -8,6 +8,7 @@ export const canaryTexts = defineTexts(
     fallback: (percent: number) =>
       `It receives ${percent}% at present, because other instances are missing or unhealthy.`,
     all: (selector: string) => `${selector} receives all lookups.`,
+    unwanted: (selector: string) => `${selector} receives lookups, although its share is 0%.`,
     none: (selector: string) => `${selector} receives no lookups.`,
     next: 'When only one version is left, remove the split.',
     promote: 'Promote',
@@ -40,6 +41,7 @@ export const canaryTexts = defineTexts(
     starved: '它没有健康实例，其份额由其他实例承接。',
     fallback: (percent) => `由于其他实例缺失或不健康，它目前获得 ${percent}% 的解析。`,
     all: (selector) => `${selector} 获得全部解析。`,
+    unwanted: (selector) => `${selector} 的比例为 0%，但仍在接收解析。`,
     none: (selector) => `${selector} 不获得解析。`,
     next: '只剩一个版本后，请删除分流。',
     promote: '全量',

@@ -9,6 +9,7 @@ import {
 
 export const OVERRIDE_API = 'cairn/v1/instance/override'
 const DRAIN_API = 'cairn/v1/instance/drain'
+const HOST_PART_API = 'cairn/v1/host/drain'
 export const INSTANCE_API = 'nacos/v3/admin/ns/instance'
 
 /** A reversible operator action on an instance. */
@@ -73,13 +74,33 @@ export async function sendKeepOffline(
   await apiSend('POST', OVERRIDE_API, { ...params, enabled: false, scope: 'address' })
 }
 
+/** Ends everything with which an operator keeps an instance out of traffic. */
+export async function sendReturn(
+  serviceId: ServiceIdParams,
+  instance: InstanceJson,
+): Promise<void> {
+  if (isDisabled(instance)) await sendInstanceAction(serviceId, instance, 'on')
+  if (hasOwnDrain(instance)) await sendInstanceAction(serviceId, instance, 'undrain')
+  if (instance.isHostDrained)
+    await apiSend('DELETE', HOST_PART_API, instanceParamsOf(serviceId, instance))
+}
+
+/** Returns true if an instance would be offline without its drains. */
+export function isDisabled({
+  reason,
+  isDrained,
+}: Pick<InstanceJson, 'reason' | 'isDrained'>): boolean {
+  return reason === 'switched_off' && !isDrained
+}
+
+/** Returns true if an instance has a drain other than that of its host. */
+export function hasOwnDrain({ drain }: Pick<InstanceJson, 'drain'>): boolean {
+  return drain !== null && drain.owner !== 'host-drain'
+}
+
 /** Returns true if the action would change the instance's state. */
-export function isActionApplicable(
-  { state, reason, drain }: InstanceJson,
-  action: InstanceAction,
-): boolean {
-  const isOff = reason === 'switched_off'
-  if (action === 'drain') return drain === null && state !== 'off'
-  if (action === 'undrain') return drain !== null
-  return action === 'on' ? isOff : !isOff
+export function isActionApplicable(instance: InstanceJson, action: InstanceAction): boolean {
+  if (action === 'drain') return instance.drain === null && instance.state !== 'off'
+  if (action === 'undrain') return hasOwnDrain(instance)
+  return isDisabled(instance) === (action === 'on')
 }

@@ -18,12 +18,13 @@ import type { InstanceActions } from './actions.ts'
 import { detailTexts } from './admin-texts.ts'
 import { InstanceTags } from './instance-details.tsx'
 import { isClearOfCaches, lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
-import { OverrideNote } from './override-note.tsx'
+import { OverrideNote, ownOverrideOf } from './override-note.tsx'
 import { describeCheckError } from '../../components/check-error-texts.ts'
 import { drainTexts, instanceNoteTexts } from './note-texts.tsx'
 import { serviceTexts } from './texts.tsx'
 import { WeightField } from './weight-field.tsx'
 import { formatInstanceEndpoint, type ServiceWithSubscribers } from './instance-params.ts'
+import { isDisabled } from './instance-requests.ts'
 
 /** The number of metadata tags shown in a row. The rest appear in its details. */
 const TAGS_MAX = 3
@@ -178,8 +179,8 @@ function Buttons({
 }: ButtonProps & Pick<Props, 'onEdit'>) {
   const texts = serviceTexts()
   const { state } = instance
-  const isOff = state === 'off' && instance.reason === 'switched_off'
-  const isOverridden = (instance.override ?? null) !== null
+  const isOff = isDisabled(instance)
+  const isOverridden = ownOverrideOf(instance) !== null
   return (
     <>
       {state === 'well' && (
@@ -189,11 +190,11 @@ function Buttons({
           act={() => actions.drain(instance)}
         />
       )}
-      {isOff && (
+      {(instance.reason === 'switched_off' || instance.drain !== null) && (
         <ActionButton
-          text={texts.bringOnline}
+          text={texts.returnToService}
           disabledReason={disabledReason}
-          act={() => actions.setEnabled(instance, true)}
+          act={() => actions.returnToService(instance)}
         />
       )}
       <Menu label={texts.moreFor(formatInstanceEndpoint(instance))}>
@@ -257,21 +258,13 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
   const { instance, actions, disabledReason, using } = props
   const texts = serviceTexts()
   if (instance.drain !== null) {
+    if (using === undefined) return null
     return (
-      <>
-        {using !== undefined && (
-          <ActionButton
-            text={texts.takeOffline}
-            disabledReason={disabledReason}
-            act={() => actions.extendDrain(instance)}
-          />
-        )}
-        <ActionButton
-          text={texts.stopDraining}
-          disabledReason={disabledReason}
-          act={() => actions.undrain(instance)}
-        />
-      </>
+      <ActionButton
+        text={texts.takeOffline}
+        disabledReason={disabledReason}
+        act={() => actions.extendDrain(instance)}
+      />
     )
   }
   if (instance.reason !== 'silent') return null
@@ -301,7 +294,15 @@ function ActionButton({
   disabledReason: string | undefined
   act: () => unknown
 }) {
-  return <Button variant="small plain" text={text} disabledReason={disabledReason} onClick={act} />
+  return (
+    <Button
+      variant="small plain"
+      text={text}
+      disabledReason={disabledReason}
+      ignoresSecondClick
+      onClick={act}
+    />
+  )
 }
 
 /** Returns a note on why DNS omits the instance and what happens next, or undefined. */

@@ -49,3 +49,12 @@ export function describeOverride({ set, client, ends }: Override): readonly stri
       return end === undefined ? line : `${line} ${until(shortTime(end))}`
     })
 }
+
+/** Returns an instance's override without the values that only show its drains. */
+export function ownOverrideOf({ override, isDrained }: InstanceJson): InstanceJson['override'] {
+  if (!override || !isDrained) return override ?? null
+  const { weight, metadata = {} } = override.set
+  const { 'host-drain': _host, 'instance-drain': _instance, ...rest } = metadata
+  const isEmpty = weight === undefined && Object.keys(rest).length === 0
+  return isEmpty ? null : { ...override, set: { weight, metadata: rest } }
+}

@@ -10,10 +10,14 @@ import {
   sendInstanceAction,
   isActionApplicable,
   type InstanceAction,
+  isDisabled,
 } from '../service-detail/instance-requests.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
 import type { ServiceIdParams } from '../service-detail/instance-params.ts'
 import { bulkTexts } from './texts.ts'
+
+/** `undrain` ends the drains. If there are none, it brings the offline instances online. */
+export type BulkAction = Exclude<InstanceAction, 'on'>
 
 interface Target {
   readonly serviceId: ServiceIdParams
@@ -23,7 +27,7 @@ interface Target {
 /** Applies an action to all instances of several services and offers an undo. */
 export async function applyBulkAction(
   rows: readonly ServiceSummaryJson[],
-  action: InstanceAction,
+  action: BulkAction,
 ): Promise<void> {
   // Capture the namespace, because the user may switch while the requests run.
   const nsId = namespaceId.value
@@ -31,14 +35,21 @@ export async function applyBulkAction(
   const isRisky = (action === 'drain' || action === 'off') && affected.length > 0
   if (isRisky && !(await confirmAction(affected, action))) return
   let targets: readonly Target[] = []
-  const lookup = Promise.all(rows.map((row) => targetsOf(nsId, row, action)))
-  if (await toastOnError(lookup.then((lists) => (targets = lists.flat()))))
-    await run(targets, action)
+  const lookup = Promise.all(rows.map((row) => targetsOf(nsId, row)))
+  if (!(await toastOnError(lookup.then((lists) => (targets = lists.flat()))))) return
+  const select = (step: InstanceAction): readonly Target[] =>
+    targets.filter(({ instance }) => isActionApplicable(instance, step))
+  if (action !== 'undrain') return run(select(action), action)
+  const step = select(action).length > 0 ? action : 'on'
+  const { length } = targets.filter(
+    ({ instance }) => instance.isHostDrained ?? (step !== 'on' && isDisabled(instance)),
+  )
+  await run(select(step), step, length === 0 ? '' : ` ${bulkTexts().stillOut(length)}`)
 }
 
 function confirmAction(
   affected: readonly ServiceSummaryJson[],
-  action: InstanceAction,
+  action: BulkAction,
 ): Promise<boolean> {
   const { lastHealthy: title, lastHealthyDetail } = serviceTexts()
   const text = `${bulkTexts().affected(affected.map(({ name }) => name))} ${lastHealthyDetail}`
@@ -48,19 +59,16 @@ function confirmAction(
 async function targetsOf(
   nsId: string,
   { group, name }: ServiceSummaryJson,
-  action: InstanceAction,
 ): Promise<readonly Target[]> {
   const serviceId = { namespaceId: nsId, groupName: group, serviceName: name }
   const { instances } = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
-  return instances
-    .filter((instance) => isActionApplicable(instance, action))
-    .map((instance) => ({ serviceId, instance }))
+  return instances.map((instance) => ({ serviceId, instance }))
 }
 
-async function run(targets: readonly Target[], action: InstanceAction): Promise<void> {
+async function run(targets: readonly Target[], action: InstanceAction, note = ''): Promise<void> {
   const texts = bulkTexts()
   if (targets.length === 0) {
-    toast(texts.nothingToDo)
+    toast(texts.nothingToDo + note)
     return
   }
   const { done, error } = await runBulkJob(
@@ -70,7 +78,7 @@ async function run(targets: readonly Target[], action: InstanceAction): Promise<
       return sendInstanceAction(serviceId, instance, action)
     },
   )
-  const summary = texts.done[action](done.length)
+  const summary = texts.done[action](done.length) + note
   const rest = targets.length - done.length
   const text = rest === 0 ? summary : `${summary} ${texts.unchanged(rest)} ${error ?? ''}`
   toast(text, done.length === 0 ? undefined : () => void run(done, INVERSE_ACTION[action]))

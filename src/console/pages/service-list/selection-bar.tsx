@@ -2,11 +2,10 @@ import type { ServiceSummaryJson } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { readOnlyReason } from '../../shell/error-toast.ts'
 import { Button } from '../../components/button.tsx'
-import type { InstanceAction } from '../service-detail/instance-requests.ts'
-import { applyBulkAction } from './bulk-actions.ts'
+import { applyBulkAction, type BulkAction } from './bulk-actions.ts'
 import { bulkTexts } from './texts.ts'
 
-const ACTIONS: readonly InstanceAction[] = ['drain', 'undrain', 'off', 'on']
+const ACTIONS: readonly BulkAction[] = ['drain', 'off', 'undrain']
 
 interface Props {
   readonly rows: readonly ServiceSummaryJson[]

@@ -17,10 +17,11 @@ export const bulkTexts = defineTexts(
     clearSelection: 'Clear selection',
     actions: {
       drain: 'Drain',
-      undrain: 'Stop draining',
+      undrain: 'Return to service',
       off: 'Take offline',
-      on: 'Bring online',
     },
+    stillOut: (count: number) =>
+      `${plural(count, 'instance stays', 'instances stay')} offline, or drained with a host.`,
     inProgress: {
       drain: 'Draining…',
       undrain: 'Ending drains…',
@@ -42,7 +43,8 @@ export const bulkTexts = defineTexts(
     select: (name) => `选择 ${name}`,
     selected: (count) => `已选择 ${number(count)} 个服务`,
     clearSelection: '取消选择',
-    actions: { drain: '摘流', undrain: '取消摘流', off: '下线', on: '上线' },
+    actions: { drain: '摘流', undrain: '恢复流量', off: '下线' },
+    stillOut: (count) => `${number(count)} 个实例仍处于下线或整机摘流状态。`,
     inProgress: {
       drain: '正在摘流…',
       undrain: '正在取消摘流…',

@@ -5,6 +5,8 @@ import type { HistoryResponse } from '../../../../src/api/history.ts'
 import type { ClientCommandContext } from '../../../../src/app/cli/command-types.ts'
 import { runHost } from '../../../../src/app/cli/host/commands.ts'
 import type { HostArgs } from '../../../../src/app/cli/host/usage.ts'
+import type { StoreClient } from '../../../../src/engine/store/store-client.ts'
+import { CairnError } from '../../../../src/kernel/errors.ts'
 
 const API = '/nacos/v3/admin/ns/instance'
 const MARK = 'metadata={"host-drain":"true"}'
@@ -85,7 +87,7 @@ test.for([
   ['keep weigh stop start', 'drained'],
   ['keep stop start endHost', 'well'],
   ['keep stop endHost start', 'well'],
-  ['keep enable stop start', 'well'],
+  ['keep enable stop start', 'drained'],
 ] as const)('after "%s", an instance is %s', async ([steps, state]) => {
   await using fixture = new HttpFixture()
   const instance = await play(fixture, `start ${steps}`)
@@ -153,7 +155,9 @@ test('without a quorum, a host drain ends with a warning that --keep may remain'
   await play(fixture, 'start host')
   expect(await undrain()).not.toContain('--keep')
   await play(fixture, 'host')
-  vi.spyOn(fixture.member.naming, 'afterSync').mockRejectedValue(new Error('no quorum'))
+  vi.spyOn(fixture.member.durable as StoreClient, 'afterSync').mockRejectedValue(
+    new CairnError('unavailable', 'no quorum'),
+  )
   expect(await undrain()).toMatch(/^undrained a .*--keep may remain/s)
   expect(await play(fixture, 'start')).toMatchObject({ state: 'well' })
   fixture.canSave = false

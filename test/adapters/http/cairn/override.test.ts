@@ -75,7 +75,7 @@ test('an address override is shown even without an instance', async () => {
 test('an expired address override is not shown', async () => {
   await using fixture = await withInstance()
   await fixture.json(`POST ${OVERRIDE}?${WHO}&enabled=false&scope=address&for=1h`)
-  fixture.clock.pass(3_600_000)
+  fixture.clock.stepWall(3_600_000)
   expect(await fixture.json('GET /cairn/v1/service?serviceName=orders')).toMatchObject({
     overrides: [],
   })

@@ -2,9 +2,9 @@ import {
   createServiceFinder,
   type Namespace,
   type RegistryService,
+  type ServiceRef,
 } from '../../core/registry/state.ts'
 import type { ScanQueue } from '../time/scan-queue.ts'
-import type { VisibilityFilter } from './visibility.ts'
 
 /** Number of instances visited per event-loop tick, at most a millisecond of work. */
 const SLICE = 10_000
@@ -28,7 +28,7 @@ const ANY: ServiceNameFilter = { group: undefined, name: undefined }
 export async function visitServices(
   scans: ScanQueue,
   namespace: Namespace | undefined,
-  isVisible: VisibilityFilter | undefined,
+  isVisible: ((ref: ServiceRef) => boolean) | undefined,
   visit: (service: RegistryService) => void,
   filter: ServiceNameFilter = ANY,
 ): Promise<void> {

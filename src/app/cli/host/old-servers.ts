@@ -1,16 +1,60 @@
-/** Sends a host's drain, or its end, for one instance. */
+/** Servers before 0.7.0 need requests for each instance of a host. */
 import { callCairnApi, callNacosApi, type Form } from '../../remote/api-client.ts'
 import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
 import type { DrainResponse } from '../../../api/services.ts'
-import type { HostDrainResponse, HostInstanceJson } from '../../../api/hosts.ts'
+import type { HostDrainResponse } from '../../../api/hosts.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import { type Unvalidated, asObject, asString } from '../../../kernel/json.ts'
 import { removeMetadata } from '../services/instance-state.ts'
+import { forEachConcurrent } from '../for-each-concurrent.ts'
+import {
+  hasOtherDrain,
+  isHostDrained,
+  isOnline,
+  type Host,
+  type HostInstance,
+  type HostOutcome,
+} from './host-state.ts'
 
-export type HostInstance = Unvalidated<HostInstanceJson>
+const CONCURRENCY = 4
+
 type Outcome = Unvalidated<HostDrainResponse>
 
-export async function sendHostDrain(
+export function drainEach(url: string, { instances }: Host, keeps: boolean): Promise<HostOutcome> {
+  const targets = instances.filter(
+    (one) => isOnline(one) || isHostDrained(one) || one.isDrained === true,
+  )
+  return changeEach(targets, (instance) => sendHostDrain(url, instance, keeps))
+}
+
+export function undrainEach(url: string, { instances, kept }: Host): Promise<HostOutcome> {
+  return changeEach([...instances.filter(isHostDrained), ...kept], async (instance) => ({
+    ...(await sendHostUndrain(url, instance)),
+    changed: true,
+  }))
+}
+
+/** Changes every instance, even if some fail. */
+async function changeEach(
+  targets: readonly HostInstance[],
+  change: (instance: HostInstance) => Promise<Outcome>,
+): Promise<HostOutcome> {
+  const instances: (HostInstance & Outcome & { readonly error?: unknown })[] = []
+  await forEachConcurrent(targets, CONCURRENCY, async (instance) => {
+    instances.push({
+      ...(await change(instance).catch((error: unknown) => ({ error }))),
+      ...instance,
+    })
+  })
+  return {
+    instances,
+    clearInMs: Math.max(0, ...instances.map(({ clearInMs }) => Number(clearInMs ?? 0))),
+    mayBeKept: instances.some(({ mayBeKept }) => mayBeKept === true),
+    isMixed: true,
+  }
+}
+
+async function sendHostDrain(
   url: string,
   instance: HostInstance,
   keeps: boolean,
@@ -24,7 +68,7 @@ export async function sendHostDrain(
   }
 }
 
-export async function sendHostUndrain(url: string, instance: HostInstance): Promise<Outcome> {
+async function sendHostUndrain(url: string, instance: HostInstance): Promise<Outcome> {
   try {
     return asObject(await callCairnApi(url, 'DELETE', 'host/drain', paramsOf(instance)))
   } catch (error) {
@@ -81,20 +125,4 @@ function paramsOf(instance: HostInstance): Form {
     clusterName: asString(instance.cluster),
     ephemeral: String(instance.isEphemeral),
   }
-}
-
-export function isOnline({ reason }: HostInstance): boolean {
-  return reason !== 'switched_off'
-}
-
-export function isHostDrained(instance: HostInstance): boolean {
-  return labelOf(instance) === HOST_MARK || instance.hasHostDrainKey === true
-}
-
-export function hasOtherDrain(instance: HostInstance): boolean {
-  return Boolean(instance.drain) && labelOf(instance) !== HOST_MARK
-}
-
-function labelOf({ drain }: HostInstance): unknown {
-  return asObject<HostInstanceJson['drain']>(drain).owner
 }

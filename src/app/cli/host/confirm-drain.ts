@@ -1,0 +1,79 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { HostTrafficJson, HostTrafficResponse } from '../../../api/hosts.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+import { warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { nameOf, type HostInstance } from './host-state.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
+
+const POLL_MS = 250
+/** Enough for a lost push or peer message to be repeated. */
+const WAIT_MAX_MS = 10_000
+
+interface DrainedInstances {
+  readonly ip: string
+  readonly coversNacos: boolean
+  readonly includes: (row: HostInstance) => boolean
+  /** Returns true if somebody has ended the drain, so that waiting is pointless. */
+  readonly isEnded?: () => Promise<boolean>
+}
+
+/**
+ * Waits until the members, and the subscribers if it covers them, have a drain. Returns false if a
+ * member could not be asked or the drain was ended. Throws `conflict` if a member still serves a
+ * drained instance.
+ */
+export async function confirmDrain(
+  context: ClientCommandContext,
+  { ip, coversNacos, includes, isEnded }: DrainedInstances,
+  waitMaxMs: number = WAIT_MAX_MS,
+): Promise<boolean> {
+  for (const deadline = performance.now() + waitMaxMs; ; await sleep(POLL_MS)) {
+    const response = await fetchTraffic(context.url, ip)
+    if (response === undefined) {
+      warn(context, 'the server is too old to confirm the drain on other members')
+      return true
+    }
+    const rows = asObjects<HostTrafficJson>(response.instances).filter(includes)
+    const served = rows.filter(
+      (row) => row.isInDns === true || (coversNacos && row.isInNacos === true),
+    )
+    if (served.length > 0 && (await isEnded?.()) === true) return false
+    const slow = new Set(coversNacos ? rows.flatMap((row) => asStrings(row.subscribers)) : [])
+    if (served.length + slow.size > 0 && performance.now() < deadline) continue
+    const missed = asStrings(response.missedMembers)
+    for (const name of missed)
+      warn(context, `member ${name} did not confirm the drain; it is unreachable or older`)
+    if (slow.size > 0)
+      warn(context, `these Nacos subscribers did not confirm the drain: ${[...slow].join(', ')}`)
+    if (served.length === 0) return missed.length === 0
+    const byMember = Map.groupBy(served, ({ member }) =>
+      member === '' ? 'the server' : `member ${asString(member)}`,
+    )
+    const faults = Array.from(
+      byMember,
+      ([member, all]) => `${member} still serves ${all.map(nameOf).join(', ')}`,
+    )
+    throw new CairnError('conflict', `${faults.join('; ')}; see cairn status`)
+  }
+}
+
+/** Completes the sentence about what `--wait` has waited for. */
+export function describeExpiry(isConfirmed: boolean): string {
+  const doubt = isConfirmed ? '' : ', unless a member that did not confirm still returns it'
+  return `has expired from DNS caches${doubt}`
+}
+
+async function fetchTraffic(
+  url: string,
+  ip: string,
+): Promise<Unvalidated<HostTrafficResponse> | undefined> {
+  try {
+    return asObject<HostTrafficResponse>(await getCairnApi(url, 'host/traffic', { ip }))
+  } catch (error) {
+    if (error instanceof MissingRouteError) return undefined
+    throw error
+  }
+}

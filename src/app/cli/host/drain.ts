@@ -1,0 +1,175 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { WholeHostDrainResponse, HostDrainResultJson } from '../../../api/hosts.ts'
+import { CairnError, errorMessage, invalid, ERROR_CODES } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { getCairnApi, callCairnApi, type Form } from '../../remote/api-client.ts'
+import { ChangeReport, notFoundError, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { describeCommandFailure } from '../exit-codes.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
+import { confirmOutages, describeImpact } from '../services/impact.ts'
+import type { HostArgs } from './usage.ts'
+import type { Me, VisibleNamespace } from '../../../api/administration.ts'
+import { isOn } from '../flags.ts'
+import {
+  fetchHost,
+  hasOtherDrain,
+  idOf,
+  isHostDrained,
+  isOnline,
+  nameOf,
+  namesAtRiskOf,
+  type HostOutcome,
+} from './host-state.ts'
+import { drainEach, undrainEach } from './old-servers.ts'
+import { confirmDrain, describeExpiry } from './confirm-drain.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
+
+const MIXED_WARNING =
+  'a server may run a version before 0.7.0, where other writes can undo a drain, and --keep ' +
+  'covers only the present ports of ephemeral instances'
+
+/** Runs `cairn host drain`. */
+export async function drainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
+  const { url, writeStderr } = context
+  const [ip = ''] = args.positionals
+  const [keeps, allowsEmpty] = [isOn(args.flags, 'keep'), isOn(args.flags, 'allow-empty')]
+  if (allowsEmpty && !keeps) throw invalid('--allow-empty needs --keep')
+  const host = await fetchHost(args, url, keeps)
+  if (host.instances.length + host.kept.length + host.rules.length === 0 && !allowsEmpty) {
+    writeStderr('if the host is down and its address is right, add --allow-empty\n')
+    throw notFoundError('host', ip)
+  }
+  const risks = host.instances.flatMap((one) =>
+    describeImpact({ ...one, namesAtRisk: namesAtRiskOf(one) }),
+  )
+  await confirmOutages(args, context, risks)
+  const form = { ip, keep: String(keeps), allowEmpty: String(allowsEmpty) }
+  const outcome = await send(url, 'POST', form, () => {
+    if (host.instances.length + host.kept.length > 0) return drainEach(url, host, keeps)
+    throw new CairnError('conflict', 'the server is too old for --allow-empty')
+  })
+  const report = new ChangeReport(args, context)
+  for (const one of outcome.instances)
+    if (one.changed === true) report.add(`drained ${nameOf(one)}`)
+  if (outcome.isRuleChanged === true)
+    report.add(`instances that register on ${ip} are drained for the next 7 days`)
+  report.finish()
+  for (const one of host.instances.filter(({ copiedFrom }) => copiedFrom !== undefined))
+    warn(context, `${nameOf(one)} is imported, so Nacos clients keep using it`)
+  if (outcome.isMixed === true) warn(context, MIXED_WARNING)
+  const exitCode = reportFailures(outcome, context)
+  const subject = (await checkCoverage(context)) ? 'the host' : 'that part of the host'
+  if (exitCode !== 0) return exitCode
+  const clearInMs = Number(outcome.clearInMs ?? 0)
+  if (host.instances.length === 0) {
+    warn(
+      context,
+      `no instance has the address ${ip}, so Cairn cannot tell whether the host is idle`,
+    )
+  } else if (isOn(args.flags, 'wait')) {
+    const isConfirmed = await waitForDrain(args, context, outcome)
+    writeStderr(`${subject} ${describeExpiry(isConfirmed)}\n`)
+  } else if (clearInMs > 0)
+    writeStderr(`${subject} expires from DNS caches in ${Math.ceil(clearInMs / 1_000)} s\n`)
+  return 0
+}
+
+/** Returns true if every member has confirmed the drain. Throws if an instance is still served. */
+async function waitForDrain(
+  args: HostArgs,
+  context: ClientCommandContext,
+  { instances, clearInMs }: HostOutcome,
+): Promise<boolean> {
+  const ids = new Set(instances.map(idOf))
+  const isConfirmed = await confirmDrain(context, {
+    ip: args.positionals[0] ?? '',
+    coversNacos: true,
+    includes: (row) => ids.has(idOf(row)),
+  })
+  await sleep(Number(clearInMs ?? 0))
+  const host = await fetchHost(args, context.url, true)
+  const back = host.instances.find((instance) => instance.drain === null && isOnline(instance))
+  if (back === undefined) return isConfirmed
+  throw new CairnError('conflict', `${nameOf(back)} is not drained; DNS may return it`)
+}
+
+/** Runs `cairn host undrain`. */
+export async function undrainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
+  const { url } = context
+  const [ip = ''] = args.positionals
+  const before = await fetchHost(args, url)
+  const outcome = await send(url, 'DELETE', { ip }, () => undrainEach(url, before))
+  const { instances, rules } = await fetchHost(args, url, true)
+  const stillOut = instances.filter((one) => hasOtherDrain(one) || !isOnline(one))
+  const ids = new Set(stillOut.map(idOf))
+  const report = new ChangeReport(args, context)
+  for (const one of outcome.instances.filter(({ changed }) => changed === true))
+    report.add(`${ids.has(idOf(one)) ? 'ended the host drain of' : 'undrained'} ${nameOf(one)}`)
+  if (outcome.isRuleChanged === true) report.add(`ended --keep for ${ip}`)
+  for (const instance of stillOut.filter((one) => !isHostDrained(one))) {
+    const reason =
+      hasOtherDrain(instance) || instance.isDrained === true
+        ? 'has a drain of its own; see cairn instance undrain'
+        : 'stays disabled; see cairn instance set --enabled true'
+    warn(context, `${nameOf(instance)} ${reason}`)
+  }
+  report.finish()
+  // Without a quorum, the list itself may lack an address.
+  if (outcome.mayBeKept === true || asObject<Me>(await getCairnApi(url, 'me')).canSave === false) {
+    const risk = 'a drain with --keep may remain, because the server cannot reach a quorum'
+    warn(context, `${risk}; repeat this command when the quorum is back`)
+  } else {
+    for (const { by } of rules)
+      warn(
+        context,
+        `the --keep of ${asString(by)} stays, because it covers more than you may write`,
+      )
+  }
+  await checkCoverage(context)
+  return reportFailures(outcome, context)
+}
+
+async function send(
+  url: string,
+  method: 'POST' | 'DELETE',
+  form: Form,
+  onOldServer: () => Promise<HostOutcome>,
+): Promise<HostOutcome> {
+  try {
+    const response = asObject<WholeHostDrainResponse>(
+      await callCairnApi(url, method, 'hosts/drain', form),
+    )
+    return {
+      ...response,
+      instances: asObjects<HostDrainResultJson>(response.instances).map(readResult),
+    }
+  } catch (error) {
+    if (error instanceof MissingRouteError) return onOldServer()
+    throw error
+  }
+}
+
+function readResult(row: Unvalidated<HostDrainResultJson>): Unvalidated<HostDrainResultJson> {
+  if (row.error === undefined) return row
+  const { code, message } = asObject<HostDrainResultJson['error']>(row.error)
+  const known = ERROR_CODES.find((one) => one === code) ?? 'internal'
+  return { ...row, error: new CairnError(known, asString(message)) }
+}
+
+/** Prints the instances that could not be changed. Returns the exit code of the first, or 0. */
+function reportFailures({ instances }: HostOutcome, { writeStderr }: ClientCommandContext): number {
+  const failed = instances.filter(({ error }) => error !== undefined)
+  for (const one of failed)
+    writeStderr(`cairn: ${sanitizeForTerminal(`${nameOf(one)}: ${errorMessage(one.error)}`)}\n`)
+  return failed[0] === undefined ? 0 : describeCommandFailure(failed[0].error).exitCode
+}
+
+/** Returns true if the caller sees every instance. Otherwise, warns of what it does see. */
+async function checkCoverage(context: ClientCommandContext): Promise<boolean> {
+  const { isAdmin, namespaces } = asObject<Me>(await getCairnApi(context.url, 'me'))
+  if (isAdmin === true) return true
+  const ids = asObjects<VisibleNamespace>(namespaces).map(({ id }) => asString(id) || 'public')
+  warn(context, `this covers only what you may read in ${ids.join(', ')}; the host may have more`)
+  return false
+}

@@ -1,0 +1,81 @@
+/** A host rule drains each instance that registers at an address, within its scopes. */
+import { millis, type Millis } from '../../kernel/brand.ts'
+import { matchesGlob, parseGlob } from '../../kernel/glob.ts'
+import {
+  asString,
+  asStrings,
+  objectsIn,
+  parseRecordJson,
+  requireNumber,
+  type JsonObject,
+} from '../../kernel/json.ts'
+
+export const HOST_RULE_PREFIX = 'host-drain/'
+
+/** A set of services. As in a permission, each part is a literal or a glob with `*`. */
+export interface ServiceScope {
+  readonly namespace: string
+  readonly group: string
+  readonly name: string
+  /** The IDs of excluded namespaces. */
+  readonly except?: readonly string[] | undefined
+}
+
+export interface HostRule {
+  /** The canonical spelling of the address or host name. */
+  readonly host: string
+  /** The account that stored the rule. An account has at most one rule for a host. */
+  readonly by: string
+  readonly at: Millis
+  readonly until: Millis
+  /** The services that the account could write when it stored the rule. */
+  readonly scopes: readonly ServiceScope[]
+}
+
+/**
+ * Returns true if one of `scopes` contains a service, or all services of another scope. A glob that
+ * matches the text of another glob contains it, because only a wildcard matches a `*`.
+ */
+export function containsScope(scopes: readonly ServiceScope[], inner: ServiceScope): boolean {
+  const isInInner = (id: string): boolean =>
+    matches(id, inner.namespace) && inner.except?.includes(id) !== true
+  return scopes.some(
+    ({ namespace, group, name, except }) =>
+      matches(inner.namespace, namespace) &&
+      matches(inner.group, group) &&
+      matches(inner.name, name) &&
+      except?.some(isInInner) !== true,
+  )
+}
+
+function matches(text: string, pattern: string): boolean {
+  return pattern === '*' || matchesGlob(text, parseGlob(pattern))
+}
+
+export function hostRuleKey({ host, by }: Pick<HostRule, 'host' | 'by'>): string {
+  return `${HOST_RULE_PREFIX}${host}/${encodeURIComponent(by)}`
+}
+
+/** Decodes a stored rule, keeping the fields of newer versions. Throws if it is corrupt. */
+export function readHostRule(value: string): HostRule {
+  const json = parseRecordJson(value)
+  return {
+    ...json,
+    host: asString(json['host']),
+    by: asString(json['by']),
+    at: millis(requireNumber(json['at'])),
+    until: millis(requireNumber(json['until'])),
+    scopes: objectsIn(json['scopes']).map(readScope),
+  }
+}
+
+function readScope(scope: JsonObject): ServiceScope {
+  const { namespace, group, name, except } = scope
+  return {
+    ...scope,
+    namespace: asString(namespace),
+    group: asString(group),
+    name: asString(name),
+    except: except === undefined ? undefined : asStrings(except),
+  }
+}

@@ -1,0 +1,227 @@
+import { HOST_MARK, withoutDrains } from '../../core/registry/drain-marks.ts'
+import { isHostDrained, hasSameDrains } from '../../core/registry/drain-reasons.ts'
+import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
+import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
+import { canonicalHostOf } from '../../core/registry/instances.ts'
+import { keptUntil } from '../../core/registry/kept-address.ts'
+import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { DrainHosts, WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EngineClock } from '../ports.ts'
+import { ScanQueue } from '../time/scan-queue.ts'
+import { visitServices } from './visit-services.ts'
+import type { AddressRules } from './address-rules.ts'
+import type { HostRules } from './host-rules.ts'
+import type { Naming, NamingDeps } from './naming.ts'
+
+/** The number of instances that are written at once. */
+const BATCH = 64
+/** As many instances as the list of a host shows. */
+const INSTANCES_MAX = 10_000
+
+interface MemberLevels {
+  supports(level: FeatureLevel): boolean
+  checkOperation(operation: string, level: FeatureLevel): void
+}
+
+interface Deps extends Pick<NamingDeps, 'registry' | 'durable'> {
+  readonly naming: Naming
+  readonly hostRules: HostRules
+  readonly addressRules: AddressRules
+  readonly featureGate: MemberLevels | undefined
+  readonly clock: Pick<EngineClock, 'after' | 'wall'>
+}
+
+interface HostDrainRequest {
+  readonly host: string
+  /** Whether the drain also covers later instances. */
+  readonly keeps: boolean
+  /** Whether a host without instances is accepted. */
+  readonly allowsEmpty: boolean
+}
+
+interface Target {
+  readonly ref: ServiceRef
+  readonly key: InstanceKey
+}
+
+interface TargetOutcome extends Target {
+  readonly changed: boolean
+  readonly error?: CairnError
+}
+
+export interface HostDrainOutcome {
+  readonly instances: readonly TargetOutcome[]
+  readonly isRuleChanged: boolean
+  /** Set if a member may run a release whose writes can undo parts of a drain. */
+  readonly isMixed?: true | undefined
+  /** Set if the store could not be read or written, so that a rule may remain. */
+  readonly mayBeKept?: true | undefined
+}
+
+/** Drains all instances at an address, for DNS and Nacos clients. */
+export class HostDrains {
+  readonly #deps: Deps
+  readonly #scans: ScanQueue
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    this.#scans = new ScanQueue(deps.clock)
+  }
+
+  /** Drains a host. An instance that fails does not stop the others. */
+  async begin(grant: Grant<DrainHosts>, request: HostDrainRequest): Promise<HostDrainOutcome> {
+    const { hostRules, featureGate } = this.#deps
+    const { keeps, allowsEmpty } = request
+    const host = canonicalHost(request.host)
+    const select = ({ ref, instances }: RegistryService): readonly InstanceKey[] => {
+      const keys = instances.list
+        .filter((one) => canonicalHostOf(one) === host)
+        .map(({ key }) => key)
+      return keys.length === 0 || keeps || mayRead(grant, ref) ? keys : []
+    }
+    let targets = await this.#scan(grant, select)
+    const isKnown = targets.length > 0 || hostRules.list(grant, host).length > 0
+    if (!isKnown && (await this.#findDrained(grant, host)).length === 0) {
+      if (!allowsEmpty) throw new CairnError('not_found', `host ${request.host} has no instance`)
+      if (keeps) featureGate?.checkOperation('drain a host without instances', LEVELS.V0_7)
+    }
+    const isMixed = featureGate?.supports(LEVELS.V0_7) === false
+    const isRuleChanged = keeps && !isMixed && (await hostRules.add(grant, host))
+    // An instance may have registered while the rule was being stored.
+    if (keeps) targets = await this.#scan(grant, select)
+    const instances = await this.#changeEach(grant, targets, (one, key) =>
+      this.beginAt(one, key, keeps && isMixed),
+    )
+    return { instances, isRuleChanged, isMixed: isMixed || undefined }
+  }
+
+  /** Ends a host's drain. Without a quorum, it still ends that of the ephemeral instances. */
+  async end(grant: Grant<DrainHosts>, spelling: string): Promise<HostDrainOutcome> {
+    const { durable, hostRules } = this.#deps
+    const host = canonicalHost(spelling)
+    const removal = await attempt(async () => {
+      await durable.afterSync(grant, () => undefined)
+      return hostRules.remove(grant, host)
+    })
+    const targets = await this.#findDrained(grant, host)
+    const instances = await this.#changeEach(grant, targets, (one, key) => this.endAt(one, key))
+    return {
+      instances,
+      isRuleChanged: removal === true,
+      mayBeKept: removal instanceof CairnError || undefined,
+    }
+  }
+
+  /**
+   * Drains one instance as part of its host. With `keeps`, the drain also covers the next ephemeral
+   * instances with its service and port. Returns true if anything has changed.
+   */
+  async beginAt(grant: Grant<WriteService>, key: InstanceKey, keeps: boolean): Promise<boolean> {
+    const { registry, naming, addressRules } = this.#deps
+    const before = registry.find(grant.action.service, key)
+    if (before === undefined) return false
+    const { kind, copiedFrom, enabled } = withoutDrains(before)
+    // A kept address would replace the override that keeps a disabled one offline.
+    const mayKeep = keeps && kind === 'ephemeral' && copiedFrom === undefined && enabled
+    // The durable write can fail, so it goes first.
+    const isKept = mayKeep && (await addressRules.keep(grant, key))
+    await naming.drain(grant, key, { owner: HOST_MARK })
+    return isKept || !hasSameDrains(before, registry.find(grant.action.service, key))
+  }
+
+  /** Undoes `beginAt`, even if the instance is gone. Returns true if anything has changed. */
+  async endAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
+    const { registry, naming, addressRules } = this.#deps
+    const wasKept = await addressRules.release(grant, key)
+    const before = registry.find(grant.action.service, key)
+    await naming.undrain(grant, key, HOST_MARK)
+    return wasKept || (before !== undefined && isHostDrained(before))
+  }
+
+  /** Returns true if a host's rule covers the next instance at an address. */
+  isKept({ action }: Grant<WriteService>, key: InstanceKey): boolean {
+    return this.#deps.hostRules.find(action.service, splitInstanceKey(key)) !== undefined
+  }
+
+  /** Returns the time until drained instances have expired from DNS caches. */
+  clearInMs(targets: readonly Target[]): number {
+    const { registry, clock } = this.#deps
+    const times = targets.map(({ ref, key }) => registry.find(ref, key)?.drain?.clearAt ?? 0)
+    return Math.max(0, Math.ceil(Math.max(...times) - clock.wall()))
+  }
+
+  /** Returns the instances that are drained with a host, and its kept addresses. */
+  #findDrained(grant: Grant<DrainHosts>, host: string): Promise<readonly Target[]> {
+    return this.#scan(grant, ({ instances, settings: { overrides = [] } }) => {
+      const drained = [...instances.list.filter(isHostDrained), ...overrides.filter(keptUntil)]
+      return [...new Set(drained.map(({ key }) => key))].filter(
+        (key) => canonicalHost(splitInstanceKey(key).ip) === host,
+      )
+    })
+  }
+
+  /** Returns the selected instances of the services that the caller may read or write. */
+  #scan(
+    grant: Grant<DrainHosts>,
+    select: (service: RegistryService) => readonly InstanceKey[],
+  ): Promise<readonly Target[]> {
+    return this.#scans.enqueue(grant.client, async () => {
+      const targets: Target[] = []
+      for (const [id, namespace] of this.#deps.registry.snapshot.namespaces) {
+        if (!grant.mayEnter(id)) continue
+        await visitServices(this.#scans, namespace, undefined, (service) => {
+          const [{ ref }, keys] = [service, select(service)]
+          if (keys.length === 0 || !(mayRead(grant, ref) || grant.toWrite(ref))) return
+          for (const key of keys) targets.push({ ref, key })
+        })
+      }
+      if (targets.length <= INSTANCES_MAX) return targets
+      throw new CairnError('too_large', `the host has more than ${INSTANCES_MAX} instances`)
+    })
+  }
+
+  async #changeEach(
+    grant: Grant<DrainHosts>,
+    targets: readonly Target[],
+    change: (grant: Grant<WriteService>, key: InstanceKey) => Promise<boolean>,
+  ): Promise<readonly TargetOutcome[]> {
+    const outcomes: TargetOutcome[] = []
+    // Without a quorum, each further batch would wait for the store again.
+    let storeError: CairnError | undefined
+    const changeOne = async ({ ref, key }: Target): Promise<TargetOutcome> => {
+      const result = await attempt(async () => {
+        const own = grant.toWrite(ref)
+        if (own === undefined)
+          throw new CairnError('permission_denied', 'you may not write this service')
+        if (storeError !== undefined && splitInstanceKey(key).kind === 'persistent')
+          throw storeError
+        return change(own, key)
+      })
+      if (typeof result === 'boolean') return { ref, key, changed: result }
+      if (result.code === 'unavailable' || result.code === 'timeout') storeError = result
+      return { ref, key, changed: false, error: result }
+    }
+    for (let at = 0; at < targets.length; at += BATCH) {
+      if (at > 0) await this.#scans.pause()
+      outcomes.push(...(await Promise.all(targets.slice(at, at + BATCH).map(changeOne))))
+    }
+    return outcomes
+  }
+}
+
+function mayRead(grant: Grant<DrainHosts>, ref: ServiceRef): boolean {
+  return grant.may({ verb: 'read', subject: 'naming', ...ref })
+}
+
+/** Returns a write's result, or the coded error that it has thrown. */
+async function attempt(write: () => Promise<boolean>): Promise<boolean | CairnError> {
+  try {
+    return await write()
+  } catch (error) {
+    if (error instanceof CairnError) return error
+    throw error
+  }
+}

@@ -1,0 +1,146 @@
+import {
+  containsScope,
+  HOST_RULE_PREFIX,
+  hostRuleKey,
+  readHostRule,
+  type HostRule,
+} from '../../core/registry/host-rules.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { ADDRESS_RULE_MS } from '../../core/registry/override.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
+import { millis } from '../../kernel/brand.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { Action, DrainHosts } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EngineClock } from '../ports.ts'
+import { INTERNAL_WRITE, type MaybePromise, type StoreClient } from '../store/store-client.ts'
+import type { RuleExpiry } from './rule-expiry.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+
+/** Maximum characters of one rule, which is one record. */
+const RULE_LENGTH_MAX = 100_000
+/** Maximum characters of an account's rules. That is over 10,000 hosts for an administrator. */
+const ACCOUNT_LENGTH_MAX = 2_000_000
+
+interface Deps {
+  readonly durable: Pick<StoreClient, 'write' | 'addConsumer'>
+  readonly clock: Pick<EngineClock, 'wall'>
+  readonly ruleExpiry: RuleExpiry
+}
+
+/** Stores the rules that drain later instances on a host. Hosts have their canonical spelling. */
+export class HostRules {
+  readonly #deps: Deps
+  readonly #byKey = new Map<string, { readonly rule: HostRule; readonly length: number }>()
+  readonly #byHost = new Map<string, readonly HostRule[]>()
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    deps.durable.addConsumer({
+      prefix: HOST_RULE_PREFIX,
+      read: ({ key, value }) => ({
+        key,
+        rule: value === undefined ? undefined : readHostRule(value),
+        length: value?.length ?? 0,
+      }),
+      apply: (entries) => {
+        for (const { key, rule, length } of entries) this.#apply(key, rule, length)
+      },
+    })
+  }
+
+  get hosts(): Iterable<string> {
+    return this.#byHost.keys()
+  }
+
+  /** Returns the rule that covers an instance for the longest time, if any. */
+  find(ref: ServiceRef, instance: Pick<Instance, 'ip'>): HostRule | undefined {
+    if (this.#byHost.size === 0) return undefined
+    return this.#byHost
+      .get(canonicalHost(instance.ip))
+      ?.find((rule) => containsScope(rule.scopes, ref) && this.#deps.ruleExpiry.isLive(rule))
+  }
+
+  /** Returns a host's rules, reduced to the scopes that the caller may read or is affected by. */
+  list(grant: Grant<Action>, host: string): readonly HostRule[] {
+    const readable = grant.serviceScopes('read')
+    return (this.#byHost.get(host) ?? []).flatMap((rule) => {
+      const scopes = rule.scopes.filter(
+        (scope) =>
+          containsScope(readable, scope) || readable.some((own) => containsScope([scope], own)),
+      )
+      return scopes.length > 0 && this.#deps.ruleExpiry.isLive(rule) ? [{ ...rule, scopes }] : []
+    })
+  }
+
+  /** Stores a rule for the services that the caller may write. Returns true if that is a change. */
+  add(grant: Grant<DrainHosts>, host: string): MaybePromise<boolean> {
+    const { durable, clock, ruleExpiry } = this.#deps
+    const by = grant.account
+    const key = hostRuleKey({ host, by })
+    return durable.write(grant, () => {
+      const [scopes, at] = [grant.serviceScopes('write'), clock.wall()]
+      const old = this.#byKey.get(key)?.rule
+      if (old && ruleExpiry.isLive(old) && scopes.every((one) => containsScope(old.scopes, one))) {
+        return { changes: [], outcome: false }
+      }
+      const rule: HostRule = { host, by, at, until: millis(at + ADDRESS_RULE_MS), scopes }
+      const value = JSON.stringify(rule)
+      this.#checkQuota(by, value.length)
+      return { changes: [{ key, value }], outcome: true }
+    })
+  }
+
+  /** Ends the scopes of a host's rules that the caller may write whole. Returns true if any. */
+  async remove(grant: Grant<DrainHosts>, host: string): Promise<boolean> {
+    const writable = grant.serviceScopes('write')
+    let isChanged = false
+    for (const key of (this.#byHost.get(host) ?? []).map(hostRuleKey)) {
+      const hasWritten = await this.#deps.durable.write(grant, () => {
+        const rule = this.#byKey.get(key)?.rule
+        const scopes = rule?.scopes.filter((scope) => !containsScope(writable, scope))
+        if (scopes?.length === rule?.scopes.length) return { changes: [], outcome: false }
+        const value = scopes?.length === 0 ? undefined : JSON.stringify({ ...rule, scopes })
+        return { changes: [{ key, value }], outcome: true }
+      })
+      isChanged ||= hasWritten
+    }
+    return isChanged
+  }
+
+  #checkQuota(account: string, added: number): void {
+    if (added > RULE_LENGTH_MAX) {
+      throw new CairnError('too_large', 'this account has too many permissions for --keep')
+    }
+    const own = this.#byKey.values().filter(({ rule }) => rule.by === account)
+    if (own.reduce((sum, { length }) => sum + length, added) > ACCOUNT_LENGTH_MAX) {
+      throw new CairnError('too_large', 'this account keeps too many hosts drained: undrain some')
+    }
+  }
+
+  #apply(key: string, rule: HostRule | undefined, length: number): void {
+    const old = this.#byKey.get(key)?.rule
+    const host = (rule ?? old)?.host ?? ''
+    const rules = this.#byHost.get(host)?.filter((other) => other !== old) ?? []
+    if (rule === undefined) this.#byKey.delete(key)
+    else {
+      this.#byKey.set(key, { rule, length })
+      rules.push(rule)
+    }
+    if (rules.length === 0) this.#byHost.delete(host)
+    else
+      this.#byHost.set(
+        host,
+        rules.toSorted((a, b) => b.until - a.until),
+      )
+    this.#deps.ruleExpiry.track(key, rule && [rule], () => this.#prune(key))
+  }
+
+  #prune(key: string): MaybePromise<void> {
+    return this.#deps.durable.write(INTERNAL_WRITE, () => {
+      const rule = this.#byKey.get(key)?.rule
+      const isOver = rule !== undefined && !this.#deps.ruleExpiry.isLive(rule)
+      return { changes: isOver ? [{ key, value: undefined }] : [], outcome: undefined }
+    })
+  }
+}

@@ -1,0 +1,129 @@
+import { expect, test } from 'vitest'
+import { instance, ref } from '../../core/registry/build.ts'
+import { build, type EngineFixture } from '../build.ts'
+import { toWrite } from '../grants.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
+import type { Instance } from '../../../src/core/registry/instance.ts'
+import { keysUnder } from '../../../src/core/store/write.ts'
+import { containsScope, HOST_RULE_PREFIX } from '../../../src/core/registry/host-rules.ts'
+import { ADDRESS_RULE_MS } from '../../../src/core/registry/override.ts'
+import { LEVELS } from '../../../src/core/registry/features.ts'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import { parseBridgeName } from '../../../src/core/registry/ids.ts'
+
+const ADMIN = internalGrant({ action: 'drain_hosts' })
+const WEB = toWrite(ref('web'))
+const [FIXED, BEATING] = [instance(1, { kind: 'persistent' }), instance(1)]
+const KEEP = { host: FIXED.ip, keeps: true, allowsEmpty: false }
+
+function isEnabled({ member }: EngineFixture, service: string, { key }: Instance): unknown {
+  return member.registry.find(ref(service), key)?.enabled
+}
+
+async function pass({ clock }: EngineFixture, ms: number): Promise<void> {
+  clock.pass(ms)
+  await new Promise((resolve) => setImmediate(resolve))
+}
+
+test('an expired rule is deleted, and undrains only the instances that came later', async () => {
+  const built = build()
+  const { naming, hostDrains } = built.member
+  await naming.register(WEB, FIXED)
+  await hostDrains.begin(ADMIN, KEEP)
+  await naming.register(toWrite(ref('later')), FIXED)
+  const read = async (one: EngineFixture): Promise<unknown> => [
+    isEnabled(one, 'web', FIXED),
+    isEnabled(one, 'later', FIXED),
+    (await one.store.read(keysUnder(HOST_RULE_PREFIX))).entries.length,
+  ]
+  built.clock.stepWall(ADDRESS_RULE_MS - 100_000)
+  await pass(built, 61_000)
+  expect(await read(built)).toEqual([false, false, 1])
+  await pass(built, 61_000)
+  expect(await read(built)).toEqual([false, true, 0])
+  built.member[Symbol.dispose]()
+  const restarted = build({ clock: built.clock }, undefined, built.store)
+  await new Promise((resolve) => setImmediate(resolve))
+  await pass(restarted, 1)
+  expect(await read(restarted)).toEqual([false, true, 0])
+})
+
+test('beside a member of 0.6.0, --keep uses the overrides that it obeys', async () => {
+  let level: number = LEVELS.V0_6
+  const others = [parseMemberName('b')]
+  const built = build({
+    features: { others, isConnected: () => true, featureLevelOf: () => level },
+  })
+  const { naming, hostDrains, overrides } = built.member
+  const restart = async (): Promise<unknown> => {
+    await naming.deregister(WEB, BEATING.key)
+    await naming.register(WEB, BEATING)
+    return isEnabled(built, 'web', BEATING)
+  }
+  await expect(hostDrains.begin(ADMIN, { ...KEEP, allowsEmpty: true })).rejects.toThrow('member b')
+  await restart()
+  expect(await hostDrains.begin(ADMIN, KEEP)).toMatchObject({ isMixed: true, isRuleChanged: false })
+  await overrides.clear(WEB, BEATING.key)
+  expect(await restart()).toBe(false)
+  level = LEVELS.V0_7
+  await hostDrains.end(ADMIN, KEEP.host)
+  expect([isEnabled(built, 'web', BEATING), await restart()]).toEqual([true, true])
+})
+
+test('a drain that 0.6.0 has ended does not return', async () => {
+  const built = build()
+  const { naming, hostDrains, registry } = built.member
+  await naming.register(WEB, BEATING)
+  await hostDrains.begin(ADMIN, { ...KEEP, keeps: false })
+  // 0.6.0 keeps the unknown field when it undrains the instance, and when it then disables it.
+  const after = {
+    ...BEATING,
+    enabled: false,
+    drains: registry.find(ref('web'), BEATING.key)?.drains,
+  }
+  registry.commit([{ kind: 'instance_put', ref: ref('web'), after, reason: 'updated' }])
+  await naming.register(WEB, BEATING)
+  expect(isEnabled(built, 'web', BEATING)).toBe(true)
+})
+
+test('an application that replaces its imported instance stays drained', async () => {
+  const built = build()
+  const after = { ...BEATING, copiedFrom: parseBridgeName('old') }
+  built.member.registry.commit([
+    { kind: 'instance_put', ref: ref('web'), after, reason: 'registered' },
+  ])
+  await built.member.hostDrains.begin(ADMIN, { ...KEEP, keeps: false })
+  await built.member.naming.register(WEB, BEATING)
+  expect(isEnabled(built, 'web', BEATING)).toBe(false)
+})
+
+test.for([false, true])(
+  'an expired override keeps no service (declared meanwhile: %s)',
+  async (isDeclared) => {
+    const built = build()
+    const { naming, overrides } = built.member
+    await naming.register(WEB, BEATING)
+    await overrides.set(WEB, BEATING.key, {
+      makePatch: () => ({ enabled: false }),
+      scope: 'address',
+      forMs: 200_000,
+    })
+    if (isDeclared) await naming.updateService(WEB, {})
+    await pass(built, 190_000)
+    expect(naming.find(WEB)?.settings.overrides).toHaveLength(1)
+    await pass(built, 20_000)
+    expect(naming.find(WEB)?.settings.overrides).toBeUndefined()
+    expect(naming.find(WEB) !== undefined).toBe(isDeclared)
+  },
+)
+
+test.for([
+  [{ name: 'web*' }, { name: 'web-*' }, true],
+  [{ name: 'web-*' }, { name: 'web*' }, false],
+  [{ except: ['prod'] }, { namespace: 'prod' }, false],
+  [{ except: ['prod'] }, {}, false],
+  [{ except: ['prod'] }, { except: ['prod'] }, true],
+] as const)('the scope %j contains %j: %s', ([outer, inner, expected]) => {
+  const all = { namespace: '*', group: '*', name: '*' }
+  expect(containsScope([{ ...all, ...outer }], { ...all, ...inner })).toBe(expected)
+})

@@ -187,6 +187,18 @@ test('a body in one-byte chunks is charged for the chunk overhead', async () => 
   socket.destroy()
 })
 
+test('a short body that arrives byte by byte counts with its chunks', async () => {
+  await using fixture = new HttpFixture()
+  const socket = (await open(await listen(fixture))).setNoDelay()
+  socket.write(post(1_000, 0))
+  for (let sent = 0; sent < 999; sent++) {
+    socket.write('x')
+    await new Promise((next) => void setImmediate(next))
+  }
+  expect(fixture.admission.bodyBytes).toBeGreaterThan(0)
+  socket.destroy()
+})
+
 test('an oversized, aborted or unrouted body releases its budget', async () => {
   const admission = admissionOf({})
   await using fixture = new HttpFixture({ admission, limits: LARGE })

@@ -18,12 +18,6 @@ export const BODY_FREE_BYTES: number = 16 * 1_024
  */
 const CHUNK_OVERHEAD_BYTES = 256
 
-/**
- * Request bodies with a Content-Length up to this size, such as heartbeats, do not count toward the
- * limit on buffered bodies.
- */
-const UNCOUNTED_BYTES = 1_024
-
 const BUSY_MESSAGE = 'too many concurrent request bodies (http.bodies_max): try again later\n'
 
 /**
@@ -45,7 +39,7 @@ export function installBodyBudget(
   const releases: Releases = new WeakMap()
   server.addHook('preParsing', (request, reply, payload, done) => {
     const { raw } = request
-    if (hasBody(raw) && needsCounting(raw)) {
+    if (hasBody(raw)) {
       const body = { payload, isUnprivileged: () => isUnprivileged(request, reply) }
       releases.set(raw, countBody(admission, reply, body))
     }
@@ -56,6 +50,8 @@ export function installBodyBudget(
     if (!hasBody(raw)) return done()
     admission.schedule(raw, reply.raw, routeOf(request), () => {
       releases.get(raw)?.()
+      // A long poll outlives its body.
+      releases.delete(raw)
       done()
     })
   })
@@ -76,13 +72,6 @@ interface IncomingBody {
   readonly isUnprivileged: () => boolean
 }
 
-/**
- * Returns true if the body exceeds `UNCOUNTED_BYTES` or is chunked and so has an unknown length.
- */
-function needsCounting({ headers }: IncomingMessage): boolean {
-  return !(Number(headers['content-length']) <= UNCOUNTED_BYTES)
-}
-
 function countBody(
   admission: HttpAdmission,
   reply: FastifyReply,
@@ -93,6 +82,7 @@ function countBody(
   let fromUnprivileged: boolean | undefined
   const release = (): void => {
     payload.off('data', count)
+    reply.raw.off('close', release)
     admission.releaseBodyBytes(reserved, fromUnprivileged)
     reserved = 0
   }
@@ -115,7 +105,7 @@ function countBody(
   }
   payload.on('data', count)
   // Also release if the body is too long or never ends.
-  reply.raw.once('close', release)
+  reply.raw.on('close', release)
   return release
 }
 

@@ -17,7 +17,7 @@ import { at, DnsFixture } from '../core/dns/answer/fixture.ts'
 import { ref } from '../core/registry/build.ts'
 import { startClustered } from '../engine/clustered.ts'
 import { ROUND_TRIPS } from './formats.ts'
-import { sampleOf } from '../support/long.ts'
+import { IS_LONG } from '../support/long.ts'
 
 const HERE = new URL('./', import.meta.url)
 const RELEASES = readdirSync(HERE, { withFileTypes: true })
@@ -54,8 +54,10 @@ function plain(value: unknown): string {
     .join(',')
 }
 
-// The newest release has the interfaces of all earlier ones.
-describe.each(sampleOf(RELEASES.toReversed(), 1))('compatibility with release %s:', (release) => {
+/** The sample has the release with the most interfaces, and the one with the oldest records. */
+const TESTED = RELEASES.filter((name) => IS_LONG || name === RELEASES.at(-1) || name === '0.2.0')
+
+describe.each(TESTED)('compatibility with release %s:', (release) => {
   const read = (file: string): string => readFileSync(new URL(`${release}/${file}`, HERE), 'utf8')
   const linesOf = (file: string): readonly string[] => read(file).trimEnd().split('\n')
   const has = (file: string): boolean => readdirSync(new URL(release, HERE)).includes(file)

@@ -12,7 +12,7 @@ const INHERITED: readonly RegExp[] = [
   /^(TESTS?(_.*)?|ALL_SEEDS|AGEING_MEMBERS|SCREENSHOTS|UPDATE_GOLDEN)$/,
 ]
 const FOR_DOWNLOADS =
-  /^(HOME|NODE_EXTRA_CA_CERTS|SSL_CERT_.*|.*_proxy|npm_config_(registry|cache))$/i
+  /^(HOME|NODE_EXTRA_CA_CERTS|SSL_CERT_.*|.*_proxy|npm_config_(registry|cache|cafile|userconfig))$/i
 
 /** The options of a run, each with the variable that passes it to the servers. */
 const SERVER_OPTIONS = {

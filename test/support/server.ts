@@ -52,7 +52,9 @@ export class TestServer implements AsyncDisposable {
     const ports = ['--http.port=0', '--dns.port=0']
     // Some tests listen beyond loopback. Only the login tests need authentication.
     const usual = [...ports, '--dns.warm-up=0s', '--health.checks=false', '--access.open']
-    this.#child = spawnCairn([...usual, ...(options.flags ?? [])], { ...options, folder })
+    // Outside Vitest too, a server must not read the settings of an installed Cairn.
+    const env = { CAIRN_CONFIG: ownEnvironment()['CAIRN_CONFIG'] ?? '/dev/null', ...options.env }
+    this.#child = spawnCairn([...usual, ...(options.flags ?? [])], { ...options, env, folder })
     this.#exited = once(this.#child, 'exit')
     this.#child.stdout?.on('data', (chunk: Buffer) => (this.#stdout += chunk.toString()))
     this.#child.stderr?.on('data', (chunk: Buffer) => (this.#stderr += chunk.toString()))

@@ -202,13 +202,13 @@ async function longMetrics(): ReturnType<HttpDeps['metrics']> {
 }
 
 test('an unread response does not hold its connection forever', async () => {
-  const limits = { ...DEFAULT_HTTP_LIMITS, unreadMs: millis(200) }
-  await using fixture = new HttpFixture({ limits, metrics: longMetrics })
+  await using fixture = new HttpFixture({ metrics: longMetrics })
   const accepted = once(fixture.server.server, 'connection')
   const socket = await open(fixture)
   const [served] = (await accepted) as [Socket]
   socket.write(request('GET /metrics'))
-  await whenClosed(served)
+  await expect.poll(() => served.bytesWritten).toBeGreaterThan(0)
+  await whenClosed(served.setTimeout(100))
   // Node closes the socket on the second timeout.
   expect(new HttpFixture().server.server.timeout).toBe(30_000)
 })

@@ -20,7 +20,6 @@ import { eventually, makeDirectory, runCairn, TestServer } from '../../support/s
 import { sharedServer } from '../../support/shared-server.ts'
 
 const CAN_MOUNT = process.getuid?.() === 0 && spawnSync('unshare', ['-m', 'true']).status === 0
-if (!CAN_MOUNT || !hasOpenssl) console.warn('no root or openssl: doctor or DoT and DoH are skipped')
 
 const server = sharedServer(() => {
   const folder = makeDirectory()
@@ -120,6 +119,21 @@ test('a role route follows the primary through a switchover', async () => {
   await expectAnswer('db-read.nacos', '127.0.0.2')
   primary = '127.0.0.2'
   await expectAnswer('db.nacos', '127.0.0.2')
+})
+
+test('commands add instances to a new namespace, and drain and undrain a host', async () => {
+  const cairn = async (line: string): Promise<void> => {
+    const { code, stderr } = await runCairn([...line.split(' '), '--server', server().url])
+    expect(code, stderr).toBe(0)
+  }
+  const name = '_all.fleet.default.lab.nacos'
+  await cairn('namespace add lab')
+  await cairn('instance add fleet 127.0.9.1:80 -n lab --check none')
+  await cairn('instance add fleet 127.0.9.2:80 -n lab')
+  await cairn('host drain 127.0.9.1')
+  await expectAnswer(name, '127.0.9.2')
+  await cairn('host undrain 127.0.9.1')
+  await expectAnswer(name, '127.0.9.1', '127.0.9.2')
 })
 
 test('cairn apply brings a file into DNS, and prunes what the file no longer lists', async () => {

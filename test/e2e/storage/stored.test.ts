@@ -40,28 +40,25 @@ async function expectAll(server: TestServer, release: string, place: string): Pr
   expect(server.log.filter(({ event }) => event === 'entry_unreadable')).toEqual([])
 }
 
-describe.each(sampleOf(RELEASES.toReversed(), 1))(
-  'data stored by %s is fully restored from',
-  (release) => {
-    const unpack = (folder: string): void => {
-      execFileSync('tar', ['xzf', join(RELEASED, release, 'stored.tar.gz'), '-C', folder])
-    }
+describe.each(sampleOf(RELEASES, 1))('data stored by %s is fully restored from', (release) => {
+  const unpack = (folder: string): void => {
+    execFileSync('tar', ['xzf', join(RELEASED, release, 'stored.tar.gz'), '-C', folder])
+  }
 
-    test('its data directory', async () => {
-      const folder = makeDirectory()
-      unpack(folder)
-      await using server = await TestServer.start({ flags: FLAGS }, folder)
-      await expectAll(server, release, 'folder')
-    })
+  test('its data directory', async () => {
+    const folder = makeDirectory()
+    unpack(folder)
+    await using server = await TestServer.start({ flags: FLAGS }, folder)
+    await expectAll(server, release, 'folder')
+  })
 
-    test('its backup', async () => {
-      const folder = makeDirectory()
-      unpack(folder)
-      const restored = ['--server.data-dir=restored']
-      const done = await runCairn(['restore', 'cairn.backup', ...restored], { folder })
-      expect(done).toMatchObject({ code: 0, stderr: '' })
-      await using server = await TestServer.start({ flags: [...FLAGS, ...restored] }, folder)
-      await expectAll(server, release, 'backup')
-    })
-  },
-)
+  test('its backup', async () => {
+    const folder = makeDirectory()
+    unpack(folder)
+    const restored = ['--server.data-dir=restored']
+    const done = await runCairn(['restore', 'cairn.backup', ...restored], { folder })
+    expect(done).toMatchObject({ code: 0, stderr: '' })
+    await using server = await TestServer.start({ flags: [...FLAGS, ...restored] }, folder)
+    await expectAll(server, release, 'backup')
+  })
+})

@@ -54,7 +54,7 @@ stop() { kill -TERM "$server" && wait "$server"; }
 describe_installed() {
   $network curl -sSf --noproxy '*' http://127.0.0.1:8848/cairn/v1/backup
   $network curl -sSf --noproxy '*' http://127.0.0.1:8848/metrics |
-    grep -E '^cairn_(http|grpc)_requests_total' | grep -v -e /metrics -e /backup
+    grep -E '^cairn_(http_requests|grpc_requests|dns_responses)_total' | grep -v -e /metrics -e /backup
   (cd "$root/var/lib/cairn" && sha256sum operator-key access-mode)
 }
 

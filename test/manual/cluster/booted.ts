@@ -172,6 +172,11 @@ export class BootedMachines implements AsyncDisposable {
     signalTree(Number(this.leaderOf(name)), signal)
   }
 
+  /** The machines that have a disk, whether they run or not. */
+  get names(): readonly string[] {
+    return [...this.#disks]
+  }
+
   leaderOf(name: string): string {
     return this.#machines.get(name)?.leader ?? ''
   }

@@ -1,14 +1,14 @@
 // The hosts of `availability.ts`, set up as the manual describes, and their traffic.
 import assert from 'node:assert/strict'
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
-import { closeSync, copyFileSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { guideAccount } from '../../support/databases/guide-account.ts'
 import { java } from '../nacos/clients/list.ts'
-import { BootedMachines } from './booted.ts'
+import { LoggedHosts } from './logged-hosts.ts'
 import { readBlocks, readRecipe } from './page-blocks.ts'
-import { HOSTS, logStep, NAMES, type Name } from './set-up.ts'
+import { HOSTS, NAMES, type Name } from './set-up.ts'
 
 export const DATABASES = { db1: '10.0.0.12', db2: '10.0.0.13' } as const
 export const WEB_HOSTS = { web1: '10.0.0.21', web2: '10.0.0.22' } as const
@@ -55,35 +55,9 @@ function commandsOf(section: string, hosts: string): string {
   return blocks.map(({ script }) => script).join('')
 }
 
-export class Site implements AsyncDisposable {
-  readonly machines: BootedMachines
-  /** The directory of the clients' output and the journals. */
-  readonly #logs: string
-  readonly #clients: ChildProcess[] = []
+/** The constructor's image has `cairn-cli` installed. */
+export class Site extends LoggedHosts {
   readonly #keys = { ops: '', apps: '' }
-
-  /** `image` has `cairn-cli` installed. */
-  constructor(image: string, logs: string) {
-    this.machines = new BootedMachines(image)
-    this.#logs = logs
-  }
-
-  do(host: string, script: string): string {
-    return this.machines.do(host, `set -e; cd /root\n${script}`)
-  }
-
-  /** Repeats a script until it succeeds. Throws after `seconds`. */
-  async waitFor(host: string, script: string, seconds = 120): Promise<void> {
-    const deadline = performance.now() + seconds * 1_000
-    for (;;) {
-      try {
-        return void this.do(host, script)
-      } catch (error) {
-        if (performance.now() > deadline) throw error
-      }
-      await sleep(500)
-    }
-  }
 
   /** Boots the members from `image`, and makes `a` a server in use. */
   async bootMembers(image: string): Promise<void> {
@@ -111,7 +85,7 @@ export class Site implements AsyncDisposable {
     await this.waitFor('db1', `systemctl start ${PG_UNIT}`)
     this.sql('db1', guideAccount('PostgreSQL'))
     await this.makeReplica('db2', 'db1')
-    writeFileSync(this.#pathOn('a', 'root/db.toml'), DB_FILE)
+    writeFileSync(this.pathOn('a', 'root/db.toml'), DB_FILE)
     this.do('a', '(umask 077; echo secret >monitor.password); cairn apply db.toml')
   }
 
@@ -134,7 +108,7 @@ export class Site implements AsyncDisposable {
       await this.machines.add(name, address)
       await this.waitFor(name, 'systemctl start nginx')
       this.do(name, register)
-      writeFileSync(this.#pathOn(name, 'etc/cairn/config-site.env'), CONFIG_UNIT)
+      writeFileSync(this.pathOn(name, 'etc/cairn/config-site.env'), CONFIG_UNIT)
       this.do(name, 'systemctl enable --now cairn-config@site')
     }
   }
@@ -142,7 +116,7 @@ export class Site implements AsyncDisposable {
   async addClientHosts(): Promise<void> {
     for (const [name, address] of Object.entries(CLIENTS)) {
       await this.machines.add(name, address)
-      copyFileSync(join(import.meta.dirname, 'sample-client.ts'), this.#pathOn(name, 'client.mts'))
+      copyFileSync(join(import.meta.dirname, 'sample-client.ts'), this.pathOn(name, 'client.mts'))
     }
     this.do('floating', commandsOf('Floating address', 'app'))
     await this.waitFor('dnsmasq', commandsOf('Local dnsmasq', 'app'))
@@ -158,14 +132,7 @@ export class Site implements AsyncDisposable {
     // Each call of getaddrinfo needs a thread until it returns.
     const variables = ['UV_THREADPOOL_SIZE=256', 'LD_LIBRARY_PATH=/usr/lib/cairn/lib']
     const node = ['env', '-i', ...variables, '/usr/lib/cairn/node']
-    this.#start(`${host}.samples`, [
-      ...enter,
-      ...node,
-      '/client.mts',
-      host,
-      'web.nacos',
-      'db.nacos',
-    ])
+    this.start(`${host}.samples`, [...enter, ...node, '/client.mts', host, 'web.nacos', 'db.nacos'])
   }
 
   /** Starts the Nacos clients, and the queries that the operator host sends to each member. */
@@ -173,16 +140,16 @@ export class Site implements AsyncDisposable {
     const [command = '', ...args] = JAVA.prepare
     if (!existsSync(JAVA.needs)) execFileSync(command, args, { cwd: DRIVERS })
     const inside = this.machines.inside()
-    const home = ['env', `JAVA_TOOL_OPTIONS=-Duser.home=${this.#logs} -XX:TieredStopAtLevel=1`]
+    const home = ['env', `JAVA_TOOL_OPTIONS=-Duser.home=${this.logs} -XX:TieredStopAtLevel=1`]
     const login = [NACOS_SERVERS, '', 'apps', this.#keys.apps]
-    const client = this.#start('java.out', [...inside, ...home, ...JAVA.run(DRIVERS), ...login])
+    const client = this.start('java.out', [...inside, ...home, ...JAVA.run(DRIVERS), ...login])
     client.stdin?.write(`register orders ${JAVA_ADDRESS} 80\nlisten site.conf\n`)
     const node = (file: string) => [...inside, process.execPath, join(import.meta.dirname, file)]
     const fleet = [NACOS_SERVERS, this.#keys.apps, String(FLEET_SIZE)]
-    this.#start('fleet.out', [...node('fleet-client.ts'), ...fleet])
+    this.start('fleet.out', [...node('fleet-client.ts'), ...fleet])
     await this.waitFor('dnsmasq', `getent hosts orders.G.nacos 10-9-1-${FLEET_SIZE}.nacos`)
     const names = ['db.nacos', 'orders.G.nacos', '_all.fleet.nacos']
-    this.#start('members.samples', [...node('sample-client.ts'), MEMBERS.join(), ...names])
+    this.start('members.samples', [...node('sample-client.ts'), MEMBERS.join(), ...names])
   }
 
   /** Publishes a config from an application host, and waits until every client has it. */
@@ -195,7 +162,7 @@ export class Site implements AsyncDisposable {
     }
     const [md5 = ''] = this.do(from, `md5sum ${CONFIG_FILE}`).split(' ')
     const deadline = performance.now() + 60_000
-    while (!readFileSync(join(this.#logs, 'java.out'), 'utf8').includes(md5)) {
+    while (!readFileSync(join(this.logs, 'java.out'), 'utf8').includes(md5)) {
       assert.ok(performance.now() < deadline, 'the Java client has not received the config')
       await sleep(200)
     }
@@ -225,33 +192,5 @@ export class Site implements AsyncDisposable {
 
   async waitUntilHealthy(): Promise<void> {
     for (const name of NAMES) await this.waitFor(name, 'cairn cluster status --strict')
-  }
-
-  saveJournal(host: string): void {
-    const { stdout } = this.machines.run(host, 'journalctl -b -o short-unix | tail -n 4000')
-    writeFileSync(join(this.#logs, `${host}.journal`), stdout, { flag: 'a' })
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const client of this.#clients) client.kill()
-    for (const host of Object.keys({ ...HOSTS, ...DATABASES, ...WEB_HOSTS, ...CLIENTS })) {
-      if (this.machines.leaderOf(host) !== '') this.saveJournal(host)
-      await this.machines.destroy(host)
-    }
-    await this.machines[Symbol.asyncDispose]()
-    logStep(`the journals and samples are in ${this.#logs}`)
-  }
-
-  #pathOn(host: string, file: string): string {
-    return `/proc/${this.machines.leaderOf(host)}/root/${file}`
-  }
-
-  /** Runs `nsenter`. The output goes to a file, because a full pipe would block the client. */
-  #start(file: string, args: readonly string[]): ChildProcess {
-    const output = openSync(join(this.#logs, file), 'w')
-    const client = spawn('nsenter', args, { stdio: ['pipe', output, 'inherit'] })
-    closeSync(output)
-    this.#clients.push(client)
-    return client
   }
 }

@@ -1,3 +1,4 @@
+import { COREDNS } from '../../support/recipe.ts'
 import type { Build } from './build.ts'
 
 interface TrialInputs {
@@ -13,6 +14,8 @@ export interface Trial {
   readonly needs?: readonly string[]
   /** True if the trial boots nothing, so that it runs only once, with this host's programs. */
   readonly isOnHost?: boolean
+  /** The only Debian on which the trial runs. By default, it runs on each. */
+  readonly debian?: '13'
   /** Returns the program, relative to test/manual, and its arguments. */
   readonly command: (inputs: TrialInputs) => readonly string[]
 }
@@ -100,6 +103,19 @@ export const TRIALS: readonly Trial[] = [
       tree(...MEMBER, 'curl', 'dnsmasq', 'nginx', 'postgresql'),
     ],
   },
+  ...['chores', 'chores-slips'].map((name): Trial => ({
+    name,
+    debian: '13',
+    needs: ['mvn', COREDNS],
+    command: ({ next, tree }) => [
+      'chores/run.ts',
+      next.deb,
+      next.cliDeb,
+      next.clone,
+      tree(...MEMBER, 'curl', 'nginx', 'haproxy', 'knot'),
+      ...(name === 'chores' ? [] : ['--slips']),
+    ],
+  })),
   {
     name: 'deploy',
     command: ({ next, tree }) => ['cluster/deploy.ts', next.deb, tree('keepalived')],

@@ -130,7 +130,7 @@ function checkHost(pending: readonly Job[]): void {
   const missing = [...needed].filter(
     (program) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0,
   )
-  const advice = 'run `.ci/run install` and `apt install ansible-core maven`'
+  const advice = 'test/manual/trials/README.md says what to install'
   if (missing.length > 0) refuse(`this host lacks ${missing.join(', ')}: ${advice}`)
   if (git('status', '--porcelain') !== '')
     console.log('Uncommitted changes are not in the packages.')
@@ -170,6 +170,7 @@ const jobs: readonly Job[] = [...Object.keys(DEBIANS).toReversed(), 'host']
   .filter((debian) => debian === (values.debian ?? debian))
   .flatMap((debian) => chosen.map((trial) => ({ trial, debian })))
   .filter(({ trial, debian }) => (trial.isOnHost === true) === (debian === 'host'))
+  .filter(({ trial, debian }) => debian === (trial.debian ?? debian))
 if (values.help || jobs.length === 0) refuse(USAGE)
 const cache = resolve(values.cache)
 const next = new Build(cache, values.commit)

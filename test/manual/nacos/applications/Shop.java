@@ -65,6 +65,9 @@ public class Shop {
     private final RestTemplate rest;
     private final DiscoveryClient discovery;
 
+    @Value("${provider:provider}")
+    String provider;
+
     public Consumer(RestTemplate rest, DiscoveryClient discovery) {
       this.rest = rest;
       this.discovery = discovery;
@@ -73,12 +76,12 @@ public class Shop {
     /** Returns the response of a provider that is discovered by name. */
     @GetMapping("/ask")
     public String ask() {
-      return rest.getForObject("http://provider/greeting", String.class);
+      return rest.getForObject("http://" + provider + "/greeting", String.class);
     }
 
     @GetMapping("/providers")
     public int providers() {
-      return discovery.getInstances("provider").size();
+      return discovery.getInstances(provider).size();
     }
   }
 }

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import { crc32 } from 'node:zlib'
 import { eventually, makeDirectory, type TestServer } from '../../../support/server.ts'
 import { LOGIN, Operator, startSecured } from '../operator.ts'
 import type { ApplicationCheck } from './list.ts'
@@ -6,40 +8,53 @@ import { Application, APPLICATION_TIMEOUT_MS, type RegistryEndpoint } from './ap
 import { CACHE, shell } from '../clients/list.ts'
 
 const JARS = `${CACHE}spring-2025.0`
+/** The checksum in the name makes a changed source compile again. */
+const CLASSES = `${JARS}/classes-${crc32(readFileSync(new URL('Shop.java', import.meta.url)))}`
 const ROLE = 'client@public'
+export const SPRING_CACHE_MS = 2_000
 
 export const SPRING: ApplicationCheck = {
   name: 'Spring Cloud Alibaba 2025.0.0.0 (Spring Boot 3.5.16)',
   prepare: shell(
     `cd ../applications
     mvn -B -q -f spring.pom.xml dependency:copy-dependencies -DoutputDirectory='${JARS}'
-    javac -parameters -proc:none -d '${JARS}/classes' -cp '${JARS}/*' Shop.java`,
+    javac -parameters -proc:none -d '${CLASSES}' -cp '${JARS}/*' Shop.java`,
   ),
-  needs: `${JARS}/classes`,
+  needs: `${CLASSES}/shop`,
   run: trySpring,
+}
+
+/** Returns the arguments of `java` for a standard Spring application, with further settings. */
+export function buildSpringArguments(
+  name: string,
+  { address, login }: RegistryEndpoint,
+  overrides: Readonly<Record<string, string | number>>,
+): readonly string[] {
+  const settings = {
+    'spring.application.name': name,
+    'spring.cloud.nacos.server-addr': address,
+    'spring.config.import': `optional:nacos:${name}.properties`,
+    'spring.cloud.nacos.discovery.ip': '127.0.0.1',
+    // Else callers go on calling a provider that has left, for 35 s.
+    'spring.cloud.loadbalancer.cache.ttl': `${SPRING_CACHE_MS}ms`,
+    ...overrides,
+  }
+  const flags = [
+    ...Object.entries(settings).map(([key, value]) => `--${key}=${value}`),
+    ...Object.entries(login ?? {}).map(([key, text]) => `--spring.cloud.nacos.${key}=${text}`),
+  ]
+  return ['-cp', `${CLASSES}:${JARS}/*`, 'shop.Shop', ...flags]
 }
 
 /** Starts a standard Spring application, configured with the registry address and its own. */
 export function startSpring(
   name: string,
-  { address, login }: RegistryEndpoint,
+  registry: RegistryEndpoint,
   folder: string,
   port: number = 0,
 ): Application {
-  const settings = [
-    `--spring.application.name=${name}`,
-    `--spring.cloud.nacos.server-addr=${address}`,
-    `--spring.config.import=optional:nacos:${name}.properties`,
-    ...Object.entries(login ?? {}).map(([key, text]) => `--spring.cloud.nacos.${key}=${text}`),
-    '--spring.cloud.nacos.discovery.ip=127.0.0.1',
-    `--server.port=${port}`,
-    // Else callers go on calling a provider that has left, for 35 s.
-    '--spring.cloud.loadbalancer.cache.ttl=2s',
-  ]
-  return new Application(
-    ['java', '-cp', `${JARS}/classes:${JARS}/*`, 'shop.Shop', ...settings],
-    folder,
-  )
+  const args = buildSpringArguments(name, registry, { 'server.port': port })
+  return new Application(['java', ...args], folder)
 }
 
 function start(name: string, { http }: TestServer, folder: string): Application {

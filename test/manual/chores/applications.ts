@@ -1,0 +1,193 @@
+// Starts, drains and replaces the providers of `orders`, and restarts the clients of Cairn.
+import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { HOSTS } from '../cluster/set-up.ts'
+import { buildSpringArguments, SPRING, SPRING_CACHE_MS } from '../nacos/applications/spring.ts'
+import { java } from '../nacos/clients/list.ts'
+import {
+  OPERATOR,
+  PROVIDERS,
+  type ChoreSite,
+  type Client,
+  type Provider,
+  type WebHost,
+} from './site.ts'
+
+export const DRAINS = 'services/drain-and-override'
+export const UNIT_HOSTS = ['web1', 'web2', 'app'] as const
+const NACOS = join(import.meta.dirname, '../nacos')
+const NACOS_1 = java('1.4.8')
+const PORTS = { spring: 8081, nacos1: 8082 } as const
+/** A Nacos 1.x client that has missed a push polls after this time (`cacheMillis`). */
+const POLL_MS = 10_000
+/** A provider keeps running this long after all caches have expired, to receive wrong requests. */
+const WATCH_MS = 2_000
+const JAVA_START_SECONDS = 240
+
+export function prepareJava(): void {
+  for (const { prepare, needs } of [SPRING, NACOS_1]) {
+    const [command = '', ...args] = prepare
+    if (!existsSync(needs)) execFileSync(command, args, { cwd: join(NACOS, 'clients') })
+  }
+}
+
+function listServers(site: ChoreSite, client: Client): string {
+  const scheme = site.tlsClients.has(client) ? 'https://' : ''
+  return Object.values(HOSTS)
+    .map((address) => `${scheme}${address}:8848`)
+    .join()
+}
+
+function startJava(site: ChoreSite, client: Client, args: readonly string[]): void {
+  const tls = [
+    '-Dnacos.remote.client.rpc.tls.enable=true',
+    `-Dnacos.remote.client.rpc.tls.trustCollectionChainPath=file:${site.logs}/ca.crt`,
+    `-Djavax.net.ssl.trustStore=${site.logs}/ca.p12`,
+    '-Djavax.net.ssl.trustStorePassword=changeit',
+  ]
+  site.startProgram(client, [
+    'java',
+    '-XX:TieredStopAtLevel=1',
+    '-XX:+UseSerialGC',
+    // With two cores, Java's client for configs logs in only once.
+    '-XX:ActiveProcessorCount=4',
+    `-Duser.home=${join(site.logs, client)}`,
+    ...(site.tlsClients.has(client) ? tls : []),
+    ...args,
+  ])
+}
+
+function startShop(
+  site: ChoreSite,
+  client: 'spring' | 'tomcat',
+  settings: Readonly<Record<string, string | number>>,
+): void {
+  const login = { username: client, password: site.secrets[client] }
+  const registry = { address: listServers(site, client), login }
+  const name = client === 'tomcat' ? 'orders' : 'consumer'
+  // `spring.config.import` parses the list as one URL, and a second scheme stops the start.
+  const configServers = registry.address.replaceAll(',https://', ',')
+  const all = { ...settings, 'spring.cloud.nacos.config.server-addr': configServers }
+  startJava(site, client, buildSpringArguments(name, registry, all))
+}
+
+export async function startCaller(site: ChoreSite, caller: keyof typeof PORTS): Promise<void> {
+  if (caller === 'spring') {
+    startShop(site, caller, {
+      provider: 'orders',
+      'server.port': PORTS.spring,
+      'spring.config.import': 'nacos:app.yaml',
+      'spring.cloud.nacos.discovery.ip': OPERATOR,
+    })
+  } else {
+    const program = ['-cp', `${NACOS_1.needs}/*`, join(NACOS, 'applications/Caller.java')]
+    const login = [listServers(site, caller), caller, site.secrets[caller]]
+    startJava(site, caller, [...program, ...login, String(PORTS.nacos1), 'orders', 'app.yaml'])
+  }
+  await site.waitFor('app', `curl -sS -m 30 ${OPERATOR}:${PORTS[caller]}/ask`, JAVA_START_SECONDS)
+}
+
+/** Gives a provider the name for its next start, and returns that name. */
+export function renameInstance(site: ChoreSite, provider: Provider): string {
+  const name = `${provider}-${site.drawNumber()}`
+  site.instances[provider] = name
+  const server = `server { listen 8080; return 200 ${name}; }`
+  if (provider !== 'tomcat') site.write(provider, 'etc/nginx/conf.d/orders.conf', server)
+  return name
+}
+
+export async function startTomcat(site: ChoreSite): Promise<void> {
+  startShop(site, 'tomcat', {
+    greeting: renameInstance(site, 'tomcat'),
+    'server.port': 8080,
+    'spring.mvc.servlet.load-on-startup': 1,
+    'spring.cloud.nacos.discovery.ip': PROVIDERS.tomcat,
+    'spring.cloud.nacos.discovery.metadata.version': site.version,
+  })
+  await site.waitFor('app', `curl -fsS -m 30 ${PROVIDERS.tomcat}:8080/greeting`, JAVA_START_SECONDS)
+}
+
+export function startWeb(site: ChoreSite, host: WebHost, version: string = site.version): void {
+  const instance = `{ address = ":8080", metadata = { version = "${version}" } }`
+  site.write(host, 'etc/cairn/services/nginx.toml', `[service.orders]\ninstances = [${instance}]\n`)
+  site.enter(
+    host,
+    site.manual.quote('services/ordinary-programs', 'systemctl enable --now cairn-register@nginx'),
+  )
+}
+
+/**
+ * Runs a command that drains a provider, and waits for the clients' own caches. No request may
+ * reach the instance until the result is disposed.
+ */
+export async function drainWith(
+  site: ChoreSite,
+  provider: Provider,
+  command: string,
+): Promise<Disposable> {
+  site.enter('b', command)
+  const instance = site.instances[provider]
+  const bans = new DisposableStack()
+  bans.use(site.judge.ban(instance, ['nginx', 'haproxy', 'plain']))
+  bans.use(site.judge.ban(instance, ['spring'], SPRING_CACHE_MS))
+  bans.use(site.judge.ban(instance, ['nacos1'], POLL_MS))
+  await sleep(POLL_MS + WATCH_MS)
+  return bans
+}
+
+export function drain(site: ChoreSite, provider: Provider): Promise<Disposable> {
+  const args = `orders ${PROVIDERS[provider]}:8080 --nacos --wait`
+  return drainWith(site, provider, site.manual.quote(DRAINS, 'cairn instance drain', args))
+}
+
+export async function undrain(site: ChoreSite, provider: Provider): Promise<void> {
+  const args = `orders ${PROVIDERS[provider]}:8080`
+  site.enter('c', site.manual.quote(DRAINS, 'cairn instance undrain', args))
+  await site.judge.expect('orders', site.instances[provider])
+}
+
+export async function retireWeb(site: ChoreSite, host: WebHost): Promise<void> {
+  const page = 'services/remove'
+  await drain(site, host)
+  site.enter(host, site.manual.quote(page, 'systemctl disable --now cairn-register@nginx'))
+  site.enter(host, 'systemctl stop nginx')
+  site.enter('b', site.manual.readBlock(page, 'empty.toml', { '10.0.0.11': PROVIDERS[host] }))
+}
+
+/** Moves the provider under `cairn-register@` to the spare host. */
+export async function replaceProvider(site: ChoreSite): Promise<void> {
+  const instance = renameInstance(site, site.spare)
+  startWeb(site, site.spare)
+  await site.judge.expect('orders', instance)
+  await retireWeb(site, site.web)
+  site.web = site.spare
+}
+
+export function configureUnits(site: ChoreSite): void {
+  const isTls = site.tlsClients.has('units')
+  const script = site.manual.readBlock('operations/cluster-clients', 'register.env', {
+    'YOUR-KEY': site.secrets.units + (isTls ? '\nNODE_EXTRA_CA_CERTS=/etc/cairn/ca.crt' : ''),
+    'http:': isTls ? 'https:' : 'http:',
+  })
+  for (const host of UNIT_HOSTS) site.do(host, script)
+  site.do('app', 'systemctl restart cairn-config@app')
+}
+
+/** Restarts a client with its present credentials and transport. */
+export async function restartClient(site: ChoreSite, client: Client): Promise<void> {
+  if (client === 'units') return configureUnits(site)
+  if (client === 'tomcat') {
+    await drain(site, client)
+    await site.stopProgram(client)
+    await startTomcat(site)
+    await site.judge.expect('orders', site.instances.tomcat)
+    return
+  }
+  // A caller that is stopped sends no requests.
+  using _ = site.judge.excuse([client])
+  await site.stopProgram(client)
+  await startCaller(site, client)
+  await site.judge.expectRecovery([client])
+}

@@ -19,6 +19,8 @@ import {
   isOnline,
   nameOf,
   namesAtRiskOf,
+  type Host,
+  type HostInstance,
   type HostOutcome,
 } from './host-state.ts'
 import { drainEach, undrainEach } from './old-servers.ts'
@@ -49,12 +51,15 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
     if (host.instances.length + host.kept.length > 0) return drainEach(url, host, keeps)
     throw new CairnError('conflict', 'the server is too old for --allow-empty')
   })
-  const report = new ChangeReport(args, context)
-  for (const one of outcome.instances)
-    if (one.changed === true) report.add(`drained ${nameOf(one)}`)
-  if (outcome.isRuleChanged === true)
-    report.add(`instances that register on ${ip} are drained for the next 7 days`)
-  report.finish()
+  const isKept = outcome.isRuleChanged === true
+  const drained = outcome.instances.filter(
+    (one) => one.changed === true || (isKept && one.isEphemeral === true && !one.error),
+  )
+  reportChanges(args, context, host, {
+    instances: drained,
+    describe: (one) => `drained ${nameOf(one)}`,
+    rule: isKept ? `instances that register on ${ip} are drained for the next 7 days` : undefined,
+  })
   for (const one of host.instances.filter(({ copiedFrom }) => copiedFrom !== undefined))
     warn(context, `${nameOf(one)} is imported, so Nacos clients keep using it`)
   if (outcome.isMixed === true) warn(context, MIXED_WARNING)
@@ -100,13 +105,17 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   const [ip = ''] = args.positionals
   const before = await fetchHost(args, url)
   const outcome = await send(url, 'DELETE', { ip }, () => undrainEach(url, before))
-  const { instances, rules } = await fetchHost(args, url, true)
+  const { instances, kept, rules } = await fetchHost(args, url, true)
   const stillOut = instances.filter((one) => hasOtherDrain(one) || !isOnline(one))
   const ids = new Set(stillOut.map(idOf))
-  const report = new ChangeReport(args, context)
-  for (const one of outcome.instances.filter(({ changed }) => changed === true))
-    report.add(`${ids.has(idOf(one)) ? 'ended the host drain of' : 'undrained'} ${nameOf(one)}`)
-  if (outcome.isRuleChanged === true) report.add(`ended --keep for ${ip}`)
+  const listed = new Set([...outcome.instances, ...kept].map(idOf))
+  const released = before.kept.filter((one) => !listed.has(idOf(one)))
+  reportChanges(args, context, before, {
+    instances: [...outcome.instances.filter(({ changed }) => changed === true), ...released],
+    describe: (one) =>
+      `${ids.has(idOf(one)) ? 'ended the host drain of' : 'undrained'} ${nameOf(one)}`,
+    rule: outcome.isRuleChanged === true ? `ended --keep for ${ip}` : undefined,
+  })
   for (const instance of stillOut.filter((one) => !isHostDrained(one))) {
     const reason =
       hasOtherDrain(instance) || instance.isDrained === true
@@ -114,7 +123,6 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
         : 'stays disabled; see cairn instance set --enabled true'
     warn(context, `${nameOf(instance)} ${reason}`)
   }
-  report.finish()
   // Without a quorum, the list itself may lack an address.
   if (outcome.mayBeKept === true || asObject<Me>(await getCairnApi(url, 'me')).canSave === false) {
     const risk = 'a drain with --keep may remain, because the server cannot reach a quorum'
@@ -128,6 +136,33 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   }
   await checkCoverage(context)
   return reportFailures(outcome, context)
+}
+
+interface HostChanges {
+  readonly instances: readonly HostInstance[]
+  readonly describe: (instance: HostInstance) => string
+  readonly rule: string | undefined
+}
+
+/**
+ * Prints a line for each enabled instance, which scripts read. Disabled instances and the rule go
+ * to standard error, unless the output would then claim that nothing has changed.
+ */
+function reportChanges(
+  args: HostArgs,
+  context: ClientCommandContext,
+  before: Host,
+  { instances, describe, rule }: HostChanges,
+): void {
+  const disabled = new Set(
+    before.instances.filter((one) => !isOnline(one) && one.isDrained !== true).map(idOf),
+  )
+  const lines = instances.filter((one) => !disabled.has(idOf(one))).map(describe)
+  const notes = instances.filter((one) => disabled.has(idOf(one))).map(describe)
+  if (rule !== undefined) notes.push(rule)
+  new ChangeReport(args, context).add(...(lines.length > 0 ? lines : notes)).finish()
+  if (lines.length > 0 && args.output === 'table')
+    for (const note of notes) context.writeStderr(`${sanitizeForTerminal(note)}\n`)
 }
 
 async function send(

@@ -9,6 +9,7 @@ import {
   requireNumber,
   type JsonObject,
 } from '../../kernel/json.ts'
+import { readInstanceKey } from './records.ts'
 
 export const HOST_RULE_PREFIX = 'host-drain/'
 
@@ -30,6 +31,11 @@ export interface HostRule {
   readonly until: Millis
   /** The services that the account could write when it stored the rule. */
   readonly scopes: readonly ServiceScope[]
+  /**
+   * The record keys of the instances that were drained with the rule, and not undrained since.
+   * Clients of 0.6.0 know no rules: they list these addresses, and undrain each.
+   */
+  readonly addresses: readonly string[]
 }
 
 /**
@@ -59,6 +65,8 @@ export function hostRuleKey({ host, by }: Pick<HostRule, 'host' | 'by'>): string
 /** Decodes a stored rule, keeping the fields of newer versions. Throws if it is corrupt. */
 export function readHostRule(value: string): HostRule {
   const json = parseRecordJson(value)
+  const addresses = asStrings(json['addresses'])
+  for (const address of addresses) readInstanceKey(address)
   return {
     ...json,
     host: asString(json['host']),
@@ -66,6 +74,7 @@ export function readHostRule(value: string): HostRule {
     at: millis(requireNumber(json['at'])),
     until: millis(requireNumber(json['until'])),
     scopes: objectsIn(json['scopes']).map(readScope),
+    addresses,
   }
 }
 

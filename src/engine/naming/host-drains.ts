@@ -4,6 +4,7 @@ import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { keptUntil } from '../../core/registry/kept-address.ts'
+import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -89,7 +90,10 @@ export class HostDrains {
       if (keeps) featureGate?.checkOperation('drain a host without instances', LEVELS.V0_7)
     }
     const isMixed = featureGate?.supports(LEVELS.V0_7) === false
-    const isRuleChanged = keeps && !isMixed && (await hostRules.add(grant, host))
+    const present = targets
+      .filter(({ ref }) => grant.toWrite(ref) !== undefined)
+      .map(({ ref, key }) => instanceRecordKey(ref, key))
+    const isRuleChanged = keeps && !isMixed && (await hostRules.add(grant, host, present))
     // An instance may have registered while the rule was being stored.
     if (keeps) targets = await this.#scan(grant, select)
     const instances = await this.#changeEach(grant, targets, (one, key) =>
@@ -139,6 +143,27 @@ export class HostDrains {
     const before = registry.find(grant.action.service, key)
     await naming.undrain(grant, key, HOST_MARK)
     return wasKept || (before !== undefined && isHostDrained(before))
+  }
+
+  /**
+   * Removes an address from its host's rules, which end with their last address. Returns true if
+   * that is a change. Needs a quorum.
+   */
+  releaseAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
+    const { hostRules, registry } = this.#deps
+    const host = canonicalHost(splitInstanceKey(key).ip)
+    return hostRules.release(
+      grant,
+      host,
+      instanceRecordKey(grant.action.service, key),
+      (address) => {
+        const other = readInstanceKey(address)
+        return (
+          splitInstanceKey(other.key).kind === 'ephemeral' ||
+          registry.find(other.ref, other.key) !== undefined
+        )
+      },
+    )
   }
 
   /** Returns true if a host's rule covers the next instance at an address. */

@@ -10,7 +10,7 @@ import { ADDRESS_RULE_MS } from '../../core/registry/override.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { Action, DrainHosts } from '../auth/actions.ts'
+import type { Action, DrainHosts, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { INTERNAL_WRITE, type MaybePromise, type StoreClient } from '../store/store-client.ts'
@@ -19,7 +19,9 @@ import { canonicalHost } from '../../kernel/address.ts'
 
 /** Maximum characters of one rule, which is one record. */
 const RULE_LENGTH_MAX = 100_000
-/** Maximum characters of an account's rules. That is over 10,000 hosts for an administrator. */
+/** Maximum characters of a rule's addresses. The rule of a larger host lists none. */
+const ADDRESSES_LENGTH_MAX = 20_000
+/** Maximum characters of an account's rules. That is about 2,000 hosts with 10 instances each. */
 const ACCOUNT_LENGTH_MAX = 2_000_000
 
 interface Deps {
@@ -74,21 +76,52 @@ export class HostRules {
   }
 
   /** Stores a rule for the services that the caller may write. Returns true if that is a change. */
-  add(grant: Grant<DrainHosts>, host: string): MaybePromise<boolean> {
+  add(grant: Grant<DrainHosts>, host: string, present: readonly string[]): MaybePromise<boolean> {
     const { durable, clock, ruleExpiry } = this.#deps
     const by = grant.account
     const key = hostRuleKey({ host, by })
     return durable.write(grant, () => {
       const [scopes, at] = [grant.serviceScopes('write'), clock.wall()]
       const old = this.#byKey.get(key)?.rule
-      if (old && ruleExpiry.isLive(old) && scopes.every((one) => containsScope(old.scopes, one))) {
+      const isCovered =
+        old && ruleExpiry.isLive(old) && scopes.every((one) => containsScope(old.scopes, one))
+      const rule: HostRule = isCovered
+        ? old
+        : { host, by, at, until: millis(at + ADDRESS_RULE_MS), scopes, addresses: [] }
+      const all = [...new Set([...rule.addresses, ...present])]
+      const addresses = all.join().length > ADDRESSES_LENGTH_MAX ? [] : all
+      if (isCovered && addresses.length === old.addresses.length)
         return { changes: [], outcome: false }
-      }
-      const rule: HostRule = { host, by, at, until: millis(at + ADDRESS_RULE_MS), scopes }
-      const value = JSON.stringify(rule)
+      const value = JSON.stringify({ ...rule, addresses })
       this.#checkQuota(by, value.length)
-      return { changes: [{ key, value }], outcome: true }
+      return { changes: [{ key, value }], outcome: !isCovered }
     })
+  }
+
+  /**
+   * Removes an address from the rules that the caller may end whole. A rule ends if none of its
+   * other addresses `isListed`. Returns true if that is a change.
+   */
+  async release(
+    grant: Grant<WriteService>,
+    host: string,
+    address: string,
+    isListed: (address: string) => boolean,
+  ): Promise<boolean> {
+    const writable = grant.serviceScopes('write')
+    const isAffected = ({ addresses, scopes }: HostRule): boolean =>
+      addresses.includes(address) && scopes.every((scope) => containsScope(writable, scope))
+    const keys = (this.#byHost.get(host) ?? []).filter(isAffected).map(hostRuleKey)
+    for (const key of keys) {
+      await this.#deps.durable.write(grant, () => {
+        const rule = this.#byKey.get(key)?.rule
+        if (rule === undefined || !isAffected(rule)) return { changes: [], outcome: undefined }
+        const addresses = rule.addresses.filter((other) => other !== address)
+        const value = addresses.some(isListed) ? JSON.stringify({ ...rule, addresses }) : undefined
+        return { changes: [{ key, value }], outcome: undefined }
+      })
+    }
+    return keys.length > 0
   }
 
   /** Ends the scopes of a host's rules that the caller may write whole. Returns true if any. */

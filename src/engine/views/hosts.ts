@@ -21,9 +21,10 @@ import type { HostAddressJson } from '../../api/hosts.ts'
 import { findAddressOverride } from '../../core/registry/override.ts'
 import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
 import { splitInstanceKey } from '../../core/registry/ids.ts'
+import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
 import { keptUntil } from '../../core/registry/kept-address.ts'
 import type { Impact } from '../../core/routing/impact.ts'
-import type { HostRule } from '../../core/registry/host-rules.ts'
+import { containsScope, type HostRule } from '../../core/registry/host-rules.ts'
 import type { HostRules } from '../naming/host-rules.ts'
 
 /** The number of instances on one address, by state. */
@@ -60,7 +61,7 @@ interface Deps {
   readonly hostRules: HostRules
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly serviceViews: ServiceViews
-  readonly registry: Pick<Registry, 'snapshot'>
+  readonly registry: Pick<Registry, 'snapshot' | 'find'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
 }
 
@@ -104,17 +105,19 @@ export class HostViews {
     const isOnHost = (instance: Instance): boolean => canonicalHostOf(instance) === address
     const wall = this.#deps.clock.wall()
     const instances: HostInstanceView[] = []
-    const kept: HostAddressJson[] = []
+    const hostRules = this.#deps.hostRules.list(grant, address)
+    const keptKeys = new Set(
+      hostRules.flatMap(({ addresses, scopes }) =>
+        addresses.filter((one) => containsScope(scopes, readInstanceKey(one).ref)),
+      ),
+    )
     let count = 0
     await this.#visit(grant, (service) => {
       const { ref } = service
       const rules = service.settings.overrides?.filter((rule) => (keptUntil(rule) ?? 0) > wall)
       for (const { key } of rules ?? []) {
-        const { ip, port, cluster } = splitInstanceKey(key)
-        if (canonicalHost(ip) !== address || service.instances.get(key) !== undefined) continue
-        const { namespace, group, name } = ref
-        if (kept.length < limit)
-          kept.push({ namespace, group, name, ip, port, cluster, isEphemeral: true })
+        if (canonicalHost(splitInstanceKey(key).ip) === address)
+          keptKeys.add(instanceRecordKey(ref, key))
       }
       if (!service.instances.list.some(isOnHost)) return
       const list = describedInstances(service)
@@ -140,7 +143,23 @@ export class HostViews {
         })
       }
     })
-    return { count, instances, kept, rules: this.#deps.hostRules.list(grant, address) }
+    const kept = this.#listUnregistered(grant, keptKeys).take(limit).toArray()
+    return { count, instances, kept, rules: hostRules }
+  }
+
+  /** Yields the ephemeral addresses that have no instance, if the caller may read them. */
+  *#listUnregistered(
+    grant: Grant<ListNamespaces>,
+    recordKeys: Iterable<string>,
+  ): Generator<HostAddressJson> {
+    for (const recordKey of recordKeys) {
+      const { ref, key } = readInstanceKey(recordKey)
+      const { kind, ip, port, cluster } = splitInstanceKey(key)
+      if (kind !== 'ephemeral' || this.#deps.registry.find(ref, key) !== undefined) continue
+      const { namespace, group, name } = ref
+      if (grant.may({ verb: 'read', subject: 'naming', ...ref }))
+        yield { namespace, group, name, ip, port, cluster, isEphemeral: true }
+    }
   }
 
   #visit(grant: Grant<ListNamespaces>, visit: (service: RegistryService) => void): Promise<void> {

@@ -101,8 +101,9 @@ function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): reado
         const key =
           findInstance(service, address, cluster)?.key ?? instanceKey(kind, ip, port, cluster)
         const subject = instanceAuditName(ref, { ip, port, cluster })
+        const wasKept = sync.status === 'fulfilled' && (await hostDrains.releaseAt(grant, key))
         const pending = hostDrains.endAt(grant, key)
-        const changed = await audit.log(grant, 'instance_undrained', subject, pending)
+        const changed = (await audit.log(grant, 'instance_undrained', subject, pending)) || wasKept
         const mayBeKept = sync.status === 'rejected' || hostDrains.isKept(grant, key) || undefined
         return jsonReply({ changed, mayBeKept } satisfies HostDrainResponse)
       })

@@ -22,11 +22,15 @@ interface Terminal {
   readonly host: (verb: HostVerb, ...flags: readonly string[]) => Promise<string>
 }
 
-async function openTerminal(http: HttpFixture): Promise<Terminal> {
+async function openTerminal(http: HttpFixture, isPiped = false): Promise<Terminal> {
   const url = await http.server.listen({ host: '127.0.0.1', port: 0 })
   const parts: string[] = []
   const write = (part: string): void => void parts.push(part)
-  const context = { url, write, writeStderr: write } as ClientCommandContext
+  const context = {
+    url,
+    write,
+    writeStderr: isPiped ? () => undefined : write,
+  } as ClientCommandContext
   const read = (): string => parts.splice(0).join('')
   const host: Terminal['host'] = async (verb, ...names) => {
     const flags = new Map(names.map((name) => [name, 'true'])) as HostArgs['flags']
@@ -91,6 +95,36 @@ test('a host without instances needs --allow-empty, and is then listed', async (
   expect(await host('show')).toContain('new instances are drained until')
   expect(await host('undrain')).toBe(`ended --keep for ${IP}\n`)
   expect(await host('list')).toContain('no hosts found')
+})
+
+test('a client that undrains each listed address ends the rule, if it may', async () => {
+  await using http = await securedFixture({ ann: 'public:*:naming/a' })
+  const send = (route: string, name: string, user = 'ops'): Promise<string> =>
+    http.text(`${route}?ip=${IP}&port=1&serviceName=${name}&${as(user)}`)
+  const show = (user = 'ops'): Promise<unknown> =>
+    http.json(`GET /cairn/v1/host?ip=${IP}&${as(user)}`)
+  for (const name of ['a', 'b']) await send('POST /nacos/v1/ns/instance', name)
+  await http.text(`POST ${DRAIN}&${as('ops')}`)
+  await send('DELETE /nacos/v1/ns/instance', 'b')
+  expect(await show()).toMatchObject({ kept: [{ name: 'b', port: 1 }] })
+  expect(await show('ann')).toMatchObject({ kept: [] })
+  await send('DELETE /cairn/v1/host/drain', 'b')
+  await send('DELETE /cairn/v1/host/drain', 'a', 'ann')
+  expect(await show()).toMatchObject({ kept: [], rules: [{ by: 'ops' }] })
+  await send('DELETE /cairn/v1/host/drain', 'a')
+  expect(await show()).toMatchObject({ rules: [] })
+})
+
+test('piped output has one line for each enabled instance, even a stopped one', async () => {
+  await using http = new HttpFixture()
+  const { host } = await openTerminal(http, true)
+  await http.text(`${REGISTER}&serviceName=a&port=1`)
+  await http.text(`${REGISTER}&serviceName=a&port=2&enabled=false`)
+  expect(await host('drain')).toBe(`drained a ${IP}:1\n`)
+  expect(await host('drain', 'keep')).toBe(`drained a ${IP}:1\n`)
+  await http.text(`DELETE /nacos/v1/ns/instance?ip=${IP}&serviceName=a&port=1`)
+  expect(await host('show')).toContain('drained, not registered')
+  expect(await host('undrain')).toBe(`undrained a ${IP}:1\n`)
 })
 
 test('--wait fails while a member serves the host, and only names who is silent', async () => {

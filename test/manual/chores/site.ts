@@ -62,8 +62,9 @@ export class ChoreSite extends LoggedHosts {
   enter(host: string, script: string): string {
     const { status, output } = this.#run(host, script)
     assert.ok(status === 0, `${host}: ${script}: ${status}\n${output}`)
-    if (this.isRepeating) this.#run(host, script)
-    return output
+    const repetition = this.isRepeating ? this.#run(host, script) : undefined
+    // The later output counts, because a second join token replaces the first.
+    return repetition?.status === 0 ? repetition.output : output
   }
 
   /** Runs a command that may fail, and returns all it prints. */

@@ -20,7 +20,7 @@ import { downloadEnvironment } from '../../support/environment.ts'
 
 /** Each test runs the host's npm as the first command in a fresh clone. Needs an npm registry. */
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
-const SLOW = { timeout: 900_000 }
+const SLOW = { timeout: 1_800_000 }
 const INHERITED = /^(ESBUILD_|NODE_(ENV|COMPILE))/
 const root = mkdtempSync(join(tmpdir(), 'cairn-fresh-clone-'))
 const origin = join(root, 'origin')

@@ -23,7 +23,7 @@ const SET_UP = `
   if [ -d '${UNPACKED}' ]; then usr='${UNPACKED}/usr':/usr etc='${UNPACKED}/etc':/etc; fi
   [ $usr = /usr ] || mount -t overlay overlay -o "lowerdir=$usr" /usr
   mount -t overlay overlay -o "lowerdir=$etc,upperdir=/run/etc,workdir=/run/etc-work" /etc
-  rm -f /etc/resolv.conf && echo 'hosts: files dns' >/etc/nsswitch.conf
+  rm -rf /etc/resolv.conf /etc/cairn && echo 'hosts: files dns' >/etc/nsswitch.conf
   for user in messagebus systemd-resolve; do
     id=$((\${id:-990} + 1))
     grep -q "^$user:" /etc/group || echo "$user:x:$id:" >>/etc/group

@@ -239,7 +239,9 @@ describe('one server, with zones of its own', () => {
     await eventually(async () => {
       expect(await dns.addresses('www.ours.example')).toEqual(['192.0.2.80'])
     })
-    expect(upstream.names).toEqual(['fine.example.'])
+    // A probe may repeat the questions of earlier tests at any time.
+    expect(upstream.names).toContain('fine.example.')
+    expect(upstream.names.filter((name) => name.endsWith('ours.example.'))).toEqual([])
   })
 
   test('an unresponsive upstream yields stale answers without delaying local names', async () => {

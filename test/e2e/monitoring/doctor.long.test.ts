@@ -33,7 +33,17 @@ function doctor({ args = [], env = [], on = machine, url = on.server.url }: Opti
   const server = url.replace('127.0.0.1', ADDRESS)
   const flags = url === '' ? ['--http.port=1'] : ['--server', server]
   const command = [process.execPath, MAIN, 'doctor', ...args, ...flags, '-o', 'json']
-  const output = on.inside('env', ...env, 'sh', '-c', 'timeout 60 "$@"; echo $?', 'sh', ...command)
+  // The machine has its own /etc, and a settings file would mark it as a server's host.
+  const variables = ['CAIRN_CONFIG=', ...env]
+  const output = on.inside(
+    'env',
+    ...variables,
+    'sh',
+    '-c',
+    'timeout 60 "$@"; echo $?',
+    'sh',
+    ...command,
+  )
   const [, json = '', code] = /^([^]*\])\n(\d+)\n$/.exec(output) ?? [undefined, output]
   // The upstream starts after the server, and tests block it. The next probe can take 30 s.
   const findings = (JSON.parse(json) as Finding[]).filter(

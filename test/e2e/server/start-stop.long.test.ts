@@ -246,7 +246,7 @@ test('--check-config reads the zone files and the aliases, too', async () => {
   const good = folder({ 'zones/a.test.zone': ZONE, 'zones/b.test.zone': ZONE })
   expect(await runCairn(['--check-config'], { folder: good })).toEqual({
     code: 0,
-    stdout: 'settings ok (no file), zones a.test. b.test. in ./zones\n',
+    stdout: `settings ok (${process.env['CAIRN_CONFIG']}), zones a.test. b.test. in ./zones\n`,
     stderr: '',
   })
   writeFileSync(join(good, 'zones/b.test.zone'), `${ZONE}bad A 1.2.3\n`)

@@ -46,7 +46,12 @@ export const TRIALS: readonly Trial[] = [
   },
   {
     name: 'develop',
-    command: ({ next, tree }) => ['install/fresh-clone.sh', next.clone, next.installed, tree(...DEVELOPER)],
+    command: ({ next, tree }) => [
+      'install/fresh-clone.sh',
+      next.clone,
+      next.installed,
+      tree(...DEVELOPER),
+    ],
   },
   {
     name: 'cli-package',

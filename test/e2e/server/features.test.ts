@@ -121,11 +121,12 @@ test('a role route follows the primary through a switchover', async () => {
   await expectAnswer('db.nacos', '127.0.0.2')
 })
 
+async function cairn(line: string): Promise<void> {
+  const { code, stderr } = await runCairn([...line.split(' '), '--server', server().url])
+  expect(code, stderr).toBe(0)
+}
+
 test('commands add instances to a new namespace, and drain and undrain a host', async () => {
-  const cairn = async (line: string): Promise<void> => {
-    const { code, stderr } = await runCairn([...line.split(' '), '--server', server().url])
-    expect(code, stderr).toBe(0)
-  }
   const name = '_all.fleet.default.lab.nacos'
   await cairn('namespace add lab')
   await cairn('instance add fleet 127.0.9.1:80 -n lab --check none')

@@ -73,6 +73,7 @@ import { NamespaceAccess } from './namespaces/namespace-access.ts'
 import { trackUnencryptedConfigs } from './config/unencrypted-configs.ts'
 import { HostDrains } from './naming/host-drains.ts'
 import { HostRules } from './naming/host-rules.ts'
+import { LateHostRules } from './naming/late-host-rules.ts'
 import { AddressRules } from './naming/address-rules.ts'
 import { RuleExpiry } from './naming/rule-expiry.ts'
 
@@ -300,6 +301,7 @@ export function createEngine(
   const ruleDeps = { registry, durable, clock, expiryClock, naming }
   const addressRules = new AddressRules({ ...ruleDeps, builder, collisions, ruleExpiry })
   const overrides = new InstanceOverrides({ ...ruleDeps, drains, addressRules })
+  const lateHostRules = cluster && new LateHostRules({ ...ruleDeps, hostRules, drains, builder })
   const roles: RoleDriver = new RoleDriver(
     {
       ...ports,
@@ -392,6 +394,7 @@ export function createEngine(
       drains,
       overrides,
       ruleExpiry,
+      lateHostRules,
       probes,
       roles,
       pendingRecords,

@@ -7,6 +7,7 @@ import { PRIMARY_PREFIX } from '../../core/roles/primary-record.ts'
 import { isFileLine } from '../../core/store/backup-files.ts'
 import { parseBackupLine } from '../../core/store/backup-lines.ts'
 import type { EntryChange } from '../../core/store/write.ts'
+import { findDrainedHost } from './restore-drains.ts'
 
 /** The parts of a backup from which a restore is planned, collected in one pass. */
 export class BackupSummary {
@@ -16,6 +17,7 @@ export class BackupSummary {
   readonly access: Map<string, string> = new Map()
   readonly audit: Map<string, string> = new Map()
   readonly primaries: Map<string, string> = new Map()
+  readonly drainedHosts: Map<string, string> = new Map()
   /** The keys of the services. */
   readonly services: Set<string> = new Set()
 
@@ -31,6 +33,9 @@ export class BackupSummary {
 
   add({ key, value }: EntryChange): void {
     if (key !== ADMINISTRATORS_KEY) this.count++
+    const host = value === undefined ? undefined : findDrainedHost(key, value)
+    if (host === undefined) this.drainedHosts.delete(key)
+    else this.drainedHosts.set(key, host)
     if (value === undefined) {
       for (const part of [this.access, this.audit, this.primaries, this.services]) part.delete(key)
     } else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)

@@ -44,6 +44,7 @@ import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
+import { describeRestoredDrains } from './restore-drains.ts'
 import { planRestoredPrimaries } from './restore-primaries.ts'
 import { backUpStoppedStore } from './stopped-store.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -399,7 +400,8 @@ async function restoreKeepingAuth(
   await replace(entries())
   if (plan.requiresAuth) saveAccessMode(dataDir, 'closed')
   if (plan.warning !== undefined) print(plan.warning)
-  for (const warning of primaries.warnings) print(warning)
+  const drains = describeRestoredDrains(backup.drainedHosts, current.drainedHosts)
+  for (const warning of [...primaries.warnings, ...drains]) print(warning)
   if (revived.length > 0) print('The restore has brought back this access:')
   for (const line of revived) print(`  ${sanitizeForTerminal(line)}`)
 }

@@ -68,7 +68,7 @@ export class CheckedHosts {
   }
 }
 
-/** Acts as an operator who drains one web host of one service at a time. */
+/** Acts as an operator who drains one web host at a time, for one service or as a whole. */
 export async function runDrains(run: Run, random: SimRandom): Promise<void> {
   const client = new HttpClient(run)
   const idle = async (): Promise<number> => {
@@ -78,15 +78,25 @@ export async function runDrains(run: Run, random: SimRandom): Promise<void> {
   }
   for (let start = await idle(); !run.isOver; start = await idle()) {
     const [service, address] = [random.pick(site.WEB_SERVICES), random.pick(site.WEB_HOSTS)]
-    const query = `serviceName=${service}&ip=${registeredHost(run, address)}&port=${WEB_PORT}`
+    const isWhole = random.pick([false, true])
+    const ip = registeredHost(run, address)
+    const route = isWhole
+      ? `hosts/drain?ip=${ip}&keep=true`
+      : `instance/drain?serviceName=${service}&ip=${ip}&port=${WEB_PORT}`
     const send = async (method: string): Promise<number> => {
-      const line = `${method} /cairn/v1/instance/drain?${query}`
-      while (!run.isOver && (await client.send(random.pick(run.members), line)).status !== 200)
-        await sleep(500)
+      for (; !run.isOver; await sleep(500)) {
+        const line = `${method} /cairn/v1/${route}`
+        const { status, text } = await client.send(random.pick(run.members), line)
+        // A host's drain reports the parts that have failed with status 200.
+        if (status === 200 && !/"(?:error|mayBeKept)"/.test(text)) break
+      }
       return run.now()
     }
     const certain = { start: await send('POST'), end: await idle() }
-    run.history.drains.push({ service, address, start, certain, end: await send('DELETE') })
+    const end = await send('DELETE')
+    for (const name of isWhole ? site.WEB_SERVICES : [service]) {
+      run.history.drains.push({ service: name, address, start, certain, end })
+    }
   }
 }
 

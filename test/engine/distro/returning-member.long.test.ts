@@ -6,6 +6,7 @@ import type { SimHost } from '../../sim/cluster/host.ts'
 import { STORE, type RoleSimulation } from '../../sim/roles/simulation.ts'
 import { toWrite } from '../grants.ts'
 import { startCheckedCluster } from '../health/checked-cluster.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 
 const ABSENT_MS = 50_000
 
@@ -104,3 +105,30 @@ test("two servers without a link keep each other's instances, until one of them 
   await sim.pass(90_000)
   expect(health() ?? []).toEqual([])
 })
+
+test.for([
+  ['begun', false],
+  ['ended', true],
+  ['begun and ended', true],
+] as const)(
+  'a host rule that was %s during a cut applies to an instance behind the cut',
+  async ([change, isEnabled]) => {
+    const { sim } = await startCheckedCluster(3, '30s', 20_000)
+    const [a, b] = sim.hosts as [SimHost, SimHost]
+    const [ref, spec, connection] = [refOf(1), specOf(1), connectionId('0_10.0.0.1_1')]
+    const admin = internalGrant({ action: 'drain_hosts' })
+    if (change !== 'ended') cutOff(sim, b)
+    void a.member?.hostDrains.begin(admin, { host: spec.ip, keeps: true, allowsEmpty: true })
+    await sim.pass(8_000)
+    if (change === 'ended') cutOff(sim, b)
+    if (change !== 'begun') void a.member?.hostDrains.end(admin, spec.ip)
+    await sim.pass(8_000)
+    b.open(connection)
+    void b.member?.connections.register(toWrite(ref), connection, [spec])
+    const read = ({ member }: SimHost): unknown =>
+      member && findService(member.registry.snapshot, ref)?.instances.list[0]?.enabled
+    expect(read(b)).toBe(change !== 'ended')
+    await sim.pass(ABSENT_MS)
+    expect(sim.hosts.map(read)).toEqual([isEnabled, isEnabled, isEnabled])
+  },
+)

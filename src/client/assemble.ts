@@ -102,10 +102,7 @@ export function assembleClient(settings: ClientSettings, runtime: ClientRuntime)
     open: createNegotiator(transports, runtime, (transport, server, listener, signal) => {
       return transport.openConfigs(server, { ...listener, onChange: changed }, signal)
     }),
-    opened: () => {
-      configSnapshots.connected()
-      return watched.renew()
-    },
+    opened: () => watched.renew(),
     isNeeded: () => watched.size > 0,
     changed: (state) => diagnostics.connection('configs', state),
   })

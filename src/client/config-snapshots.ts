@@ -1,33 +1,37 @@
 import type { ClientSnapshotStore } from './snapshot-store.ts'
 import { groupedKeyOf } from './keys.ts'
 import type { ConfigKey } from './transport.ts'
+import { NacosError } from './errors.ts'
+import { isDenied, LoginError } from './login.ts'
 
-/** On-disk snapshots of configs, for an application that starts while no server is reachable. */
+/** On-disk snapshots of configs, which stand in for the servers during an outage. */
 export class ConfigSnapshots {
   readonly #store: ClientSnapshotStore
   readonly #namespace: string
-  #hasConnected = false
 
   constructor(store: ClientSnapshotStore, namespace: string) {
     this.#store = store
     this.#namespace = namespace || 'public'
   }
 
-  /** Records that a server has been reached. The snapshots are not read after that. */
-  connected(): void {
-    this.#hasConnected = true
-  }
-
   save(config: ConfigKey, text: string | undefined): void {
     this.#store.save(text, 'configs', this.#namespace, groupedKeyOf(config))
   }
 
-  /**
-   * Returns a config's snapshot, or undefined if there is none or a server has already been
-   * reached.
-   */
-  load(config: ConfigKey): string | undefined {
-    if (this.#hasConnected) return undefined
+  /** Deletes a config's snapshot if the error of a read is a denial. */
+  noteFailure(config: ConfigKey, error: unknown): void {
+    if (isDenied(error) && !isOutage(error)) this.save(config, undefined)
+  }
+
+  /** Returns a config's snapshot if there is one, and the error of a read is an outage. */
+  recover(config: ConfigKey, error: unknown): string | undefined {
+    this.noteFailure(config, error)
+    if (!isOutage(error)) return undefined
     return this.#store.read('configs', this.#namespace, groupedKeyOf(config))
   }
+}
+
+function isOutage(error: unknown): boolean {
+  if (error instanceof LoginError) return !isDenied(error.cause)
+  return error instanceof NacosError && ['UNREACHABLE', 'TIMEOUT'].includes(error.code)
 }

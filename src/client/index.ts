@@ -172,8 +172,7 @@ export class Nacos {
       configSnapshots.save(key, text)
       return text
     } catch (error) {
-      const isUnreachable = error instanceof NacosError && error.code === 'UNREACHABLE'
-      const snapshot = isUnreachable ? configSnapshots.load(key) : undefined
+      const snapshot = configSnapshots.recover(key, error)
       if (snapshot === undefined) throw error
       return snapshot
     }

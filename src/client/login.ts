@@ -59,8 +59,8 @@ export class PasswordLogin implements TokenProvider {
     signal: AbortSignal,
     request: (token: string | undefined) => Promise<T>,
   ): Promise<T> {
-    const { login } = this.#settings
-    if (login === undefined) return request(undefined)
+    const { login, key } = this.#settings
+    if (login === undefined) return request(key)
     const token = await this.#get(server, signal)
     try {
       return await request(token.text)
@@ -113,7 +113,13 @@ export class PasswordLogin implements TokenProvider {
     }
     const fields = parseJsonObject(response?.text ?? '')
     const text = fields?.get('accessToken')
-    if (typeof text !== 'string') throw new Error(describeLoginFailure(response?.status))
+    if (typeof text !== 'string') {
+      const isOutage = [502, 503, 504].includes(response?.status ?? 0)
+      throw new NacosError(
+        isOutage ? 'UNREACHABLE' : 'DENIED',
+        describeLoginFailure(response?.status),
+      )
+    }
     const seconds = Number(fields?.get('tokenTtl')) || 60
     const since = this.#runtime.now()
     return { text, since, until: since + seconds * 1_000 * (1 - RENEW_FRACTION) }
@@ -138,6 +144,6 @@ export function describeLoginFailure(status: number | undefined): string {
   return `${reason} (HTTP ${status})`
 }
 
-function isDenied(error: unknown): error is NacosError {
+export function isDenied(error: unknown): error is NacosError {
   return error instanceof NacosError && error.code === 'DENIED'
 }

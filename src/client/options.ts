@@ -10,6 +10,8 @@ export interface NacosOptions {
   readonly group?: string | undefined
   readonly username?: string | undefined
   readonly password?: string | undefined
+  /** An API key of Cairn, instead of `username` and `password`. */
+  readonly key?: string | undefined
   /**
    * Enables TLS when set to `true` or to certificate options. Servers given as `https://` URLs
    * always use TLS. For servers given as `http://` URLs, this option encrypts only gRPC.
@@ -20,10 +22,7 @@ export interface NacosOptions {
    * a URL.
    */
   readonly endpoint?: string | undefined
-  /**
-   * A directory for snapshots of instance lists and configs, used when no server is reachable at
-   * startup.
-   */
+  /** A directory for snapshots of instance lists and configs, used while no server responds. */
   readonly cacheDir?: string | undefined
   /** The timeout of each call in milliseconds. Defaults to 3,000. */
   readonly timeout?: number | undefined
@@ -58,6 +57,7 @@ export interface ClientSettings {
   readonly namespace: string
   readonly group: string
   readonly login: { readonly username: string; readonly password: string } | undefined
+  readonly key?: string | undefined
   /** The TLS options, or undefined for plaintext connections. */
   readonly tls: TlsOptions | undefined
   /**
@@ -77,6 +77,7 @@ const OPTION_TYPES = {
   group: ['string'],
   username: ['string'],
   password: ['string'],
+  key: ['string'],
   tls: ['boolean', 'object'],
   endpoint: ['string'],
   cacheDir: ['string'],
@@ -149,6 +150,7 @@ export function parseClientOptions(
     // Treat an empty string as unset, since it may come from an unset environment variable.
     group: group || 'DEFAULT_GROUP',
     login: readLogin(options),
+    key: options.key || undefined,
     tls,
     httpTls: list.isPlain ? undefined : tls,
     cacheDir: cacheDir || undefined,
@@ -165,8 +167,9 @@ function checkServers(input: unknown): void {
   )
 }
 
-function readLogin({ username, password }: NacosOptions): ClientSettings['login'] {
+function readLogin({ username, password, key }: NacosOptions): ClientSettings['login'] {
   if (username === undefined && password === undefined) return undefined
+  if (key) throw new NacosError('INVALID', 'Specify either "key" or "username" and "password"')
   if (username === undefined || password === undefined) {
     throw new NacosError('INVALID', 'Authentication requires both "username" and "password"')
   }

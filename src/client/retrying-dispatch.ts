@@ -61,7 +61,17 @@ export class RetryingDispatch implements Dispatcher.DispatchHandler {
     this.#args.nacos
       .pick(...this.#service)
       .then((target) => this.#send(target))
-      .catch((error: Error) => this.#args.handler.onResponseError?.(NOT_SENT, error))
+      .catch((error: Error) => this.#args.handler.onResponseError?.(NOT_SENT, this.#explain(error)))
+  }
+
+  /** Adds a hint to the error for a DNS name of Cairn, whose zone was read as the group. */
+  #explain(error: Error): Error {
+    const [name, { group } = {}] = this.#service
+    if (group === 'nacos' && 'code' in error && error.code === 'NO_INSTANCE') {
+      const url = `${this.#url.protocol}//${name}/`
+      error.message += `. The last label is the group, so omit the DNS zone: ${url}`
+    }
+    return error
   }
 
   #send(target: Target): void {

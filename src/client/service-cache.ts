@@ -6,11 +6,6 @@ import type { Instance } from './transport.ts'
  * them. The server may have restarted, and the instances may not have registered again yet.
  */
 const RECONNECT_GRACE_MS = 15_000
-/**
- * For this long after a reconnect, `pick` uses the last non-empty list instead of an empty one,
- * because stale addresses are better than none.
- */
-const EMPTY_GRACE_MS = 60_000
 
 /** The client's cached instance list for one service. */
 export class ServiceCache {
@@ -23,7 +18,6 @@ export class ServiceCache {
   #connectedAt = -Infinity
   /** Instances that were listed before the connection was lost and have not been listed since. */
   #unconfirmed: readonly Instance[] = []
-  #lastNonEmpty: readonly Instance[] = []
 
   /**
    * Returns the service's instances. Shortly after a reconnect, these include previously cached
@@ -33,15 +27,6 @@ export class ServiceCache {
   list(now: number): readonly Instance[] | undefined {
     if (this.#list === undefined || now >= this.#connectedAt + RECONNECT_GRACE_MS) return this.#list
     return this.#unconfirmed.length === 0 ? this.#list : [...this.#list, ...this.#unconfirmed]
-  }
-
-  /**
-   * Returns the instances from which `Nacos.pick` may choose. If the list is empty shortly after a
-   * reconnect, returns the last non-empty list instead.
-   */
-  usable(now: number): readonly Instance[] {
-    const list = this.list(now) ?? []
-    return list.length === 0 && now < this.#connectedAt + EMPTY_GRACE_MS ? this.#lastNonEmpty : list
   }
 
   /**
@@ -81,7 +66,6 @@ export class ServiceCache {
     this.#unconfirmed = this.#unconfirmed.filter((instance) => !seen.has(endpointKeyOf(instance)))
     this.#listTimestamp = timestamp
     this.#list = list
-    if (list.length > 0) this.#lastNonEmpty = list
   }
 }
 

@@ -14,7 +14,7 @@ export class ClientSnapshotStore {
   readonly #dir: string | undefined
   readonly #onError: (error: unknown) => void
   #hasFailed = false
-  /** The content waiting to be written, by file path. */
+  /** The content that is not on disk yet, by file path. */
   readonly #pending = new Map<string, string | undefined>()
   readonly #running = new Map<string, Promise<void>>()
 
@@ -32,8 +32,12 @@ export class ClientSnapshotStore {
   }
 
   read(...path: readonly string[]): string | undefined {
+    if (this.#dir === undefined) return undefined
+    const file = fileOf(this.#dir, path)
+    if (this.#pending.has(file)) return this.#pending.get(file)
     try {
-      return this.#dir && readFileSync(fileOf(this.#dir, path), 'utf8')
+      // A power cut can leave an empty file, and no config or list is empty text.
+      return readFileSync(file, 'utf8') || undefined
     } catch {
       return undefined
     }
@@ -76,12 +80,12 @@ export class ClientSnapshotStore {
     const tempFile = `${file}.${process.pid}`
     while (this.#pending.has(file)) {
       const text = this.#pending.get(file)
-      this.#pending.delete(file)
       if (text === undefined) await rm(file, { force: true })
       else {
-        await writeFile(tempFile, text, { mode: 0o600 })
+        await writeFile(tempFile, text, { mode: 0o600, flush: true })
         await rename(tempFile, file)
       }
+      if (this.#pending.get(file) === text) this.#pending.delete(file)
     }
   }
 }

@@ -94,7 +94,7 @@ export class ClientSubscriptions {
     const subscription = this.#subscribe(service)
     await subscription.firstList
     signal.throwIfAborted()
-    return subscription.cache.usable(this.#deps.runtime.now())
+    return subscription.cache.list(this.#deps.runtime.now()) ?? []
   }
 
   /**
@@ -105,7 +105,7 @@ export class ClientSubscriptions {
     if (subscription === undefined || subscription.firstList !== undefined) return undefined
     const now = this.#deps.runtime.now()
     subscription.usedAt = now
-    return subscription.cache.usable(now)
+    return subscription.cache.list(now) ?? []
   }
 
   /**
@@ -190,7 +190,7 @@ export class ClientSubscriptions {
    */
   #awaitNonEmpty(subscription: Subscription): Promise<void> | undefined {
     const { runtime } = this.#deps
-    if (subscription.cache.usable(runtime.now()).length > 0) return undefined
+    if ((subscription.cache.list(runtime.now()) ?? []).length > 0) return undefined
     return new Promise((resolve) => {
       const cancel = runtime.after(EMPTY_WAIT_MS, resolve)
       subscription.onNonEmpty = () => {

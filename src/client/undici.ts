@@ -10,6 +10,9 @@ import {
 } from 'undici'
 import { RetryingDispatch, type InstanceFinder } from './retrying-dispatch.ts'
 
+/** Enough for one lost packet. Undici's 10 s would delay the retry on another instance. */
+const CONNECT_TIMEOUT_MS = 2_500
+
 export interface FetchOptions {
   /** The undici dispatcher that sends the requests, such as `new Agent({ connect: { ca } })`. */
   readonly dispatcher?: Dispatcher | undefined
@@ -31,7 +34,7 @@ export type Fetch = typeof globalThis extends { fetch: infer F } ? F : typeof fe
 export function fetchWith(nacos: InstanceFinder, options?: FetchOptions): Fetch
 export function fetchWith(
   nacos: InstanceFinder,
-  { dispatcher = new Agent() }: FetchOptions = {},
+  { dispatcher = new Agent({ connect: { timeout: CONNECT_TIMEOUT_MS } }) }: FetchOptions = {},
 ): unknown {
   const fetch: typeof fetchWithUndici = async (input, init) => {
     const typed = typeof input === 'string' ? /^https?:\/\/([^/?#:@]+)/i.exec(input)?.[1] : ''

@@ -92,7 +92,10 @@ export class WatchedConfigs {
 
   #add(config: ConfigKey): WatchedConfig {
     const read = new RedoTask(this.#deps, `read ${config.dataId}`, async (connection, signal) => {
-      const text = await connection.get(config, signal)
+      const text = await connection.get(config, signal).catch((error: unknown) => {
+        this.#deps.copied.noteFailure(config, error)
+        throw error
+      })
       this.#onFetched(watched, text)
     })
     const watched: WatchedConfig = { config, readers: new Set(), read, content: undefined }
@@ -101,13 +104,13 @@ export class WatchedConfigs {
   }
 
   /**
-   * Fetches a newly watched config, with a timeout. If that fails, the watchers get the snapshot
+   * Fetches a newly watched config, with a timeout. In an outage, the watchers get the snapshot
    * from disk, or the error if there is no snapshot.
    */
   #loadInitial(watched: WatchedConfig): void {
     this.#read(watched).catch((error: unknown) => {
       if (watched.content !== undefined) return
-      const snapshot = this.#deps.copied.load(watched.config)
+      const snapshot = this.#deps.copied.recover(watched.config, error)
       if (snapshot === undefined) {
         for (const reader of watched.readers) reader.fail(error)
         this.#end(watched)

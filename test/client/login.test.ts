@@ -57,3 +57,8 @@ test('a wrong password is reported as such, regardless of the anonymous response
   registry.close()
   registry.closeAllConnections()
 })
+
+test('an API key is the token, and needs no login', async () => {
+  const login = new PasswordLogin(parseClientOptions('a', { key: 'k' }), new TestRuntime())
+  expect(await login.run({ host: 'a', port: 1, path: '' }, NEVER, async (token) => token)).toBe('k')
+})

@@ -39,9 +39,9 @@ test('after a reconnect, missing instances are removed only after a grace period
   expect(cache.list(1_000)).toEqual([at(1)])
   expect(cache.graceEndsAt(1_000)).toBe(16_000)
   expect(cache.list(16_000)).toEqual([])
-  // A stale address is better than none.
-  expect(cache.usable(16_000)).toEqual([at(2)])
-  expect(cache.usable(61_000)).toEqual([])
+  cache.onDisconnect(17_000)
+  cache.onReconnect(18_000)
+  expect(cache.list(18_000)).toEqual([])
 })
 
 test('a slow reader gets the newest value, and the end when the signal aborts', async () => {

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ClientSnapshotStore } from '../../src/client/snapshot-store.ts'
 import { Nacos } from '../../src/client/index.ts'
 import { TestServer, TestRuntime } from './fixture.ts'
+import { NacosError } from '../../src/client/errors.ts'
 
 const SWITCH = '00-00---000-VIPSRV_FAILOVER_SWITCH-000---00-00'
 const ORDERS = join('services', 'public', 'DEFAULT_GROUP%40%40orders')
@@ -125,4 +126,25 @@ test('an unwritable cache directory logs one line and fails no call', async () =
   const nacos = client()
   expect(await during(nacos.config('app.yaml'))).toBe('a: 1')
   await expect.poll(() => log.filter((line) => line.includes('copies')).length).toBe(1)
+})
+
+test.for([
+  ['a read', 'a: 1'],
+  ['a denial', 'TIMEOUT'],
+  ['a deletion', 'TIMEOUT'],
+])('in an outage after %s, config gives %s', async ([event, expected]) => {
+  await populateCache()
+  const server = start()
+  if (event !== 'a deletion') server.configs.set('DEFAULT_GROUP@@app.yaml', 'a: 1')
+  if (event === 'a denial') server.refuses.set('get', new NacosError('DENIED', 'no'))
+  const nacos = client()
+  const read = () => during(nacos.config('app.yaml').catch(({ code }: NacosError) => code))
+  await read()
+  server.refuses.set('get', new NacosError('TIMEOUT', 'silent'))
+  expect(await read()).toBe(expected)
+})
+
+test('an empty snapshot counts as missing', () => {
+  writeFileSync(join(dir, 'a'), '')
+  expect(new ClientSnapshotStore(dir, () => undefined).read('a')).toBeUndefined()
 })

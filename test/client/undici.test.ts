@@ -176,3 +176,9 @@ test('the certificate must be for the service', async () => {
     cause: { code: 'ERR_TLS_CERT_ALTNAME_INVALID' },
   })
 })
+
+test('a DNS name of Cairn gets a hint', async () => {
+  await expect(fetchWith(nacos)('http://api.nacos/')).rejects.toMatchObject({
+    cause: { code: 'NO_INSTANCE', message: expect.stringContaining('http://api/') as string },
+  })
+})

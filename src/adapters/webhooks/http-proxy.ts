@@ -1,14 +1,19 @@
 import type { OutgoingHttpHeaders, RequestOptions } from 'node:http'
 import type { Socket } from 'node:net'
+import { unescape } from 'node:querystring'
 
 // An `import` would also load a second HTTP client.
 const http = process.getBuiltinModule('node:http')
 
 /** Returns the `Proxy-Authorization` header for the credentials in a proxy's URL, if any. */
-export function proxyHeaders({ username, password }: URL): OutgoingHttpHeaders {
-  if (username === '') return {}
-  const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`
-  return { 'Proxy-Authorization': `Basic ${Buffer.from(credentials).toString('base64')}` }
+export function proxyHeaders(proxy: URL): OutgoingHttpHeaders {
+  if (proxy.username === '') return {}
+  return { 'Proxy-Authorization': `Basic ${Buffer.from(basicAuthOf(proxy)).toString('base64')}` }
+}
+
+/** Returns a URL's `USER:PASSWORD`. A `%` that begins no escape stands for itself. */
+export function basicAuthOf({ username, password }: URL): string {
+  return unescape(`${username}:${password}`)
 }
 
 /**

@@ -8,7 +8,7 @@ import type { WebhookRequest } from '../../core/notify/request.ts'
 import type { Webhooks } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { fixedLookup, type HostResolver } from '../resolver/host-resolver.ts'
-import { openTunnel, proxyHeaders } from './http-proxy.ts'
+import { basicAuthOf, openTunnel, proxyHeaders } from './http-proxy.ts'
 
 // An `import` would also load a second HTTP client.
 const http = process.getBuiltinModule('node:http')
@@ -231,8 +231,4 @@ function send(outgoing: ClientRequest, body: string): Promise<WebhookResponse> {
 function parseRetryAfter(header = ''): number | undefined {
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now()
   return ms > 0 ? ms : undefined
-}
-
-function basicAuthOf({ username, password }: URL): string {
-  return `${decodeURIComponent(username)}:${decodeURIComponent(password)}`
 }

@@ -1,4 +1,4 @@
-import { asObject, parseJson } from '../../kernel/json.ts'
+import { asObject, asString, parseJson, type JsonObject } from '../../kernel/json.ts'
 import { requiredTemplate, templateWarning } from './chats.ts'
 import type { WebhookConfig, TemplateName } from './webhook.ts'
 
@@ -122,10 +122,12 @@ function findFailure(
   { template, url }: Pick<WebhookConfig, 'template' | 'url'>,
   { status, text }: WebhookResponse,
 ): Failure | undefined {
-  if (!isSuccessStatus(status))
-    return { reason: `status ${status}`, isRejection: MESSAGE_ERROR_STATUSES.has(status) }
   const body = asObject(parseJson(text))
   const codes = CODES[requiredTemplate(url) ?? template]
+  if (!isSuccessStatus(status)) {
+    const isRejection = MESSAGE_ERROR_STATUSES.has(status) && !isTransient(body, codes)
+    return { reason: `status ${status}`, isRejection }
+  }
   if (codes === undefined) {
     // DingTalk or WeCom behind a relay. Other programs use `code`, and 200, for success.
     const { errcode, errmsg } = body
@@ -137,11 +139,18 @@ function findFailure(
     const code = body[field]
     if (code === 0) return undefined
     if (typeof code === 'number') {
-      return { reason: `${field} ${code}`, isRejection: !codes.transient.includes(code) }
+      return { reason: `${field} ${code}`, isRejection: !isTransient(body, codes) }
     }
   }
   return {
     reason: `status ${status} without a confirmation from the chat service`,
     isRejection: false,
   }
+}
+
+function isTransient(body: JsonObject, codes: ResultCode | undefined): boolean {
+  if (codes === undefined) return false
+  // Feishu has this code both for its rate limit and for a malformed message.
+  if (body['code'] === 9_499) return /too many request/i.test(asString(body['msg']))
+  return codes.fields.some((field) => codes.transient.includes(Number(body[field])))
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { HttpWebhookSender } from '../../../src/adapters/webhooks/http-sender.ts'
 import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
+import { basicAuthOf } from '../../../src/adapters/webhooks/http-proxy.ts'
 
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   '127.0.0.1': ['127.0.0.1'],
@@ -95,4 +96,8 @@ test.skipIf(!hasOpenssl)('a private CA is verified directly and through a tunnel
     expect((await post(`https://other.test:${port}/`, { ...route, ca })).text).toContain('altnames')
   }
   expect(seen[0]).toBe(`localhost:${port} ${BASIC}`)
+})
+
+test('a bare % in a password stands for itself', () => {
+  expect(basicAuthOf(new URL('http://a:50%+é%40@example.com'))).toBe('a:50%+é@')
 })

@@ -57,3 +57,13 @@ test('a chat is judged by its URL, and a wrong template keeps the events', () =>
   expect(redactedDeliveryError(hook, answer)).toMatch(/^code 19002 \(.*set template = "feishu"\)$/)
   expect(isMessageRejected(hook, answer)).toBe(false)
 })
+
+test.for([
+  ['too many request', false],
+  ['Bad Request', true],
+] as const)("Feishu's status 400 with %s rejects the message: %s", ([msg, isRejected]) => {
+  const response = { status: 400, text: JSON.stringify({ code: 9_499, msg }) }
+  expect(isMessageRejected({ template: 'feishu', url: 'https://example.com/' }, response)).toBe(
+    isRejected,
+  )
+})

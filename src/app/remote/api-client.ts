@@ -8,7 +8,7 @@ import { CairnError, errorMessage, type ErrorCode, systemErrorCode } from '../..
 import { didYouMean } from '../settings/suggest.ts'
 import { foreignResponseError, rejectForeignResponse } from './foreign-response.ts'
 import type { ServerList } from './server-list.ts'
-import { routeOn, routeUrl, serverOf } from './server-url.ts'
+import { displayUrl, routeOn, routeUrl, serverOf } from './server-url.ts'
 import { REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
 import type { RawEnvelope, RawPage, RawConfig, RawConfigDetails } from './nacos-responses.ts'
@@ -201,6 +201,7 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
 ])
 
 const TRIES_MAX = 3
+const SILENCE_MAX_MS = 10_000
 
 const activeList = new AsyncLocalStorage<ServerList | undefined>()
 
@@ -252,7 +253,8 @@ function isLate(error: unknown): boolean {
 function requestBestMember(url: string | URL, init: RemoteRequest): Promise<RemoteResponse> {
   const list = activeList.getStore()
   const route = list && routeOn(list.servers, new URL(url))
-  if (list === undefined || route === undefined) return requestOnce(url, init, errorWithAdvice)
+  if (list === undefined || route === undefined)
+    return requestOnce(url, withLiveness(url, init), errorWithAdvice)
   const attempt = async (server: string, signal: AbortSignal): Promise<RemoteResponse> => {
     const target = routeUrl(server, route + new URL(url).search)
     const response = await requestOnce(target, { ...init, signal }, errorWithAdvice)
@@ -263,6 +265,13 @@ function requestBestMember(url: string | URL, init: RemoteRequest): Promise<Remo
     return response
   }
   return list.run(attempt, { isIdempotent: isIdempotent(url, init), signal: init.signal })
+}
+
+/** Lets a read give up on a frozen server. A write waits, because its outcome would be unknown. */
+function withLiveness(url: string | URL, init: RemoteRequest): RemoteRequest {
+  if ((init.method ?? 'GET') !== 'GET') return init
+  const probe = routeUrl(displayUrl(serverOf(new URL(url))), '/readyz')
+  return { ...init, liveness: { url: probe, ms: SILENCE_MAX_MS / 2 } }
 }
 
 async function requestOnce(

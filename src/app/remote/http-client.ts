@@ -3,7 +3,8 @@
  * long to load and compile as the rest of a short command takes to run.
  */
 import http, { type ClientRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
-import { toError } from '../../kernel/errors.ts'
+import type { Socket } from 'node:net'
+import { CairnError, toError } from '../../kernel/errors.ts'
 import { asObject } from '../../kernel/json.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
@@ -29,6 +30,11 @@ export interface RemoteRequest {
    * signal limits the time to connect.
    */
   readonly isProbe?: true
+  /**
+   * After a silence of `ms`, the request fails unless `url` responds within `ms` too. A fixed
+   * timeout cannot tell a frozen server from one that is preparing a large response.
+   */
+  readonly liveness?: { readonly url: URL; readonly ms: number }
 }
 
 export class RemoteResponse {
@@ -130,23 +136,15 @@ async function exchange(url: URL, init: RemoteRequest): Promise<IncomingMessage>
       isProbe ? IDLE_TIMEOUT_MS : CONNECT_TIMEOUT_MS,
     )
     signal?.addEventListener('abort', abort)
-    onConnected(request, () => {
+    onConnected(request, (socket) => {
       clearTimeout(timer)
+      watchSilence(request, socket, init, fail)
       request.end(content)
     })
     request.on('response', (message) => {
       stream = message
       message.socket.unref()
       resolve(message)
-    })
-    request.on('socket', (socket) => {
-      const onIdle = (): void => {
-        // A slow reader of the body has paused the socket, so the server is not at fault.
-        if (socket.isPaused()) socket.setTimeout(IDLE_TIMEOUT_MS)
-        else fail(new Error('the response timed out'))
-      }
-      socket.on('timeout', onIdle)
-      request.once('close', () => socket.off('timeout', onIdle))
     })
     request.on('error', (error) => {
       const isClosed = error.message === 'socket hang up'
@@ -159,11 +157,56 @@ async function exchange(url: URL, init: RemoteRequest): Promise<IncomingMessage>
   })
 }
 
+/** Calls `fail` if the server is silent for too long, before or during the response. */
+function watchSilence(
+  request: ClientRequest,
+  socket: Socket,
+  { liveness }: RemoteRequest,
+  fail: (error: Error) => void,
+): void {
+  const stepMs = liveness?.ms ?? IDLE_TIMEOUT_MS
+  const done = new AbortController()
+  let [silentMs, bytesRead] = [0, socket.bytesRead]
+  // If a slow reader of the body has paused the socket, the server is not at fault.
+  const isSilent = (): boolean => socket.bytesRead === bytesRead && !socket.isPaused()
+  const judge = async (): Promise<void> => {
+    silentMs = (isSilent() ? silentMs : 0) + stepMs
+    bytesRead = socket.bytesRead
+    if (isSilent() && silentMs >= IDLE_TIMEOUT_MS) return fail(new Error('the response timed out'))
+    const isFrozen = isSilent() && liveness && !(await responds(liveness, done.signal))
+    if (done.signal.aborted) return
+    if (isFrozen && isSilent()) {
+      fail(
+        new CairnError('unavailable', `the server has not responded for ${(2 * stepMs) / 1_000} s`),
+      )
+    } else socket.setTimeout(stepMs)
+  }
+  const onIdle = (): void => void judge()
+  socket.setTimeout(stepMs).on('timeout', onIdle)
+  request.once('close', () => {
+    socket.off('timeout', onIdle)
+    done.abort()
+  })
+}
+
+/** Returns true if a server reacts in any way. A server that is stopping refuses the connection. */
+async function responds(
+  { url, ms }: NonNullable<RemoteRequest['liveness']>,
+  done: AbortSignal,
+): Promise<boolean> {
+  const timeout = AbortSignal.timeout(ms)
+  const signal = AbortSignal.any([done, timeout])
+  const message = await exchange(url, { signal, isProbe: true }).catch(() => undefined)
+  message?.destroy()
+  return message !== undefined || !timeout.aborted
+}
+
 /** Calls `send` after the handshakes. An earlier write would turn a TLS error into `EPROTO`. */
-function onConnected(request: ClientRequest, send: () => void): void {
+function onConnected(request: ClientRequest, send: (socket: Socket) => void): void {
   request.once('socket', (socket) => {
-    if (socket.connecting) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', send)
-    else send()
+    const event = 'encrypted' in socket ? 'secureConnect' : 'connect'
+    if (socket.connecting) socket.once(event, () => send(socket))
+    else send(socket)
   })
 }
 

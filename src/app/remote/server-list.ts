@@ -24,7 +24,7 @@ export interface FailoverTiming {
 const TIMING: FailoverTiming = {
   staggerMs: 250,
   patienceMs: 1_500,
-  // A command waits minutes for a single server, so a list must also outlast an overloaded host.
+  // A write waits minutes for a single server, so a list must also outlast an overloaded host.
   timeoutMs: 30_000,
   watchMs: [1_000, 5_000],
 }

@@ -31,7 +31,7 @@ const STATUS_REASON_TEXT = {
   no_match: 'the route matches no instance',
   no_address: 'no healthy instance has a valid address or host name',
   // stopped
-  starting: 'the instances wait for their first check',
+  starting: 'the instances are starting, and none has passed a check yet',
   drained: 'all instances are drained or disabled',
   deregistered: 'all instances have deregistered or disconnected',
   retired: 'the last instance was drained or disabled before it left',

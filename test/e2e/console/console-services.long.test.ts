@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
@@ -13,7 +16,7 @@ import {
   SHARED_HOST,
   SPRING_SERVICE,
 } from './realistic-data.ts'
-import { eventually, TestServer } from '../../support/server.ts'
+import { runCairn, eventually, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
 const browser = new TestBrowser()
@@ -328,3 +331,35 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
     expect(defects).toEqual([])
   })
 })
+
+test.skipIf(!HAS_CHROMIUM)(
+  'one dialog creates a checked service with its addresses (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start({ flags: ['--health.checks=true'] })
+    await using web = createServer(({ url }, response) => {
+      response.writeHead(url === '/ready' ? 200 : 404, { connection: 'close' }).end()
+    })
+    await once(web.listen(0, '127.0.0.2'), 'listening')
+    using dns = new DnsClient(server.dns)
+    await browser.visit(`${server.url}/#/services`, async (page) => {
+      const dialog = page.getByRole('dialog')
+      await button(page, 'Create service').click()
+      await dialog.getByLabel('Service name').fill('web')
+      await dialog.getByLabel('Addresses').fill('127.0.0.2')
+      await button(dialog, 'Create').click()
+      await dialog.getByText('127.0.0.2 is not HOST:PORT').waitFor()
+      const { port } = web.address() as AddressInfo
+      await dialog.getByLabel('Addresses').fill(`127.0.0.2:${port}, 127.0.0.3:1`)
+      await dialog.getByLabel('Check type').selectOption('http')
+      await dialog.getByLabel('Path').fill('/ready')
+      await submit(page, 'Create')
+      await page.getByRole('row', { name: '127.0.0.3:1' }).waitFor()
+    })
+    await eventually(async () =>
+      expect(await dns.addresses('_all.web.nacos')).toEqual(['127.0.0.2']),
+    )
+    expect((await runCairn(['service', 'show', 'web', '--server', server.url])).stdout).toContain(
+      '/ready',
+    )
+  },
+)

@@ -42,7 +42,7 @@ test('apply --wait ends when the names are up, and names those that are not', as
   expect(code).toBe(1)
   expect(stderr).toMatch(/^canary of web\.nacos is down since .*: the route matches no instance$/m)
   expect(stderr).toMatch(
-    /^db\.nacos is stopped since .*: the instances wait for their first check$/m,
+    /^db\.nacos is stopped since .*: the instances are starting, and none has passed a check yet$/m,
   )
   expect(stderr).toContain('2 names are not up after 1 s')
   expect((await cairn(server, 'why canary')).stdout).toMatch(/^Status: down since /m)

@@ -82,11 +82,7 @@ function exampleFor(
     const width = Math.max(...lines.map(([command]) => command.length)) + 4
     return lines.map(([command, note]) => `${command.padEnd(width)}# ${note}`).join('\n')
   }
-  if (tool === 'curl') {
-    const at = port === 53 ? address : formatAddress(address, port)
-    const url = `http://${dns}:${instancePort}/`
-    return `curl ${url}\n\n# ${texts.notNameServer}\ncurl --dns-servers ${at} ${url}`
-  }
+  if (tool === 'curl') return `# ${texts.needsResolver}\ncurl http://${dns}:${instancePort}/`
   if (tool === 'Spring') {
     return [
       '# application.properties',

@@ -1,13 +1,21 @@
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { ROUTE_KEY } from '../../../core/registry/routing.ts'
 import { apiSend } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { deferredGoTo, namespaceId } from '../../shell/router.ts'
 import { adminTexts } from '../service-detail/admin-texts.ts'
-import { CheckboxField, ThresholdField } from '../service-detail/form-fields.tsx'
+import { CheckboxField, SelectField, ThresholdField } from '../service-detail/form-fields.tsx'
 import { PRIMARY_ROUTE } from '../service-detail/routing-form.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
+import { CheckFields } from '../service-detail/check-fields.tsx'
+import { toCheck, toCheckForm, type CheckForm } from '../service-detail/check-form.ts'
+import { checkTexts } from '../service-detail/check-texts.ts'
+import { PasswordWarning } from '../service-detail/password-warning.tsx'
+import { CHECK_API } from '../service-detail/check-dialog.tsx'
+import { splitHostAndPort } from '../../../kernel/address.ts'
+
+const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
 
 /** A button and dialog that create a service and open its page. */
 export function CreateService() {
@@ -23,17 +31,31 @@ export function CreateService() {
 function CreateDialog({ onClose }: { onClose: () => void }) {
   const texts = adminTexts()
   const [isDatabase, setDatabase] = useState(false)
-  const save = async ({ name = '', group = '', protectThreshold }: FormValues): Promise<void> => {
+  const [form, setForm] = useState(() => toCheckForm(null))
+  const check = toCheck(form)
+  // If the server refuses the check or an address, the next attempt continues with this service.
+  const created = useRef('')
+  const save = async (values: FormValues): Promise<void> => {
+    const { name = '', group = '', addresses = '', protectThreshold } = values
     const navigate = deferredGoTo()
+    const instances = parseAddresses(addresses)
     const [groupName, serviceName] = [group.trim(), name.trim()]
-    await apiSend('POST', 'nacos/v3/admin/ns/service', {
-      namespaceId: namespaceId.value,
-      groupName,
-      serviceName,
+    const id = { namespaceId: namespaceId.value, groupName, serviceName }
+    const isNew = created.current !== JSON.stringify(id)
+    await apiSend(isNew ? 'POST' : 'PUT', 'nacos/v3/admin/ns/service', {
+      ...id,
       protectThreshold,
       // The route is stored before any instance exists, so DNS never returns a replica.
-      metadata: isDatabase ? JSON.stringify({ [ROUTE_KEY]: PRIMARY_ROUTE }) : undefined,
+      metadata: JSON.stringify(isDatabase ? { [ROUTE_KEY]: PRIMARY_ROUTE } : {}),
     })
+    created.current = JSON.stringify(id)
+    // The check goes first, or the default TCP check would end the pending state.
+    if (!isNew || check.type !== 'tcp') {
+      await apiSend('PUT', CHECK_API, { ...id, check: JSON.stringify(check) })
+    }
+    for (const instance of instances) {
+      await apiSend('PUT', 'cairn/v1/instance', { ...id, ...instance, pending: true })
+    }
     navigate(['services', groupName, serviceName, ...(isDatabase ? ['checks'] : [])])
   }
   // The server would read the part before `@@` as the group.
@@ -46,10 +68,52 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       {...{ save, onClose }}
     >
       <FormField label={texts.serviceName} name="name" {...rules} placeholder="orders" />
-      <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
-      <ThresholdField value={0} />
+      <FormField
+        label={texts.addresses}
+        name="addresses"
+        placeholder={EXAMPLE}
+        spellcheck={false}
+      />
+      <p class="field-hint">{texts.addressesDetail}</p>
+      <NewCheck form={form} onChange={setForm} usesRoles={isDatabase} />
       <CheckboxField label={texts.followPrimary} checked={isDatabase} onChange={setDatabase} />
       {isDatabase && <p class="quiet">{serviceTexts().noPromotion}</p>}
+      {isDatabase && form.type === 'tcp' && <p class="note warn">{texts.checkFirst}</p>}
+      <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
+      <ThresholdField value={0} />
     </FormDialog>
   )
+}
+
+interface CheckProps {
+  readonly form: CheckForm
+  readonly onChange: (form: CheckForm) => void
+  readonly usesRoles: boolean
+}
+
+/** The type of the check. Only a type other than the default shows its options. */
+function NewCheck(props: CheckProps) {
+  const { form, onChange } = props
+  const texts = checkTexts()
+  const check = toCheck(form)
+  return (
+    <>
+      <SelectField
+        label={texts.type}
+        options={texts.types}
+        value={form.type}
+        onSelect={(type) => onChange({ type })}
+      />
+      {form.type !== 'tcp' && <CheckFields {...props} keepsPassword={false} />}
+      <PasswordWarning check={check} hasPassword={'password' in check} />
+    </>
+  )
+}
+
+function parseAddresses(text: string): readonly { ip: string; port: number }[] {
+  return (text.match(/[^\s,，]+/g) ?? []).map((address) => {
+    const { host = '', port } = splitHostAndPort(address) ?? {}
+    if (port === undefined) throw new Error(adminTexts().invalidAddress(address))
+    return { ip: host, port }
+  })
 }

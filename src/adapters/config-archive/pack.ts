@@ -34,9 +34,9 @@ async function* zipEntries(configs: Configs, old: boolean): AsyncGenerator<ZipEn
  * because old Nacos releases reject archives with that field.
  */
 function formatMetadata({
-  app,
+  app = '',
   dataId,
-  description,
+  description = '',
   group,
   type,
   labels = [],
@@ -48,5 +48,5 @@ function formatMetadata({
 }
 
 function formatLegacyMetadata(config: ExportedConfig): string {
-  return config.app === '' ? '' : `${legacyAppKeyOf(config)}=${config.app}\r\n`
+  return config.app ? `${legacyAppKeyOf(config)}=${config.app}\r\n` : ''
 }

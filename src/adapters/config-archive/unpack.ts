@@ -64,8 +64,8 @@ export async function unpackConfigs(bytes: Uint8Array): Promise<ConfigArchiveCon
     // Skip empty configs, which clients treat as nonexistent.
     if (content === '') return []
     used.add(entry)
-    const { app, description = '', type = '', labels } = metadata.get(keyOf(ref)) ?? {}
-    const fields = { app: app ?? apps.get(legacyAppKeyOf(ref)) ?? '', description, labels }
+    const { app, description, type = '', labels } = metadata.get(keyOf(ref)) ?? {}
+    const fields = { app: app ?? apps.get(legacyAppKeyOf(ref)), description, labels }
     return [{ ...ref, content, type: typeOf(type, ref.dataId), ...fields }]
   })
   const entries = new Set(names)
@@ -112,7 +112,7 @@ async function readMetadata(
     (await parseMetadataInWorker(text))
       .filter(({ group, dataId }) => group && dataId)
       .map((item) => {
-        const { group, dataId, appName = '', desc = '', type = '', configTags } = item
+        const { group, dataId, appName, desc, type = '', configTags } = item
         const labels = configTags === undefined ? undefined : parseLabels(configTags)
         return [`${group}/${dataId}`, { app: appName, description: desc, type, labels }]
       }),

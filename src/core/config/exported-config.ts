@@ -15,9 +15,9 @@ export interface ExportedConfig {
   readonly dataId: DataId
   readonly content: string
   readonly type: string
-  readonly app: string
-  readonly description: string
-  /** The config's labels. If undefined, an existing config keeps its own. */
+  /** If one of these three attributes is undefined, an existing config keeps its own. */
+  readonly app: string | undefined
+  readonly description: string | undefined
   readonly labels?: readonly string[] | undefined
   /** The key needed to decrypt encrypted content. Nacos' archives do not include it. */
   readonly encryptedDataKey?: string

@@ -28,7 +28,7 @@ export interface ConfigPublication {
    * that case the existing key is kept if the content is unchanged.
    */
   readonly encryptedDataKey: string | undefined
-  readonly details: Omit<ConfigDetails, 'app' | 'labels'>
+  readonly details: Partial<Omit<ConfigDetails, 'app' | 'labels'>>
   readonly app: string | undefined
   readonly labels: readonly string[] | undefined
   /** The MD5 that the current release must have (compare-and-swap). Undefined skips the check. */

@@ -179,7 +179,7 @@ function publicationOf(
     content,
     type,
     encryptedDataKey,
-    details: { description, use: '', effect: '', schema: '' },
+    details: description === undefined ? {} : { description },
     app,
     labels,
     // An empty MD5 requires that the config does not exist yet.

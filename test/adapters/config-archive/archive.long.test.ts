@@ -124,7 +124,7 @@ test('both metadata formats are read as Java writes them', async () => {
     ["it's", 'two\nlines', 'toml'],
     ['1.0', 'a \u001b \u4e2dA', 'text'],
     ['a b', 'one\ntwo', 'json'],
-    ['old', '', 'yaml'],
+    ['old', undefined, 'yaml'],
   ])
   expect(others).toEqual(['top.txt', 'G/x/y'])
 })
@@ -269,7 +269,7 @@ test('an archive of Nacos 1 can be written', async () => {
   const packed = { ...one, type: 'json', app: 'shop', description: '' }
   const zip = await buffer(packConfigs([packed], true))
   expect(zip.includes('.meta.yml')).toBe(true)
-  expect((await unpackConfigs(zip)).configs).toEqual([packed])
+  expect((await unpackConfigs(zip)).configs).toEqual([{ ...packed, description: undefined }])
 })
 
 /** Overwrites the size of the first entry in the archive's central directory. */

@@ -407,3 +407,17 @@ test('an import writes nothing if it would replace an encrypted config with plai
   expect(await importFrom(fixture)).toContain('"succCount":1')
   expect(await fixture.text(`GET ${V1}?group=G&dataId=cipher-x&show=all`)).toContain('"KEY"')
 })
+
+test('an archive without metadata leaves the application and the description', async () => {
+  await using fixture = new HttpFixture()
+  await publish(fixture, { dataId: 'a', content: 'archived' })
+  const whole = await exported(fixture, `${V1}?exportV2=true`)
+  const zip = Buffer.from(whole.toString('latin1').replaceAll('.meta', 'other'), 'latin1')
+  await publish(fixture, { dataId: 'a', appName: 'shop', desc: 'prices' })
+  await imported(fixture, `${V1}?import=true`, zip, 'OVERWRITE')
+  expect(await fixture.json(`GET ${V1}?show=all&dataId=a&group=G`)).toMatchObject({
+    content: 'archived',
+    appName: 'shop',
+    desc: 'prices',
+  })
+})

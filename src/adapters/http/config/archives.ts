@@ -67,8 +67,8 @@ function toJson({
   dataId,
   content,
   type,
-  app,
-  description,
+  app = '',
+  description = '',
   labels = [],
 }: ExportedConfig): UnpackResponse['configs'][number] {
   return {

@@ -230,7 +230,13 @@ class Importer {
     await this.#run(
       configs.map(({ app, description, labels, ...config }) => {
         const tags = labels === undefined ? {} : { config_tags: labels.toSorted().join(',') }
-        const form = { tenant: namespace, ...config, appName: app, desc: description, ...tags }
+        const form = {
+          tenant: namespace,
+          ...config,
+          ...(app !== undefined && { appName: app }),
+          ...(description !== undefined && { desc: description }),
+          ...tags,
+        }
         return async () => {
           if (await this.#copyConfig(form, () => Promise.resolve(form))) imported++
         }

@@ -32,6 +32,8 @@ const POLICY_HELP = Object.entries(POLICY_KEYS)
   .map(([name, { example, description }]) => formatTerm(`  ${name}=${example}`, description))
   .join('')
 
+const CHECK_FLAG = { check: valueFlag('CHECK', 'the same as check=CHECK') }
+
 export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defineCommand({
   name: 'service',
   summary: 'services with their TTL, routing and health check',
@@ -48,11 +50,15 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defi
       synopsis: 'SERVICE',
       summary: 'show names, status, policy, instances and check results',
     },
-    add: { synopsis: 'NAME [KEY=VALUE...]', summary: 'create a service' },
+    add: { synopsis: 'NAME [KEY=VALUE...]', summary: 'create a service', flags: CHECK_FLAG },
     set: {
       synopsis: 'SERVICE KEY=VALUE...',
       summary: 'change the named keys of a service',
-      flags: { cluster: valueFlag('NAME', 'set the check of this cluster only'), ...YES_FLAG },
+      flags: {
+        ...CHECK_FLAG,
+        cluster: valueFlag('NAME', 'set the check of this cluster only'),
+        ...YES_FLAG,
+      },
     },
     delete: {
       synopsis: 'SERVICE',
@@ -151,7 +157,10 @@ export function parseServiceNoun<Verb extends string>(
   words: readonly string[],
   flags: FlagValues<ServiceFlag>,
 ): ServiceArgs<Verb> | string {
-  const args = parseArguments(noun, words, flags)
+  const takesKeys =
+    noun.name === 'service' && ['add', 'set'].includes(words[0] ?? '') && words.length > 1
+  const keys = takesKeys && flags.has('check') ? [`check=${flags.get('check')}`] : []
+  const args = parseArguments(noun, [...words, ...keys], flags)
   if (typeof args === 'string') return args
   if (noun.name === 'instance' && args.positionals.length === 0 && !isOn(flags, 'unhealthy')) {
     return 'usage: cairn instance list SERVICE, or cairn instance list --unhealthy'

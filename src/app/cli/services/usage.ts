@@ -184,7 +184,7 @@ ${CHECK_HELP}`,
   }),
 }
 
-export type ServiceNounFlag = ScopeFlag | 'status' | 'limit'
+export type ServiceNounFlag = ScopeFlag | 'status' | 'limit' | 'check'
 export type InstanceFlag =
   | 'address'
   | 'check'

@@ -267,6 +267,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   'age-encryption': 'src/adapters/backup/encryption.ts',
   bcryptjs: 'src/adapters/passwords/',
   'cli-progress': 'src/app/cli/progress.ts',
+  diff: 'src/app/cli/config/unified-diff.ts',
   dns2: 'src/app/cli/doctor/dns-query.ts',
   esbuild: ['src/packaging/', 'src/adapters/bundler/'],
   fastify: 'src/adapters/http/',

@@ -25,8 +25,11 @@ import {
 import { DEFAULT_SETTINGS, type RegistryService } from '../../core/registry/state.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { parseGlob } from '../../kernel/glob.ts'
-import { chooseNamespace } from './namespace/lookup.ts'
+import { chooseNamespace, type WarningOutput } from './namespace/lookup.ts'
 import { BackupIdentity } from '../../adapters/backup/encryption.ts'
+
+/** The prefixes of the keys that continue with a namespace's ID. */
+const CONTENT_PREFIXES = [SERVICE_PREFIX, INSTANCE_PREFIX, CONFIG_PREFIX]
 
 type Entries = ReadonlyMap<string, string>
 
@@ -40,14 +43,11 @@ interface ConfigFilter {
 export async function readSavedServices(
   backup: string,
   namespace: string | undefined,
-  identityFile?: string,
+  identityFile: string | undefined,
+  output: WarningOutput,
 ): Promise<readonly RegistryService[]> {
-  const entries = await readEntries(
-    backup,
-    BackupIdentity.at(identityFile),
-    hasPrefix(NAMESPACE_PREFIX, SERVICE_PREFIX, INSTANCE_PREFIX),
-  )
-  const id = namespace === undefined ? undefined : findNamespace(entries, namespace)
+  const entries = await readEntries(backup, BackupIdentity.at(identityFile), isCurrentState)
+  const id = namespace === undefined ? undefined : findNamespace(entries, namespace, output)
   const records = Map.groupBy(below(entries, INSTANCE_PREFIX), ([key]) =>
     serviceRecordKey(readInstanceKey(key).ref),
   )
@@ -68,12 +68,13 @@ export async function readSavedServices(
 export async function readSavedConfigs(
   backup: string,
   { namespace, group = '', pattern }: ConfigFilter,
-  identityFile?: string,
+  identityFile: string | undefined,
+  output: WarningOutput,
 ): Promise<readonly ExportedConfig[]> {
   const identity = BackupIdentity.at(identityFile)
-  const entries = await readEntries(backup, identity, hasPrefix(NAMESPACE_PREFIX, CONFIG_PREFIX))
+  const entries = await readEntries(backup, identity, isCurrentState)
   const criteria = { ...ALL_CONFIGS, dataId: parseGlob(pattern), group: parseGlob(group) }
-  const id = findNamespace(entries, namespace)
+  const id = findNamespace(entries, namespace, output)
   const heads = below(entries, `${CONFIG_PREFIX}${id}/`).flatMap(([key, value]) => {
     const { ref, config } = readConfigHead({ key, value })
     if (config?.formal === undefined || !matchesCriteria(config, criteria)) return []
@@ -106,7 +107,7 @@ export async function readSavedConfigs(
 }
 
 /** Returns the ID of the namespace that had this ID, name or DNS alias when the backup was made. */
-function findNamespace(entries: Entries, text: string): string {
+function findNamespace(entries: Entries, text: string, output: WarningOutput): string {
   if (text === '' || text === PUBLIC_NAMESPACE) return PUBLIC_NAMESPACE
   const all = below(entries, NAMESPACE_PREFIX).map(([key, value]) => {
     const { id, name, dnsAlias } = readNamespace(
@@ -115,7 +116,10 @@ function findNamespace(entries: Entries, text: string): string {
     )
     return { id, name, dnsLabel: dnsAlias }
   })
-  return parseNamespaceId(chooseNamespace(all, text))
+  // Clients can use an ID without declaring it.
+  const isUsed = CONTENT_PREFIXES.some((prefix) => below(entries, `${prefix}${text}/`).length > 0)
+  const used = isUsed ? [{ id: text, name: text }] : []
+  return parseNamespaceId(chooseNamespace([...all, ...used], text, output))
 }
 
 async function readEntries(
@@ -133,8 +137,8 @@ async function readEntries(
   return entries
 }
 
-function hasPrefix(...prefixes: readonly string[]): (key: string) => boolean {
-  return (key) => prefixes.some((prefix) => key.startsWith(prefix))
+function isCurrentState(key: string): boolean {
+  return [NAMESPACE_PREFIX, ...CONTENT_PREFIXES].some((prefix) => key.startsWith(prefix))
 }
 
 function below(entries: Entries, prefix: string): readonly (readonly [string, string])[] {

@@ -8,6 +8,7 @@ import { CONFIG_USAGE, parseConfigCommand } from './config/usage.ts'
 import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
 import { DOCTOR_USAGE, parseDoctorCommand } from './doctor/usage.ts'
 import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
+import type { FlagValues } from './flags.ts'
 import type { CommandContext, CommandSpec, CommandUsage } from './command-types.ts'
 import { NAMESPACE_NOUN, parseNamespaceCommand } from './namespace/usage.ts'
 import { HOST_NOUN } from './host/usage.ts'
@@ -51,20 +52,24 @@ function implement<Args extends object>(
   }
 }
 
-/** Lets `--namespace` take the name or DNS alias of a namespace too, except in the given verbs. */
-function withNamespaceNames(spec: CommandSpec, ...except: readonly string[]): CommandSpec {
+/** Returns true if `--namespace` is looked up elsewhere than on the server before the command. */
+function findsOwnNamespace(command: string, flags: FlagValues<string>): boolean {
+  // A backup and a Nacos server have their own namespaces, and a watch starts without a server.
+  if (command === 'import nacos') return !flags.has('zip')
+  return command === 'config watch' || flags.has('from-backup')
+}
+
+/** Lets `--namespace` take the name or DNS alias of a namespace too. */
+function withNamespaceNames(spec: CommandSpec): CommandSpec {
   return {
     ...spec,
     parse(args, flags, env) {
       const job = spec.parse(args, flags, env)
-      // A backup has its own namespaces.
-      const typed = flags.has('from-backup') ? undefined : flags.get('namespace')
-      if (typeof job === 'string' || typed === undefined || except.includes(args[0] ?? ''))
-        return job
+      const typed = flags.get('namespace')
+      if (typeof job === 'string' || typed === undefined) return job
+      if (findsOwnNamespace(`${spec.name} ${args[0]}`, flags)) return job
       return async (context) => {
-        const id = await (
-          await import('./namespace/lookup.ts')
-        ).resolveNamespace(context.url, typed)
+        const id = await (await import('./namespace/lookup.ts')).resolveNamespace(context, typed)
         const resolved = spec.parse(args, new Map([...flags, ['namespace', id]]), env)
         return (typeof resolved === 'string' ? job : resolved)(context)
       }
@@ -180,8 +185,7 @@ const SERVICES = SERVICE_VERBS.map((verb) => {
       return (await import('./services/commands.ts')).runServiceCommand(args, context)
     },
   )
-  // `register` creates the namespace that it names.
-  return [verb, spec.isFormer || verb === 'register' ? spec : withNamespaceNames(spec)] as const
+  return [verb, withNamespaceNames(spec)] as const
 })
 
 const ACCESS = ACCESS_COMMAND_NAMES.map((command) => {
@@ -262,12 +266,11 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['apply', APPLY],
   ['export', withNamespaceNames(EXPORT)],
   ['unit', UNIT],
-  // These verbs work before the namespace exists, and `watch` also while the server is down.
-  ['config', withNamespaceNames(CONFIG, 'watch', 'import')],
-  ['import', IMPORT],
+  ['config', withNamespaceNames(CONFIG)],
+  ['import', withNamespaceNames(IMPORT)],
   ['bridge', BRIDGE],
   ['cache', CACHE],
-  ['cluster', CLUSTER],
+  ['cluster', withNamespaceNames(CLUSTER)],
   ['deploy', DEPLOY],
   ...ACCESS,
   ['webhook', webhookCommand(false)],

@@ -4,6 +4,7 @@ import { resolveNamespace } from './namespace/lookup.ts'
 import type { FlagValues } from './flags.ts'
 import type { ScopeFlag } from './define-command.ts'
 import type { ApiResponses } from '../../api/routes.ts'
+import { ignore } from '../../kernel/errors.ts'
 
 /** The shell is blocked meanwhile. */
 const TIMEOUT_MS = 3_000
@@ -44,7 +45,11 @@ export async function fetchCompletions(
   if (source === undefined) return []
   const [route, list, field] = source
   const signal = AbortSignal.timeout(TIMEOUT_MS)
-  const namespaceId = await resolveNamespace(url, flags.get('namespace') ?? '', signal)
+  const namespaceId = await resolveNamespace(
+    { url, writeStderr: ignore },
+    flags.get('namespace') ?? '',
+    signal,
+  )
   const query = { namespaceId, search: prefix, limit: '10000' }
   const response = await callCairnApi(url, 'GET', route, query, signal)
   const names = asObjects(list === '' ? response : asObject(response)[list])

@@ -129,7 +129,16 @@ export interface ConfigReader {
   readonly isTagRequired: boolean
   /** The client's application name, if it is sent with each request. */
   readonly program?: string
+  /**
+   * Set for `cairn config watch`, which reads only the formal release and may reject it. The MD5
+   * that it last fetched, or `ANY_MD5` while it is busy. Only another version ends its poll.
+   */
+  readonly seenMd5?: string
 }
+
+/** The header of a long poll that has `ConfigReader.seenMd5`, in quotes because it can be empty. */
+export const SEEN_MD5_HEADER = 'cairn-seen-md5'
+export const ANY_MD5 = '*'
 
 export function releaseOf(
   config: Config | undefined,
@@ -169,8 +178,9 @@ export function isBetaClient(addresses: readonly string[], client: string): bool
 /** Selects the release for a client: beta, then tag, then formal, as in Nacos. */
 export function channelFor(
   config: Config,
-  { address, tag, isTagRequired }: ConfigReader,
+  { address, tag, isTagRequired, seenMd5 }: ConfigReader,
 ): ReleaseChannel {
+  if (seenMd5 !== undefined) return FORMAL
   if (config.beta !== undefined && isBetaClient(config.beta.addresses, address)) return BETA
   return tag !== '' && (isTagRequired || config.tagged.has(tag)) ? { kind: 'tag', tag } : FORMAL
 }

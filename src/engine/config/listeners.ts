@@ -1,5 +1,6 @@
 import { configPath } from '../../core/config/keys.ts'
 import {
+  ANY_MD5,
   channelFor,
   FORMAL,
   md5For,
@@ -195,7 +196,7 @@ export class ConfigListeners {
     { reader, watched }: ConfigWatchList<W>,
   ): readonly W[] {
     return watched.filter(
-      (entry) => this.#isOutdated(reader, entry) && mayReadConfig(grant, entry.ref),
+      (entry) => this.#hasNews(reader, entry) && mayReadConfig(grant, entry.ref),
     )
   }
 
@@ -217,7 +218,7 @@ export class ConfigListeners {
       return false
     }
     const onChange = (entry: W): boolean => {
-      return this.#isOutdated(reader, entry) && mayStillReadConfig(grant, entry.ref) && end(entry)
+      return this.#hasNews(reader, entry) && mayStillReadConfig(grant, entry.ref) && end(entry)
     }
     const requestedAt = this.#nowSeconds()
     const listeners = watched.map(
@@ -241,6 +242,12 @@ export class ConfigListeners {
 
   #isOutdated(reader: ConfigReader, { ref, md5 }: WatchedConfig): boolean {
     return md5For(this.#deps.find(ref), reader) !== md5
+  }
+
+  /** Returns true if there is a version that the client has not fetched. */
+  #hasNews(reader: ConfigReader, { ref, md5 }: WatchedConfig): boolean {
+    const { seenMd5 } = reader
+    return seenMd5 !== ANY_MD5 && md5For(this.#deps.find(ref), reader) !== (seenMd5 ?? md5)
   }
 
   /** Notifies the listeners that hold an outdated version of a config. */

@@ -6,7 +6,7 @@ import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import type { CommandContext } from '../../../src/app/cli/command-types.ts'
 import { describeCommandFailure } from '../../../src/app/cli/exit-codes.ts'
 import { callCairnApi, callNacosApi } from '../../../src/app/remote/api-client.ts'
-import { eventually, TestServer, type CairnRunResult } from '../../support/server.ts'
+import { runCairn, eventually, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { checkName, probeName } from '../../../src/app/cli/doctor/direct-checks.ts'
 
 let server: TestServer
@@ -421,7 +421,7 @@ test("the ID of a namespace with only configs wins over another namespace's name
       dataId: 'n',
       content: id,
     })
-  expect(await cairn('config get n -n live')).toBe('live')
+  expect((await run('config get n -n live')).stdout).toBe('live')
 })
 
 test('a flag that a release ignored gives a warning', async () => {
@@ -432,4 +432,38 @@ test('enabling a drained instance says how to end the drain', async () => {
   await cairn('instance add parked 127.0.8.1:80', 'host drain 127.0.8.1')
   const { stderr } = await run('instance set parked 127.0.8.1:80 --enabled true')
   expect(stderr).toContain('still drained; to end that: cairn host undrain 127.0.8.1\n')
+})
+
+test('every command finds a namespace by its name, unless that is an ID', async () => {
+  writeFileSync(join(server.folder, 'n'), 'named')
+  await cairn('namespace add 7f3a --name stage', 'config set n @/n -n stage')
+  await cairn('register pay 127.0.0.1:1 --persistent -n stage')
+  expect(await cairn('instance list pay -n 7f3a')).toContain('127.0.0.1')
+  const context = { waitForSignal: () => new Promise<true>(() => undefined) }
+  await run(`config watch n -n stage --once --to @/watched`, context)
+  expect(readFileSync(join(server.folder, 'watched'), 'utf8')).toBe('named')
+  const form = { namespaceId: 'stage', groupName: 'G', dataId: 'other', content: 'x' }
+  await callNacosApi(admin, 'POST', 'admin/cs/config', form)
+  const warning = 'the one named stage has the ID 7f3a'
+  expect(await cairn('config get other --group G -n stage')).toContain(warning)
+  await runCairn(['backup', 'b', `--http.port=${new URL(admin).port}`], { folder: server.folder })
+  const backup = `--from-backup ${server.folder}/b`
+  expect(await cairn(`config export @/z.zip other -n stage ${backup}`)).toContain(warning)
+})
+
+test('config diff compares two versions, and reports line ends once', async () => {
+  for (const content of ['a\r\nb\r\n', 'a\nc\n']) {
+    writeFileSync(join(server.folder, 'v'), content)
+    await cairn('config set versions @/v')
+  }
+  expect(await run('config diff versions 1 2')).toEqual({
+    code: 1,
+    stdout: '--- version 1\n+++ version 2\n@@ -1,2 +1,2 @@\n a\n-b\n+c\n',
+    stderr: 'the line ends change from CRLF to LF\n',
+  })
+})
+
+test('service set takes --check', async () => {
+  await cairn('service add flagged', 'service set flagged --check http:/ready')
+  expect(await cairn('service show flagged')).toContain('/ready')
 })

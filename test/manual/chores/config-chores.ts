@@ -1,6 +1,6 @@
 import type { Chore, Step } from './chore.ts'
 import { CALLERS } from './judge.ts'
-import type { ChoreSite } from './site.ts'
+import { PROVIDERS, type ChoreSite } from './site.ts'
 
 export function setConfig(site: ChoreSite, greeting: string): string {
   const command = site.manual.quote('configs', 'cairn config set app.yaml - --type yaml')
@@ -32,6 +32,16 @@ function planRollback(site: ChoreSite): Step {
   return () => changeConfig(site, greeting, () => site.enter('b', command))
 }
 
+function publishAndWait(site: ChoreSite, greeting: string): string {
+  const command = site.manual.quote('configs', 'cairn config set app.yaml app.yaml --wait')
+  return `echo 'greeting: ${greeting}' >app.yaml; ${command}`
+}
+
+function confirmPublish(site: ChoreSite): Promise<void> {
+  const greeting = `hello-${site.drawNumber()}`
+  return changeConfig(site, greeting, () => site.enter('c', publishAndWait(site, greeting)))
+}
+
 export const CONFIG_CHORES: readonly Chore[] = [
   {
     name: 'config-publish',
@@ -46,6 +56,30 @@ export const CONFIG_CHORES: readonly Chore[] = [
       affects: CALLERS.config,
       cause: /not valid yaml/,
       make: async (site) => ({ output: setConfig(site, '[hello'), correct: () => publish(site) }),
+    },
+  },
+  {
+    name: 'config-wait',
+    run: confirmPublish,
+    slip: {
+      name: 'content that one host rejects',
+      affects: [],
+      cause: new RegExp(`Behind: ${PROVIDERS.web1} \\(cairn\\)$`, 'm'),
+      async make(site) {
+        const settings = ['DATA_ID=app.yaml', 'FILE=/root/app.yaml', "CHECK='grep hello $NEW_FILE'"]
+        site.write('web1', 'etc/cairn/config-strict.env', settings.join('\n'))
+        site.do('web1', 'systemctl start cairn-config@strict')
+        await site.waitFor('web1', 'cat /root/app.yaml')
+        let output = ''
+        await changeConfig(site, 'goodbye', () => {
+          output = site.attempt('c', `${publishAndWait(site, 'goodbye')} --timeout 20s`)
+        })
+        const correct = async (): Promise<void> => {
+          await confirmPublish(site)
+          site.do('web1', 'systemctl stop cairn-config@strict')
+        }
+        return { output, correct }
+      },
     },
   },
   {

@@ -1,3 +1,4 @@
+import { SEEN_MD5_HEADER } from '../../../core/config/state.ts'
 import { truncateClientText } from '../../../core/nacos/body.ts'
 import {
   encodeChangedConfigs,
@@ -77,11 +78,13 @@ export function longPollEndpoint(
 }
 
 function parseLongPoll(request: ApiRequest): LongPollRequest {
+  const seenMd5 = /^"(.{0,32})"$/.exec(request.header(SEEN_MD5_HEADER))?.[1]
   const reader = {
     address: request.address,
     tag: request.header('vipserver-tag'),
     isTagRequired: false,
     ...(request.agent === '' ? {} : { program: truncateClientText(request.agent) }),
+    ...(seenMd5 === undefined ? {} : { seenMd5 }),
   }
   const watched = parseListenedConfigs(optionalParam(request.params, 'Listening-Configs'))
   return { reader, watched, holdMs: parseHoldTime(request), words: request }

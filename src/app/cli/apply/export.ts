@@ -25,7 +25,7 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
   const matches =
     backup === undefined
       ? await fetchDefinitions(args, context)
-      : await readDefinitions(backup, args, context.zone)
+      : await readDefinitions(backup, args, context)
   const services = matches.filter(
     ({ definition, omitted }) => Object.keys(definition).length + omitted.length > 0,
   )
@@ -65,12 +65,13 @@ async function fetchDefinitions(
 async function readDefinitions(
   backup: string,
   args: ExportArgs,
-  zone: string,
+  { zone, writeStderr }: ClientCommandContext,
 ): Promise<readonly ExportedService[]> {
   const saved = await readSavedServices(
     backup,
     args.flags.get('namespace'),
     args.flags.get('identity'),
+    { writeStderr },
   )
   const rows = saved.map((each) => {
     const { namespace, group, name: service } = each.ref

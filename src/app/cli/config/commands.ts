@@ -32,7 +32,7 @@ import {
 } from './details.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { editContent } from './editor.ts'
-import { formatHunks } from './unified-diff.ts'
+import { DeliveryWait } from './delivery.ts'
 import { warnOfPlainText } from './plain-text-warning.ts'
 import type {
   RawConfig,
@@ -55,25 +55,37 @@ interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr' | 'ask
   readonly writeContent: ConfigContext['write']
   readonly api: ConfigApi
   readonly args: ConfigArgs
+  /** Set with `--wait`. */
+  readonly delivery: DeliveryWait | undefined
   readonly print: (rows: readonly OutputRow[]) => void
 }
 
 /** Runs `cairn config` and returns the exit code. */
-export function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
+export async function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
   if (args.verb === 'watch' && args.sync !== undefined) return syncToFile(args, args.sync, context)
   if (args.backup !== undefined) return exportFromBackup(args.backup, args, context)
   const { url, write, writeContent = write, writeStderr, ask } = context
   const api = new ConfigApi(url, args.namespace, args.group)
   const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output, HEADINGS))
-  return HANDLERS[args.verb](
-    { api, args, write, writeContent, writeStderr, ask, print },
+  if (args.verb === 'watch') return watchConfig(args, context, (row) => print([row]))
+  const delivery =
+    args.waitMs === undefined
+      ? undefined
+      : new DeliveryWait({ api, writeStderr }, args.positionals[0])
+  const exitCode = await HANDLERS[args.verb](
+    { api, args, write, writeContent, writeStderr, ask, print, delivery },
     ...args.positionals,
   )
+  await delivery?.finish(args.waitMs ?? 0)
+  return exitCode
 }
 
-type VerbHandler = (context: VerbContext, first: string, second: string) => Promise<number>
+type VerbHandler = (
+  context: VerbContext,
+  ...positionals: ConfigArgs['positionals']
+) => Promise<number>
 
-const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
+const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandler>> = {
   async get({ api, args, writeContent, print }, dataId) {
     const config = await requireConfig(api, dataId)
     const content = asString(config.content)
@@ -85,7 +97,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
   delete: deleteConfig,
   async add(context, dataId, file) {
     if (await context.api.find(dataId)) throw existsError('config', dataId)
-    return HANDLERS.set(context, dataId, file)
+    return HANDLERS.set(context, dataId, file, '')
   },
   async set(context, dataId, file) {
     if (file === '' && Object.keys(context.args.attributes).length > 0) {
@@ -108,13 +120,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     print(configs.map(rowOf))
     return 0
   },
-  async diff({ api, write }, dataId, file) {
-    const { content } = await requireConfig(api, dataId)
-    const hunks = formatHunks(asString(content), readUtf8File(file))
-    if (hunks !== '')
-      write(`--- ${dataId}\n+++ ${file}\n${hunks}`.replaceAll(/[^\n\t]+/g, sanitizeForTerminal))
-    return hunks === '' ? 0 : 1
-  },
+  diff,
   edit,
   async history({ api, print }, dataId) {
     const entries = await history(api, dataId)
@@ -158,7 +164,6 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     return saveExport(args, context, archive, dataIds)
   },
   import: upload,
-  watch: ({ api, args, print }) => watchConfig(api, args, (row) => print([row])),
   async gray(context) {
     const { gray } = context.args
     assert(gray !== undefined, 'config gray has its own arguments')
@@ -167,6 +172,32 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     await runGray({ ...context, write: context.writeContent, warnOfSyntax: warn }, gray)
     return 0
   },
+}
+
+/** Compares the published content with a file, or else the versions `from` and `to`. */
+async function diff(
+  context: VerbContext,
+  dataId: string,
+  from: string,
+  to: string,
+): Promise<number> {
+  const { api, write, writeStderr } = context
+  const fetchVersion = async (number: string): Promise<string> =>
+    asString((await api.getCairn<ConfigVersionResponse>('version', { dataId, number })).content)
+  const [before, after] =
+    to === ''
+      ? [asString((await requireConfig(api, dataId)).content), readUtf8File(from)]
+      : [await fetchVersion(from), await fetchVersion(to)]
+  if (before === after) return 0
+  const { describeLineEnds, formatHunks } = await import('./unified-diff.ts')
+  const hunks = formatHunks(before, after)
+  const names = to === '' ? `--- ${dataId}\n+++ ${from}` : `--- version ${from}\n+++ version ${to}`
+  if (hunks !== '') write(`${names}\n${hunks}`.replaceAll(/[^\n\t -~]+/g, sanitizeForTerminal))
+  const [old, next] = [before, after].map(describeLineEnds)
+  if (hunks === '' || (old && next && old !== next)) {
+    writeStderr(`the line ends change from ${old} to ${next}\n`)
+  }
+  return 1
 }
 
 async function edit(context: VerbContext, dataId: string): Promise<number> {
@@ -194,6 +225,7 @@ async function exportFromBackup(
     backup,
     { ...args, pattern: args.positionals[1] },
     args.identityFile,
+    context,
   )
   const [file] = args.positionals
   if (existsSync(file) && realpathSync(file) === realpathSync(backup))
@@ -295,6 +327,7 @@ async function publish(
   const formerKey = asString(all.encryptedDataKey)
   const encryptedDataKey = existing.content === content ? formerKey : ''
   const form = { ...preserved, type, encryptedDataKey, ...overrides, dataId, content }
+  await context.delivery?.begin(content)
   await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
   const published = await requireConfig(api, dataId)
   print([rowOf(published)])

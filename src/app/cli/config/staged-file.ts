@@ -7,14 +7,17 @@ import {
   fsyncSync,
   ftruncateSync,
   lstatSync,
+  mkdirSync,
   mkdtempSync,
   openSync,
+  readdirSync,
   readFileSync,
   readlinkSync,
   realpathSync,
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
   writeSync,
   type Stats,
@@ -27,9 +30,13 @@ import { withFileErrors } from './files.ts'
 /** The errors of a mount point, an unwritable directory, and a file of another owner. */
 const RENAME_ERRORS: ReadonlySet<string> = new Set(['EBUSY', 'EXDEV', 'EROFS', 'EACCES', 'EPERM'])
 
+const STAGING_PREFIX = '.cairn-'
+const NEIGHBOURS_MAX = 1_000
+
 /** The next content of a file, in a temporary file that disposal removes. */
 export interface StagedFile extends Disposable {
-  readonly path: string
+  /** Returns the path of the new content, from which relative includes also work. */
+  prepareCheck(): string
   /** Gives the file its new content. Only a rename is atomic. */
   commit(): 'renamed' | 'overwritten'
 }
@@ -57,17 +64,22 @@ export function stageFile(file: string, content: string): StagedFile | undefined
         return false
       }
     }
-    // The name is hidden and has no extension, so that patterns such as `*.conf` do not match it.
-    const sibling = join(dirname(target), `.cairn-${process.pid}`)
-    const isSibling = succeeds(() => writeLike(sibling, bytes, existing))
-    const temporary = isSibling ? sibling : mkdtempSync(join(tmpdir(), 'cairn-'))
-    const path = isSibling ? sibling : join(temporary, basename(target))
+    // Some programs take the syntax from the file's name, so only its directory is hidden.
+    const hidden = join(dirname(target), `${STAGING_PREFIX}${process.pid}`)
+    const isSibling = succeeds(() =>
+      writeInNewDirectory(join(hidden, basename(file)), bytes, existing),
+    )
+    const temporary = isSibling ? hidden : mkdtempSync(join(tmpdir(), 'cairn-'))
+    const path = join(temporary, basename(file))
     if (!isSibling) writeFileSync(path, bytes)
     return {
-      path,
+      prepareCheck() {
+        linkNeighbours(target, path)
+        return path
+      },
       commit: () =>
         withFileErrors(file, () => {
-          if (isSibling && succeeds(() => renameSync(sibling, target))) return 'renamed'
+          if (isSibling && succeeds(() => renameSync(path, target))) return 'renamed'
           overwrite(target, bytes)
           return 'overwritten'
         }),
@@ -82,10 +94,34 @@ function followLinks(path: string): string {
   return followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path)))
 }
 
+/** Links the other entries of the target's directory into the directory of `staged`. */
+function linkNeighbours(target: string, staged: string): void {
+  const isOther = (name: string): boolean =>
+    name !== basename(staged) && !name.startsWith(STAGING_PREFIX)
+  try {
+    for (const name of readdirSync(dirname(target)).filter(isOther).slice(0, NEIGHBOURS_MAX)) {
+      symlinkSync(resolve(dirname(target), name), join(dirname(staged), name))
+    }
+  } catch {
+    // Some file systems have no links. A check that needs one then reports the missing file.
+  }
+}
+
+function writeInNewDirectory(path: string, bytes: Uint8Array, model: Stats | undefined): void {
+  const remove = (): void => rmSync(dirname(path), { force: true, recursive: true })
+  // In a container, a killed predecessor had the same process ID.
+  remove()
+  mkdirSync(dirname(path), 0o755)
+  try {
+    writeLike(path, bytes, model)
+  } catch (error) {
+    remove()
+    throw error
+  }
+}
+
 /** Creates a file with the mode and owner of `model`, and flushes it to disk. */
 function writeLike(path: string, bytes: Uint8Array, model: Stats | undefined): void {
-  // In a container, a killed predecessor had the same process ID.
-  rmSync(path, { force: true })
   const fd = openSync(path, 'wx', model === undefined ? 0o666 : 0o600)
   try {
     writeFileSync(fd, bytes)
@@ -95,9 +131,6 @@ function writeLike(path: string, bytes: Uint8Array, model: Stats | undefined): v
       fchmodSync(fd, model.mode & 0o7777)
     }
     fsyncSync(fd)
-  } catch (error) {
-    rmSync(path, { force: true })
-    throw error
   } finally {
     closeSync(fd)
   }

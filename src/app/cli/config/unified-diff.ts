@@ -1,46 +1,44 @@
-import { diff } from 'node:util'
+import { structuredPatch, type StructuredPatchHunk } from 'diff'
 
-const CONTEXT_LINES = 3
-const SIGNS = { '1': '-', '-1': '+', '0': ' ' } as const
+/** The time of a comparison grows with the square of the number of changed lines. */
+const OPTIONS = { context: 3, maxEditLength: 2_000 }
 
-interface DiffLine {
-  readonly sign: string
-  readonly text: string
-  /** The number of preceding lines in the old and the new text. */
-  readonly offsets: readonly [number, number]
-}
-
-/** Returns the hunks of a unified diff, or '' if the texts are equal. */
+/**
+ * Returns the hunks of a unified diff, or '' if the texts differ at most in their line ends. With
+ * too many changes, one hunk replaces the whole text.
+ */
 export function formatHunks(before: string, after: string): string {
-  let [from, to] = [0, 0]
-  const lines = diff(splitLines(before), splitLines(after)).map(([side, text]): DiffLine => {
-    return { sign: SIGNS[side], text, offsets: [side < 0 ? from : from++, side > 0 ? to : to++] }
-  })
-  const ranges: { start: number; end: number }[] = []
-  for (const [i, { sign }] of lines.entries()) {
-    if (sign === ' ') continue
-    const [start, end, last] = [
-      Math.max(0, i - CONTEXT_LINES),
-      i + 1 + CONTEXT_LINES,
-      ranges.at(-1),
-    ]
-    if (last !== undefined && start <= last.end) last.end = end
-    else ranges.push({ start, end })
-  }
-  return ranges.map(({ start, end }) => formatHunk(lines.slice(start, end))).join('')
+  const [from, to] = [before.replaceAll('\r\n', '\n'), after.replaceAll('\r\n', '\n')]
+  const hunks = structuredPatch('', '', from, to, undefined, undefined, OPTIONS)?.hunks
+  return (hunks ?? [replaceWhole(from, to)]).map(formatHunk).join('')
 }
 
-function splitLines(text: string): string[] {
-  return text === '' ? [] : text.split(/(?<=\n)/)
+/** Returns `LF`, `CRLF` or `mixed`, or undefined if the text has no line end. */
+export function describeLineEnds(text: string): string | undefined {
+  const hasLf = /(?<!\r)\n/.test(text)
+  if (text.includes('\r\n')) return hasLf ? 'mixed' : 'CRLF'
+  return hasLf ? 'LF' : undefined
 }
 
-function formatHunk(lines: readonly DiffLine[]): string {
-  const [from, to] = ['+', '-'].map((otherSign, side) => {
-    const { length } = lines.filter(({ sign }) => sign !== otherSign)
-    return `${(lines[0]?.offsets[side] ?? 0) + Math.min(1, length)},${length}`
-  })
-  const body = lines.map(({ sign, text }) => {
-    return sign + text + (text.endsWith('\n') ? '' : '\n\\ No newline at end of file\n')
-  })
-  return `@@ -${from} +${to} @@\n${body.join('')}`
+function replaceWhole(from: string, to: string): StructuredPatchHunk {
+  const [removed, added] = [markLines('-', from), markLines('+', to)]
+  const lines = [...removed.blocks, ...added.blocks]
+  return { oldStart: 1, oldLines: removed.count, newStart: 1, newLines: added.count, lines }
+}
+
+function markLines(sign: string, text: string): { count: number; blocks: readonly string[] } {
+  if (text === '') return { count: 0, blocks: [] }
+  const lines = text.replace(/\n$/, '').split('\n')
+  const end = text.endsWith('\n') ? [] : ['\\ No newline at end of file']
+  return { count: lines.length, blocks: [sign + lines.join(`\n${sign}`), ...end] }
+}
+
+function formatHunk(hunk: StructuredPatchHunk): string {
+  const from = formatRange(hunk.oldStart, hunk.oldLines)
+  return `@@ -${from} +${formatRange(hunk.newStart, hunk.newLines)} @@\n${hunk.lines.join('\n')}\n`
+}
+
+/** An empty range is numbered by the line before it. */
+function formatRange(start: number, count: number): string {
+  return `${count === 0 ? start - 1 : start},${count}`
 }

@@ -36,12 +36,19 @@ const ATTRIBUTES = {
   labels: valueFlag('TAG,...', "Nacos' config tags"),
 }
 
+const WAIT = {
+  wait: switchFlag('return when all listeners have the change, or else exit with 1'),
+  timeout: valueFlag('DURATION', 'time limit of --wait; default: 60s'),
+}
+const WAITING_VERBS: ReadonlySet<string> = new Set(['set', 'edit', 'rollback'])
+
 const SYNC_FLAGS = ['to', 'run', 'check', 'once', 'timeout'] as const
 type ConfigFlag =
   | ScopeFlag
   | GrayFlag
   | (typeof SYNC_FLAGS)[number]
   | 'type'
+  | 'wait'
   | 'policy'
   | 'gray'
   | 'from-backup'
@@ -62,21 +69,24 @@ export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
     set: {
       synopsis: 'DATAID [FILE]',
       summary: 'publish a file, or change only attributes',
-      flags: { ...TYPE, ...ATTRIBUTES },
+      flags: { ...TYPE, ...ATTRIBUTES, ...WAIT },
     },
     edit: {
       synopsis: 'DATAID',
       summary: 'edit in $EDITOR, and publish unless the config has changed meanwhile',
-      flags: { yes: switchFlag('publish despite a syntax error') },
+      flags: { yes: switchFlag('publish despite a syntax error'), ...WAIT },
     },
     delete: {
       synopsis: 'DATAID',
       summary: 'delete a config; its history stays',
       flags: { gray: switchFlag('also stop its gray releases'), ...YES_FLAG },
     },
-    diff: { synopsis: 'DATAID FILE', summary: 'show what publishing the file would change' },
+    diff: {
+      synopsis: 'DATAID FILE [VERSION]',
+      summary: 'show what publishing the file would change, or compare two versions',
+    },
     history: { synopsis: 'DATAID', summary: 'list versions with author, time and message' },
-    rollback: { synopsis: 'DATAID VERSION', summary: 'republish an earlier version' },
+    rollback: { synopsis: 'DATAID VERSION', summary: 'republish an earlier version', flags: WAIT },
     export: {
       synopsis: 'FILE [PATTERN]',
       summary: 'write a zip file that Nacos can also import',
@@ -118,8 +128,8 @@ export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
   },
   flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
   lenientVerbs: RELEASED_VERBS,
-  notes: `  The FILE - is standard input. In PATTERN, * matches any text. For watch and
-  import, --namespace takes only an ID.
+  notes: `  The FILE - is standard input. In PATTERN, * matches any text. To compare two
+  versions, give diff their numbers: cairn config diff app.yaml 1 2
 `,
 })
 
@@ -139,7 +149,7 @@ export interface SyncOptions {
 export interface ConfigArgs {
   readonly verb: Verb
   /** The subcommand's positional arguments, with '' for an absent one. */
-  readonly positionals: readonly [string, string]
+  readonly positionals: readonly [string, string, string]
   readonly namespace: string
   /**
    * The config group. If undefined, Nacos' default group is used, and searches cover all groups.
@@ -155,6 +165,8 @@ export interface ConfigArgs {
   /** True if `delete` also stops the gray releases. */
   readonly stopsGray: boolean
   readonly mayAsk: boolean
+  /** The time limit of `--wait`. Undefined without that flag. */
+  readonly waitMs: number | undefined
   readonly sync: SyncOptions | undefined
   readonly gray: GrayArgs | undefined
   readonly output: Format
@@ -182,21 +194,24 @@ export function parseConfigCommand(
   if (name === 'set' && positionals.length < 2 && (attributes.length === 0 || flags.has('type'))) {
     return 'usage: cairn config set DATAID FILE'
   }
+  const waitMs = parseWait(args.verb, flags)
+  if (typeof waitMs === 'string') return waitMs
   const sync = parseSyncOptions(args.verb, flags)
   if (typeof sync === 'string') return sync
-  const [first = '', second = ''] = positionals
+  const [first = '', second = '', third = ''] = positionals
   return {
     verb: args.verb,
     stopsGray: isOn(flags, 'gray'),
     mayAsk: args.mayAsk,
     attributes: Object.fromEntries(attributes),
-    positionals: [first, second],
+    positionals: [first, second, third],
     namespace: flags.get('namespace') ?? '',
     group: flags.get('group'),
     type: flags.get('type'),
     policy: flags.get('policy') ?? 'abort',
     backup: flags.get('from-backup'),
     identityFile: flags.get('identity'),
+    waitMs,
     sync,
     gray,
     output: args.output,
@@ -209,7 +224,8 @@ function parseSyncOptions(
 ): SyncOptions | string | undefined {
   const { to: file, check, run: command, timeout } = flagsToObject(flags)
   const flag = SYNC_FLAGS.find((name) => flags.has(name))
-  if (flag === undefined) return undefined
+  const isOfWait = flag === 'timeout' && WAITING_VERBS.has(verb)
+  if (isOfWait || flag === undefined) return undefined
   if (verb !== 'watch') {
     return '--to, --check, --run, --once and --timeout apply only to config watch'
   }
@@ -217,9 +233,22 @@ function parseSyncOptions(
     return '--timeout needs --run COMMAND or --check COMMAND'
   }
   if (file === undefined) return `--${flag} needs --to FILE`
-  const timeoutMs = parseDuration(timeout ?? DEFAULT_TIMEOUT, 1_000) ?? 0
-  if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) {
-    return { file, check, command, timeoutMs, isOnce: isOn(flags, 'once') }
+  const timeoutMs = parseTimeout(timeout)
+  if (typeof timeoutMs === 'string') return timeoutMs
+  return { file, check, command, timeoutMs, isOnce: isOn(flags, 'once') }
+}
+
+function parseWait(verb: Verb, flags: FlagValues<ConfigFlag>): number | string | undefined {
+  if (!WAITING_VERBS.has(verb)) {
+    // A script would take success for a confirmation.
+    return flags.has('wait') ? '--wait applies only to config set, edit and rollback' : undefined
   }
-  return `--timeout must be a duration of at most 24h, such as 30s, not "${timeout}"`
+  if (isOn(flags, 'wait')) return parseTimeout(flags.get('timeout'))
+  return flags.has('timeout') ? '--timeout needs --wait' : undefined
+}
+
+function parseTimeout(text: string = DEFAULT_TIMEOUT): number | string {
+  const timeoutMs = parseDuration(text, 1_000) ?? 0
+  if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) return timeoutMs
+  return `--timeout must be a duration of at most 24h, such as 30s, not "${text}"`
 }

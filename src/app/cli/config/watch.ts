@@ -1,21 +1,14 @@
-import { resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import { asString } from '../../../kernel/json.ts'
-import { ConfigApi } from '../../remote/api-client.ts'
+import type { RawConfig } from '../../remote/nacos-responses.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import { runShellCommand } from './run-command.ts'
-import { stageFile } from './staged-file.ts'
 import type { ConfigArgs, SyncOptions } from './usage.ts'
-import type { RawConfig } from '../../remote/nacos-responses.ts'
+import { pause, PAUSE_MS, WatchClient } from './watch-client.ts'
+import { WatchedFile, type UpdateOutcome } from './watched-file.ts'
 
-const LONG_POLL_MS = 30_000
-/** Time allowed for a response, in addition to the duration of a long poll. */
-const RESPONSE_MS = 10_000
-const RETRY_MS = 1_000
 /**
  * Errors that a retry is unlikely to fix. They end the command if they come from the first request,
  * or from a file that has never been written.
@@ -26,9 +19,7 @@ const STARTUP_ERRORS: ReadonlySet<string> = new Set([
   'invalid_argument',
 ])
 
-type Outcome = 'written' | 'unchanged' | 'absent' | 'check_failed' | 'command_failed'
-
-const EXIT_BY_OUTCOME: Readonly<Record<Outcome, number>> = {
+const EXIT_BY_OUTCOME: Readonly<Record<UpdateOutcome | 'absent', number>> = {
   written: 0,
   unchanged: 0,
   absent: EXIT.NOT_FOUND,
@@ -42,16 +33,17 @@ type WatchContext = Omit<ClientCommandContext, 'zone'>
  * Prints a config's current MD5, and again after each change. Runs until the process is stopped.
  */
 export async function watchConfig(
-  api: ConfigApi,
   args: ConfigArgs,
+  context: WatchContext,
   print: (row: OutputRow) => void,
 ): Promise<never> {
+  const client = new WatchClient(args, context)
   for (let lastMd5: string | undefined; ;) {
-    const config = (await api.find(args.positionals[0])) ?? {}
+    const config = await client.fetch()
     const md5 = asString(config.md5)
     if (md5 !== lastMd5) print(changeRow(args, config))
     lastMd5 = md5
-    await waitForChange(api, args, md5)
+    await client.poll({ applied: md5, seen: md5 })
   }
 }
 
@@ -67,30 +59,31 @@ export async function syncToFile(
   const stop = new AbortController()
   void context.waitForSignal().then(() => stop.abort())
   const { signal } = stop
-  const pause = (): Promise<unknown> => sleep(RETRY_MS, undefined, { signal }).catch(() => true)
-  const request = async <T>(ms: number, send: (api: ConfigApi) => Promise<T>): Promise<T> => {
-    const limit = new AbortController()
-    const timer = setTimeout(() => limit.abort(new Error('no response')), ms)
-    const either = AbortSignal.any([signal, limit.signal])
-    // Read the URL again, because a restarted server has a new key for local commands.
-    const api = new ConfigApi(context.url, args.namespace, args.group, either)
-    return send(api).finally(() => clearTimeout(timer))
-  }
+  const client = new WatchClient(args, context)
+  const file: WatchedFile = new WatchedFile(options, {
+    now: () => performance.now(),
+    writeStderr: context.writeStderr,
+    async run(command, variables) {
+      using _ = options.isOnce ? undefined : client.stayListed(file.appliedMd5)
+      return await runShellCommand(command, options.timeoutMs, signal, variables)
+    },
+  })
+  let polledAt = -Infinity
   let [lastMd5, lastError]: (string | undefined)[] = []
   let hasWritten = false
   while (!signal.aborted) {
-    let isUnproven = lastMd5 === undefined
+    let isUpdating = false
     try {
-      const config = (await request(RESPONSE_MS, (api) => api.find(args.positionals[0]))) ?? {}
+      const config = await client.fetch(signal)
       const md5 = asString(config.md5)
       const isNew = md5 !== lastMd5
       // After a failover, such a member could take the file back to an older version.
       if (isNew && lastMd5 !== undefined && context.servers?.isDegraded === true) {
         throw new CairnError('unavailable', 'no server is ready and has a quorum')
       }
-      isUnproven = !hasWritten
-      const outcome = md5 === '' ? 'absent' : await updateFile(config, options, context, signal)
-      isUnproven = false
+      isUpdating = true
+      const outcome = md5 === '' ? 'absent' : await file.update(plainContentOf(config), md5)
+      isUpdating = false
       hasWritten ||= outcome === 'written' || outcome === 'command_failed'
       if (isNew && outcome === 'absent') {
         context.writeStderr(`the config does not exist; keeping ${options.file}\n`)
@@ -99,64 +92,34 @@ export async function syncToFile(
       if (options.isOnce) return EXIT_BY_OUTCOME[outcome]
       if (lastError !== undefined) context.writeStderr('synchronized again\n')
       ;[lastMd5, lastError] = [md5, undefined]
-      // A poll returns at once while a beta release applies to this host.
-      if (!isNew) await pause()
-      await request(LONG_POLL_MS + RESPONSE_MS, (api) => waitForChange(api, args, md5))
+      // A server of 0.6.0 ends a poll at once while this host is behind or has a beta release.
+      if (!isNew && performance.now() - polledAt < PAUSE_MS) await pause(signal)
+      polledAt = performance.now()
+      await client.poll({ applied: md5 && file.appliedMd5, seen: md5 }, signal, file.retryInMs)
     } catch (error) {
       if (signal.aborted) break
       const isFatal = error instanceof CairnError && STARTUP_ERRORS.has(error.code)
+      const isUnproven = isUpdating ? !hasWritten : lastMd5 === undefined
       if (options.isOnce || (isFatal && isUnproven)) throw error
       const message = errorMessage(error)
       if (message !== lastError) {
         context.writeStderr(`warning: ${message}; keeping ${options.file} and retrying\n`)
       }
       lastError = message
-      await pause()
+      // A host that cannot write the file is behind, and has not left.
+      using _ = isUpdating ? client.stayListed(file.appliedMd5) : undefined
+      await pause(signal)
     }
   }
   return options.isOnce ? EXIT.TRY_AGAIN : 0
 }
 
-async function updateFile(
-  { content, encryptedDataKey }: RawConfig,
-  { file, check, command, timeoutMs }: SyncOptions,
-  { writeStderr }: WatchContext,
-  signal: AbortSignal,
-): Promise<Outcome> {
-  if (asString(encryptedDataKey) !== '')
-    throw invalid('the config is encrypted, and config watch --to cannot decrypt it')
-  {
-    using staged = stageFile(file, asString(content))
-    if (staged === undefined) return 'unchanged'
-    const variables = { NEW_FILE: resolve(staged.path) }
-    const rejection =
-      check === undefined ? undefined : await runShellCommand(check, timeoutMs, signal, variables)
-    if (rejection !== undefined) {
-      writeStderr(`warning: the check ${rejection}; keeping ${file}\n`)
-      return 'check_failed'
-    }
-    const note = staged.commit() === 'renamed' ? '' : ' in place, because it cannot be replaced'
-    writeStderr(`wrote ${file}${note}\n`)
-  }
-  if (command === undefined) return 'written'
-  const failure = await runShellCommand(command, timeoutMs, signal)
-  if (failure === undefined) writeStderr('the command succeeded\n')
-  else writeStderr(`warning: the command ${failure}; it runs again after the next change\n`)
-  return failure === undefined ? 'written' : 'command_failed'
+function plainContentOf({ content, encryptedDataKey }: RawConfig): string {
+  if (asString(encryptedDataKey) === '') return asString(content)
+  throw invalid('the config is encrypted, and config watch --to cannot decrypt it')
 }
 
 function changeRow({ positionals: [name] }: ConfigArgs, config: RawConfig): OutputRow {
   const changed = new Date(Number(config.modifyTime ?? Date.now())).toISOString()
   return { changed, name, md5: asString(config.md5) || 'absent' }
-}
-
-async function waitForChange(
-  api: ConfigApi,
-  { positionals: [dataId], group = DEFAULT_GROUP, namespace }: ConfigArgs,
-  md5: string,
-): Promise<void> {
-  const records = `${dataId}\u0002${group}\u0002${md5}\u0002${namespace}\u0001`
-  const body = new URLSearchParams({ 'Listening-Configs': records })
-  const headers = { 'long-pulling-timeout': String(LONG_POLL_MS) }
-  await (await api.fetch('/nacos/v1/cs/configs/listener', { method: 'POST', body, headers })).text()
 }

@@ -53,26 +53,26 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     write(formatRows(rows, output))
     return 0
   },
-  async show(args, { url, write }) {
-    const { isDeclared: _, ...fields } = await requireNamespace(args, url)
-    write(formatObject(fields, args.output))
+  async show(args, context) {
+    const { isDeclared: _, ...fields } = await requireNamespace(args, context)
+    context.write(formatObject(fields, args.output))
     return 0
   },
   async add(args, context) {
     const [id = ''] = args.positionals
     if (id === '') throw invalid('a namespace needs an ID')
     const { name = id, description = '' } = flagsToObject(args.flags)
-    const existing = await findNamespace(context.url, await resolveNamespace(context.url, id))
+    const existing = await findNamespace(context.url, await resolveNamespace(context, id))
     if (existing?.isDeclared) throw existsError('namespace', id)
     const form = { namespaceId: id, namespaceName: name, namespaceDesc: description }
     const grants = await describeGrantsFor(context.url, id)
     await callNacosApi(context.url, 'POST', ROUTE, form)
     context.writeStderr(grants)
     const report = new ChangeReport(args, context).add(`created the namespace ${id}`)
-    return update(await requireNamespace(args, context.url), args, context, report)
+    return update(await requireNamespace(args, context), args, context, report)
   },
   async set(args, context) {
-    const before = await requireNamespace(args, context.url)
+    const before = await requireNamespace(args, context)
     const alias = args.flags.get('alias')?.toLowerCase() ?? before.alias
     if (before.alias !== '' && alias !== before.alias) {
       warn(context, `names with ${before.alias} would no longer resolve`)
@@ -81,7 +81,7 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     return update(before, args, context, new ChangeReport(args, context))
   },
   async delete(args, context) {
-    const { id, name, alias, services, configs } = await requireNamespace(args, context.url)
+    const { id, name, alias, services, configs } = await requireNamespace(args, context)
     if (id === 'public') throw invalid('the namespace public is built in and cannot be deleted')
     if (services + configs > 0) {
       const content = `${countOf(services, 'service')} and ${countOf(configs, 'config')}`
@@ -102,7 +102,7 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     return report.add(`deleted the namespace ${name}`).finish()
   },
   async alias({ positionals: [typed = '', label = ''], output }, { url, write, writeStderr }) {
-    const namespace = await resolveNamespace(url, typed)
+    const namespace = await resolveNamespace({ url, writeStderr }, typed)
     const found = (await fetchVisibleNamespaces(url)).find(({ id }) => id === namespace)
     const { alias, changed } = await putAlias(url, namespace, label)
     const state = alias === '' ? 'no stored DNS alias' : `the DNS alias ${alias}`
@@ -162,9 +162,9 @@ async function putAlias(
 
 async function requireNamespace(
   { positionals: [name = ''] }: NamespaceArgs,
-  url: string,
+  { url, writeStderr }: ClientCommandContext,
 ): Promise<NamespaceInfo> {
-  const found = await findNamespace(url, await resolveNamespace(url, name))
+  const found = await findNamespace(url, await resolveNamespace({ url, writeStderr }, name))
   if (found !== undefined) return found
   // The server denies this request unless the caller sees all namespaces.
   await getCairnApi(url, 'namespaces')

@@ -1,5 +1,5 @@
 import type { Me, VisibleNamespace } from '../../../api/administration.ts'
-import { invalid } from '../../../kernel/errors.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects } from '../../../kernel/json.ts'
 import {
   checkNamespace,
@@ -8,15 +8,28 @@ import {
   callCairnApi,
 } from '../../remote/api-client.ts'
 import type { ConfigListResponse } from '../../../api/configs.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
+import { warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
 
-/** Returns the ID of the namespace with this ID, name or DNS alias, or else the text itself. */
+export type WarningOutput = Pick<ClientCommandContext, 'writeStderr'>
+
+/** Calls `chooseNamespace` with the namespaces that the server shows to the caller. */
 export async function resolveNamespace(
-  url: string,
+  context: Pick<ClientCommandContext, 'url' | 'writeStderr'>,
   text: string,
   signal: AbortSignal | null = null,
 ): Promise<string> {
   if (text === '' || text === 'public') return text
-  const id = chooseNamespace(await fetchVisibleNamespaces(url, signal), text)
+  const { url } = context
+  const all = await fetchVisibleNamespaces(url, signal).catch((error: unknown) => {
+    const isRefusal =
+      error instanceof CairnError && ['permission_denied', 'not_found'].includes(error.code)
+    // An ID needs no list, and the command's own request explains a denial better.
+    if (isRefusal || error instanceof MissingRouteError) return []
+    throw error
+  })
+  const id = chooseNamespace(all, text, context)
   return id === text || (await hasConfigs(url, text, signal)) ? text : id
 }
 
@@ -35,7 +48,7 @@ async function hasConfigs(
   return asObjects(asObject<ConfigListResponse>(list).configs).length > 0
 }
 
-/** Like `resolveNamespace`, among the given namespaces. */
+/** Returns the ID of the namespace with this ID, name or DNS alias, or else the text itself. */
 export function chooseNamespace(
   all: readonly {
     readonly id: string
@@ -43,9 +56,18 @@ export function chooseNamespace(
     readonly dnsLabel?: string | undefined
   }[],
   text: string,
+  output: WarningOutput,
 ): string {
-  if (all.some(({ id }) => id === text)) return text
-  const [named, other] = all.filter(({ name }) => name === text)
+  const [named, other] = all.filter(({ id, name }) => name === text && id !== text)
+  if (all.some(({ id }) => id === text)) {
+    if (named !== undefined) {
+      warn(
+        output,
+        `using the namespace with the ID ${text}; the one named ${text} has the ID ${named.id}`,
+      )
+    }
+    return text
+  }
   if (other !== undefined) throw invalid(`several namespaces are named ${text}: use the ID`)
   return (named ?? all.find(({ dnsLabel }) => dnsLabel === text))?.id ?? text
 }

@@ -19,6 +19,7 @@ import { stageFile } from '../../../../src/app/cli/config/staged-file.ts'
 import { parseConfigCommand } from '../../../../src/app/cli/config/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import { IS_LONG } from '../../../support/long.ts'
+import { md5 } from '../../../../src/kernel/hash.ts'
 
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=DEFAULT_GROUP'
 
@@ -240,4 +241,40 @@ test.each([
   ['watch', { to: 'f', run: 'true', timeout: 'soon' }, '--timeout must be a duration'],
 ])('config %s %j is a usage error', (verb, flags, message) => {
   expect(parseConfigCommand([verb, 'app'], new Map(Object.entries(flags)))).toContain(message)
+})
+
+test("the check sees the file's name and its neighbours", async () => {
+  await publish('new')
+  writeFileSync(join(dir, 'included'), 'other')
+  watch({
+    once: 'true',
+    check: `cd "$(dirname "$NEW_FILE")" && cat app.conf included >${dir}/seen`,
+  })
+  expect([await running, read('seen'), read('included')]).toEqual([0, 'newother', 'other'])
+})
+
+test('--wait names a host that rejects a version, and confirms the correction', async () => {
+  await publish('good 1')
+  const beta = { betaIps: '127.0.0.1' }
+  await fixture.request(`POST ${CONFIG}`, 'content=beta', beta)
+  watch({ check: `while [ -e ${dir}/hold ]; do sleep 0.02; done; grep -q good "$NEW_FILE"` })
+  const set = (content: string, timeout: string): Promise<number> => {
+    writeFileSync(join(dir, 'next'), content)
+    const flags = new Map(Object.entries({ wait: 'true', timeout }))
+    const args = parseConfigCommand(['set', 'app', join(dir, 'next')], flags)
+    if (typeof args === 'string') throw new Error(args)
+    return runConfig(args, { url, write, writeStderr: write, waitForSignal: () => stop.promise })
+  }
+  const expectListed = (isCurrent: boolean): Promise<void> =>
+    expect
+      .poll(() => fixture.json('GET /cairn/v1/config/clients?dataId=app&groupName=DEFAULT_GROUP'))
+      .toMatchObject({ clients: [{ md5: md5('good 1'), isCurrent, release: 'all' }] })
+  await expectListed(true)
+  writeFileSync(join(dir, 'hold'), '')
+  await expect(set('bad', '1ms')).rejects.toThrow('Behind: 127.0.0.1')
+  await expectListed(false)
+  rmSync(join(dir, 'hold'))
+  await expect.poll(() => printed).toContain('the check failed')
+  await expectListed(false)
+  expect([await set('good 2', '50s'), read('app.conf')]).toEqual([0, 'good 2'])
 })

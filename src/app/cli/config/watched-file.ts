@@ -1,0 +1,96 @@
+import { resolve } from 'node:path'
+import { stageFile } from './staged-file.ts'
+import type { SyncOptions } from './usage.ts'
+
+/** The pause after a failed check, and after the first failure of the command. */
+const RETRY_MS = 30_000
+/** A command that restarts a program must not do so for ever. */
+const REPEATS_MAX = 5
+
+export type UpdateOutcome = 'written' | 'unchanged' | 'check_failed' | 'command_failed'
+
+interface Deps {
+  /** Runs a shell command. Resolves to why it failed, or to undefined. */
+  readonly run: (command: string, variables?: Record<string, string>) => Promise<string | undefined>
+  readonly now: () => number
+  readonly writeStderr: (text: string) => void
+}
+
+interface Retry {
+  readonly md5: string
+  readonly dueAt: number
+}
+
+/** The file of `config watch --to`, and the version that its program has accepted. */
+export class WatchedFile {
+  readonly #options: SyncOptions
+  readonly #deps: Deps
+  #appliedMd5 = ''
+  #rejected: Retry | undefined
+  /** Set while the file has a version for which the command has not succeeded. */
+  #unloaded: (Retry & { readonly failures: number }) | undefined
+
+  constructor(options: SyncOptions, deps: Deps) {
+    this.#options = options
+    this.#deps = deps
+  }
+
+  /** The MD5 of the version that was checked, written and reloaded, or '' if that is unknown. */
+  get appliedMd5(): string {
+    return this.#appliedMd5
+  }
+
+  /** The time until `update` would repeat a failed step. Infinity if there is none. */
+  get retryInMs(): number {
+    const dueAt = Math.min(this.#rejected?.dueAt ?? Infinity, this.#unloaded?.dueAt ?? Infinity)
+    return Math.max(0, dueAt - this.#deps.now())
+  }
+
+  /** Brings a version into the file and its program. A failed step is repeated only when due. */
+  async update(content: string, md5: string): Promise<UpdateOutcome> {
+    const { now } = this.#deps
+    const isRejected = this.#rejected?.md5 === md5 && now() < this.#rejected.dueAt
+    const outcome = isRejected ? 'check_failed' : await this.#write(content, md5)
+    if (outcome === 'written') this.#unloaded = { md5, dueAt: -Infinity, failures: 0 }
+    const unloaded = this.#unloaded
+    if (unloaded === undefined) {
+      if (outcome === 'unchanged') this.#appliedMd5 = md5
+      return outcome
+    }
+    if (now() >= unloaded.dueAt) await this.#reload(unloaded.md5, unloaded.failures)
+    return this.#unloaded === undefined ? outcome : 'command_failed'
+  }
+
+  async #write(content: string, md5: string): Promise<Exclude<UpdateOutcome, 'command_failed'>> {
+    const [{ file, check }, { run, now, writeStderr }] = [this.#options, this.#deps]
+    this.#rejected = undefined
+    using staged = stageFile(file, content)
+    if (staged === undefined) return 'unchanged'
+    const rejection = check && (await run(check, { NEW_FILE: resolve(staged.prepareCheck()) }))
+    if (rejection) {
+      this.#rejected = { md5, dueAt: now() + RETRY_MS }
+      writeStderr(`warning: the check ${rejection}; keeping ${file}\n`)
+      return 'check_failed'
+    }
+    const note = staged.commit() === 'renamed' ? '' : ' in place, because it cannot be replaced'
+    writeStderr(`wrote ${file}${note}\n`)
+    return 'written'
+  }
+
+  async #reload(md5: string, failures: number): Promise<void> {
+    const [{ command, isOnce }, { run, now, writeStderr }] = [this.#options, this.#deps]
+    // While the command runs, and after it has failed, the program may have any version or none.
+    this.#appliedMd5 = ''
+    const failure = command === undefined ? undefined : await run(command)
+    if (failure === undefined) {
+      this.#appliedMd5 = md5
+      this.#unloaded = undefined
+      if (command !== undefined) writeStderr('the command succeeded\n')
+      return
+    }
+    const pauseMs = isOnce || failures === REPEATS_MAX ? Infinity : RETRY_MS * 2 ** failures
+    this.#unloaded = { md5, dueAt: now() + pauseMs, failures: failures + 1 }
+    const when = pauseMs === Infinity ? 'after the next change' : `in ${pauseMs / 1_000} s`
+    writeStderr(`warning: the command ${failure}; it runs again ${when}\n`)
+  }
+}

@@ -6,6 +6,7 @@ type Write = (text: string) => void
 
 /** Follows ESC in the sequences of `paint`. */
 const COLOR = /^\[3[1239]m/
+const ESCAPED = new RegExp(`(?![\\n\\t])(?:${CONTROL_CHARACTERS.source})`, CONTROL_CHARACTERS.flags)
 
 /**
  * Returns the functions through which commands print. All but `writeContent` write a control
@@ -23,9 +24,9 @@ export function createSafeOutput(
 }
 
 function escapeControls(text: string, keepsColors: boolean): string {
-  return text.replaceAll(CONTROL_CHARACTERS, (char, at: number) => {
+  return text.replaceAll(ESCAPED, (char, at: number) => {
     const isColor = keepsColors && char === '\u001B' && COLOR.test(text.slice(at + 1, at + 5))
-    if (isColor || char === '\n' || char === '\t') return char
+    if (isColor) return char
     return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
   })
 }

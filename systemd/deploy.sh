@@ -5,6 +5,7 @@
 #   put SHA256          unpack the tree from standard input next to the installed tree, and test it
 #   switch WHO          swap the trees and restart; roll back if the server does not become ready
 #   back WHO            like switch, but with the previously installed tree
+#   check_back          run check-settings.sh, from standard input, with the previous tree
 #   members             print the output of `cairn cluster status`
 #   add_etcd            install etcd, from the package on standard input if there is one
 #   add_keepalived      install keepalived from the host's package sources
@@ -47,6 +48,7 @@ look() {
   if [ -e $lib ]; then fact installed "$(version $lib)"; fi
   if [ -x $lib/node ]; then fact node "$($lib/cairn version | sed 's/.*node \([^,]*\),.*/\1/') $(stat -c %s $lib/node)"; fi
   if [ -e $lib.old ]; then fact before "$(version $lib.old)"; fi
+  if [ -e $lib.old/rejected ]; then fact rolled_back yes; fi
   for package in cairn cairn-cli; do
     if [ "$(dpkg-query -W -f='${db:Status-Status}' $package 2>/dev/null)" = installed ]; then fact package $package; fi
     # Only the RPM creates this directory.
@@ -122,6 +124,8 @@ put() {
   emit ready
 }
 
+check_back() { output=$(sh -c "$(cat)" $lib.old/check-settings.sh 2>&1) || fail "$output"; }
+
 members() { $lib/cairn cluster status -o json || true; }
 
 add_etcd() {
@@ -161,7 +165,10 @@ token() {
   emit "${output##* }"
 }
 
-join() { cluster join "$1" --address "$2" --token-file -; }
+join() {
+  cluster join "$1" --address "$2" --token-file -
+  emit "$output"
+}
 
 # The file contains the new CA key, so it is written only to /run, which is in memory.
 trust_ca() {
@@ -206,6 +213,8 @@ exchange() {
   [ ! -e $lib ] || before=$(version $lib)
   is_new=
   [ -e /etc/cairn/cairn.toml ] || is_new=yes
+  # The mark moves with its tree, so that a repeated rollback does not return to that tree.
+  if [ "$other" = $lib.old ] && [ -e $lib ]; then touch $lib/rejected; else rm -f $lib/rejected; fi
   logger -t cairn-deploy "$2 replaces '$before' with '$(version "$other")'"
   if [ -n "$before" ] && ! is_on is-enabled && ! is_started; then
     swap
@@ -288,7 +297,7 @@ roll_back() {
 what=$1
 shift
 case "$what" in
-look | lock | put | members | add_etcd | follow | exchange) "$what" "$@" ;;
+look | lock | put | check_back | members | add_etcd | follow | exchange) "$what" "$@" ;;
 found | token | join | trust_ca | finish_ca | add_keepalived | float) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;

@@ -42,3 +42,15 @@ deploy() {
 deploy 'only root can read conf.d'
 chmod 755 /etc/cairn/conf.d
 deploy 'the service can read it'
+
+# The check runs as the service's user, also for the tree of a rollback.
+install -m 600 /dev/null /etc/cairn/server.key
+install -d -m 755 /usr/lib/cairn.old
+# shellcheck disable=SC2016
+printf '#!/bin/sh\n[ "$1" = version ] || cat /etc/cairn/server.key\n' >/usr/lib/cairn.old/cairn
+chmod 755 /usr/lib/cairn.old/cairn
+for owner in 0 61234; do
+  echo "# rollback: the key belongs to $owner"
+  chown $owner /etc/cairn/server.key
+  PATH="$folder/bin:$PATH" sh "$root/systemd/deploy.sh" check_back <"$folder/check-settings.sh" || echo "exit $?"
+done

@@ -48,5 +48,9 @@ failed /etc/cairn/conf.d: the service's user cannot read it
 exit 1
 # deploy: the service can read it
 ready
+# rollback: the key belongs to 0
+failed cat: /etc/cairn/server.key: Permission denied
+exit 1
+# rollback: the key belongs to 61234
 `)
 })

@@ -75,8 +75,9 @@ export async function makeCluster(
     }
     const name = NAMES.split('').find(isFree) ?? ''
     const address = findMember(members, sponsor)?.address ?? sponsor.machine.address
-    await sponsor.machine.admit(job.machine, name, address)
+    const warnings = await sponsor.machine.admit(job.machine, name, address)
     log(`${job.host}: joined as member ${name}\n`)
+    for (const warning of warnings) log(`${job.host}: ${warning}\n`)
   }
   return await awaitCluster(sponsor, jobs.length)
 }

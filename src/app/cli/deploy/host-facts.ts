@@ -22,6 +22,8 @@ export interface RemoteHostInfo {
   readonly node: string | undefined
   /** The previous version, which `--rollback` would restore. */
   readonly before: string | undefined
+  /** True if a rollback has replaced the version `before`. */
+  readonly isRolledBack: boolean
   /** The name of the Debian package that installed Cairn, if any. */
   readonly debianPackage: string | undefined
   /** The name of the RPM that installed Cairn, if any. */
@@ -72,6 +74,7 @@ export function parseHostInfo(text: string): RemoteHostInfo | undefined {
     installed: field('installed'),
     node: field('node'),
     before: field('before'),
+    isRolledBack: fields.has('rolled_back'),
     debianPackage: field('package'),
     rpmPackage: field('rpm'),
     hasApt: !fields.has('no_apt-get'),

@@ -156,10 +156,19 @@ export class DeployHost implements Disposable {
     await this.#runOrThrow(['found', formatMemberSetting(name, this.address)])
   }
 
-  /** Makes `other` a member of this host's cluster. The token is in no command line. */
-  async admit(other: DeployHost, name: string, ownAddress: string): Promise<void> {
+  /**
+   * Makes `other` a member of this host's cluster, and returns the warnings of the join. The token
+   * is in no command line.
+   */
+  async admit(other: DeployHost, name: string, ownAddress: string): Promise<readonly string[]> {
     const token = await this.#runOrThrow(['token', name])
-    await other.#runOrThrow(['join', ownAddress, other.address], Buffer.from(token))
+    const output = await other.#runOrThrow(['join', ownAddress, other.address], Buffer.from(token))
+    return output.match(/^(?:Not copied|Warning).*(?:\n .*)*/gim) ?? []
+  }
+
+  /** Throws if the previous version rejects the settings. `script` is check-settings.sh. */
+  async checkRollback(script: Buffer): Promise<void> {
+    await this.#runOrThrow(['check_back'], script)
   }
 
   /** Makes this member trust `ca` too. Given an empty text, it creates a CA and returns it. */

@@ -38,35 +38,56 @@ export interface DeployGoal {
 
 export type DeployAction = 'install' | 'update' | 'back' | 'nothing'
 
+/** `fleet` has all hosts of the deployment. */
 export function actionFor(
   info: RemoteHostInfo,
   { version, isBack }: Pick<DeployGoal, 'version' | 'isBack'>,
+  fleet: readonly RemoteHostInfo[] = [info],
 ): DeployAction {
-  if (isBack) return 'back'
+  if (isBack) return fleet.some((other) => isRollbackTarget(info, other)) ? 'nothing' : 'back'
   if (info.installed === undefined) return 'install'
   return info.installed === version && info.isActive ? 'nothing' : 'update'
+}
+
+/** Returns true if `info` runs the version to which `other` returns, or has returned. */
+function isRollbackTarget({ installed }: RemoteHostInfo, other: RemoteHostInfo): boolean {
+  if (installed === undefined) return false
+  if (other.isRolledBack) return installed === other.installed
+  return installed === other.before && installed !== other.installed
+}
+
+function rollbackProblems(
+  info: RemoteHostInfo,
+  fleet: readonly RemoteHostInfo[],
+): readonly string[] {
+  const others = fleet.filter((other) => isRollbackTarget(info, other))
+  // Releases before 0.7.0 left no mark of a rollback.
+  if (others.some((other) => other.installed !== info.installed && isRollbackTarget(other, info)))
+    return ['the hosts would exchange their versions; name only the hosts to roll back']
+  if (others.length > 0) return []
+  if (info.before === undefined) return ['the host has no previous version to roll back to']
+  if (!info.hasDropIns || !BEFORE_DROP_INS.test(info.before)) return []
+  return [
+    'the previous version does not read /etc/cairn/conf.d; ' +
+      'move those settings into cairn.toml and delete the drop-in files',
+  ]
 }
 
 /**
  * Runs the preflight checks for one host and returns every problem that would make the deployment
  * fail.
  */
-export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): readonly string[] {
+export function preflightProblems(
+  info: RemoteHostInfo,
+  goal: DeployGoal,
+  fleet: readonly RemoteHostInfo[] = [info],
+): readonly string[] {
   const { system, machine, glibc, clock, freeMb, dataMb } = info
   const problems: string[] = []
   const minutesBehind = Math.round((goal.now - clock) / 60)
   if (!info.hasSystemd) problems.push('the host does not run systemd')
   problems.push(...packageProblems(info))
-  if (goal.isBack) {
-    if (info.before === undefined) problems.push('the host has no previous version to roll back to')
-    else if (info.hasDropIns && BEFORE_DROP_INS.test(info.before)) {
-      problems.push(
-        'the previous version does not read /etc/cairn/conf.d; ' +
-          'move those settings into cairn.toml and delete the drop-in files',
-      )
-    }
-    return problems
-  }
+  if (goal.isBack) return [...problems, ...rollbackProblems(info, fleet)]
   if (!SUPPORTED_ARCHS.has(machine)) problems.push(`unsupported CPU architecture ${machine}`)
   else if (!goal.machines.includes(machine)) {
     problems.push(
@@ -93,13 +114,24 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   return problems
 }
 
-function packageProblems({ debianPackage, rpmPackage }: RemoteHostInfo): readonly string[] {
+function packageProblems({
+  debianPackage,
+  rpmPackage,
+  isMember,
+}: RemoteHostInfo): readonly string[] {
   const name = debianPackage ?? rpmPackage
   if (name === undefined) return []
   const [kind, tool] = debianPackage === undefined ? ['an RPM', 'dnf'] : ['a Debian package', 'apt']
+  // This advice is printed for every host, and removing the package stops DNS and etcd.
+  if (isMember) {
+    return [
+      `Cairn is installed as ${kind}: update it with ${tool}, one member at a time, ` +
+        'and change the cluster with `cairn cluster` on the members',
+    ]
+  }
   return [
     `Cairn is installed as ${kind}: update it with ${tool}, ` +
-      `or first run \`${tool} remove ${name}\`, which keeps settings and data`,
+      `or first run \`${tool} remove ${name}\`, which stops Cairn but keeps settings and data`,
   ]
 }
 

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import { readUtf8File } from '../config/files.ts'
@@ -138,7 +139,7 @@ async function inspectHosts(
   isReadOnly: boolean,
   note: DeployLog,
 ): Promise<{ readonly jobs: readonly DeployJob[]; readonly faults: readonly HostError[] }> {
-  const jobs = new Map<DeployHost, DeployJob>()
+  const found = new Map<DeployHost, { readonly facts: RemoteHostInfo; readonly now: number }>()
   const errors: HostError[] = []
   await forEachConcurrent(hosts, hosts.length, async (machine) => {
     const host = machine.name
@@ -146,19 +147,29 @@ async function inspectHosts(
       if (!isReadOnly) await machine.lock(DEPLOYER, (line) => note(`${host}: ${line}\n`))
       const facts = await machine.inspect()
       // Read the clock now, because prompts and waiting for the lock may have taken minutes.
-      const now = Date.now() / 1_000
-      for (const what of preflightProblems(facts, { ...goal, now })) errors.push({ host, what })
+      found.set(machine, { facts, now: Date.now() / 1_000 })
       if (facts.isMember && actionFor(facts, goal) === 'update') {
         const what = upgradeObstacle(await machine.members(), facts.addresses)
         if (what !== undefined) errors.push({ host, what })
       }
-      const version = (goal.isBack ? facts.before : undefined) ?? goal.version
-      jobs.set(machine, { host, machine, facts, version, action: actionFor(facts, goal) })
     } catch (error) {
       errors.push({ host, what: errorMessage(error) })
     }
   })
-  return { jobs: hosts.flatMap((host) => jobs.get(host) ?? []), faults: errors }
+  const fleet = Array.from(found.values(), ({ facts }) => facts)
+  const jobs = hosts.flatMap((machine) => {
+    const inspected = found.get(machine)
+    if (inspected === undefined) return []
+    const { facts, now } = inspected
+    const host = machine.name
+    for (const what of preflightProblems(facts, { ...goal, now }, fleet))
+      errors.push({ host, what })
+    const action = actionFor(facts, goal, fleet)
+    const former = action === 'back' ? facts.before : facts.installed
+    const version = (goal.isBack ? former : undefined) ?? goal.version
+    return [{ host, machine, facts, version, action }]
+  })
+  return { jobs, faults: errors }
 }
 
 /** Uploads the new build beside the running one on each host. Clients are not affected yet. */
@@ -189,6 +200,8 @@ async function uploadAll(
       try {
         if (isCluster) await installEtcd(job, note)
         if (isFloating) await installKeepalived(job, note)
+        if (action === 'back')
+          await machine.checkRollback(readFileSync(join(tree.dir, 'check-settings.sh')))
         if (action === 'back' || action === 'nothing') return
         const { bytes, sha256 } = await payloadFor(facts)
         note(`${host}: uploading Cairn, ${Math.round(bytes.length / 1e6)} MB\n`)

@@ -82,7 +82,7 @@ test('a Red Hat host needs tar, no RPM of Cairn, and its own etcd for a cluster'
   expect(preflightProblems(facts(...rocky), DESIRED)).toEqual([])
   expect(preflightProblems(facts(...rocky, 'etcd=yes'), cluster)).toEqual([])
   expect(preflightProblems(facts(...rocky, 'no_tar=yes', 'rpm=cairn'), cluster)).toEqual([
-    'Cairn is installed as an RPM: update it with dnf, or first run `dnf remove cairn`, which keeps settings and data',
+    'Cairn is installed as an RPM: update it with dnf, or first run `dnf remove cairn`, which stops Cairn but keeps settings and data',
     'tar is not installed; to install it: dnf install tar',
     'etcd is not installed; copy it from its release archive to /usr/local/bin',
   ])
@@ -161,4 +161,31 @@ test('a host that joins a cluster with a floating address gets keepalived', () =
   expect(needsKeepalived(args, jobs)).toBe(true)
   expect(needsKeepalived(args, jobs.slice(0, 1))).toBe(false)
   expect(needsKeepalived({ ...args, floatingAddress: 'off' }, jobs)).toBe(false)
+})
+
+const UPDATED = ['installed=3', 'before=2']
+const RETURNED = ['installed=2', 'before=3', 'rolled_back=yes']
+
+test.each([
+  ['a whole update', UPDATED, UPDATED, ['back', 'back']],
+  ['half an update', UPDATED, ['installed=2', 'before=1'], ['back', 'nothing']],
+  ['half a first update', UPDATED, ['installed=2'], ['back', 'nothing']],
+  ['half a rollback', RETURNED, UPDATED, ['nothing', 'back']],
+  ['a finished rollback', RETURNED, ['installed=2', 'before=1'], ['nothing', 'nothing']],
+])('a rollback after %s leaves all hosts on one version', (_, a, b, actions) => {
+  const fleet = [facts(...a), facts(...b)]
+  const back = { ...DESIRED, isBack: true }
+  expect(fleet.map((host) => actionFor(host, back, fleet))).toEqual(actions)
+  expect(fleet.flatMap((host) => preflightProblems(host, back, fleet))).toEqual([])
+})
+
+test('a rollback is refused if two hosts would exchange their versions', () => {
+  const [a, b] = [facts(...UPDATED), facts('installed=2', 'before=3')]
+  expect(preflightProblems(a, { ...DESIRED, isBack: true }, [a, b]).join()).toContain('exchange')
+})
+
+test('a member is never told to remove its package', () => {
+  const text = preflightProblems(facts('package=cairn', 'member=yes'), DESIRED).join()
+  expect(text).toContain('one member at a time')
+  expect(text).not.toContain('remove')
 })

@@ -1,5 +1,13 @@
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -51,14 +59,16 @@ function exchange(ending: string): string {
   return readFileSync(join(dir, 'run/log'), 'utf8')
 }
 
-test('an update keeps the previous version, and a rollback can be undone', () => {
+test('an update keeps the previous version, and a rollback marks the rejected one', () => {
   addTree('', '2')
   addTree('.old', '1')
   addTree('.new', '3')
   expect(exchange('.new')).toMatch(/^end done$/m)
   expect([versionAt(''), versionAt('.old')]).toEqual(['3', '2'])
+  expect(existsSync(treeAt('.old/rejected'))).toBe(false)
   exchange('.old')
   expect([versionAt(''), versionAt('.old')]).toEqual(['2', '3'])
+  expect(existsSync(treeAt('.old/rejected'))).toBe(true)
 })
 
 test('a rollback discards the files of an interrupted deployment', () => {

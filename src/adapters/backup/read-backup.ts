@@ -66,5 +66,9 @@ export async function isEncrypted(file: ReadStream): Promise<boolean> {
   const first: unknown = file.read()
   if (!(first instanceof Buffer)) return false
   file.unshift(first)
+  if (first.toString('latin1', 0, 64).startsWith('-----BEGIN AGE ENCRYPTED FILE-----')) {
+    file.destroy()
+    throw invalid("the backup is in age's armored format: decrypt it with `age -d` first")
+  }
   return first.toString('latin1', 0, AGE_HEADER.length) === AGE_HEADER
 }

@@ -1,11 +1,4 @@
-import {
-  accessSync,
-  constants,
-  existsSync,
-  mkdtempDisposableSync,
-  realpathSync,
-  statSync,
-} from 'node:fs'
+import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { inDirectoryAsOwner } from '../../adapters/files/reach-directory.ts'
@@ -60,6 +53,7 @@ import { BackupSummary } from './backup-summary.ts'
 import { sanitizeForTerminal } from './format-output.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
 import type { RemoteResponse } from '../remote/http-client.ts'
+import { makeScratchDirectory } from './scratch-directory.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
 const ETCD_WAIT_MS = 10_000
@@ -148,9 +142,16 @@ function addSharedFiles(files: readonly BackupFile[], dataDir: string): readonly
   return [...new Map([...files, ...added].map((file) => [file.path, file])).values()]
 }
 
-/** Returns the zone directory and the TLS files in use that are not below `directory`. */
-function pathsOutside(directory: string, { dns, http }: Settings): readonly string[] {
-  return [dns.zonesDir, http.tlsCert, http.tlsKey].filter(
+/** Returns the zone directory and the TLS and secret files that are not below `directory`. */
+function pathsOutside(directory: string, settings: Settings): readonly string[] {
+  const { server, dns, http, grpc, oidc, bridge, notify } = settings
+  const secrets = [
+    oidc.clientSecretFile,
+    ...bridge.map(({ passwordFile }) => passwordFile),
+    ...notify.map(({ secretFile }) => secretFile),
+  ].filter((path) => dirname(path) !== resolve(server.dataDir, FILES_DIRECTORY))
+  const pairs = [http, grpc, dns].flatMap(({ tlsCert, tlsKey }) => [tlsCert, tlsKey])
+  return [...new Set([dns.zonesDir, ...pairs, ...secrets])].filter(
     (path) => path !== '' && existsSync(path) && relative(directory, path).startsWith('../'),
   )
 }
@@ -184,7 +185,9 @@ async function backUpData(
   using scratch = isReadOnly ? makeScratch(args) : undefined
   if (scratch !== undefined) await copyStore(path, join(scratch.path, DURABLE_DB_FILE))
   const options = { ...args, recipients: args.settings.backup.recipients }
-  const written = await backUpStoppedStore(scratch?.path ?? dataDir, args.target, options)
+  // An open database needs no name, and without a name not even SIGKILL leaves the copy behind.
+  const onOpen = (): void => scratch?.[Symbol.dispose]()
+  const written = await backUpStoppedStore(scratch?.path ?? dataDir, args.target, options, onOpen)
   return { source: dataDir, ...written }
 }
 
@@ -206,7 +209,7 @@ function saveDownload(download: BackupDownload, args: MakeBackupArgs): Promise<B
 function makeScratch({ target, settings }: BackupArgs): Disposable & { readonly path: string } {
   const isSafe =
     findServerPath(dirname(target)) === undefined && settings.backup.recipients.length === 0
-  return mkdtempDisposableSync(isSafe ? `${target}.part-` : join(tmpdir(), 'cairn-backup-'))
+  return makeScratchDirectory(isSafe ? `${target}.part-` : join(tmpdir(), 'cairn-backup-'))
 }
 
 function downloadFromAny(servers: ServerList, args: MakeBackupArgs): ReturnType<typeof backUpData> {

@@ -33,11 +33,13 @@ export async function backUpStoppedStore(
   dataDir: string,
   target: string,
   options: BackupWriteOptions,
+  onOpen?: () => void,
 ): Promise<BackupWriteResult> {
   if (options.recipients.length > 0) await loadEncryption()
-  return withStoppedStore(dataDir, (file) =>
-    writeBackup(frameBackup(readPages(file)), target, options),
-  )
+  return withStoppedStore(dataDir, (file) => {
+    onOpen?.()
+    return writeBackup(frameBackup(readPages(file)), target, options)
+  })
 }
 
 function* readPages(file: EntriesFile): Generator<string, void> {

@@ -575,6 +575,7 @@ groups:
             {{- else if eq $labels.reason "invalid" }} an invalid token or key
             {{- else if eq $labels.reason "expired" }} an expired token
             {{- else if eq $labels.reason "no_right" }} no permission
+            {{- else if eq $labels.reason "no_tls" }} no TLS
             {{- else }} {{ $labels.reason }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnclientsrefused
       - alert: CairnKeysEnd
@@ -639,6 +640,14 @@ groups:
           summary: >-
             etcd is full in job {{ $labels.job }}. Writes fail.
           runbook_url: docs/operations/alerts.md#cairnetcdfull
+      - alert: CairnMemberBehind
+        expr: max by (job, member) (cairn_cluster_problems{problem="member_behind"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Member {{ $labels.member }} does not receive the changes of the cluster.
+          runbook_url: docs/operations/alerts.md#cairnmemberbehind
       - alert: CairnStartSlow
         expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
         for: 10m
@@ -671,6 +680,14 @@ groups:
           summary: >-
             The setting {{ $labels.subject }} differs between the members in job {{ $labels.job }}.
           runbook_url: docs/operations/alerts.md#cairnsettingdiffers
+      - alert: CairnTlsDiffers
+        expr: max by (job) (cairn_cluster_problems{problem="tls_differs"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The members in job {{ $labels.job }} differ in whether they offer or require TLS.
+          runbook_url: docs/operations/alerts.md#cairntlsdiffers
       - alert: CairnZoneDiffers
         expr: max by (job, subject) (cairn_cluster_problems{problem="zone_differs"}) > 0
         for: 15m
@@ -695,6 +712,38 @@ groups:
           summary: >-
             {{ $labels.instance }} is running, but has not been ready for five minutes.
           runbook_url: docs/operations/alerts.md#cairnnotready
+      - alert: CairnCredentialsOutdated
+        expr: max by (job, instance) (cairn_server_problems{problem="credentials_outdated"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A client of {{ $labels.instance }} still runs with a former password or key.
+          runbook_url: docs/operations/alerts.md#cairncredentialsoutdated
+      - alert: CairnSignOnRoleEmpty
+        expr: max by (job, instance) (cairn_server_problems{problem="sso_role_empty"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A role in oidc.roles on {{ $labels.instance }} grants nothing.
+          runbook_url: docs/operations/alerts.md#cairnsignonroleempty
+      - alert: CairnStartBlocked
+        expr: max by (job, instance) (cairn_server_problems{problem="start_blocked"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} could not start again with the files that are on its disk.
+          runbook_url: docs/operations/alerts.md#cairnstartblocked
+      - alert: CairnZonesUnreadable
+        expr: max by (job, instance) (cairn_server_problems{problem="zones_unreadable"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot list its zones directory.
+          runbook_url: docs/operations/alerts.md#cairnzonesunreadable
       - alert: CairnConfigUnencrypted
         expr: max by (job) (cairn_server_problems{problem="config_unencrypted"}) > 0
         for: 5m

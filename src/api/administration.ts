@@ -67,6 +67,21 @@ export interface User {
   }[]
 }
 
+export interface CredentialClientsResponse {
+  /** The clients, newest first. */
+  readonly clients: readonly CredentialClientJson[]
+  readonly silentMembers: readonly string[]
+}
+
+export interface CredentialClientJson {
+  readonly account: string
+  /** The ID of the API key, or '' for the password. */
+  readonly key: string
+  readonly address: string
+  readonly program: string
+  readonly last: string
+}
+
 export type NewKeyResponse = { readonly key: string; readonly ends: string | null }
 
 export type NamespaceJson = { readonly namespace: string; readonly services: number }
@@ -104,6 +119,8 @@ export interface AccessResponse {
   readonly anonymousRoles: readonly string[]
   readonly onlyByAnonymous: readonly AccessRecordJson[]
   readonly refused: readonly AccessRecordJson[]
+  /** The clients that `access.require_tls` would refuse. Since 0.7.0. */
+  readonly withoutTls?: readonly AccessRecordJson[]
   /** Roles that may have been granted for a namespace that was since deleted. Since 0.6.0. */
   readonly leftoverGrants?: readonly LeftoverGrantJson[]
   /** Anonymous roles that grant access to namespaces which require authentication. */
@@ -131,6 +148,8 @@ export interface AccessRecordJson {
   readonly why?: string | undefined
   /** The service or config of the latest denial, as a permission names it. Since 0.6.0. */
   readonly resource?: string | undefined
+  /** Present for a client without TLS, whose user and operation are unknown. Since 0.7.0. */
+  readonly protocol?: 'http' | 'grpc'
   readonly last: string
 }
 

@@ -12,6 +12,8 @@ export interface ClusterResponse {
   readonly members: readonly MemberJson[]
   /** The `host:port` of each server's HTTP API, by member name. Empty in standalone mode. */
   readonly httpAddresses: Readonly<Record<string, string>>
+  /** Present if this member has `access.require_tls`. Since 0.7.0. */
+  readonly requiresTls?: true
   readonly health: ClusterHealthJson
   /** Empty without `cluster.floating_address`. Has two entries while that setting is changed. */
   readonly floatingAddresses: readonly FloatingAddressJson[]

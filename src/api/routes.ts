@@ -89,6 +89,7 @@ export interface ApiResponses {
   'GET /access': admin.AccessResponse
   'GET /access/changes': admin.AuditResponse
   'GET /users': readonly admin.User[]
+  'GET /users/clients': admin.CredentialClientsResponse
   'POST /users': EmptyResponse
   'DELETE /users': EmptyResponse
   'PUT /users/password': EmptyResponse

@@ -14,6 +14,7 @@ import { FILES_DIRECTORY } from './settings/secret-files.ts'
 import { listDirectory } from './settings/files.ts'
 import { formatSettingsErrors } from './settings/show.ts'
 import { createSafeOutput } from './cli/safe-output.ts'
+import { trustSystemCas } from './remote/system-cas.ts'
 
 const PACKAGE_JSON = new URL('../../package.json', import.meta.url)
 
@@ -70,6 +71,8 @@ async function runCommand(
 ): Promise<void> {
   try {
     using _ = actAsOwnerOf(command.settings.server.dataDir)
+    const words = [...process.argv, ...('urls' in command ? command.urls : [])]
+    if (words.some((word) => word.includes('https://'))) await trustSystemCas()
     const hasTerminal = isatty(0) && isatty(2)
     if (command.kind === 'job') {
       const { createCommandContext } = await import('./cli/command-context.ts')

@@ -13,9 +13,19 @@ import type { Build } from './build.ts'
 import { describeStartFailure, EXIT } from './cli/exit-codes.ts'
 import type { Command } from './cli/parse-command.ts'
 import { DEFAULT_FILE } from './settings/files.ts'
+import { SystemClock } from '../adapters/clock/system-clock.ts'
+import { StartCheck } from '../engine/status/start-check.ts'
 
 /** Time allowed for shutdown after draining. The process then exits with an error. */
 const STOP_MAX_MS = 10_000
+
+/** The events after which the files that a start reads may have changed. */
+const FILE_EVENTS: ReadonlySet<string> = new Set([
+  'reloaded',
+  'reload_refused',
+  'tls_certificate_changed',
+  'tls_certificate_refused',
+])
 
 type ServeCommand = Extract<Command, { kind: 'serve' }>
 
@@ -29,10 +39,13 @@ interface ServeDeps {
 }
 
 /** Creates the server's log, and writes the warnings about its settings. */
-function openLog({ settings, warnings }: ServeCommand, isJournal: boolean): Log {
+function openLog({ settings, warnings }: ServeCommand, isJournal: boolean, check: StartCheck): Log {
   const { level, format } = settings.log
   const isText = format === 'text' || (format === 'auto' && process.stderr.isTTY)
-  const log = createLog({ level, isJournal, isText })
+  const onEvent = (name: string): void => {
+    if (FILE_EVENTS.has(name)) check.request()
+  }
+  const log = createLog({ level, isJournal, isText, onEvent })
   for (const { where, what: message, isSuspicious } of warnings) {
     if (isSuspicious === true) log.event('warn', 'setting_suspicious', { where, message })
     else log.event('warn', 'setting_retired', { where, message })
@@ -57,7 +70,8 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
   restoreThreadHeapLimits()
   const { settings, rows } = command
   if (settings.cluster.etcd.length > 0) limitHeapGrowth()
-  const log = openLog(command, isJournal)
+  const startCheck = new StartCheck(new SystemClock())
+  const log = openLog(command, isJournal, startCheck)
   process.on('uncaughtException', (error) => exitWithError(log, error))
   process.on('unhandledRejection', (error) => exitWithError(log, error))
   const stopping = Promise.withResolvers<NodeJS.Signals>()
@@ -86,16 +100,8 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
     const [{ startServer }, storage] = await Promise.all([import('./server/server.ts'), opening])
     isStorageOpen = true
     const onFatalError = (error: unknown): void => exitWithError(log, error)
-    server = await startServer({
-      settings,
-      rows,
-      build,
-      log,
-      storage,
-      systemd,
-      isAlone,
-      onFatalError,
-    })
+    const options = { settings, rows, build, log, storage, systemd, isAlone, startCheck, read }
+    server = await startServer({ ...options, onFatalError })
   } catch (error) {
     const { text, exitCode } = describeStartFailure(error, settings)
     printError(adviseSecondServer(text, command, isStorageOpen))

@@ -76,6 +76,8 @@ import { HostRules } from './naming/host-rules.ts'
 import { LateHostRules } from './naming/late-host-rules.ts'
 import { AddressRules } from './naming/address-rules.ts'
 import { RuleExpiry } from './naming/rule-expiry.ts'
+import { PlainClients } from './auth/plain-clients.ts'
+import { CredentialClients } from './auth/credential-clients.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -110,6 +112,8 @@ export interface Engine extends Disposable, Views {
   readonly anonymousLog: ClusterAccessLog
   /** Recent requests that were denied. */
   readonly deniedLog: ClusterAccessLog
+  readonly credentialClients: CredentialClients
+  readonly plainClients: PlainClients
   readonly denialAudit: DenialAudit
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
@@ -285,6 +289,7 @@ export function createEngine(
   syncRegistryFromStore(durable, registry)
   const primaries = new PrimaryRecords({ ...ports, registry, durable, audit })
   const naming = new Naming({
+    audit,
     primaries,
     clock,
     registry,
@@ -388,6 +393,7 @@ export function createEngine(
       expiryTimer,
       bridges,
       denialAudit,
+      audit,
       distro,
       cluster?.handover,
       featureGate,
@@ -460,6 +466,8 @@ type AuthComponents = Pick<
   | 'access'
   | 'anonymousLog'
   | 'deniedLog'
+  | 'credentialClients'
+  | 'plainClients'
   | 'deniedHeartbeats'
   | 'audit'
   | 'denialAudit'
@@ -494,7 +502,9 @@ function createAuth(
   const denied = new AccessLog()
   const deniedLog = new ClusterAccessLog('refused-uses', denied, deps.queries)
   const deniedHeartbeats = new DeniedHeartbeats(ports.clock, deps.queries)
+  const credentialClients = new CredentialClients({ ...ports, ...deps, accounts, logins })
   const access = new Authorizer({
+    credentialClients,
     ...ports,
     ...deps,
     accounts,
@@ -517,6 +527,8 @@ function createAuth(
     access,
     anonymousLog,
     deniedLog,
+    credentialClients,
+    plainClients: new PlainClients({ ...ports, ...deps, access, deniedLog: denied }),
     audit: deps.audit,
     denialAudit: deps.denialAudit,
     accounts,

@@ -16,9 +16,11 @@ interface Series<T> {
 export class RepeatedFailures<T> {
   readonly #series = new Map<string, Series<T>>()
   readonly #quietMs: number
+  readonly #lastingMs: number
 
   /** A series of failures ends after `quietMs` without another. */
-  constructor(quietMs = 60_000) {
+  constructor(quietMs = 60_000, lastingMs: number = LASTING_MS) {
+    this.#lastingMs = lastingMs
     this.#quietMs = quietMs
   }
 
@@ -40,7 +42,8 @@ export class RepeatedFailures<T> {
     return [...this.#series.values()]
       .filter(({ count }) => count >= LASTING_COUNT)
       .filter(
-        ({ firstAt, lastAt }) => lastAt - firstAt >= LASTING_MS && now - lastAt < this.#quietMs,
+        ({ firstAt, lastAt }) =>
+          lastAt - firstAt >= this.#lastingMs && now - lastAt < this.#quietMs,
       )
       .map(({ last }) => last)
   }

@@ -27,34 +27,40 @@ async function subscribe(
     client,
   })
   return () => [
-    grant.isValid,
+    grant.allowsPush,
     grant.mayStill({ verb: 'read', subject: 'config', namespace: 'public' }),
   ]
 }
 
-test('a subscription ends with its key, and resumes when its connection sends a new one', async () => {
+test('a subscription ends with its deleted key, and resumes with a new one', async () => {
   await using site = await SimulatedSite.start()
   await site.perform(CREATE)
   const client = { account: ANONYMOUS }
-  const isPushed = await subscribe(site, await obtain(site, 'key'), client)
+  const key = await obtain(site, 'key')
+  const isPushed = await subscribe(site, key, client)
   await site.perform(['PUT /cairn/v1/users/password', { ...USER, newPassword: 'another password' }])
   expect(isPushed()).toEqual([true, true])
   await site.skipDays(8)
+  expect(isPushed()).toEqual([true, true])
+  await site.perform(['DELETE /cairn/v1/users/keys', { ...USER, id: key.split('_')[1] ?? '' }])
   expect(isPushed()).toEqual([false, false])
   await subscribe(site, await obtain(site, 'key'), client)
   expect(isPushed()).toEqual([true, true])
 })
 
 test.each<[string, ...Action[]]>([
-  ['password', ['PUT /cairn/v1/users/password', { ...USER, newPassword: 'another password' }]],
+  ['role', ['DELETE /cairn/v1/roles/users', USER]],
   ['user', ['DELETE /cairn/v1/users', USER], CREATE],
-])('a subscription outlives its token, but not its %s', async (_, ...actions) => {
+])('a subscription outlives its token and password, but not its %s', async (_, ...actions) => {
   await using site = await SimulatedSite.start()
   await site.perform(CREATE)
   const isPushed = await subscribe(site, await obtain(site, 'accessToken'))
   await site.skipDays(400)
   const repeat: Action = ['PUT /cairn/v1/users/password', { ...USER, newPassword: PASSWORD }]
   await site.perform(repeat, repeat, ['POST /cairn/v1/access/renew-keys', {}])
+  expect(isPushed()).toEqual([true, true])
+  for (const newPassword of ['second password', 'third password'])
+    await site.perform(['PUT /cairn/v1/users/password', { ...USER, newPassword }])
   expect(isPushed()).toEqual([true, true])
   await site.perform(...actions)
   expect(isPushed()).toEqual([false, false])

@@ -17,6 +17,7 @@ const EXPRESSIONS: Readonly<Record<string, string>> = {
   registry_full: 'cairn_dns_table_full',
   entries_unreadable: 'cairn_storage_unreadable_entries',
   credentials_expired: 'cairn_refused_total',
+  tls_clients_refused: 'cairn_refused_total',
   peer_lost: 'cairn_peer_connections',
   certificate_expiring: 'certificate_expir(ing|ed)',
   certificate_expired: 'certificate_expir(ing|ed)',
@@ -28,7 +29,9 @@ const EXPRESSIONS: Readonly<Record<string, string>> = {
 }
 
 /** The source of the files that report problems. */
-const detections = globSync('src/{core,engine}/**/*.ts', { cwd: new URL('../..', import.meta.url) })
+const detections = globSync('src/{core,engine,app/server}/**/*.ts', {
+  cwd: new URL('../..', import.meta.url),
+})
   .map(read)
   .filter((source) => /\b(?:createProblem|serverFault)\(/.test(source))
   .join('\n')

@@ -225,6 +225,7 @@ export class EtcdStore implements DurableStore, Disposable {
       canWrite: isReachable || (this.#replicator.isReconnecting && status?.isFull !== true),
       etcd: status,
       revision: this.#replica.position?.revision ?? 0,
+      lastChange: this.#replicator.lastWatched,
       isDataLost: this.#replicator.isDataLost,
       isCompactionRefused: this.#compaction.isRefused,
     }

@@ -50,6 +50,8 @@ export class EtcdReplicator implements Disposable {
    */
   #loggedFailure: 'etcd' | 'data' | undefined
   #watch: EtcdWatch | undefined
+  /** Like `lastDelivered`, but 0 until the watch has brought a change. */
+  lastWatched = 0
   #lastDelivered: number
 
   constructor({ client, replica, clock, telemetry, after }: EtcdReplicatorDeps) {
@@ -152,6 +154,7 @@ export class EtcdReplicator implements Disposable {
       if (at > position) {
         this.#lastDelivered = changes.at(-1)?.change.revision ?? this.#lastDelivered
         await this.#replica.apply(changes, { store, revision: revision(at) })
+        this.lastWatched = changes.at(-1)?.change.revision ?? this.lastWatched
         this.#signalAdvance()
       }
       // Fill the archive between changes, so that it and the state are at the same revision.
@@ -212,6 +215,7 @@ export class EtcdReplicator implements Disposable {
       }
     }
     this.#lastDelivered = at
+    this.lastWatched = 0
     await this.#replica.finishLoad({ store, revision: revision(at) })
   }
 

@@ -80,6 +80,7 @@ export class GrpcClients {
   constructor(deps: GrpcDeps) {
     this.#deps = deps
     deps.stalls.onStall(() => this.#pingAll())
+    deps.credentialClients.track(this.#open)
     deps.access.trackLongLivedGrants(() => this.#activeGrants())
     const { messageBytesMax } = deps.limits
     this.arriving = {

@@ -52,6 +52,8 @@ export interface GrpcLimits extends GrpcTimeouts, GrpcResourceLimits {
 
 type UseCase =
   | 'access'
+  | 'credentialClients'
+  | 'plainClients'
   | 'naming'
   | 'listClock'
   | 'configs'

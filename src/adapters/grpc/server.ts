@@ -28,7 +28,7 @@ const TICK_MS = millis(1_000)
 /** The Nacos gRPC server. Each TCP connection is one client. */
 export class GrpcServer {
   readonly #limits: GrpcLimits
-  readonly #deps: Pick<GrpcDeps, 'requireTls' | 'naming' | 'connections' | 'clock'>
+  readonly #deps: Pick<GrpcDeps, 'requireTls' | 'plainClients' | 'naming' | 'connections' | 'clock'>
   readonly #clients: GrpcClients
   readonly #calls: UnaryCallHandler
   readonly #bidi: BidiStreamHandler
@@ -127,8 +127,17 @@ export class GrpcServer {
     const { isLoading } = this.#deps.naming
     if (isLoading) this.#clients.count('loading')
     if (!isLoading && this.#clients.admits(socket.remoteAddress ?? ''))
-      this.#http2.accept(socket, this.#deps.requireTls === true && !isLocalConnection(socket))
+      this.#http2.accept(socket, () => this.#admitPlain(socket))
     else socket.destroy()
+  }
+
+  #admitPlain(socket: Socket): boolean {
+    if (isLocalConnection(socket)) return true
+    const { plainClients, requireTls = false } = this.#deps
+    const client = { address: socket.remoteAddress ?? '', program: '', protocol: 'grpc' } as const
+    if (requireTls) plainClients.recordRefusal(client)
+    else socket.once('close', plainClients.recordConnection(client))
+    return !requireTls
   }
 
   #onConnection(peer: Http2Peer): Http2ConnectionHandler | undefined {

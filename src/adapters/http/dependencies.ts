@@ -167,6 +167,8 @@ type UseCase =
   | 'access'
   | 'anonymousLog'
   | 'deniedLog'
+  | 'credentialClients'
+  | 'plainClients'
   | 'deniedHeartbeats'
   | 'audit'
   | 'accounts'
@@ -246,6 +248,8 @@ export interface HttpDeps
   readonly onHostRefused?: (host: string, client: string) => void
   /** If true, other hosts must use TLS, except for health probes. */
   readonly requireTls?: boolean
+  /** Whether the port has a certificate. */
+  readonly offersTls?: boolean
   /** The proxies that are trusted to report the client's address. */
   readonly proxies: ReverseProxies
   /** The path at which the Nacos API is served in addition to `/nacos`. */

@@ -54,8 +54,7 @@ function findRefusal(
   { raw }: FastifyRequest,
   route: string,
 ): HttpReply | undefined {
-  const tlsRefusal = deps.requireTls === true ? checkTls(raw.socket, route) : undefined
-  const refusal = tlsRefusal ?? checkOrigin(raw, deps.hosts)
+  const refusal = checkTls(deps, raw, route) ?? checkOrigin(raw, deps.hosts)
   if (refusal?.status === 421)
     deps.onHostRefused?.(raw.headers.host ?? '', raw.socket.remoteAddress ?? '')
   return refusal

@@ -43,12 +43,12 @@ export class NodeHttp2 implements Http2Transport {
     this.#secure.on('session', (session) => this.#onSession(session))
   }
 
-  accept(socket: Socket, requireTls: boolean = false): void {
+  accept(socket: Socket, admitPlain?: () => boolean): void {
     const secure = this.#secure
     if (secure === undefined) return this.#servePlain(socket)
     detectTls(socket, this.#options.handshakeMs, (isTls) => {
       if (isTls) secure.emit('connection', socket)
-      else if (requireTls) socket.destroy()
+      else if (admitPlain?.() === false) socket.destroy()
       else this.#servePlain(socket)
     })
   }

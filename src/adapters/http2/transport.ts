@@ -113,8 +113,8 @@ export interface Http2Options {
  * `NodeHttp2` (`node:http2`).
  */
 export interface Http2Transport {
-  /** Takes over a newly accepted socket. With `requireTls`, closes it if it sends plain text. */
-  accept(socket: Socket, requireTls?: boolean): void
+  /** Takes over a newly accepted socket. `admitPlain` decides on plain text if TLS is offered. */
+  accept(socket: Socket, admitPlain?: () => boolean): void
   /** Enables TLS on the same port. A replacement certificate applies to new connections only. */
   setCertificate(certificate: Certificate): void
 }

@@ -13,6 +13,8 @@ export interface LogOptions {
   readonly isJournal: boolean
   /** True for human-readable lines instead of JSON. Ignored under systemd. */
   readonly isText?: boolean
+  /** Receives the name of each event, whatever the log level. */
+  readonly onEvent?: (name: string) => void
 }
 
 /** The structured event log, which writes one line per event. */
@@ -77,6 +79,7 @@ export function createLog(options: LogOptions, sink?: LogSink): Log {
   let lowest = PRIORITIES[options.level]
   return {
     event(level, name, fields) {
+      options.onEvent?.(name)
       const priority = PRIORITIES[level]
       if (priority > lowest && !AUDIT_EVENTS.has(name)) return
       batcher.add({ level, name, fields, at: Date.now() })

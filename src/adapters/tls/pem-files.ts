@@ -39,9 +39,11 @@ export type CertificateExpiries = Readonly<Record<string, number>>
  */
 const CERTIFICATE = /-----BEGIN [A-Z\d ]*CERTIFICATE-----[^-]*(?:-----END [A-Z\d ]*-----)?/g
 
+type TextReader = (path: string, encoding: 'utf8') => string
+
 /** Reads a certificate chain and its key. Throws `invalid_argument` if TLS cannot use them. */
-export function readKeyPair(certFile: PemFile, keyFile: PemFile): KeyPair {
-  const [pem, key] = [readPem(certFile), readPem(keyFile)]
+export function readKeyPair(certFile: PemFile, keyFile: PemFile, read?: TextReader): KeyPair {
+  const [pem, key] = [readPem(certFile, read), readPem(keyFile, read)]
   const chain = parseCertificates(certFile, pem)
   const [leaf] = chain.certificates
   const both = `${label(certFile)} and ${label(keyFile)}`
@@ -89,10 +91,10 @@ function label({ setting, path }: PemFile): string {
   return `${setting} ${path}`
 }
 
-function readPem(file: PemFile): string {
+function readPem(file: PemFile, read: TextReader = readFileSync): string {
   let text: string
   try {
-    text = readFileSync(file.path, 'utf8')
+    text = read(file.path, 'utf8')
   } catch (cause) {
     throw new CairnError('invalid_argument', `${file.setting}: ${errorMessage(cause)}`, { cause })
   }

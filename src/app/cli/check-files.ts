@@ -1,18 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { readTlsFiles } from '../../adapters/tls/tls-files.ts'
 import { errorMessage } from '../../kernel/errors.ts'
-import { readFirstAdmin } from '../server/first-admin.ts'
 import { readCaFile } from '../server/bridge-credentials.ts'
-import { peerNameOf, readClusterTls, readEtcdPassword } from '../server/cluster-credentials.ts'
 import { readSecretFile } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
-
-/**
- * The default value of `dns.zones_dir`. Unlike a directory that the user configured, it does not
- * have to exist.
- */
-const DEFAULT_ZONES = './zones'
+import { DEFAULT_ZONES, startupReaders } from '../server/start-files.ts'
 
 interface FileCheckResult {
   readonly errors: readonly string[]
@@ -92,45 +84,6 @@ export function checkFiles(settings: Settings, rows: readonly EffectiveSetting[]
     }
   }
   return { errors, warnings }
-}
-
-interface StartupReader {
-  /** The settings that name the files. */
-  readonly keys: readonly string[]
-  /**
-   * Reads the files. Throws if a problem would prevent startup. Returns a warning for a lesser
-   * problem, or undefined if there is none.
-   */
-  readonly read: () => string | undefined
-}
-
-/**
- * Yields a loader for each group of related files that the server reads at startup, such as a TLS
- * certificate and its key.
- */
-function* startupReaders(settings: Settings): Iterable<StartupReader> {
-  const { access, cluster, dns, grpc } = settings
-  const isListening = {
-    dns: dns.dotPort !== 'off' || dns.dohPort !== 'off',
-    grpc: grpc.port !== 'off',
-    http: true,
-  }
-  for (const section of ['dns', 'grpc', 'http'] as const) {
-    if (!isListening[section]) continue
-    const { tlsCert: cert, tlsKey: key } = settings[section]
-    const keys = [`${section}.tls_cert`, `${section}.tls_key`]
-    yield { keys, read: () => readTlsFiles({ section, cert, key }).defect }
-  }
-  yield {
-    keys: ['access.first_admin_file'],
-    read: () => void readFirstAdmin(access.firstAdminFile),
-  }
-  if (cluster.etcd.length === 0) return
-  yield {
-    keys: ['cluster.ca', 'cluster.cert', 'cluster.key'],
-    read: () => readClusterTls(cluster, peerNameOf(settings)).defect,
-  }
-  yield { keys: ['cluster.etcd_password_file'], read: () => readEtcdPassword(cluster).defect }
 }
 
 function readError(path: string, read: (path: string) => unknown): string | undefined {

@@ -26,6 +26,7 @@ import { parseServiceCommand, SERVICE_VERBS, SERVICE_USAGES } from './services/u
 import { CANARY_USAGE, parseCanaryCommand } from './services/canary-usage.ts'
 import { parseStatusCommand, STATUS_USAGE } from './status/usage.ts'
 import { parseUnitCommand, UNIT_USAGE } from './unit/usage.ts'
+import { TLS_USAGE } from './tls/usage.ts'
 
 /**
  * Returns a command whose arguments are parsed immediately and whose implementation is loaded only
@@ -155,6 +156,13 @@ const CACHE = implement(
   async (args, context) => (await import('./cache/flush.ts')).flushCache(args, context),
 )
 
+const TLS = implement(
+  TLS_USAGE,
+  (words, flags) => parseArguments(TLS_USAGE, words, flags),
+  async ({ positionals }, context) =>
+    (await import('./tls/install.ts')).installCertificate(positionals, context),
+)
+
 const HOST = implement(
   HOST_NOUN,
   (words, flags) => parseArguments(HOST_NOUN, words, flags),
@@ -273,6 +281,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['cluster', withNamespaceNames(CLUSTER)],
   ['deploy', DEPLOY],
   ...ACCESS,
+  ['tls', TLS],
   ['webhook', webhookCommand(false)],
   ['notify', webhookCommand(true)],
   ['prometheus', PROMETHEUS],

@@ -50,7 +50,7 @@ const COMMAND_GROUPS: Readonly<Record<string, string>> = {
   'Manage objects, with list, show, add, set, delete and more':
     'service instance host config namespace user role key webhook',
   'Change services': 'apply export register canary primary reinstate',
-  'Run servers': 'server settings auth cluster deploy backup restore cache prometheus',
+  'Run servers': 'server settings auth tls cluster deploy backup restore cache prometheus',
   'Work with Nacos': 'import bridge',
   Other: 'help version completion health unit',
 }

@@ -40,6 +40,8 @@ const UNSENT_CODES: ReadonlySet<string> = new Set([
   CONNECT_TIMEOUT,
 ])
 
+export const REQUIRES_TLS = 'requires TLS (access.require_tls): use https://'
+
 export interface ServerProbe {
   readonly server: string
   /** A `degraded` member serves reads, but is starting, is stopping or has no quorum. */
@@ -55,6 +57,9 @@ export async function probeServer(server: string, signal: AbortSignal): Promise<
   try {
     const [me, readiness] = await Promise.all([get('/cairn/v1/me'), get('/readyz')])
     const { zone, canSave } = asObject<Me>(parseJson(me))
+    // The refusal is plain text, because it precedes the routes and their formats.
+    if (me.startsWith(`this server ${REQUIRES_TLS}`))
+      return { server, state: 'unreachable', problem: REQUIRES_TLS }
     if (zone === undefined) return { server, state: 'unreachable', problem: 'is not Cairn' }
     if (canSave === false) return { server, state: 'degraded', problem: 'has no quorum' }
     // A proxy need not forward /readyz.

@@ -397,12 +397,13 @@ export class HttpListeners {
 
 function requestSettings(
   settings: Settings,
-): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath' | 'requireTls'> {
+): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath' | 'requireTls' | 'offersTls'> {
   const { proxies, clientHeader, contextPath } = settings.http
   const networks = proxies.map(({ text }) => text)
   return {
     hosts: allowedHosts(settings),
     requireTls: settings.access.requireTls,
+    offersTls: settings.http.tlsCert !== '',
     proxies: new ReverseProxies(networks, clientHeader),
     contextPath,
   }

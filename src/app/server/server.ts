@@ -45,6 +45,9 @@ import { LastGoodFiles } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
+import { inspectStartFiles, inspectZonesDirectory } from './start-files.ts'
+import type { ReloaderOptions } from './reload.ts'
+import type { StartCheck } from '../../engine/status/start-check.ts'
 
 /** Time without a report after which a DNS worker counts as hung for the watchdog. */
 const WORKER_HUNG_MS = 10_000
@@ -58,6 +61,9 @@ export interface ServerOptions {
   /** The opened data files, which the server closes when it stops. */
   readonly storage: Storage
   readonly systemd: Systemd | undefined
+  readonly startCheck: StartCheck
+  /** Reads the command line and the settings again. */
+  readonly read: ReloaderOptions['read']
   /** True if this is a cluster member, and all the others seem to be down. */
   readonly isAlone: boolean
   /** Called when an invariant is violated. The process must then exit. */
@@ -110,7 +116,7 @@ interface Subsystems {
  * already started is stopped.
  */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
-  const { settings, storage } = options
+  const { settings, storage, startCheck, read } = options
   const clock = new SystemClock()
   const backups = new BackupManager(
     settings,
@@ -170,6 +176,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   grpc.balance(http.cluster, condition)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
+  startCheck.start(() => inspectStartFiles(read, settings, engine), inspectZonesDirectory(settings))
   const healthRefresh = health.start()
   const { listening: addresses, port, ports } = dns.workers
   return {
@@ -196,7 +203,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     stop: async () => {
       condition.phase = 'stopping'
       dns.drain()
-      for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
+      for (const task of [historyTrim, completenessCheck, healthRefresh, startCheck])
+        task[Symbol.dispose]()
       await Promise.all([
         setTimeout(settings.server.drainMs),
         grpc.drain(condition.read().clientTargets),
@@ -264,7 +272,7 @@ async function initAuth(
 }
 
 function createSubsystems(
-  { settings, rows, build, log, storage, systemd, onFatalError }: ServerOptions,
+  { settings, rows, build, log, storage, systemd, startCheck, onFatalError }: ServerOptions,
   backups: BackupManager,
   raft: RaftStatusReader,
 ): Subsystems {
@@ -333,6 +341,7 @@ function createSubsystems(
   const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine, backups })
   const certificates = (): CertificateExpiries => certificateExpiries(subsystems, storage)
   const statusPorts = createStatusPorts({
+    startCheck,
     settings,
     clock,
     log,

@@ -19,9 +19,14 @@ import type { RaftStatusReader } from './raft-status.ts'
 import { findUnreachableListener } from './self-connection.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
 import type { Storage } from './storage.ts'
+import { findEmptyRoles } from '../../core/auth/external-users.ts'
+import type { StartCheck } from '../../engine/status/start-check.ts'
+import type { Engine } from '../../engine/engine.ts'
 
-interface StatusSources extends Pick<StatusPorts, 'clock' | 'log' | 'engine' | 'onFatalError'> {
+interface StatusSources extends Pick<StatusPorts, 'clock' | 'log' | 'onFatalError'> {
   readonly settings: Settings
+  readonly engine: Engine
+  readonly startCheck: Pick<StartCheck, 'faults'>
   readonly storage: Storage
   readonly backups: BackupManager
   readonly dns: DnsSubsystem
@@ -51,12 +56,14 @@ export function createStatusPorts(sources: StatusSources): StatusPorts {
   }
 }
 
-function createStoragePort({ settings, storage, backups }: StatusSources): StatusPorts['storage'] {
+function createStoragePort(sources: StatusSources): StatusPorts['storage'] {
+  const { settings, storage, backups, startCheck } = sources
   const dataDir = resolve(settings.server.dataDir)
   const { joinKey } = memberPaths(dataDir)
   return {
     dataDir,
     crashes: () => storage.crashes,
+    startFaults: () => startCheck.faults,
     fullFiles: () => [...storage.fullFiles],
     readDiskSpace: () => readDiskSpace(dataDir),
     findJoinKey: () => (existsSync(joinKey) ? joinKey : undefined),
@@ -79,6 +86,9 @@ function createDnsPort({ dns }: StatusSources): StatusPorts['dns'] {
 function createListenersPort(sources: StatusSources): StatusPorts['listeners'] {
   const { settings, storage, dns, admission, certificates, http, grpc } = sources
   return {
+    tls: tlsModeOf(settings),
+    emptySsoRoles: () =>
+      settings.oidc.issuer === '' ? [] : findEmptyRoles(settings.oidc, sources.engine.accounts),
     isOpenToNetwork: () => http().isOpenToNetwork,
     certificates: () =>
       readValidities(certificates(), storage.shared?.credentials.tls.cert, settings),
@@ -95,6 +105,13 @@ function createListenersPort(sources: StatusSources): StatusPorts['listeners'] {
       })
     },
   }
+}
+
+function tlsModeOf({ access, http, grpc }: Settings): StatusPorts['listeners']['tls'] {
+  if (access.requireTls) return 'required'
+  const hasHttp = http.tlsCert !== ''
+  if (grpc.port === 'off' || hasHttp === (grpc.tlsCert !== '')) return hasHttp ? 'offered' : 'off'
+  return hasHttp ? 'HTTP only' : 'gRPC only'
 }
 
 function createClusterPort(sources: StatusSources): StatusPorts['cluster'] {

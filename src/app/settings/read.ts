@@ -15,6 +15,7 @@ import type { SettingsError, TomlFile } from './toml.ts'
 import { readSecretReference } from './secret-files.ts'
 import { findForwardWarnings } from './forward-warnings.ts'
 import { isServiceLink } from './service-links.ts'
+import { findOidcWarnings } from './sections/oidc.ts'
 
 /**
  * One command-line flag that sets a setting. `key` is the setting's key, such as `dns.port`;
@@ -89,7 +90,10 @@ export function resolveSettings(sources: SettingSources, host: HostFacts): Setti
   const settings = describeSettings((...row) => reader.resolve(...row), host, named)
   const errors = [...reader.errors, ...reader.unknownKeys(), ...reader.unknownVariables()]
   if (errors.length === 0) errors.push(...crossValidate(settings, reader.rows))
-  for (const [key, text] of findForwardWarnings(settings)) {
+  for (const [key, text] of [
+    ...findForwardWarnings(settings),
+    ...findOidcWarnings(settings.oidc),
+  ]) {
     const where = reader.rows.find((row) => row.key === key)?.origin ?? key
     reader.warnings.push({ where, what: `${key}: ${text}`, isSuspicious: true })
   }

@@ -10,6 +10,7 @@ const REASONS_EN: ReasonTexts = {
   invalid: 'invalid token or key',
   expired: 'expired token or key',
   no_right: 'permission denied',
+  no_tls: 'no TLS',
 }
 const REASONS_ZH: ReasonTexts = {
   none: '未提供凭证',
@@ -18,6 +19,7 @@ const REASONS_ZH: ReasonTexts = {
   invalid: '令牌或密钥无效',
   expired: '令牌或密钥已过期',
   no_right: '没有权限',
+  no_tls: '未使用 TLS',
 }
 
 /** UI strings for the reasons why the server denies a client. */

@@ -6,6 +6,7 @@ export const DENIAL_REASONS = {
   invalid: 'token or API key is invalid or expired',
   expired: 'token or API key is invalid or expired',
   no_right: 'permission denied',
+  no_tls: 'no TLS',
 } as const
 
 export type DenialReason = keyof typeof DENIAL_REASONS

@@ -1,5 +1,6 @@
 import { invalid } from '../../kernel/errors.ts'
 import type { Brand } from '../../kernel/brand.ts'
+import { sha256 } from '../../kernel/hash.ts'
 
 export type AccountName = Brand<string, 'AccountName'>
 export type RoleName = Brand<string, 'RoleName'>
@@ -33,6 +34,19 @@ export const NO_STAMP: SecurityStamp = '-' as SecurityStamp
 
 export function parseAccountName(raw: string): AccountName {
   return parseName('username', raw, ACCOUNT_LENGTH_MAX) as AccountName
+}
+
+/**
+ * Returns a valid name for a person whom another system has named. A name that had to be changed
+ * ends with a hash of `personId`, so that two people never get the same name by the change.
+ */
+export function deriveAccountName(raw: string, personId: string): AccountName {
+  if (raw.length <= ACCOUNT_LENGTH_MAX && NAME_PATTERN.test(raw)) return raw as AccountName
+  const suffix = `-${sha256(personId).toHex().slice(0, 8)}`
+  const start = raw.slice(0, ACCOUNT_LENGTH_MAX - suffix.length)
+  return parseAccountName(
+    start.replaceAll(/./gsu, (each) => (NAME_PATTERN.test(each) ? each : '_')) + suffix,
+  )
 }
 
 export function parseRoleName(raw: string): RoleName {

@@ -26,10 +26,12 @@ export interface Account {
   readonly password: string | undefined
   readonly stamp: SecurityStamp
   /**
-   * The `first` stamp of the current password, if that was set again. Holds only while `last` is
-   * the account's stamp, because release 0.5 keeps this field when it changes the password.
+   * The `first` stamp of the current password, if release 0.6 has set that password again. Holds
+   * only while `last` is the account's stamp.
    */
   readonly samePassword?: { readonly first: string; readonly last: string } | undefined
+  /** The ID of the account's first password, once that has changed. Since 0.7.0. */
+  readonly firstPasswordId?: string | undefined
   readonly roles: readonly RoleName[]
   readonly keys: readonly ApiKey[]
   /** Revoked browser sessions. Undefined if no session has signed out. */

@@ -26,7 +26,16 @@ export interface MemberReport {
   readonly faults: readonly ServerFault[]
   /** The members from which this member receives no messages. */
   readonly lostPeers: readonly string[]
+  /** Undefined if the member is older than 0.7.0, like `revision`. */
+  readonly tls?: TlsMode | undefined
+  /** The store revision that the member has applied. */
+  readonly revision?: number | undefined
+  /** A revision that all must reach. `revision` can also count writes that no member watches. */
+  readonly lastChange?: number | undefined
 }
+
+const TLS_MODES = ['off', 'HTTP only', 'gRPC only', 'offered', 'required'] as const
+export type TlsMode = (typeof TLS_MODES)[number]
 
 export interface FloatingReport {
   readonly address: string
@@ -87,6 +96,8 @@ export interface ServiceFacts {
 
 export interface ClusterFacts {
   readonly isStandalone?: boolean
+  /** The members whose revision stays behind. */
+  readonly behind?: readonly string[]
   readonly services?: ServiceFacts
   /** Wall-clock ms. */
   readonly now: number
@@ -117,6 +128,9 @@ export function parseMemberReport(value: unknown): MemberReport {
     floating: parseFloatingReport(json.floating),
     faults: parseServerFaults(json.faults),
     lostPeers: asStrings(json.lostPeers),
+    lastChange: typeof json.lastChange === 'number' ? json.lastChange : undefined,
+    tls: TLS_MODES.find((mode) => mode === json.tls),
+    revision: typeof json.revision === 'number' ? json.revision : undefined,
   }
 }
 

@@ -51,6 +51,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     // These precede the problems of etcd and the members, which they may cause.
     ...findServerProblems(servers).filter((problem) => !isExplained(problem)),
     ...(outage === undefined ? findCutOffMembers(servers) : []),
+    ...(facts.behind ?? []).map((name) => createProblem('member_behind', { members: [name] })),
     ...findStoppedServers(servers, outage === undefined),
     ...findLostPeers(servers),
     ...findEtcdProblems(sorted),
@@ -61,6 +62,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...findVersionProblems(servers),
     ...findDifferenceProblems(servers, 'settings'),
     ...findDifferenceProblems(servers, 'zones'),
+    ...findTlsProblems(servers),
     ...(outage === undefined ? findTwoMembers(facts.raft) : []),
     ...(facts.services === undefined ? [] : findServiceProblems(facts.services)),
   ].toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
@@ -229,6 +231,15 @@ function findVersionProblems(servers: readonly ServerFacts[]): readonly Problem[
       hosts: known.map(({ host }) => host),
     }),
   ]
+}
+
+function findTlsProblems(servers: readonly ServerFacts[]): readonly Problem[] {
+  const known = servers.filter(({ report }) => report?.tls !== undefined)
+  const groups = [...Map.groupBy(known, ({ report }) => report?.tls)]
+  if (groups.length < 2) return []
+  const list = groups.map(([mode, all]) => `${mode} on ${listNames(all.map(({ name }) => name))}`)
+  const members = known.map(({ name }) => name)
+  return [createProblem('tls_differs', { members, detail: list.join('; ') })]
 }
 
 function findDifferenceProblems(

@@ -26,6 +26,8 @@ export interface StoreStatus {
   readonly etcd: Pick<EtcdStatus, 'leader' | 'term' | 'index' | 'applied'> | undefined
   /** Revision of this member's local replica of the store. */
   readonly revision: number
+  /** Revision of the last change that the replica has received since its load, or 0. */
+  readonly lastChange?: number
   /** True if etcd lacks the data that the local replica holds. */
   readonly isDataLost: boolean
   /** True if etcd needs a compaction and denies this member the permission. */

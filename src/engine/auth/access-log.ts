@@ -30,6 +30,8 @@ export interface AccessRecord {
   readonly why?: string
   /** The service or config of the latest denial. */
   readonly resource?: string | undefined
+  /** Set if the record is about a client without TLS. */
+  readonly protocol?: 'http' | 'grpc'
 }
 
 export interface DatedAccessRecord extends AccessRecord {
@@ -39,7 +41,7 @@ export interface DatedAccessRecord extends AccessRecord {
 
 const RECORDS_MAX = 1_000
 /** Application names are truncated to this length. */
-const PROGRAM_LENGTH_MAX = 60
+export const PROGRAM_LENGTH_MAX = 60
 
 /**
  * Returns the key under which repeated accesses are merged. It includes the application, since
@@ -51,13 +53,14 @@ export function accessRecordKey({
   account,
   does,
   namespace = '',
+  protocol,
 }: AccessRecord): string {
-  return `${address} ${account} ${does} ${namespace} ${program}`
+  return `${address} ${account} ${protocol ?? does} ${namespace} ${program}`
 }
 
 /** Returns true if two records of one address have the same `accessRecordKey`. */
 function isSameAccess(a: AccessRecord, b: AccessRecord): boolean {
-  const isSameTarget = a.does === b.does && a.namespace === b.namespace
+  const isSameTarget = a.does === b.does && a.namespace === b.namespace && a.protocol === b.protocol
   return isSameTarget && a.account === b.account && a.program === b.program
 }
 

@@ -1,7 +1,6 @@
 import {
   ANONYMOUS,
   checkDistinctName,
-  parseAccountName,
   securityStamp,
   type AccountName,
   type RoleName,
@@ -22,7 +21,12 @@ import {
   newPassword,
   secretHash,
 } from '../../core/auth/api-keys.ts'
-import { isSamePermission, resourceOf, type Permission } from '../../core/auth/permissions.ts'
+import {
+  actionOf,
+  isSamePermission,
+  resourceOf,
+  type Permission,
+} from '../../core/auth/permissions.ts'
 import {
   ADMIN_ROLE,
   ANONYMOUS_ACCOUNT,
@@ -30,7 +34,6 @@ import {
   METRICS_ROLE,
 } from '../../core/auth/roles.ts'
 import {
-  passwordIdOf,
   bcryptSaltOf,
   API_KEYS_MAX,
   PERMISSIONS_MAX,
@@ -48,6 +51,7 @@ import { LoginRecords } from './login-records.ts'
 import type { StoreClient, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
 import { isExternal, type ExternalUser } from '../../core/auth/external-users.ts'
+import { firstPasswordIdOf } from '../../core/auth/credential.ts'
 
 const ACCOUNTS_MAX = 10_000
 const ROLES_MAX = 10_000
@@ -55,6 +59,7 @@ const ROLES_MAX = 10_000
 const NOT_FOUND = { changes: [], outcome: 'not_found' } as const
 const EXISTS = { changes: [], outcome: 'exists' } as const
 const LAST_ADMIN = { changes: [], outcome: 'last_administrator' } as const
+const UNCHANGED = { changes: [], outcome: 'unchanged' } as const
 const DONE = 'done'
 
 type Done = typeof DONE
@@ -126,7 +131,8 @@ export class AccountAdmin {
     const importedSalt = bcryptSaltOf(importedHash)
     const account = { ...fields, password: hash, importedSalt, stamp: this.#newStamp(), keys: [] }
     const { name } = account
-    return this.#deps.audit.write(grant, 'account_created', name, () => {
+    const subject = [name, ...(isAdmin ? [ADMIN_ROLE] : []), ...fields.roles].join(' ')
+    return this.#deps.audit.write(grant, 'account_created', subject, () => {
       if (this.#exists(name) || name === ANONYMOUS) return EXISTS
       this.#checkNewName(name)
       const changes = [accountEntry(account), ...this.loginRecords.firstSigningKeyEntries()]
@@ -151,7 +157,8 @@ export class AccountAdmin {
     }
     const account = this.#findExternal(user)
     if (account !== undefined && user.roles.length > 0) return account
-    throw new CairnError('permission_denied', `no group of ${user.name} has a role in oidc.roles`)
+    const problem = `no group of ${user.name} has a role in oidc.roles`
+    throw new CairnError('permission_denied', `${problem}: ${user.groupsText}`)
   }
 
   #planAdmission(user: ExternalUser): readonly EntryChange[] {
@@ -179,8 +186,7 @@ export class AccountAdmin {
     )
   }
 
-  #newExternal({ name: claimed, externalId }: ExternalUser): Account {
-    const name = parseAccountName(claimed)
+  #newExternal({ name, externalId }: ExternalUser): Account {
     if (this.#find(name) !== undefined) {
       throw new CairnError('permission_denied', `the user name ${name} belongs to another account`)
     }
@@ -194,7 +200,7 @@ export class AccountAdmin {
     if (accounts.sizes.accounts >= ACCOUNTS_MAX) throw limitError('accounts', ACCOUNTS_MAX)
   }
 
-  /** Changes the password and invalidates all of the account's tokens. Machine keys stay valid. */
+  /** Changes the password and invalidates its tokens. The present password changes nothing. */
   async setPassword(
     grant: Grant<AdminAction | ChangePassword>,
     name: AccountName,
@@ -203,16 +209,21 @@ export class AccountAdmin {
   ): Promise<Done | 'not_found'> {
     const hash = await this.#hash(password)
     const stamp = this.#newStamp()
-    // Tools set the same password at each run, which must not end the clients' subscriptions.
+    // A lagging replica must not take a former password for the present one.
+    await this.#deps.durable.afterSync(grant, () => undefined)
     const before = this.#find(name)
     const isSame = await this.#deps.passwords.verify(password, before?.password)
-    return this.#updateAccount(grant, 'password_changed', name, name, (account) => {
+    const outcome = await this.#deps.audit.write(grant, 'password_changed', name, () => {
+      const account = this.#find(name)
+      if (account === undefined) return NOT_FOUND
       requireLocal(account)
       check?.(account)
-      const isKept = isSame && account.stamp === before?.stamp
-      const samePassword = isKept ? { first: passwordIdOf(account), last: stamp } : undefined
-      return { ...account, password: hash, stamp, samePassword, signedOut: undefined }
+      if (isSame && account.stamp === before?.stamp) return UNCHANGED
+      const firstPasswordId = firstPasswordIdOf(account)
+      const changed = { ...account, password: hash, stamp, firstPasswordId, signedOut: undefined }
+      return { changes: [accountEntry(changed)], outcome: DONE }
     })
+    return outcome === 'not_found' ? outcome : DONE
   }
 
   /** Removes an account, unless it is the last administrator that can log in. */
@@ -336,7 +347,7 @@ export class AccountAdmin {
     permission: Permission,
   ): MaybePromise<Done | 'exists'> {
     checkRole(name)
-    const subject = `${name} ${resourceOf(permission)}`
+    const subject = `${name} ${resourceOf(permission)} ${actionOf(permission)}`
     return this.#deps.audit.write(grant, 'right_given', subject, () => {
       const role = this.#deps.accounts.role(name)
       const permissions = role?.rights ?? builtInPermissions(name) ?? []
@@ -357,7 +368,7 @@ export class AccountAdmin {
     name: RoleName,
     permission: Permission,
   ): MaybePromise<Done | 'not_found'> {
-    const subject = `${name} ${resourceOf(permission)}`
+    const subject = `${name} ${resourceOf(permission)} ${actionOf(permission)}`
     return this.#deps.audit.write(grant, 'right_taken', subject, () => {
       const role = this.#deps.accounts.role(name)
       const permissions = role?.rights ?? builtInPermissions(name) ?? []
@@ -379,7 +390,7 @@ export class AccountAdmin {
    * `change` returns undefined.
    */
   #updateAccount(
-    grant: Grant<AdminAction | ChangePassword>,
+    grant: Grant<AdminAction>,
     operation: string,
     subject: string,
     name: AccountName,

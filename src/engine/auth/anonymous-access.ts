@@ -177,14 +177,24 @@ export class AnonymousAccess {
       // Nobody can open a stopped server, so its database is an older copy or has lost writes.
       await this.close(internalGrant({ action: 'admin' }), undefined)
     }
+    const obstacle = this.findStartObstacle(conditions)
+    if (obstacle !== undefined) throw invalid(obstacle)
     if (!accounts.isOpen || isLocal || mayBeOpen) return
     const opened = accounts.administrators?.opened ?? 'by_update'
     if (opened === 'by_update') {
       telemetry.event('warn', 'open_to_network', { message: OPEN_TO_NETWORK })
-    } else if (isMember) {
+    } else {
       // A standalone server has migrated its data into a new cluster.
       await this.close(internalGrant({ action: 'admin' }), undefined)
-    } else throw invalid(LOOPBACK_ONLY_MESSAGE)
+    }
+  }
+
+  /** Returns why a server with this data must not start under these conditions, or undefined. */
+  findStartObstacle(conditions: Omit<StartupConditions, 'isNew'>): string | undefined {
+    const { isOpen, administrators } = this.#deps.accounts
+    if (!isOpen || conditions.isLocal || conditions.mayBeOpen || conditions.isMember)
+      return undefined
+    return administrators?.opened === 'on_loopback' ? LOOPBACK_ONLY_MESSAGE : undefined
   }
 
   /**

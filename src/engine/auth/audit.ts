@@ -12,11 +12,12 @@ import { millis } from '../../kernel/brand.ts'
 import type { Decision, StoreClient, EntryConsumer, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, LogFields, Telemetry } from '../ports.ts'
 import type { Grant } from './authorizer.ts'
-import type { AdminAction, Action } from './actions.ts'
+import { summarizeAction, type AdminAction, type Action } from './actions.ts'
+import { SummarizedEvents } from './summarized-events.ts'
 
 export interface AuditDeps {
   readonly durable: Pick<StoreClient, 'write'>
-  readonly clock: Pick<EngineClock, 'wall'>
+  readonly clock: Pick<EngineClock, 'wall' | 'after'>
   readonly telemetry: Pick<Telemetry, 'event'>
 }
 
@@ -24,15 +25,34 @@ export interface AuditDeps {
  * Audit trail of who changed which resource. All changes are logged; administrative changes are
  * also stored.
  */
-export class Audit implements EntryConsumer<AuditRecord | undefined> {
+export class Audit implements EntryConsumer<AuditRecord | undefined>, Disposable {
   readonly prefix: string = AUDIT_PREFIX
   readonly read: (entry: EntryChange) => AuditRecord | undefined = readAuditRecord
   readonly #deps: AuditDeps
   readonly #records = new Map<number, AuditRecord>()
+  readonly #reads: SummarizedEvents
   #lastNumber = 0
 
   constructor(deps: AuditDeps) {
     this.#deps = deps
+    this.#reads = new SummarizedEvents(deps.clock, (fields) => {
+      deps.telemetry.event('info', 'audit', {
+        what: 'configs_listed',
+        subject: '',
+        result: 'done',
+        ...fields,
+      })
+    })
+  }
+
+  /** Logs a list or search that reveals contents. Clients may poll, so repeats are only counted. */
+  logConfigList({ account, address, action }: Grant<Action>): void {
+    const subject = summarizeAction(action).namespace ?? ''
+    this.#reads.record({ subject, account, client: address })
+  }
+
+  [Symbol.dispose](): void {
+    this.#reads[Symbol.dispose]()
   }
 
   /** Returns the stored audit records of all members, newest first. */

@@ -14,12 +14,12 @@ import {
   parseApiKey,
   secretHash,
 } from '../../core/auth/api-keys.ts'
-import { passwordIdOf, type Account, type ApiKey, type SigningKey } from '../../core/auth/state.ts'
+import type { Account, ApiKey, SigningKey } from '../../core/auth/state.ts'
 import { isSessionRevoked } from '../../core/auth/revoked-sessions.ts'
 import { CREDENTIAL_BYTES_MAX } from '../../core/auth/tokens.ts'
 import { CairnError, LimitedError } from '../../kernel/errors.ts'
 import { hmacSha256 } from '../../kernel/hash.ts'
-import { millis, type Millis } from '../../kernel/brand.ts'
+import { millis } from '../../kernel/brand.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import { PasswordQueue } from './password-queue.ts'
 import type { DenialAudit } from './denial-audit.ts'
@@ -27,6 +27,11 @@ import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
 import { TokenCache } from './token-cache.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
 import { LoginThrottle, type Guess, type LoginRank } from './login-throttle.ts'
+import {
+  judgeCredential,
+  type Credential,
+  type CredentialState,
+} from '../../core/auth/credential.ts'
 
 /** The credentials sent with a request. Missing values are empty strings. */
 export interface Credentials {
@@ -48,7 +53,7 @@ export interface Credentials {
 export interface ConnectionIdentity {
   /** The account that the connection most recently authenticated as. */
   account: AccountName
-  credentialId?: CallerIdentity['credentialId']
+  credential?: Credential | undefined
 }
 
 export const NO_CREDENTIALS: Credentials = {
@@ -72,8 +77,8 @@ export interface CallerIdentity {
   readonly fault: AuthFailure | undefined
   /** The machine key that was presented instead of a password, if any. */
   readonly key?: ApiKey | undefined
-  /** Identifies the password or API key, for `isRevoked`. Absent if there is no stored one. */
-  readonly credentialId?: string | undefined
+  /** Absent if the caller has used no stored password or key. */
+  readonly credential?: Credential | undefined
   /** Returns true if the browser session has ended since authentication. */
   readonly isSessionEnded?: () => boolean
 }
@@ -112,6 +117,7 @@ export class Authenticator {
   readonly #correct = new Map<SecurityStamp, string>()
   readonly #wrong = new Set<string>()
   readonly #expired = new RepeatedFailures<readonly [AccountName, address: string]>()
+  readonly #replaced = new RepeatedFailures<readonly [AccountName, address: string]>()
   readonly #tokens = new TokenCache()
   /**
    * Password checks in flight, shared so that many clients with the same credentials need only one.
@@ -151,6 +157,11 @@ export class Authenticator {
     return new Map(clients.filter(([name]) => accounts.find(name) !== undefined))
   }
 
+  /** The applications that keep sending the token of a changed password or of a deleted key. */
+  get replacedClients(): readonly (readonly [AccountName, address: string])[] {
+    return this.#replaced.list(this.#deps.clock.now())
+  }
+
   /**
    * Authenticates a request. Returns a promise only if a password must be verified. The promise
    * rejects with `limited` after too many wrong passwords, or with `overloaded` if too many checks
@@ -163,6 +174,7 @@ export class Authenticator {
     if (token !== '') {
       const verified = this.#verifyToken(token)
       if (verified.fault !== undefined) this.#recordIfExpired(token, client)
+      if (verified.fault === 'invalid') this.#recordIfReplaced(token, client)
       return verified
     }
     if (username === '') return anonymousIdentity('none')
@@ -192,7 +204,7 @@ export class Authenticator {
       return this.checkPassword(username, password, client)
     }
     this.#count('key')
-    return { ...identityOf(account, key.id), key }
+    return { ...identityOf(account, key), key }
   }
 
   /** Verifies a username and password. Machine keys are not accepted. */
@@ -236,14 +248,19 @@ export class Authenticator {
   }
 
   /**
-   * Returns true if the password or API key that once identified a caller no longer works. The
-   * expiry of a token does not count, because clients renew tokens without subscribing again.
+   * Judges the password or API key that once identified a caller. The expiry of a token does not
+   * count, because clients renew tokens without subscribing again.
    */
-  isRevoked(name: AccountName, credentialId: string): boolean {
-    const account = this.#deps.accounts.find(name)
-    if (account === undefined) return true
-    if (passwordIdOf(account) === credentialId) return false
-    return !this.#hasKey(account, credentialId, this.#deps.clock.wall())
+  judge(name: AccountName, credential: Credential): CredentialState {
+    return judgeCredential(credential, this.#deps.accounts.find(name), this.#deps.clock.wall())
+  }
+
+  /** Records an invalid token if its signature proves an application's earlier login. */
+  #recordIfReplaced(token: string, client: string): void {
+    const { accounts, clock } = this.#deps
+    const claims = this.#tokens.read(token, accounts.signingKeys, clock.wall())
+    if (typeof claims === 'string' || claims.session !== undefined) return
+    this.#replaced.record(`${claims.account} ${client}`, [claims.account, client], clock.now())
   }
 
   /** Records a rejected token or key if only its age is wrong. Ignores console sessions. */
@@ -264,31 +281,25 @@ export class Authenticator {
     }
     if (key !== undefined) {
       const owner = accounts.ownerOf(key.id)
-      return owner !== undefined && this.#findValidKey(owner, token, now) !== undefined
-        ? identityOf(owner, key.id)
-        : anonymousIdentity('invalid')
+      const valid = owner && this.#findValidKey(owner, token, now)
+      return owner && valid ? identityOf(owner, valid) : anonymousIdentity('invalid')
     }
     const claims = this.#tokens.read(token, accounts.signingKeys, now)
     if (typeof claims === 'string') return anonymousIdentity(claims)
     const account = accounts.find(claims.account)
-    if (account?.stamp !== claims.stamp) return anonymousIdentity('invalid')
-    if (!this.#hasKey(account, claims.keyId, now)) return anonymousIdentity('invalid')
-    const { session } = claims
-    if (session === undefined) return identityOf(account, claims.keyId)
+    const { session, keyId } = claims
+    // An application that has moved to a key must survive the change of its former password.
+    const needsStamp = keyId === undefined || session !== undefined
+    if (account === undefined || (needsStamp && account.stamp !== claims.stamp))
+      return anonymousIdentity('invalid')
+    const usedKey = account.keys.find((each) => each.id === keyId && !isKeyExpired(each, now))
+    if (usedKey?.id !== keyId) return anonymousIdentity('invalid')
+    if (session === undefined) return identityOf(account, usedKey)
     if (isSessionRevoked(account.signedOut, session)) return anonymousIdentity('invalid')
     return {
-      ...identityOf(account, claims.keyId),
+      ...identityOf(account, usedKey),
       isSessionEnded: () => this.#verifyToken(token).fault !== undefined,
     }
-  }
-
-  /**
-   * Returns false if the token was issued for a machine key that has since expired or been removed.
-   */
-  #hasKey({ keys }: Account, keyId: string | undefined, now: Millis): boolean {
-    if (keyId === undefined) return true
-    const key = keys.find(({ id }) => id === keyId)
-    return key !== undefined && !isKeyExpired(key, now)
   }
 
   #findValidKey(
@@ -367,8 +378,8 @@ export class Authenticator {
   }
 }
 
-function identityOf(account: Account, keyId?: string): CallerIdentity {
-  return { account: account.name, fault: undefined, credentialId: keyId ?? passwordIdOf(account) }
+function identityOf(account: Account, key?: ApiKey): CallerIdentity {
+  return { account: account.name, fault: undefined, credential: key ?? account }
 }
 
 function anonymousIdentity(fault: AuthFailure): CallerIdentity {

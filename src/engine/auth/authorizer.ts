@@ -49,6 +49,7 @@ import {
 } from './actions.ts'
 import type { DenialAudit } from './denial-audit.ts'
 import type { ServiceScope } from '../../core/registry/host-rules.ts'
+import type { Credential } from '../../core/auth/credential.ts'
 
 /**
  * The sender of a request. Also holds the data needed to detect that this server process was paused
@@ -70,11 +71,15 @@ interface RequestOrigin {
   readonly isSessionEnded?: CallerIdentity['isSessionEnded']
 }
 
-type Caller = Pick<CallerIdentity, 'account' | 'credentialId'>
+type Caller = Pick<CallerIdentity, 'account' | 'credential'>
 
 const ANONYMOUS_CALLER: Caller = { account: ANONYMOUS }
 
-type PermissionLookup = (account: AccountName, credentialId?: string) => EffectivePermissions
+type PermissionLookup = (
+  account: AccountName,
+  credential?: Credential,
+  mayBeOutdated?: boolean,
+) => EffectivePermissions
 
 /**
  * Proof that a request is authorized. Only this file can construct a grant, and its private fields
@@ -84,19 +89,19 @@ class AccessGrant<W extends Action> {
   readonly #action: W
   readonly #permissionsOf: PermissionLookup
   readonly #origin: RequestOrigin
-  readonly #credentialId: string | undefined
+  readonly #credential: Credential | undefined
   readonly account: AccountName
 
   constructor(
     action: W,
     origin: RequestOrigin,
-    { account, credentialId }: Caller,
+    { account, credential }: Caller,
     permissionsOf: PermissionLookup,
   ) {
     this.#action = action
     this.#origin = origin
     this.account = account
-    this.#credentialId = credentialId
+    this.#credential = credential
     this.#permissionsOf = permissionsOf
   }
 
@@ -126,21 +131,27 @@ class AccessGrant<W extends Action> {
     return `${this.account} ${does} ${namespace}`
   }
 
-  /**
-   * Whether the granted action is still permitted, to the credentials of the request or to the
-   * latest ones of its connection. Subscriptions check this before each push.
-   */
+  /** Whether the granted action is still permitted to a password or key that still works. */
   get isValid(): boolean {
+    return this.#holds(false, (permissions, account) => allows(permissions, this.#action, account))
+  }
+
+  /** Like `isValid`, but accepts an outdated credential. Checked before each push to a client. */
+  get allowsPush(): boolean {
+    return this.#holds(true, (permissions, account) => allows(permissions, this.#action, account))
+  }
+
+  /** Applies `test` to the credential of the request, and to the latest one of its connection. */
+  #holds(
+    mayBeOutdated: boolean,
+    test: (permissions: EffectivePermissions, account: AccountName) => boolean,
+  ): boolean {
     if (this.#origin.isSessionEnded?.() === true) return false
     const { account } = this
-    if (allows(this.#permissionsOf(account, this.#credentialId), this.#action, account)) return true
+    if (test(this.#permissionsOf(account, this.#credential, mayBeOutdated), account)) return true
     const later = this.#origin.credentials.client
     if (later === undefined) return false
-    return allows(
-      this.#permissionsOf(later.account, later.credentialId),
-      this.#action,
-      later.account,
-    )
+    return test(this.#permissionsOf(later.account, later.credential, mayBeOutdated), later.account)
   }
 
   get isAdmin(): boolean {
@@ -170,12 +181,9 @@ class AccessGrant<W extends Action> {
     return isPermitted(this.#permissions, required)
   }
 
-  /** Like `may`, but judges the credentials as `isValid` does. Checked before each push. */
+  /** Like `may`, but judges the credentials as `allowsPush` does. Checked before each push. */
   mayStill(required: RequiredPermission): boolean {
-    if (isPermitted(this.#permissionsOf(this.account, this.#credentialId), required)) return true
-    const later = this.#origin.credentials.client
-    if (later === undefined) return false
-    return isPermitted(this.#permissionsOf(later.account, later.credentialId), required)
+    return this.#holds(true, (permissions) => isPermitted(permissions, required))
   }
 
   serviceScopes(verb: RequiredPermission['verb']): readonly ServiceScope[] {
@@ -185,7 +193,7 @@ class AccessGrant<W extends Action> {
   /** Returns a grant for one service of a bulk request, or undefined if it is not permitted. */
   toWrite(service: ServiceRef): Grant<WriteService> | undefined {
     if (!this.may({ verb: 'write', subject: 'naming', ...service })) return undefined
-    const caller = { account: this.account, credentialId: this.#credentialId }
+    const caller = { account: this.account, credential: this.#credential }
     return new AccessGrant({ action: 'write', service }, this.#origin, caller, this.#permissionsOf)
   }
 
@@ -265,7 +273,8 @@ const ACCESS_KEY_ADVICE =
  * an increase.
  */
 const REASONS = ['http', 'grpc'].flatMap((front) => {
-  return [...Object.keys(AUTH_FAILURE_MESSAGES), 'no_right'].map((reason) => `${front} ${reason}`)
+  const reasons = [...Object.keys(AUTH_FAILURE_MESSAGES), 'no_right', 'no_tls']
+  return reasons.map((reason) => `${front} ${reason}`)
 })
 
 export interface AuthorizerDeps {
@@ -274,7 +283,8 @@ export interface AuthorizerDeps {
     /** Called after accounts, roles or permissions change. */
     onChange: (() => void) | undefined
   }
-  readonly logins: Pick<Authenticator, 'identify' | 'isRevoked'>
+  readonly logins: Pick<Authenticator, 'identify' | 'judge'>
+  readonly credentialClients: { record(caller: Caller, address: string, program: string): void }
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly stalls: StallDetector
   readonly load: LoadChecks
@@ -375,6 +385,7 @@ export class Authorizer {
       const client = credentials.client ?? { account: ANONYMOUS }
       const onIdentified = (caller: Caller): void => {
         bindAccount(client, caller)
+        this.#deps.credentialClients.record(caller, address, credentials.program)
         this.#recordAnonymousAccess(action, origin, caller.account)
       }
       identity.then(onIdentified).catch(ignore)
@@ -442,6 +453,8 @@ export class Authorizer {
     const { account, fault, isSessionEnded } = identity
     const effective = isSessionEnded === undefined ? origin : { ...origin, isSessionEnded }
     bindAccount(effective.credentials.client, identity)
+    if (isSessionEnded === undefined)
+      this.#deps.credentialClients.record(identity, origin.address, origin.credentials.program)
     // As `anonymous`, a scraper would get no names, and so report their outages as resolved.
     const isBadMetricsKey =
       action.action === 'metrics' &&
@@ -469,7 +482,7 @@ export class Authorizer {
   }
 
   /** Counts a denial that was decided outside this class, such as a rejected login. */
-  countDenial(front: Credentials['front'], fault: AuthFailure | 'no_right'): void {
+  countDenial(front: Credentials['front'], fault: AuthFailure | 'no_right' | 'no_tls'): void {
     const key = `${front} ${fault}`
     this.#denialCounts.set(key, (this.#denialCounts.get(key) ?? 0) + 1)
   }
@@ -490,14 +503,14 @@ export class Authorizer {
 
   /**
    * Returns an account's permissions combined with those of `anonymous`, which every caller has.
-   * Only the latter remain if the credential is revoked.
+   * Only the latter remain if the credential no longer counts.
    */
-  readonly #permissionsOf: PermissionLookup = (account, credentialId) => {
+  readonly #permissionsOf: PermissionLookup = (account, credential, mayBeOutdated = false) => {
     if (account === OPERATOR_ACCOUNT) return ALL_PERMISSIONS
     const everybody = this.#deps.accounts.permissionsOf(ANONYMOUS)
     if (account === ANONYMOUS || everybody.isAdmin) return everybody
-    if (credentialId !== undefined && this.#deps.logins.isRevoked(account, credentialId))
-      return everybody
+    const state = credential && this.#deps.logins.judge(account, credential)
+    if (state === 'revoked' || (state === 'outdated' && !mayBeOutdated)) return everybody
     return mergePermissions(this.#deps.accounts.permissionsOf(account), everybody)
   }
 
@@ -529,7 +542,7 @@ export class Authorizer {
 function bindAccount(client: ConnectionIdentity | undefined, caller: Caller): void {
   if (client === undefined || caller.account === ANONYMOUS) return
   client.account = caller.account
-  client.credentialId = caller.credentialId
+  client.credential = caller.credential
 }
 
 interface RequestSource {

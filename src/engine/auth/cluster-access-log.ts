@@ -11,7 +11,7 @@ import {
 import type { Grant } from './authorizer.ts'
 import type { AdminAction } from './actions.ts'
 
-type Topic = 'anonymous-uses' | 'refused-uses'
+type Topic = 'anonymous-uses' | 'refused-uses' | 'plain-uses'
 
 export interface ClusterAccessRecords {
   readonly uses: readonly DatedAccessRecord[]
@@ -51,7 +51,7 @@ function parseRecords(text: string): readonly DatedAccessRecord[] {
 }
 
 function parseRecord(json: Readonly<Record<string, unknown>>): DatedAccessRecord {
-  const { address, program, account, namespace, does, why, resource, at } = json
+  const { address, program, account, namespace, does, why, resource, protocol, at } = json
   return {
     address: String(address),
     program: String(program),
@@ -60,6 +60,7 @@ function parseRecord(json: Readonly<Record<string, unknown>>): DatedAccessRecord
     does: does === 'reads' ? does : 'writes',
     ...(typeof why === 'string' && { why }),
     ...(typeof resource === 'string' && { resource }),
+    ...((protocol === 'http' || protocol === 'grpc') && { protocol }),
     at: millis(requireNumber(at)),
   }
 }

@@ -114,7 +114,7 @@ export type ConfigCommitListener = (
 
 export interface ConfigStoreDeps {
   readonly durable: StoreClient
-  readonly audit: Pick<Audit, 'log'>
+  readonly audit: Pick<Audit, 'log' | 'logConfigList'>
   readonly clock: EngineClock
   readonly deliveries: Deliveries
   readonly rng: Rng
@@ -194,6 +194,7 @@ export class ConfigStore {
     onMatch?: ContentMatchListener,
   ): Promise<ResultPage<Config>> {
     const isVisible = ({ ref }: Config): boolean => coversConfig(grant, ref)
+    if (criteria.content !== undefined) this.#deps.audit.logConfigList(grant)
     const scope = { heads: this.#configs.values(), isVisible, onMatch }
     return findConfigs(this.#searchDeps, grant.client, scope, criteria, query)
   }
@@ -210,6 +211,7 @@ export class ConfigStore {
     // A character has at most three UTF-8 bytes, so more than this can never fit.
     const bytes = configs.reduce((sum, { formal }) => sum + (formal?.bytes ?? 0), 0)
     if (bytes > 3 * RESPONSE_LENGTH_MAX) throw tooLong(RESPONSE_LENGTH_MAX)
+    if (configs.length > 0) this.#deps.audit.logConfigList(grant)
     const read = this.#lastRead.then(() => this.#readAll(grant, configs))
     this.#lastRead = read.catch(() => undefined)
     return read

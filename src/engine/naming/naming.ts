@@ -36,17 +36,11 @@ import { isUsable } from '../../core/registry/registration.ts'
 import { applyChanges, type ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts'
-import type { Registry } from '../registry/registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
 import type { Drains } from './drains.ts'
-import {
-  authorOf,
-  type StoreClient,
-  type MaybePromise,
-  type Decision,
-} from '../store/store-client.ts'
+import { authorOf, type MaybePromise } from '../store/store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import {
   keyOfSpec,
@@ -67,11 +61,11 @@ import {
   tooManyChangesError,
   type ImportStatus,
 } from './write-errors.ts'
-import { registryEntriesOf } from '../registry/registry-entries.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import { instanceRecordKey } from '../../core/registry/records.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import { describeDrains, type DrainRequest } from '../../core/registry/drain-reasons.ts'
+import { writeAudited, type AuditedWriteDeps, type NamingDecision } from './audited-write.ts'
 
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
@@ -80,10 +74,8 @@ type HeartbeatOutcome =
 
 type RegistrationOutcome = 'registered' | 'updated' | 'unchanged'
 
-export interface NamingDeps {
+export interface NamingDeps extends AuditedWriteDeps {
   readonly clock: Pick<EngineClock, 'wall'>
-  readonly registry: Registry
-  readonly durable: StoreClient
   readonly health: LeaseExpiry
   readonly drains: Drains
   readonly builder: InstanceBuilder
@@ -532,10 +524,11 @@ export class Naming {
     this.#deps.registry.load.checkFinished()
     const check = (step: ApplyResult): void => this.#deps.builder.check(grant.action.service, step)
     if (kind === 'persistent') {
-      return this.#deps.durable.write(grant, () => {
-        const { changes = [], entries = [], ...rest } = decide()
+      return writeAudited(this.#deps, grant, () => {
+        const decision = decide()
+        const { changes = [] } = decision
         if (changes.length > 0) check(applyChanges(this.#deps.registry.snapshot, changes))
-        return { changes: [...registryEntriesOf(changes, this.#deps.durable), ...entries], ...rest }
+        return decision
       })
     }
     this.#deps.cluster?.checkReady()
@@ -562,12 +555,6 @@ export interface CheckRequest {
   /** Undefined to remove the check. */
   readonly input: CheckInput | undefined
   readonly isDryRun: boolean
-}
-
-interface NamingDecision<Outcome> extends Omit<Decision<Outcome>, 'changes'> {
-  readonly changes?: readonly RegistryChange[]
-  /** Further entries to store with a durable change. An ephemeral change ignores them. */
-  readonly entries?: readonly EntryChange[]
 }
 
 function put<Outcome>(

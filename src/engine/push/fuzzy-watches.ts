@@ -154,7 +154,7 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
     const watcher = createDelivery((end) => {
       if (pending.size === 0 && !isFirst) return false
       // End the watch once permission is revoked, so updates do not pile up. The client can retry.
-      if (!grant.isValid) {
+      if (!grant.allowsPush) {
         this.#end(watched, watcher)
         return false
       }

@@ -130,7 +130,7 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
   send(end: PushCallback): boolean {
     this.watched.renewed.delete(this)
     // If permission was revoked, the client keeps its last list and gets no updates.
-    this.#hasMissed = !this.#grant.isValid
+    this.#hasMissed = !this.#grant.allowsPush
     if (this.#hasMissed) return false
     this.#subscriber.push(this.#owner.find(this.ref), end)
     return true

@@ -15,6 +15,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { ObservedDns } from './condition.ts'
 import { readLocalFaults, type FaultSources } from './local-faults.ts'
 import type { DnsSelfTest } from './ports.ts'
+import { RevisionLag } from '../../core/cluster/revision-lag.ts'
 
 /** The interval at which the health in the metrics is refreshed, so that no scrape has to wait. */
 const REFRESH_MS = millis(10_000)
@@ -25,6 +26,7 @@ const PATIENCE_MS = millis(250)
 export class ClusterHealthMonitor {
   readonly #deps: FaultSources
   readonly #reports: ClusterAggregator<MemberReport>
+  readonly #lag = new RevisionLag()
   #latest: ClusterAssessment | undefined
   #refreshing: Promise<unknown> | undefined
   #caState: MemberReport['ca'] = 'ready'
@@ -86,7 +88,9 @@ export class ClusterHealthMonitor {
       return { name, host, state, version, report: said.find((report) => report.name === name) }
     })
     const isStandalone = cluster.store() === undefined
-    const health = assessCluster({ now: clock.wall(), raft, servers, services, isStandalone })
+    const behind = this.#lag.update(said, clock.now())
+    const now = clock.wall()
+    const health = assessCluster({ now, raft, servers, services, isStandalone, behind })
     if (isForwardingWorse(self, servers)) this.#forwardsWorseSince ??= clock.now()
     else this.#forwardsWorseSince = undefined
     this.#latest = { self, isStandalone, raft, health, floatingAddresses: findHolders(servers) }
@@ -149,6 +153,9 @@ export class ClusterHealthMonitor {
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: listeners.certificates(),
       ca: this.#caState,
+      tls: listeners.tls,
+      revision: store?.revision,
+      lastChange: store?.lastChange,
       floating: cluster.floatingAddress(),
       faults: [...readLocalFaults(this.#deps, socketError), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),

@@ -9,9 +9,12 @@ import { isBackupOverdue } from './backup-deadline.ts'
 import type { ConditionReader } from './condition.ts'
 import type { BridgeFacts, StatusPorts } from './ports.ts'
 import type { RequestErrors } from './request-errors.ts'
+import { listNames } from '../../core/cluster/list-names.ts'
 
 /** Maximum number of configs that are reported at a time. */
 const CONFIGS_MAX = 10
+/** Maximum number of users that are reported at a time. */
+const USERS_MAX = 10
 
 export interface FaultSources extends StatusPorts {
   readonly condition: Pick<ConditionReader, 'read' | 'phase'>
@@ -29,6 +32,8 @@ export function* readLocalFaults(
   const space = storage.readDiskSpace() ?? { freeBytes: 0, totalBytes: 0 }
   yield* findDiskFaults({ path: storage.dataDir, hasFailedWrite, ...space })
   yield* readFailingJobs(sources, condition, socketError)
+  yield* readAccessFaults(sources)
+  yield* storage.startFaults()
   for (const { member, addresses } of cluster.duplicates())
     yield serverFault('member_duplicated', member, addresses)
   yield* findCrashFaults(storage.crashes(), clock.wall())
@@ -61,8 +66,22 @@ function* readFailingJobs(
   if (lasting !== undefined) yield serverFault('requests_failing', '', lasting)
   const { unreadable } = engine.durable
   if (unreadable > 0) yield serverFault('entries_unreadable', '', String(unreadable))
-  for (const [account, address] of engine.logins.expiredClients)
+}
+
+function* readAccessFaults({ engine, listeners }: FaultSources): Iterable<ServerFault> {
+  const { expiredClients } = engine.logins
+  for (const [account, address] of expiredClients)
     yield serverFault('credentials_expired', account, address)
+  for (const [account, all] of [...engine.credentialClients.listOutdated()].slice(0, USERS_MAX)) {
+    const addresses = [...all].filter((address) => address !== expiredClients.get(account))
+    if (addresses.length > 0)
+      yield serverFault('credentials_outdated', account, listNames(addresses.toSorted()))
+  }
+  const { refused } = engine.plainClients
+  if (refused.length > 0)
+    yield serverFault('tls_clients_refused', '', listNames(refused.toSorted()))
+  const roles = listeners.emptySsoRoles()
+  if (roles.length > 0) yield serverFault('sso_role_empty', '', listNames(roles.toSorted()))
 }
 
 function findBridgeFaults(bridge: BridgeFacts): readonly ServerFault[] {

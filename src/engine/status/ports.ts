@@ -1,9 +1,14 @@
 /** The sources of the facts from which a server derives its status. The sources decide nothing. */
-import type { FloatingReport, MemberReport, ServiceFacts } from '../../core/cluster/facts.ts'
+import type {
+  FloatingReport,
+  MemberReport,
+  ServiceFacts,
+  TlsMode,
+} from '../../core/cluster/facts.ts'
 import type { MemberView } from '../../core/cluster/members.ts'
 import type { RaftView, StoreStatus } from '../../core/cluster/raft-status.ts'
 import type { ConditionFacts, KnownMember } from '../../core/cluster/server-condition.ts'
-import type { ForwardingFacts } from '../../core/cluster/server-faults.ts'
+import type { ForwardingFacts, ServerFault } from '../../core/cluster/server-faults.ts'
 import type { BridgeStatus } from '../bridge/bridge.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, Telemetry } from '../ports.ts'
@@ -28,6 +33,8 @@ interface StoragePort {
   readonly dataDir: string
   /** Returns the wall-clock times of the starts that followed no orderly stop. */
   crashes(): readonly number[]
+  /** Lists what is wrong with the files that a start reads. */
+  startFaults(): readonly ServerFault[]
   fullFiles(): ConditionFacts['fullFiles']
   /** Returns undefined if the file system does not tell. */
   readDiskSpace(): { readonly freeBytes: number; readonly totalBytes: number } | undefined
@@ -55,6 +62,9 @@ interface DnsPort {
 }
 
 interface ListenersPort {
+  readonly tls: TlsMode
+  /** Lists the roles in `oidc.roles` that grant nothing. */
+  emptySsoRoles(): readonly string[]
   isOpenToNetwork(): boolean
   certificates(): MemberReport['certificates']
   /** Returns the refusals of each protocol as rows of a cause and a count, as in the metrics. */
@@ -70,7 +80,7 @@ interface ClusterPort {
   /** Lists the members as which two processes have run lately. */
   duplicates(): readonly { readonly member: string; readonly addresses: string }[]
   /** Returns the state of the shared store. Returns undefined on a standalone server. */
-  store(): Omit<StoreStatus, 'etcd' | 'revision'> | undefined
+  store(): Omit<StoreStatus, 'etcd'> | undefined
   /** Returns true if the local replica cannot follow the store for lack of disk space. */
   isReplicaBlocked(): boolean
   readRaft(): Promise<RaftView>
@@ -113,6 +123,8 @@ export interface EngineFacts {
   readonly health: { readonly isIsolated: boolean }
   readonly access: { readonly refusedScraper: string | undefined }
   readonly logins: { readonly expiredClients: ReadonlyMap<string, string> }
+  readonly credentialClients: { listOutdated(): ReadonlyMap<string, ReadonlySet<string>> }
+  readonly plainClients: { readonly refused: readonly string[] }
   readonly unencryptedConfigs: ReadonlySet<string>
   readonly bridges: { read(): Iterable<BridgeFacts> }
   readonly notifier: { readonly stats: readonly WebhookFacts[] } | undefined

@@ -247,6 +247,8 @@ export class HttpFixture implements AsyncDisposable {
       switches: this.member.switches,
       access: this.member.access,
       anonymousLog: this.member.anonymousLog,
+      credentialClients: this.member.credentialClients,
+      plainClients: this.member.plainClients,
       deniedLog: this.member.deniedLog,
       deniedHeartbeats: this.member.deniedHeartbeats,
       audit: this.member.audit,

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { sendReply, textReply } from '../../../src/adapters/http/messages/send.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { HttpFixture } from './fixture.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 
 test('required TLS exempts only health probes, however a path is written', async () => {
   await using fixture = new HttpFixture({ requireTls: true })
@@ -48,4 +49,17 @@ test('a header that Node rejects does not also fail the error response', async (
     sendReply(reply, textReply('failed', 500))
   })
   expect(await server.inject('/')).toMatchObject({ statusCode: 500, payload: 'failed' })
+})
+
+test.each([
+  [false, 'withoutTls'],
+  [true, 'refused'],
+])('a plain client of another host is listed (TLS required: %s)', async (requireTls, list) => {
+  await using fixture = new HttpFixture({ offersTls: true, requireTls })
+  await fixture.server.inject({ url: '/metrics', remoteAddress: '203.0.113.7' })
+  await fixture.server.inject({ url: '/livez', remoteAddress: '203.0.113.8' })
+  const { plainClients, deniedLog } = fixture.member
+  const log = list === 'refused' ? deniedLog : plainClients.served
+  const { uses } = await log.list(internalGrant({ action: 'admin' }))
+  expect(uses).toMatchObject([{ address: '203.0.113.7', protocol: 'http' }])
 })

@@ -12,6 +12,9 @@ import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { BAD_RENEWALS, CA, EXPIRED, GOOD, issue, writeFiles } from '../../support/tls-fixture.ts'
+import type { Settings } from '../../../src/app/settings/settings.ts'
+import { build } from '../../engine/build.ts'
+import { inspectStartFiles } from '../../../src/app/server/start-files.ts'
 
 const OTHER_CA = await createAuthority(new Date())
 const OF_B = await issue('b')
@@ -141,6 +144,21 @@ secret_file = "@/secret"`)
   })
 })
 
+function inspect(settings: Settings, text?: string): ReturnType<typeof inspectStartFiles> {
+  using member = build().member
+  const next = text === undefined ? { settings, rows: [], warnings: [] } : { kind: 'fail', text }
+  return inspectStartFiles(() => next, settings, member)
+}
+
+test('a running server reports only what would stop a start, and a lost zones directory', () => {
+  const { settings, folder } = setUp(`${HTTPS}\n${CLUSTER}`, EXPIRED)
+  expect(inspect(settings)).toEqual([])
+  expect(inspect(settings, 'a.toml:1 typo\n')).toMatchObject([{ detail: 'a.toml:1 typo' }])
+  expect(inspect(settings, 'a.toml cannot be read: EMFILE: too many open files')).toBeUndefined()
+  const dns = { ...settings.dns, zonesDir: join(folder, 'absent') }
+  expect(inspect({ ...settings, dns })).toMatchObject([{ code: 'zones_unreadable' }])
+})
+
 describe('--check-config', () => {
   test.each([
     [HTTPS, { key: '' }, /^cairn\.toml:3:\d+ http\.tls_key \S+ is empty$/],
@@ -156,6 +174,7 @@ describe('--check-config', () => {
       errors: [expect.stringMatching(cause)],
       warnings: [],
     })
+    expect(inspect(settings)).toMatchObject([{ code: 'start_blocked' }])
   })
 
   test('accepts good files, and only warns of expired certificates', () => {

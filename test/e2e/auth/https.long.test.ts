@@ -89,5 +89,9 @@ test.skipIf(!hasPrograms || !canIsolateNetwork()).each(['lean', 'node'])(
     }
     expect(status(2, `http://${http}/livez`)).toBe('200')
     expect(status(2, `http://${http}/nacos/v1/console/health/liveness`)).toBe('200')
+    const metrics = `-t ${server.pid} -n curl -s --noproxy * http://${http}/metrics`
+    const { stdout } = await run('nsenter', metrics.split(' '))
+    for (const front of ['http', 'grpc'])
+      expect(stdout).toMatch(new RegExp(`front="${front}",reason="no_tls"} [1-9]`))
   },
 )

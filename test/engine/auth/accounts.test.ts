@@ -303,7 +303,7 @@ test('the operator key of the current start grants admin access', async () => {
   )
 })
 
-test('only a different password revokes the subscriptions of the old one', async () => {
+test('the present password changes nothing, and another ends all but the pushes', async () => {
   const { member } = build()
   await enableAuth(member)
   await withShop(member)
@@ -312,6 +312,64 @@ test('only a different password revokes the subscriptions of the old one', async
   for (const password of [RIGHT, RIGHT, 'new secret']) {
     await member.accountAdmin.setPassword(ADMIN, shop, password)
     const may = grant.mayStill({ verb: 'read', subject: 'naming', ...grant.action.service })
-    expect(may).toBe(password === RIGHT)
+    expect([may, grant.allowsPush, grant.isValid]).toEqual([true, true, password === RIGHT])
+    const caller = await member.access.authorize({ action: 'open' }, 'a', withToken(token))
+    expect(caller.account).toBe(password === RIGHT ? shop : ANONYMOUS)
   }
+  expect(member.audit.list(ADMIN).filter(({ what }) => what === 'password_changed')).toHaveLength(1)
+})
+
+async function addKey(member: Engine): Promise<{ key: string; id: string }> {
+  const key = (await member.accountAdmin.addKey(ADMIN, shop, { endsAt: undefined, note: '' })) ?? ''
+  return { key, id: key.split('_')[1] ?? '' }
+}
+
+test("a key's token outlives the password, but not the key", async () => {
+  const { member } = build()
+  await enableAuth(member)
+  await withShop(member)
+  const { key, id } = await addKey(member)
+  const { token = '' } = await member.sessions.login('shop', key, 'a')
+  await member.accountAdmin.setPassword(ADMIN, shop, 'new secret')
+  const grant = await member.access.authorize(write('prod'), 'a', withToken(token))
+  await member.accountAdmin.removeKey(ADMIN, shop, id)
+  expect(grant.allowsPush).toBe(false)
+  expect(() => member.access.authorize(write('prod'), 'a', withToken(token))).toThrow('invalid')
+})
+
+test('a busy credential does not hide the clients of another', async () => {
+  const { member } = build()
+  await withShop(member)
+  const { key, id } = await addKey(member)
+  await member.access.authorize(write('prod'), 'rare', withToken(key))
+  const { token = '' } = await member.sessions.login('shop', RIGHT, 'a')
+  for (let n = 0; n < 200; n++)
+    await member.access.authorize(write('prod'), `10.0.0.${n}`, withToken(token))
+  expect((await member.credentialClients.list(ADMIN, '')).clients).toHaveLength(21)
+  expect((await member.credentialClients.list(ADMIN, 'ops')).clients).toEqual([])
+  await member.accountAdmin.setPassword(ADMIN, shop, 'new secret')
+  const { clients } = await member.credentialClients.list(ADMIN, 'shop')
+  expect(clients).toMatchObject([{ key: id, address: 'rare' }])
+})
+
+test('clients of a changed password are reported until they log in again or stop', async () => {
+  const { member, clock } = build()
+  await enableAuth(member)
+  await withShop(member)
+  const { access, credentialClients } = member
+  const client = { account: ANONYMOUS }
+  credentialClients.track([{ address: 'grpc', identity: client, setup: undefined }])
+  await access.authorize(write('prod'), 'grpc', { ...withPassword(RIGHT), client })
+  await member.sessions.revokeAll(ADMIN)
+  expect(credentialClients.listOutdated().size).toBe(0)
+  const { token = '' } = await member.sessions.login('shop', RIGHT, 'http')
+  await member.accountAdmin.setPassword(ADMIN, shop, 'new secret')
+  for (let n = 0; n < 3; n++) {
+    expect(() => access.authorize(write('prod'), 'http', withToken(token))).toThrow('invalid')
+    clock.pass(5_000)
+  }
+  expect(credentialClients.listOutdated().get(shop)).toEqual(new Set(['grpc', 'http']))
+  await access.authorize(write('prod'), 'grpc', { ...withPassword('new secret'), client })
+  clock.pass(60_000)
+  expect(credentialClients.listOutdated().size).toBe(0)
 })

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
-import { readExternalUser } from '../../../src/core/auth/external-users.ts'
+import { findEmptyRoles, readExternalUser } from '../../../src/core/auth/external-users.ts'
 import { parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Session } from '../../../src/engine/auth/sessions.ts'
 import { build, type EngineFixture } from '../build.ts'
+import { resolveSettings } from '../../../src/app/settings/read.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 const ALICE = parseAccountName('alice')
@@ -46,6 +47,9 @@ test.each([
   [{ sub: '2', email: 'ｌｏｃａｌ' }, 'can be mistaken'],
   [{ sub: '2', email: 'local', groups: [] }, 'no group'],
   [{ sub: '2', email: 'bob', email_verified: false }, 'not verified'],
+  [{ sub: '2', groups: ['/ops'] }, 'sent ["/ops"]'],
+  [{ sub: '2', groups: undefined }, 'no claim groups'],
+  [{ sub: '2', groups: undefined, _claim_names: { groups: 'src1' } }, 'only a link'],
 ])('the claims %j change no account', async (claims, reason) => {
   const { member } = build()
   const local = { name: parseAccountName('local'), password: undefined, roles: [], isAdmin: true }
@@ -67,4 +71,29 @@ test('a single sign-on account gets no password, key or further role', async () 
     async () => accountAdmin.setAdmin(ADMIN, ALICE, true),
   ])
     await expect(change()).rejects.toThrow('is a single sign-on account')
+})
+
+test('people with unusual names each get an account of their own', async () => {
+  const { member } = build()
+  const names = ["o'b@x.test", 'o+b@x.test', 'o_b@x.test', `a${'𠀀'.repeat(40)}`]
+  const accounts = []
+  for (const email of names) accounts.push((await signIn(member, { sub: email, email })).account)
+  expect(new Set(accounts).size).toBe(names.length)
+  expect(accounts[0]).toMatch(/^o_b@x\.test-[\da-f]{8}$/)
+})
+
+test('a mapped role that grants nothing is found', () => {
+  const names = ['admin', 'Admin', 'metrics', 'writer', 'writer@dev'].map(parseRoleName)
+  const rules = { roles: new Map([['ops', names]]) }
+  expect(findEmptyRoles(rules, build().member.accounts)).toEqual(['Admin', 'writer'])
+})
+
+test.each([
+  ['common', 1],
+  ['organizations', 1],
+  ['0a1b-2c3d', 0],
+])("Entra ID's tenant %s causes %i warnings", (tenant, count) => {
+  const env = { CAIRN_OIDC_ISSUER: `https://login.microsoftonline.com/${tenant}/v2.0` }
+  const { warnings } = resolveSettings({ file: undefined, env, flags: [] }, { name: 'a', cores: 1 })
+  expect(warnings).toHaveLength(count)
 })

@@ -65,12 +65,14 @@ test("a user's own password changes are rate limited, an administrator's are not
   const credentials = { ...NO_CREDENTIALS, username: 'shop', password: RIGHT }
   const action = { action: 'change_password', account: shop } as const
   const grant = await access.authorize(action, 'a', credentials)
-  const changes = Array.from({ length: 20 }, () => sessions.changePassword(grant, RIGHT, RIGHT))
+  const changes = Array.from({ length: 20 }, () =>
+    sessions.changePassword(grant, 'new secret', RIGHT),
+  )
   const outcomes = await Promise.allSettled(changes)
   expect(outcomes.filter(({ status }) => status === 'fulfilled')).toHaveLength(5)
   const kept = audit.list(ADMIN).filter(({ what }) => what === 'password_changed')
   expect(kept).toHaveLength(5)
-  await expect(sessions.changePassword(grant, RIGHT, RIGHT)).rejects.toThrow(
+  await expect(sessions.changePassword(grant, RIGHT, 'new secret')).rejects.toThrow(
     'try again in a minute',
   )
   expect(await sessions.changePassword(internalGrant(action), RIGHT, '')).toBe('done')

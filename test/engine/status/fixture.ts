@@ -39,6 +39,7 @@ export class StatusFixture {
 export function withStore(store: Partial<Store>): Facts {
   const healthy = {
     isReachable: true,
+    revision: 1,
     canWrite: true,
     isDataLost: false,
     isCompactionRefused: false,
@@ -94,6 +95,8 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       health: { isIsolated: false },
       access: { refusedScraper: undefined },
       logins: { expiredClients: new Map() },
+      credentialClients: { listOutdated: () => new Map() },
+      plainClients: { refused: [] },
       unencryptedConfigs: new Set(),
       bridges: { read: () => [] },
       notifier: undefined,
@@ -113,6 +116,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
     storage: {
       dataDir: '/data',
       crashes: () => [],
+      startFaults: () => [],
       fullFiles: () => [],
       readDiskSpace: () => ({ freeBytes: 2 ** 33, totalBytes: 2 ** 34 }),
       findJoinKey: () => undefined,
@@ -127,6 +131,8 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       readForwarding: async () => ({ routes: [] }),
     },
     listeners: {
+      tls: 'off',
+      emptySsoRoles: () => [],
       isOpenToNetwork: () => false,
       certificates: () => ({}),
       refusals: () => ({}),

@@ -74,7 +74,7 @@ test('detects a frozen machine when its wall clock jumps forward', () => {
 
 const NOBODY = {
   identify: () => ({ account: ANONYMOUS, fault: undefined }),
-  isRevoked: () => false,
+  judge: () => 'valid' as const,
 }
 
 test('a stale request may read but not write', () => {
@@ -84,6 +84,7 @@ test('a stale request may read but not write', () => {
   const refusedSigns = new DeniedHeartbeats(clock)
   const access = new Authorizer({
     ...deps,
+    credentialClients: { record: () => undefined },
     anonymousLog: uses,
     denialAudit: { logRequest: () => undefined },
     deniedLog: uses,

@@ -41,9 +41,11 @@ function listServers(site: ChoreSite, client: Client): string {
 }
 
 function startJava(site: ChoreSite, client: Client, args: readonly string[]): void {
+  const options = site.manual.readBlock('operations/tls', '-DserverAddr', {
+    '/usr/local/share/ca-certificates/cairn.crt': `${site.logs}/ca.crt`,
+  })
   const tls = [
-    '-Dnacos.remote.client.rpc.tls.enable=true',
-    `-Dnacos.remote.client.rpc.tls.trustCollectionChainPath=file:${site.logs}/ca.crt`,
+    ...(client === 'nacos1' ? [] : options.trim().split('\n')),
     `-Djavax.net.ssl.trustStore=${site.logs}/ca.p12`,
     '-Djavax.net.ssl.trustStorePassword=changeit',
   ]
@@ -65,12 +67,9 @@ function startShop(
   settings: Readonly<Record<string, string | number>>,
 ): void {
   const login = { username: client, password: site.secrets[client] }
-  const registry = { address: listServers(site, client), login }
+  const registry = { address: listServers(site, client).replaceAll('https://', ''), login }
   const name = client === 'tomcat' ? 'orders' : 'consumer'
-  // `spring.config.import` parses the list as one URL, and a second scheme stops the start.
-  const configServers = registry.address.replaceAll(',https://', ',')
-  const all = { ...settings, 'spring.cloud.nacos.config.server-addr': configServers }
-  startJava(site, client, buildSpringArguments(name, registry, all))
+  startJava(site, client, buildSpringArguments(name, registry, settings))
 }
 
 export async function startCaller(site: ChoreSite, caller: keyof typeof PORTS): Promise<void> {
@@ -168,7 +167,7 @@ export async function replaceProvider(site: ChoreSite): Promise<void> {
 export function configureUnits(site: ChoreSite): void {
   const isTls = site.tlsClients.has('units')
   const script = site.manual.readBlock('operations/cluster-clients', 'register.env', {
-    'YOUR-KEY': site.secrets.units + (isTls ? '\nNODE_EXTRA_CA_CERTS=/etc/cairn/ca.crt' : ''),
+    'YOUR-KEY': site.secrets.units,
     'http:': isTls ? 'https:' : 'http:',
   })
   for (const host of UNIT_HOSTS) site.do(host, script)

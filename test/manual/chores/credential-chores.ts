@@ -27,6 +27,9 @@ export function addKey(site: ChoreSite, client: Client): string {
 }
 
 async function rotatePassword(site: ChoreSite, password?: string): Promise<void> {
+  // Provisioning tools set the present password at each run.
+  setPassword(site, site.secrets.spring)
+  await publish(site)
   setPassword(site, password)
   // A user has one password, so an application runs with the old password until its next rollout.
   await replaceProvider(site)
@@ -59,6 +62,7 @@ export const CREDENTIAL_CHORES: readonly Chore[] = [
       for (const client of ['units', 'nacos1', 'tomcat'] as const) {
         const deletion = addKey(site, client)
         await restartClient(site, client)
+        site.enter('b', site.manual.quote(PAGE, 'cairn user show', client))
         site.enter('b', deletion)
       }
     },

@@ -12,41 +12,42 @@ import { CLIENTS, type ChoreSite, type Client } from './site.ts'
 const PAGE = 'operations/tls'
 const NEW_CERTIFICATE =
   'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90'
-const SERVICE_USER = '"$(stat -Lc %u /var/lib/cairn)"'
-/** The manual says that a renewed certificate is loaded within 5 s. */
-const LOAD_SECONDS = 10
 
 function createCa(site: ChoreSite): void {
   site.machines.operate(`set -e; cd ${site.logs}
     ${NEW_CERTIFICATE} -subj /CN=ca -keyout ca.key -out ca.crt
     keytool -importcert -noprompt -file ca.crt -keystore ca.p12 -storepass changeit`)
   for (const host of UNIT_HOSTS) {
-    copyFileSync(join(site.logs, 'ca.crt'), site.pathOn(host, 'etc/cairn/ca.crt'))
+    copyFileSync(join(site.logs, 'ca.crt'), site.pathOn(host, 'root/ca.crt'))
+    site.enter(host, site.manual.readBlock(PAGE, 'update-ca-certificates'))
   }
 }
 
-/** Issues and installs a member's certificate. Returns the SHA-256 of its public key, in base64. */
-function installCertificate(site: ChoreSite, member: Name, owner: string = SERVICE_USER): string {
+/** Issues a member's certificate. Returns the SHA-256 of its public key, in base64. */
+function issueCertificate(site: ChoreSite, member: Name): string {
   if (!existsSync(join(site.logs, 'ca.crt'))) createCa(site)
   const path = site.pathOn(member, 'root/server')
   site.machines.operate(`cd ${site.logs}; ${NEW_CERTIFICATE} -subj /CN=${member} \\
     -CA ca.crt -CAkey ca.key -keyout ${path}.key -out ${path}.crt \\
     -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:${HOSTS[member]}`)
-  site.enter(
-    member,
-    `install -m 644 server.crt /var/lib/cairn/
-    install -m 600 -o ${owner} server.key /var/lib/cairn/`,
-  )
   const { publicKey } = new X509Certificate(readFileSync(`${path}.crt`))
   return hash('sha256', publicKey.export({ type: 'spki', format: 'der' }), 'base64')
 }
 
+function installCertificate(site: ChoreSite, member: Name): string {
+  const pin = issueCertificate(site, member)
+  site.enter(member, site.manual.quote(PAGE, 'cairn tls install', 'server.crt server.key'))
+  return pin
+}
+
 /** Gives a member the site's TLS settings, for its next start. */
 export function configureTls(site: ChoreSite, member: Name): void {
-  const keys = { off: [], offered: ['[grpc]'], required: ['[grpc]', 'require_tls'] }[site.tls]
-  if (site.tls !== 'off') installCertificate(site, member)
-  const blocks = keys.map((key) => site.manual.readBlock(PAGE, key))
-  site.write(member, 'etc/cairn/conf.d/tls.toml', blocks.join(''))
+  site.do(member, 'rm -f /etc/cairn/conf.d/require-tls.toml')
+  if (site.tls === 'off') site.do(member, 'rm -f /etc/cairn/conf.d/tls.toml')
+  else installCertificate(site, member)
+  if (site.tls !== 'required') return
+  const restart = 'systemctl restart cairn && cairn cluster status --wait'
+  site.enter(member, site.manual.readBlock(PAGE, 'require_tls', { [restart]: '' }))
 }
 
 function switchMembers(site: ChoreSite, tls: ChoreSite['tls'], members = NAMES): void {
@@ -73,12 +74,8 @@ function offerTls(site: ChoreSite): void {
 async function renew(site: ChoreSite): Promise<void> {
   offerTls(site)
   for (const member of NAMES) {
-    const trust = `--cacert /etc/cairn/ca.crt --pinnedpubkey sha256//${installCertificate(site, member)}`
-    await site.waitFor(
-      'app',
-      `curl -fsS ${trust} https://${HOSTS[member]}:8848/livez`,
-      LOAD_SECONDS,
-    )
+    const pin = `--pinnedpubkey sha256//${installCertificate(site, member)}`
+    site.do('app', `curl -fsS ${pin} https://${HOSTS[member]}:8848/livez`)
   }
 }
 
@@ -137,7 +134,11 @@ export const TLS_CHORES: readonly Chore[] = [
       cause: /server\.key/,
       async make(site) {
         offerTls(site)
-        for (const member of NAMES) installCertificate(site, member, 'root')
+        for (const member of NAMES) {
+          issueCertificate(site, member)
+          site.enter(member, 'install -m 644 server.crt /var/lib/cairn/')
+          site.enter(member, 'install -m 600 server.key /var/lib/cairn/')
+        }
         return { output: '', correct: () => renew(site) }
       },
     },

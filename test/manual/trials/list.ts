@@ -117,7 +117,7 @@ export const TRIALS: readonly Trial[] = [
       next.deb,
       next.cliDeb,
       next.clone,
-      tree(...MEMBER, 'curl', 'nginx', 'haproxy', 'knot'),
+      tree(...MEMBER, 'curl', 'nginx', 'haproxy', 'knot', 'ca-certificates'),
       ...(name === 'chores' ? [] : ['--slips']),
     ],
   })),

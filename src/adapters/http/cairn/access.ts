@@ -19,6 +19,7 @@ type AccessEndpointDeps = Pick<
   HttpDeps,
   | 'anonymousLog'
   | 'deniedLog'
+  | 'plainClients'
   | 'audit'
   | 'accounts'
   | 'anonymousAccess'
@@ -34,6 +35,7 @@ type AccessEndpointDeps = Pick<
 export function accessEndpoints({
   anonymousLog,
   deniedLog,
+  plainClients,
   audit,
   accounts,
   anonymousAccess,
@@ -46,9 +48,10 @@ export function accessEndpoints({
     parse: () => undefined,
     access: admin,
     handle: async (_, grant) => {
-      const [{ uses, silent }, refused] = await Promise.all([
+      const [{ uses, silent }, refused, plain] = await Promise.all([
         anonymousLog.list(grant),
         deniedLog.list(grant),
+        plainClients.served.list(grant),
       ])
       return jsonReply({
         now: new Date(clock.wall()).toISOString(),
@@ -60,6 +63,7 @@ export function accessEndpoints({
         leftoverGrants: namespaceAccess.listLeftovers(grant),
         onlyByAnonymous: uses.map(accessRecordToJson),
         refused: refused.uses.map(accessRecordToJson),
+        withoutTls: plain.uses.map(accessRecordToJson),
         silentMembers: silent,
       } satisfies AccessResponse)
     },

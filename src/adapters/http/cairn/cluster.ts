@@ -30,6 +30,7 @@ export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
       ])
       return jsonReply({
         ...clusterToJson(raft, deps.cluster.members(), machines),
+        ...(deps.requireTls === true && { requiresTls: true }),
         health,
         floatingAddresses,
         states: machines.flatMap(({ name: member, states = [] }) =>

@@ -1,4 +1,8 @@
-import type { User, NewKeyResponse } from '../../../api/administration.ts'
+import type {
+  CredentialClientsResponse,
+  User,
+  NewKeyResponse,
+} from '../../../api/administration.ts'
 import { parseAccountName, parseBcrypt, parseRoleName } from '../../../core/auth/ids.ts'
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
 import { bcryptSaltOf, isBcrypt, type Account } from '../../../core/auth/state.ts'
@@ -20,7 +24,10 @@ import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { isExternal } from '../../../core/auth/external-users.ts'
 
-type UserDeps = Pick<HttpDeps, 'accounts' | 'accountAdmin' | 'sessions' | 'clock'>
+type UserDeps = Pick<
+  HttpDeps,
+  'accounts' | 'accountAdmin' | 'sessions' | 'clock' | 'credentialClients'
+>
 
 /** Maximum lifetime of an access key, in days. */
 const DAYS_MAX = 36_500
@@ -28,7 +35,12 @@ const DAY_MS = 86_400_000
 
 /** Returns the endpoints behind `cairn user`. */
 export function cairnUserEndpoints(deps: UserDeps): readonly AnyEndpoint[] {
-  return [...accountEndpoints(deps), passwordEndpoint(deps), ...keyEndpoints(deps)]
+  return [
+    ...accountEndpoints(deps),
+    clientsEndpoint(deps),
+    passwordEndpoint(deps),
+    ...keyEndpoints(deps),
+  ]
 }
 
 function accountEndpoints({
@@ -88,6 +100,24 @@ function accountEndpoints({
       }),
   })
   return [list, create, remove]
+}
+
+function clientsEndpoint({ credentialClients }: UserDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /users/clients',
+    isAboutAccounts: true,
+    parse: ({ params }) => optionalParam(params, 'username'),
+    access: admin,
+    async handle(name, grant) {
+      const { clients, silent } = await credentialClients.list(grant, name)
+      return jsonReply({
+        clients: clients.map(({ account, key, address, program, at }) => {
+          return { account, key, address, program, last: new Date(at).toISOString() }
+        }),
+        silentMembers: silent,
+      } satisfies CredentialClientsResponse)
+    },
+  })
 }
 
 function passwordEndpoint({ sessions }: UserDeps): AnyEndpoint {

@@ -1,6 +1,8 @@
 import type { Socket } from 'node:net'
 import { isLocalConnection } from '../../tls/required-tls.ts'
 import { textReply, type HttpReply } from './send.ts'
+import type { Engine } from '../../../engine/engine.ts'
+import type { IncomingMessage } from 'node:http'
 
 /** The liveness and readiness routes. Load balancers probe them without credentials. */
 const PROBE_ROUTE = new RegExp(
@@ -10,8 +12,29 @@ const PROBE_ROUTE = new RegExp(
 
 const TLS_REQUIRED = textReply('this server requires TLS (access.require_tls): use https://\n', 400)
 
-/** Returns an error response for a plain request from another host, unless it is a health probe. */
-export function checkTls(socket: Socket, route: string): HttpReply | undefined {
-  const isAllowed = 'encrypted' in socket || isLocalConnection(socket) || PROBE_ROUTE.test(route)
-  return isAllowed ? undefined : TLS_REQUIRED
+interface TlsCheckDeps extends Pick<Engine, 'plainClients'> {
+  readonly requireTls?: boolean
+  readonly offersTls?: boolean
+}
+
+/** Caches `isLocalConnection`, which lists the host's interfaces. */
+const LOCAL_SOCKETS = new WeakMap<Socket, boolean>()
+
+/**
+ * Records a plain request from another host, unless it is a health probe. Returns an error response
+ * for such a request if TLS is required.
+ */
+export function checkTls(
+  { requireTls = false, offersTls = requireTls, plainClients }: TlsCheckDeps,
+  request: IncomingMessage,
+  route: string,
+): HttpReply | undefined {
+  const { socket } = request
+  if (!offersTls || 'encrypted' in socket || PROBE_ROUTE.test(route)) return undefined
+  if (LOCAL_SOCKETS.getOrInsertComputed(socket, isLocalConnection)) return undefined
+  const program = request.headers['user-agent'] ?? ''
+  const client = { address: socket.remoteAddress ?? '', program, protocol: 'http' } as const
+  if (requireTls) plainClients.recordRefusal(client)
+  else plainClients.recordRequest(client)
+  return requireTls ? TLS_REQUIRED : undefined
 }

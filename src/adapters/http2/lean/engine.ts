@@ -40,7 +40,7 @@ export class LeanHttp2 implements Http2Transport {
     })
   }
 
-  accept(socket: Socket, requireTls: boolean = false): void {
+  accept(socket: Socket, admitPlain?: () => boolean): void {
     const secure = this.#secure
     if (secure === undefined) {
       this.#serve(socket, false)
@@ -48,7 +48,7 @@ export class LeanHttp2 implements Http2Transport {
     }
     detectTls(socket, this.#context.options.handshakeMs, (isTls) => {
       if (isTls) secure.emit('connection', socket)
-      else if (requireTls) socket.destroy()
+      else if (admitPlain?.() === false) socket.destroy()
       else this.#serve(socket, false)
     })
   }

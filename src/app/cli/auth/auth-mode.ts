@@ -48,6 +48,11 @@ export async function showAccess(
     const rows = formatRows(denied.map(deniedRow), output, HEADINGS)
     write(`\nRequests denied in the last 10 minutes, newest first:\n${rows}`)
   }
+  const plain = output === 'table' ? recentRecords(access, 'withoutTls') : []
+  if (plain.length > 0) {
+    const rows = formatRows(plain.map(plainRow), output, HEADINGS)
+    write(`\nClients without TLS in the last 10 minutes, which required TLS would refuse:\n${rows}`)
+  }
 }
 
 const HEADINGS = { program: 'client', does: 'operation', last: 'last seen', why: 'reason' }
@@ -208,7 +213,7 @@ export async function openAccess(
  */
 function recentRecords(
   access: RawAccess,
-  list: 'onlyByAnonymous' | 'refused',
+  list: 'onlyByAnonymous' | 'refused' | 'withoutTls',
 ): readonly RawRecord[] {
   const now = Date.parse(asString(access.now))
   return asObjects<AccessRecordJson>(access[list]).filter(
@@ -242,11 +247,20 @@ function accessRow({ address, program, account, namespace, does, last }: RawReco
   }
 }
 
+function plainRow({ address, program, protocol, last }: RawRecord): OutputRow {
+  return {
+    address: asString(address),
+    program: asString(program),
+    protocol: asString(protocol),
+    last: asString(last),
+  }
+}
+
 function deniedRow(record: RawRecord): OutputRow {
   return {
     ...accessRow(record),
     why: WHY[asString(record.why)] ?? '',
-    resource: asString(record.resource),
+    resource: asString(record.resource ?? record.protocol),
   }
 }
 

@@ -23,6 +23,8 @@ import {
 } from './roles.ts'
 import { isWeakPassword } from '../../../core/auth/weak-passwords.ts'
 import { isOn } from '../flags.ts'
+import { ignore } from '../../../kernel/errors.ts'
+import { fetchClients, warnOfClients } from './credential-clients.ts'
 
 /**
  * Runs one subcommand. Failure is reported by throwing. A string result describes the change, and
@@ -112,12 +114,23 @@ async function setPassword(args: AccessArgs, context: ClientCommandContext): Pro
   const isOwn = isAdmin !== true && name === username
   const oldPassword = isOwn ? await readOldPassword(username) : ''
   const { password, isMade } = await passwordFor(args)
+  const readVersion = async (): Promise<unknown> =>
+    asObjects<User>(await getCairnApi(url, 'users', { username }).catch(ignore))[0]?.passwordVersion
+  const version = isAdmin === true ? await readVersion() : undefined
+  const clients = version === undefined ? [] : await fetchClients(context, username)
   await callCairnApi(url, 'PUT', 'users/password', { username, newPassword: password, oldPassword })
   printCredentials({ username, password: isMade ? password : '' }, write, args.output)
   if (username === ANONYMOUS)
     warn(context, 'anonymous represents unauthenticated clients, so it cannot log in')
+  if (version !== undefined && version === (await readVersion())) return 'nothing changed'
+  warnOfClients(context, clients, '')
+  if (clients.some(({ key }) => key === '')) context.writeStderr(OLD_PASSWORD_ADVICE)
   return `changed the password of ${username}`
 }
+
+const OLD_PASSWORD_ADVICE =
+  'Restart these clients with the new password. Until then their requests are refused, but\n' +
+  'their subscriptions go on. To shut a client out, delete the user or revoke its roles.\n'
 
 const NO_PASSWORD = { password: '', isMade: false }
 
@@ -151,6 +164,7 @@ async function manageKey(args: AccessArgs, context: ClientCommandContext): Promi
   const [username = ''] = args.positionals
   const id = args.flags.get('remove-key')
   if (id === undefined) return addKey(args, context)
+  warnOfClients(context, await fetchClients(context, username), id)
   await callCairnApi(context.url, 'DELETE', 'users/keys', { username, id })
   return `removed API key ${id} of ${username}`
 }
@@ -164,6 +178,7 @@ async function deleteUser(args: AccessArgs, context: ClientCommandContext): Prom
       : asObjects<User>(await getCairnApi(context.url, 'users', { username }))
   const { length } = asObjects(user?.keys)
   const subject = `the user ${username}${length > 0 ? ` and ${countOf(length, 'API key')}` : ''}`
+  warnOfClients(context, await fetchClients(context, username))
   await confirm(args, context, `Delete ${subject}?`)
   await callCairnApi(context.url, 'DELETE', 'users', { username })
   new ChangeReport(args, context).add(`deleted ${subject}`).finish()
@@ -171,15 +186,22 @@ async function deleteUser(args: AccessArgs, context: ClientCommandContext): Prom
 
 async function showUsers(
   { positionals: [username = ''], output }: AccessArgs,
-  { url, write, writeStderr }: ClientCommandContext,
+  context: ClientCommandContext,
 ): Promise<void> {
+  const { url, write, writeStderr } = context
   const users = asObjects<User>(await getCairnApi(url, 'users', { username }))
-  if (output === 'json') return write(formatJson(username === '' ? users : users[0]))
+  const clients = username === '' ? [] : await fetchClients(context, username)
+  if (output === 'json')
+    return write(formatJson(username === '' ? users : { ...users[0], clients }))
   if (users.length === 0) writeStderr('no users exist. Create one: cairn user add NAME\n')
   write(formatRows(users.map(userRow), output))
   const keys = username === '' ? [] : asObjects(users[0]?.keys).map(keyRow)
   if (keys.length > 0 && output === 'table')
     write(`\n${formatRows(keys, output, { key: 'key id', ends: 'expires' })}`)
+  const uses = clients.map(({ key, address, program, last }) => {
+    return { address, client: program, credential: key || 'password', used: last }
+  })
+  if (uses.length > 0 && output === 'table') write(`\n${formatRows(uses, output)}`)
 }
 
 function userRow({ name, roles, password, keys }: Unvalidated<User>): OutputRow {

@@ -6,14 +6,22 @@ import { ChangeReport, confirm, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows } from '../format-output.ts'
 import type { AccessArgs } from './usage.ts'
+import { fetchClients, warnOfClients } from './credential-clients.ts'
 
 type KeyRow = Readonly<Record<'id' | 'user' | 'ends' | 'note', string>>
 
 export async function listKeys(
   { positionals: [username = ''], output }: AccessArgs,
-  { url, write, writeStderr }: ClientCommandContext,
+  context: ClientCommandContext,
 ): Promise<void> {
-  const rows = await fetchKeys(url, username)
+  const { url, write, writeStderr } = context
+  const keys = await fetchKeys(url, username)
+  const byKey = Map.groupBy(await fetchClients(context, username), ({ key }) => key)
+  const rows = keys.map(({ id, user, ends, note }) => {
+    const uses = byKey.get(id) ?? []
+    const clients = uses.map(({ address }) => address).join(',')
+    return { id, user, ends, note, used: uses[0]?.last ?? '', clients }
+  })
   if (rows.length === 0 && output === 'table') writeStderr('no keys found\n')
   write(formatRows(rows, output, { ends: 'expires' }))
 }
@@ -38,6 +46,7 @@ export async function deleteKey(args: AccessArgs, context: ClientCommandContext)
   const id = (args.positionals[0] ?? '').replace(/^cairn_([^_]+)_.*/s, '$1')
   const key = (await fetchKeys(context.url, '')).find((row) => row.id === id)
   if (key === undefined) throw notFoundError('key', id)
+  warnOfClients(context, await fetchClients(context, key.user), id)
   await confirm(args, context, `Delete the key ${id} of ${key.user}?`)
   await callCairnApi(context.url, 'DELETE', 'users/keys', { username: key.user, id })
   new ChangeReport(args, context).add(`deleted the key ${id} of ${key.user}`).finish()

@@ -28,7 +28,7 @@ const USER: CommandUsage<string, UserFlag> = defineCommand({
   flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '', summary: 'list all users' },
-    show: { synopsis: 'USER', summary: 'show a user and its API keys' },
+    show: { synopsis: 'USER', summary: 'show a user, its API keys and their clients' },
     add: {
       synopsis: 'NAME',
       summary: 'create a user for a person or an application',
@@ -61,6 +61,7 @@ const USER: CommandUsage<string, UserFlag> = defineCommand({
   notes: `  add and set prompt for the password on a terminal, and otherwise read one line
   from standard input. If it is empty, a random one is generated and printed.
   To change a user's roles, use cairn role grant and cairn role revoke.
+  Subscriptions outlive a password. To end them, delete the user.
 
 ${CREDENTIALS}`,
 })
@@ -104,7 +105,7 @@ const KEY: CommandUsage<string, KeyFlag> = defineCommand({
   summary: 'API keys for scripts and applications',
   flags: OUTPUT_FLAG,
   subcommands: {
-    list: { synopsis: '[USER]', summary: 'list API keys, without their secrets' },
+    list: { synopsis: '[USER]', summary: 'list API keys and their clients, without secrets' },
     add: { synopsis: 'USER', summary: 'create an API key and print it once', flags: KEY_FLAGS },
     delete: { synopsis: 'ID', summary: 'revoke an API key', flags: YES_FLAG },
   },

@@ -2,7 +2,13 @@
 import { readFile } from 'node:fs/promises'
 import { parseEnv } from 'node:util'
 import { formatAddress } from '../../../kernel/address.ts'
-import { bestOf, describeProbe, probeServer, type ServerProbe } from '../../remote/server-list.ts'
+import {
+  bestOf,
+  describeProbe,
+  probeServer,
+  REQUIRES_TLS,
+  type ServerProbe,
+} from '../../remote/server-list.ts'
 import { displayUrl } from '../../remote/server-url.ts'
 import { isLoopbackOnly } from '../../server/listen-addresses.ts'
 import { withKey } from '../../server/operator-key.ts'
@@ -13,6 +19,7 @@ import { queryDns, type DnsAddress, type DnsQuery } from './dns-query.ts'
 import { fail, ok, skip, TIMEOUT_MS, warn, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
 import type { DoctorArgs } from './usage.ts'
+import { trustSystemCas } from '../../remote/system-cas.ts'
 
 /** Bounds the requests that a resolver's answer can cause. */
 const MEMBERS_MAX = 9
@@ -33,6 +40,12 @@ export async function findServer(args: DoctorArgs, context: CommandContext): Pro
   const env = parseEnv(await readFile(ENVIRONMENT_FILE, 'utf8').catch(() => ''))
   const listed = env['CAIRN_SERVER'] ? parseServerList(env['CAIRN_SERVER']) : []
   if (typeof listed !== 'string' && listed.length > 0) {
+    if (listed.some((server) => server.startsWith('https:'))) {
+      // Like Node in the units, ignore a CA file that is missing or damaged.
+      await readFile(env['NODE_EXTRA_CA_CERTS'] ?? '', 'utf8')
+        .then(trustSystemCas)
+        .catch(() => trustSystemCas())
+    }
     const urls = listed.map((server) => withKey(server, context.local.settings, env))
     return checkList(urls, ENVIRONMENT_FILE)
   }
@@ -45,7 +58,7 @@ export async function findServer(args: DoctorArgs, context: CommandContext): Pro
     const message = `neither ${ENVIRONMENT_FILE} nor a resolver names a server; trying this host`
     return { ...given, findings: [...findings, warn('server', message, 'Use --server URL.')] }
   }
-  const found = await checkList(members, "the resolver's answer")
+  const found = await checkMembers(members)
   findings.push(...found.findings)
   if (args.login !== undefined || new URL(url).password !== '') {
     findings.push(skip('credentials', 'credentials are sent only to a server that you name'))
@@ -57,10 +70,25 @@ function probe(url: string): Promise<ServerProbe> {
   return probeServer(url, AbortSignal.timeout(TIMEOUT_MS))
 }
 
-/** Selects the member that a command would use, and warns about each member that it could not. */
-async function checkList(urls: readonly string[], source: string): Promise<FoundServer> {
+/** Like `checkList`, and changes to HTTPS if a member requires TLS, which DNS does not tell. */
+async function checkMembers(urls: readonly string[]): Promise<FoundServer> {
+  const source = "the resolver's answer"
   const probes = await Promise.all(urls.map(probe))
-  const url = bestOf(probes)?.server ?? urls[0] ?? ''
+  if (!probes.some(({ problem }) => problem === REQUIRES_TLS)) return selectServer(probes, source)
+  await trustSystemCas()
+  return checkList(
+    urls.map((url) => url.replace('http:', 'https:')),
+    source,
+  )
+}
+
+async function checkList(urls: readonly string[], source: string): Promise<FoundServer> {
+  return selectServer(await Promise.all(urls.map(probe)), source)
+}
+
+/** Selects the member that a command would use, and warns about each member that it could not. */
+function selectServer(probes: readonly ServerProbe[], source: string): FoundServer {
+  const url = (bestOf(probes) ?? probes[0])?.server ?? ''
   const advice = `Run cairn cluster status. If the member was removed, correct ${source}.`
   const warnings = probes
     .filter(({ server, state }) => server !== url && state !== 'ready')

@@ -39,12 +39,16 @@ function quote(text: string): string {
 
 /** Returns the lines of a scrape job that say where the metrics are. */
 async function describeTargets({ url, writeStderr }: Context): Promise<readonly string[]> {
-  const { httpAddresses, members } = asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
+  const { httpAddresses, members, requiresTls } = asObject<ClusterResponse>(
+    await getCairnApi(url, 'cluster'),
+  )
   if (httpAddresses === undefined)
     throw new CairnError('unavailable', 'the server must run Cairn 0.4.0 or later')
   const servers = Object.entries(asObject(httpAddresses)).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const { protocol, host, pathname } = routeUrl(url, '/metrics')
-  const scheme = `scheme: ${protocol.slice(0, -1)}`
+  // This command's own connection may be exempt from required TLS, like a target on loopback.
+  const isLocal = servers.length === 0 && /^(?:127\.|\[::1\]|localhost\b)/.test(host)
+  const scheme = `scheme: ${requiresTls === true && !isLocal ? 'https' : protocol.slice(0, -1)}`
   if (servers.length === 0) {
     const path = `metrics_path: ${quote(pathname)}`
     return [scheme, path, 'static_configs:', `  - targets: [${quote(host)}]`]

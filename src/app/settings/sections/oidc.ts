@@ -68,3 +68,15 @@ export function describeOidc(define: DefineSetting): OidcSettings {
     }),
   }
 }
+
+/** Entra ID's issuers that stand for more than one organization. */
+const SHARED_ISSUER =
+  /^https:\/\/login\.[\w.]*microsoftonline\.\w+\/(?:common|organizations|consumers)(?:\/|$)/i
+
+/** Yields the settings that may admit strangers, each with its warning. */
+export function* findOidcWarnings(oidc: OidcSettings): Iterable<readonly [string, string]> {
+  if (SHARED_ISSUER.test(oidc.issuer))
+    yield ['oidc.issuer', 'admits the users of every tenant; use the URL with your tenant ID']
+  if (oidc.groupsClaim === 'email' && oidc.usernameClaim !== 'email')
+    yield ['oidc.groups_claim', 'an unverified address gets roles; set username_claim = "email"']
+}

@@ -25,6 +25,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '其客户端无法保存变更，且可能得到过时的结果。',
     '请在该节点上查找原因：',
   ],
+  member_behind: [
+    '节点 {members} 的数据版本持续落后于集群。',
+    '其客户端会得到过时的实例和配置。',
+    '请检查该节点的磁盘和网络（包括 MTU），并查找原因：',
+  ],
   member_starting: [
     '节点 {members} 正在启动。',
     '客户端暂时需要使用其他节点。',
@@ -47,7 +52,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   etcd_down: [
     '{members} 的 etcd 失联。',
-    '集群可承受的故障数减少。只要 etcd 仍有 leader，用户就不受影响。',
+    '集群可承受的故障数减少。只要 etcd 仍有 leader，就仍可写入。',
     '请确认各节点能连接其端口（通常为 2379 和 2380）。如数据已丢失，请移除后重新加入；否则在该节点上运行：',
   ],
   etcd_learner: [
@@ -99,6 +104,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '{members} 的设置 {subjects} 与其他节点不同。',
     '客户端从不同节点可能得到不同的结果。',
     '如果命令中的节点是正确的，请在这些节点上以 root 运行：',
+  ],
+  tls_differs: [
+    '各节点的 TLS 设置不同：{detail}。',
+    '客户端在部分节点上可能连接失败或使用明文。',
+    '请统一 access.require_tls 并重启。缺少证书的节点请先运行：',
   ],
   zone_differs: [
     '{members} 的区域 {subjects} 与其他节点不同。',
@@ -159,6 +169,31 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '{detail} 上的客户端持续使用 {subjects} 已过期的令牌或密钥。',
     '该应用无法注册，也收不到变更。',
     '请重启该应用；如果它使用密钥，请先更换。查看被拒绝的请求：',
+  ],
+  credentials_outdated: [
+    '{detail} 上的客户端仍在使用 {subjects} 的旧密码或旧密钥。',
+    '该应用无法注册、订阅或读取配置。',
+    '请使用有效凭证重启这些应用。查看被拒绝的请求：',
+  ],
+  tls_clients_refused: [
+    '{detail} 上的客户端持续以明文连接 {members}，已被拒绝。',
+    '这些客户端无法注册，也收不到变更。',
+    '请按 docs/operations/tls.md 改用 TLS。查看被拒绝的请求：',
+  ],
+  sso_role_empty: [
+    'oidc.roles 中的这些角色没有任何权限：{detail}。',
+    '用户可以登录，但不会从该角色获得权限。',
+    '请更正角色名（如 admin 或 writer@public），或为其添加权限。参见：',
+  ],
+  start_blocked: [
+    '{members} 上的 Cairn 将无法再次启动：{detail}',
+    '服务器仍使用已加载的内容运行，重启后将无法恢复。',
+    '请勿重启。请更正该文件并确保服务用户可读（证书请用 cairn tls install），然后运行：',
+  ],
+  zones_unreadable: [
+    '{members} 无法列出区域目录：{detail}',
+    '未加载区域中的域名会被转发或拒绝。',
+    '请创建该目录或确保服务用户可读，然后运行：',
   ],
   config_unencrypted: [
     '加密配置 {subjects} 已被明文覆盖。',

@@ -23,6 +23,7 @@ export const usersTexts = defineTexts(
     newPassword: 'Reset password',
     newPasswordFor: (name: string) => `Reset password for ${name}`,
     endsLogins: 'Existing sessions end, and applications that use the old password are rejected.',
+    usedBy: (address: string) => `Last used by ${address}:`,
     reset: 'Reset',
     passwordConflict:
       'Not saved: somebody else has just set this password. Reset it again to replace theirs.',
@@ -122,6 +123,7 @@ export const usersTexts = defineTexts(
     newPassword: '重置密码',
     newPasswordFor: (name) => `重置 ${name} 的密码`,
     endsLogins: '已有会话将全部失效，仍使用旧密码的应用会被拒绝。',
+    usedBy: (address) => `${address} 最近使用：`,
     reset: '重置',
     passwordConflict: '未保存：其他人刚刚设置了此密码。再次重置将覆盖对方的密码。',
     passwordSet: (name) => `${name} 的密码已重置`,

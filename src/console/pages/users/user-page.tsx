@@ -1,5 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { AccessResponse, PermissionJson, RoleJson, User } from '../../../api/administration.ts'
+import type {
+  AccessResponse,
+  CredentialClientsResponse,
+  PermissionJson,
+  RoleJson,
+  User,
+} from '../../../api/administration.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { deferredGoTo, linkTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
@@ -24,6 +30,7 @@ import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { usersTexts } from './texts.ts'
 import { permissionLabel, roleLabel } from './permission-labels.ts'
 import { apiGet, isStaleWrite } from '../../api/client.ts'
+import { CredentialClients } from './credential-clients.tsx'
 
 /**
  * A built-in role that every caller has while only some namespaces require authentication. It
@@ -178,6 +185,7 @@ interface CredentialsProps {
 function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
   const texts = usersTexts()
   const { name, password, keys } = user
+  const uses = useQuery<CredentialClientsResponse>('cairn/v1/users/clients', { username: name })
   const openPassword = (): void => setOpen('password')
   return (
     <section class="panel">
@@ -190,12 +198,16 @@ function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
       </header>
       <DataTable>
         <tr>
-          <td colSpan={3}>{password ? texts.hasPassword : texts.noPassword}</td>
+          <td colSpan={3}>
+            {password ? texts.hasPassword : texts.noPassword}
+            <CredentialClients uses={uses.value} keyId="" />
+          </td>
         </tr>
         {keys.map(({ id, note, ends }) => (
           <tr key={id}>
             <td>
               <span class="mono">cairn_{id}…</span> <span class="quiet long">{note}</span>
+              <CredentialClients uses={uses.value} keyId={id} />
             </td>
             <td class="quiet narrow">
               {ends === null ? (
@@ -252,6 +264,7 @@ function Dialog({ open, user, roles, refetch, onClose }: DialogProps) {
 function ResetPasswordDialog({ user, refetch, onClose }: Omit<DialogProps, 'open' | 'roles'>) {
   const texts = usersTexts()
   const { name } = user
+  const uses = useQuery<CredentialClientsResponse>('cairn/v1/users/clients', { username: name })
   const [seen, setSeen] = useState(user)
   const save = async ({ password = '' }: FormValues): Promise<void> => {
     try {
@@ -274,6 +287,7 @@ function ResetPasswordDialog({ user, refetch, onClose }: Omit<DialogProps, 'open
       onClose={onClose}
     >
       <p class="quiet">{texts.endsLogins}</p>
+      <CredentialClients uses={uses.value} keyId="" />
       <GeneratedPasswordField />
     </FormDialog>
   )

@@ -17,6 +17,7 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly data_lost: unknown
   readonly etcd_full: unknown
   readonly member_cannot_write: unknown
+  readonly member_behind: unknown
   readonly member_starting: unknown
   readonly member_down: { readonly canRemove: boolean }
   readonly peer_lost: unknown
@@ -31,6 +32,7 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
     readonly hosts: readonly string[]
   }
   readonly setting_differs: DifferenceFacts
+  readonly tls_differs: unknown
   readonly zone_differs: DifferenceFacts
   readonly floating_address_unheld: unknown
   readonly floating_address_shared: unknown
@@ -101,6 +103,23 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
       command: 'journalctl -u cairn -g etcd_lost',
     }),
   },
+  member_behind: {
+    label: 'Member is behind',
+    severity: 'error',
+    meaning: 'A member still lacks a stored change that another member had 30 s ago.',
+    effect: "The member's clients get outdated instances and configs.",
+    alert: {
+      name: 'CairnMemberBehind',
+      for: '1m',
+      severity: 'warning',
+      summary: 'Member {member} does not receive the changes of the cluster.',
+    },
+    describe: ({ on }) => ({
+      message: `Member ${on} stays behind the cluster's revision.`,
+      advice: `Check the disk and the network of ${on}, including its MTU. Find the cause there`,
+      command: 'journalctl -u cairn -u cairn-etcd -p warning',
+    }),
+  },
   member_starting: {
     label: 'Member is starting',
     severity: 'error',
@@ -163,7 +182,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'warning',
     meaning:
       'The etcd of a running member or a witness is unreachable, or cannot reach the leader.',
-    effect: 'The cluster tolerates fewer failures. Users notice nothing while etcd has a leader.',
+    effect: 'The cluster tolerates fewer failures. Writes work while etcd has a leader.',
     alert: 'CairnEtcdDown',
     describe: ({ on, host, responds }) => ({
       message: responds
@@ -259,6 +278,25 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
       summary: 'The setting {subject} differs between the members in job {job}.',
     },
     describe: (facts) => describeDifference('setting', facts),
+  },
+  tls_differs: {
+    label: 'TLS differs',
+    severity: 'warning',
+    // Members switch one at a time, and scripts wait for `healthy` between the restarts.
+    degrades: false,
+    meaning: 'The members differ in whether they offer or require TLS.',
+    effect: 'A client can work with one member, and fail or go unencrypted with another.',
+    alert: {
+      name: 'CairnTlsDiffers',
+      for: '15m',
+      severity: 'warning',
+      summary: 'The members in job {job} differ in whether they offer or require TLS.',
+    },
+    describe: ({ detail }) => ({
+      message: `The members differ in TLS: ${detail}.`,
+      advice: 'Give all the same access.require_tls, and restart. Where TLS is missing, first run',
+      command: 'cairn tls install CERT KEY',
+    }),
   },
   zone_differs: {
     label: 'A zone file differs',

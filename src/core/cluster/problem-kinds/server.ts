@@ -15,6 +15,11 @@ export type ServerProblemCode =
   | 'requests_failing'
   | 'entries_unreadable'
   | 'credentials_expired'
+  | 'credentials_outdated'
+  | 'tls_clients_refused'
+  | 'sso_role_empty'
+  | 'start_blocked'
+  | 'zones_unreadable'
   | 'config_unencrypted'
   | 'crash_loop'
   | 'forwarding_failing'
@@ -152,6 +157,92 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       message: `A client at ${detail} keeps sending an expired token or key of ${subject}.`,
       advice: 'Restart the application, with a new key if it uses one. To see the denials',
       command: 'cairn auth status',
+    }),
+  },
+  credentials_outdated: {
+    label: 'A client has old credentials',
+    severity: 'warning',
+    meaning:
+      'A running application has logged in with a password that has since changed, or with a ' +
+      'key that has expired or been deleted. Up to ten users are listed.',
+    effect: 'The application cannot register, subscribe or read configs.',
+    alert: {
+      name: 'CairnCredentialsOutdated',
+      for: '5m',
+      severity: 'warning',
+      summary: 'A client of {instance} still runs with a former password or key.',
+    },
+    describe: ({ subject, detail }) => ({
+      message: `Clients at ${detail} still run with a former password or key of ${subject}.`,
+      advice: 'Restart them with valid credentials. To see the denials',
+      command: 'cairn auth status',
+    }),
+  },
+  tls_clients_refused: {
+    label: 'Clients lack TLS',
+    severity: 'warning',
+    meaning: '`access.require_tls` has kept refusing an address for 30 s, last within 70 s.',
+    effect: 'Those clients cannot register, and get no changes.',
+    alert: 'CairnClientsRefused',
+    describe: ({ on, detail }) => ({
+      message: `Clients at ${detail} keep connecting to ${on} without TLS, and are refused.`,
+      advice: 'Switch them to TLS, as in docs/operations/tls.md. To see the denials',
+      command: 'cairn auth status',
+    }),
+  },
+  sso_role_empty: {
+    label: 'A sign-on role is empty',
+    severity: 'warning',
+    meaning: '`oidc.roles` names a role that does not exist or has no permission.',
+    effect: 'People can sign in, but get no access from that role.',
+    alert: {
+      name: 'CairnSignOnRoleEmpty',
+      for: '15m',
+      severity: 'warning',
+      summary: 'A role in oidc.roles on {instance} grants nothing.',
+    },
+    describe: ({ detail }) => ({
+      message: `These roles in oidc.roles grant nothing: ${detail}.`,
+      advice: 'Correct the names, as in admin or writer@public, or add permissions. See',
+      command: 'cairn help role',
+    }),
+  },
+  start_blocked: {
+    label: 'The next start would fail',
+    severity: 'warning',
+    meaning:
+      'The settings, a certificate, a key or a secret on disk would [stop the next ' +
+      'start](settings.md#certificate-and-secret-files).',
+    effect: 'The server runs with what it has loaded. After a restart, it would stay down.',
+    alert: {
+      name: 'CairnStartBlocked',
+      for: '1m',
+      severity: 'warning',
+      summary: '{instance} could not start again with the files that are on its disk.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `Cairn could not start again on ${on}: ${detail}`,
+      advice: /\b(?:http|grpc)\.tls_/.test(detail)
+        ? `Do not restart. On ${on}, run \`cairn tls install CERT KEY\`, and then`
+        : `Do not restart. On ${on}, correct the file, let the server's user read it, and run`,
+      command: 'systemctl reload cairn',
+    }),
+  },
+  zones_unreadable: {
+    label: 'Zones cannot be listed',
+    severity: 'warning',
+    meaning: 'The server cannot list `dns.zones_dir`. The default directory may be absent.',
+    effect: 'Names in zones that are not loaded are forwarded or refused.',
+    alert: {
+      name: 'CairnZonesUnreadable',
+      for: '1m',
+      severity: 'warning',
+      summary: '{instance} cannot list its zones directory.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `Cairn cannot list the zones directory on ${on}: ${detail}`,
+      advice: `On ${on}, create the directory or let the server's user read it, and run`,
+      command: 'systemctl reload cairn',
     }),
   },
   config_unencrypted: {

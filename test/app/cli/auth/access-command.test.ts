@@ -288,7 +288,7 @@ test('access changes are listed with their author, newest first', async () => {
     'ops 127.0.0.1 namespace_created dev',
     'operator key 127.0.0.1 closed all',
     `operator key 127.0.0.1 key_added ops ${key.split('_')[1]}`,
-    'operator key 127.0.0.1 account_created ops',
+    'operator key 127.0.0.1 account_created ops admin',
   ])
   const table = await cairn('auth log', { limit: '2' })
   expect(table.trim().split('\n')).toHaveLength(3)

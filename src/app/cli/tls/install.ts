@@ -1,0 +1,85 @@
+import type { X509Certificate } from 'node:crypto'
+import { existsSync, statSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { dirname, join } from 'node:path'
+import { expandWildcards } from '../../../adapters/dns/local-addresses.ts'
+import { readFileSync } from '../../../adapters/files/owner-fs.ts'
+import { readKeyPair } from '../../../adapters/tls/pem-files.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { PRIVATE_FILE_MODE, replaceFile, writeOwnedFile } from '../../owned-files.ts'
+import { advertisedHost } from '../../server/advertised-host.ts'
+import { planSettingEdits } from '../../settings/edit.ts'
+import type { Settings } from '../../settings/settings.ts'
+import { formatTomlString } from '../../settings/value-types.ts'
+import { warn } from '../changes.ts'
+import type { CommandContext } from '../command-types.ts'
+import { awaitCertificate } from './served-certificate.ts'
+
+const OUTCOMES = {
+  served: 'The server serves the certificate.',
+  stopped: 'The server is not running. It will serve the certificate when it starts.',
+  restart: 'To serve the certificate, restart one server at a time: systemctl restart cairn',
+} as const
+
+/** Runs `cairn tls install`, and returns the exit code. */
+export async function installCertificate(
+  [certFile = '', keyFile = '']: readonly string[],
+  context: Pick<CommandContext, 'local' | 'write' | 'writeStderr'>,
+): Promise<number> {
+  const { settings, file } = context.local
+  if (file === undefined || !existsSync(settings.server.dataDir)) {
+    const advice = 'run this on a server that has started once, or name its file with --config'
+    throw new CairnError('not_found', `found no settings file or no data directory: ${advice}`)
+  }
+  const pair = readKeyPair(
+    { setting: 'the certificate', path: certFile },
+    { setting: 'the key', path: keyFile },
+    readFileSync,
+  )
+  if (pair.defect !== undefined) throw invalid(pair.defect)
+  const [leaf] = pair.certificates
+  const { cert, key } = chooseTargets(settings)
+  const edits = (['http', 'grpc'] as const)
+    .filter((section) => settings[section].tlsCert !== cert || settings[section].tlsKey !== key)
+    .flatMap((section): [string, string][] => [
+      [`${section}.tls_cert`, formatTomlString(cert)],
+      [`${section}.tls_key`, formatTomlString(key)],
+    ])
+  const texts = planSettingEdits(file, 'tls.toml', Object.fromEntries(edits))
+  writeOwnedFile(key, pair.key, PRIVATE_FILE_MODE)
+  // The file of the chain may hold the key too.
+  writeOwnedFile(cert, pair.pem, PRIVATE_FILE_MODE)
+  context.write(`Installed ${cert} and ${key}, valid until ${leaf.validToDate.toISOString()}\n`)
+  for (const [path, text] of texts) {
+    if (existsSync(path)) replaceFile(path, text)
+    else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
+    context.write(`Changed ${path}\n`)
+  }
+  for (const host of findMissingHosts(leaf, settings))
+    warn(context, `the certificate lacks ${host}, so clients that use that address will reject it`)
+  const outcome = texts.size > 0 ? 'restart' : await awaitCertificate(leaf, settings)
+  context.write(`${OUTCOMES[outcome]}\n`)
+  return 0
+}
+
+/** Returns paths in the data directory, the only place where a dynamic user can own a file. */
+function chooseTargets({ server, http }: Settings): Readonly<Record<'cert' | 'key', string>> {
+  const { tlsCert: cert, tlsKey: key } = http
+  const isUsable = cert !== key && [cert, key].every((path) => dirname(path) === server.dataDir)
+  if (isUsable) return { cert, key }
+  return { cert: join(server.dataDir, 'server.crt'), key: join(server.dataDir, 'server.key') }
+}
+
+/** Returns the advertised and configured addresses that a certificate does not cover. */
+function findMissingHosts(leaf: X509Certificate, { server, cluster }: Settings): readonly string[] {
+  const wildcards = ['0.0.0.0', '::']
+  const advertised =
+    cluster.members.find(({ name }) => name === server.name)?.host ??
+    advertisedHost(server.listen, expandWildcards(wildcards), server.name)
+  const named = server.listen.filter((host) => ![...wildcards, '127.0.0.1', '::1'].includes(host))
+  return [...new Set([advertised, ...named])].filter(
+    (host) =>
+      (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host.replace(/%.*/, ''))) ===
+      undefined,
+  )
+}

@@ -1,0 +1,17 @@
+import { defineCommand } from '../define-command.ts'
+import type { CommandUsage } from '../command-types.ts'
+
+export const TLS_USAGE: CommandUsage = defineCommand({
+  name: 'tls',
+  summary: 'install or renew the certificate for HTTP and gRPC',
+  subcommands: {
+    install: {
+      synopsis: 'CERT KEY',
+      summary: 'check a certificate chain and its key, and give them to the server on this host',
+    },
+  },
+  notes: `  Run it as root, with PEM files. The first time, it changes the settings and
+  asks for a restart. Later, it waits until the server serves the new
+  certificate, and exits with 1 otherwise. It suits a renewal hook.
+`,
+})

@@ -1,0 +1,107 @@
+/** Judges the files that a start reads, with the readers that a start uses. */
+import { readdirSync } from 'node:fs'
+import { readTlsFiles } from '../../adapters/tls/tls-files.ts'
+import { serverFault, type ServerFault } from '../../core/cluster/server-faults.ts'
+import type { Engine } from '../../engine/engine.ts'
+import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
+import type { Settings } from '../settings/settings.ts'
+import { peerNameOf, readClusterTls, readEtcdPassword } from './cluster-credentials.ts'
+import { readFirstAdmin } from './first-admin.ts'
+import { isLoopbackOnly } from './listen-addresses.ts'
+import type { ReloaderOptions } from './reload.ts'
+
+/** The default of `dns.zones_dir`. Unlike a configured directory, it does not have to exist. */
+export const DEFAULT_ZONES = './zones'
+const DETAIL_LENGTH_MAX = 400
+/** The readers of settings keep only the text of a system error. */
+const RESOURCE_SHORTAGE = /\b(?:EMFILE|ENFILE|ENOMEM|ENOBUFS)\b/
+
+type AccessState = Pick<Engine, 'accounts' | 'anonymousAccess'>
+
+/** Returns the faults of the files on disk, or undefined if resources are lacking to read them. */
+export function inspectStartFiles(
+  read: ReloaderOptions['read'],
+  running: Settings,
+  engine: AccessState,
+): readonly ServerFault[] | undefined {
+  const faults = [...inspectZonesDirectory(running)]
+  try {
+    const next = read()
+    const obstacle = 'settings' in next ? findObstacle(next.settings, engine) : next.text
+    const detail = obstacle?.split('\n')[0]?.slice(0, DETAIL_LENGTH_MAX)
+    if (detail !== undefined) faults.push(serverFault('start_blocked', '', detail))
+  } catch (error) {
+    faults.push(serverFault('start_blocked', '', errorMessage(error)))
+  }
+  return faults.some(({ detail }) => RESOURCE_SHORTAGE.test(detail)) ? undefined : faults
+}
+
+export function inspectZonesDirectory({ dns }: Settings): readonly ServerFault[] {
+  try {
+    readdirSync(dns.zonesDir)
+    return []
+  } catch (error) {
+    const isOptional = dns.zonesDir === DEFAULT_ZONES && systemErrorCode(error) === 'ENOENT'
+    return isOptional ? [] : [serverFault('zones_unreadable', '', errorMessage(error))]
+  }
+}
+
+function findObstacle(settings: Settings, engine: AccessState): string | undefined {
+  for (const { keys, read } of startupReaders(settings, engine.accounts.hasAdministrator)) {
+    try {
+      read()
+    } catch (error) {
+      const message = errorMessage(error)
+      return keys.some((key) => message.startsWith(key)) ? message : `${keys[0]}: ${message}`
+    }
+  }
+  return engine.anonymousAccess.findStartObstacle({
+    isLocal: isLoopbackOnly(settings.server.listen),
+    mayBeOpen: settings.access.open,
+    isMember: settings.cluster.etcd.length > 0,
+  })
+}
+
+interface StartupReader {
+  /** The settings that name the files. */
+  readonly keys: readonly string[]
+  /**
+   * Reads the files. Throws if a problem would prevent startup. Returns a warning for a lesser
+   * problem, or undefined if there is none.
+   */
+  readonly read: () => string | undefined
+}
+
+/**
+ * Yields a loader for each group of related files that the server reads at startup, such as a TLS
+ * certificate and its key.
+ */
+export function* startupReaders(
+  settings: Settings,
+  hasAdministrator = false,
+): Iterable<StartupReader> {
+  const { access, cluster, dns, grpc } = settings
+  const isListening = {
+    dns: dns.dotPort !== 'off' || dns.dohPort !== 'off',
+    grpc: grpc.port !== 'off',
+    http: true,
+  }
+  for (const section of ['dns', 'grpc', 'http'] as const) {
+    const { tlsCert: cert, tlsKey: key } = settings[section]
+    if (!isListening[section] || cert === '') continue
+    const keys = [`${section}.tls_cert`, `${section}.tls_key`]
+    yield { keys, read: () => readTlsFiles({ section, cert, key }).defect }
+  }
+  if (access.firstAdminFile !== '' && !hasAdministrator) {
+    yield {
+      keys: ['access.first_admin_file'],
+      read: () => void readFirstAdmin(access.firstAdminFile),
+    }
+  }
+  if (cluster.etcd.length === 0) return
+  yield {
+    keys: ['cluster.ca', 'cluster.cert', 'cluster.key'],
+    read: () => readClusterTls(cluster, peerNameOf(settings)).defect,
+  }
+  yield { keys: ['cluster.etcd_password_file'], read: () => readEtcdPassword(cluster).defect }
+}

@@ -1,0 +1,74 @@
+import type { RegistryChange } from '../../core/registry/changes.ts'
+import { isSameInstance } from '../../core/registry/instance.ts'
+import { findService } from '../../core/registry/state.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Audit } from '../auth/audit.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { Registry } from '../registry/registry.ts'
+import { registryEntriesOf } from '../registry/registry-entries.ts'
+import type { Decision, MaybePromise, StoreClient } from '../store/store-client.ts'
+import type { EntryChange } from '../../core/store/write.ts'
+import type { LogFields } from '../ports.ts'
+import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
+import { formatAddress } from '../../kernel/address.ts'
+import { ignore } from '../../kernel/errors.ts'
+
+export interface NamingDecision<Outcome> extends Omit<Decision<Outcome>, 'changes'> {
+  readonly changes?: readonly RegistryChange[]
+  /** Further entries to store with a durable change. An ephemeral change ignores them. */
+  readonly entries?: readonly EntryChange[]
+}
+
+export interface AuditedWriteDeps {
+  readonly registry: Registry
+  readonly durable: StoreClient
+  readonly audit: Pick<Audit, 'log'>
+}
+
+type AuditEvent = readonly [operation: string, subject: string, details?: LogFields]
+
+/** Stores the changes of a decision, and logs an audit event for each that a client has made. */
+export function writeAudited<Outcome>(
+  { registry, durable, audit }: AuditedWriteDeps,
+  grant: Grant<WriteService>,
+  decide: () => NamingDecision<Outcome>,
+): MaybePromise<Outcome> {
+  let events: readonly AuditEvent[] = []
+  const outcome = durable.write(grant, () => {
+    const { changes = [], entries = [], ...rest } = decide()
+    if (grant.address !== '') events = changes.flatMap((change) => describe(change, registry))
+    return { changes: [...registryEntriesOf(changes, durable), ...entries], ...rest }
+  })
+  const log = (): void => {
+    for (const [operation, subject, details] of events)
+      void audit.log(grant, operation, subject, 'done', details)
+  }
+  // The caller handles a rejection. An immediate outcome has stored nothing.
+  if (outcome instanceof Promise) outcome.then(log).catch(ignore)
+  return outcome
+}
+
+function describe(change: RegistryChange, registry: Registry): readonly AuditEvent[] {
+  const { ref } = change
+  const service = `${ref.namespace}/${ref.group}/${ref.name}`
+  if (change.kind === 'service_removed') return [['service_removed', service]]
+  if (change.kind === 'service_put') {
+    const before = findService(registry.snapshot, ref)
+    return [[before === undefined ? 'service_created' : 'service_changed', service]]
+  }
+  if (change.kind === 'instance_removed')
+    return [['instance_removed', `${service} ${addressOf(change.key)}`]]
+  const { after, reason } = change
+  const before = registry.find(ref, after.key)
+  // Drains have events of their own, which cover ephemeral instances too.
+  if (reason === 'draining' || reason === 'undrained') return []
+  if (before !== undefined && isSameInstance(before, after)) return []
+  const operation = before === undefined ? 'instance_added' : 'instance_changed'
+  const { enabled, weight } = after
+  return [[operation, `${service} ${addressOf(after.key)}`, { enabled, weight }]]
+}
+
+function addressOf(key: InstanceKey): string {
+  const { ip, port } = splitInstanceKey(key)
+  return formatAddress(ip, port)
+}

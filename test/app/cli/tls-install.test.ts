@@ -1,0 +1,61 @@
+import { once } from 'node:events'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createServer } from 'node:tls'
+import { expect, test } from 'vitest'
+import { installCertificate } from '../../../src/app/cli/tls/install.ts'
+import { resolveSettings } from '../../../src/app/settings/read.ts'
+import { parseToml } from '../../../src/app/settings/toml.ts'
+import { hasOpenssl, makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
+
+async function install(path: string, { cert, key }: CertificateFiles): Promise<string> {
+  const file = parseToml(path, readFileSync(path, 'utf8'))
+  if ('what' in file) throw new Error(file.what)
+  const { settings, rows } = resolveSettings({ file, env: {}, flags: [] }, { name: 'a', cores: 1 })
+  let output = ''
+  const write = (text: string): void => void (output += text)
+  const local = { settings, rows, file: path }
+  await installCertificate([cert, key], { local, write, writeStderr: write })
+  return output
+}
+
+function readPair({ cert, key }: CertificateFiles) {
+  return { cert: readFileSync(cert), key: readFileSync(key) }
+}
+
+test.skipIf(!hasOpenssl)('a certificate is checked, installed, and confirmed', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-tls-'))
+  const [data, file] = [join(folder.path, 'data'), join(folder.path, 'cairn.toml')]
+  mkdirSync(data)
+  const [first, second] = [makeCertificate(folder.path), makeCertificate(data)]
+  const installed = { cert: join(data, 'server.crt'), key: join(data, 'server.key') }
+  await using server = createServer(readPair(first)).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const listen = 'listen = ["127.0.0.1", "127.0.0.9"]'
+  writeFileSync(
+    file,
+    `[server]\ndata_dir = "${data}"\n${listen}\n[http]\nport = ${port}\n[grpc]\nport = "off"\n`,
+  )
+
+  await expect(install(file, { ...first, key: second.key })).rejects.toThrow('not a pair')
+  expect(existsSync(installed.key)).toBe(false)
+  expect(await install(file, first)).toMatch(/Changed .*lacks 127\.0\.0\.9.*systemctl restart/s)
+  expect(statSync(installed.key).mode & 0o777).toBe(0o600)
+
+  let connections = 0
+  server.prependListener('connection', () => {
+    if (++connections === 2) server.setSecureContext(readPair(installed))
+  })
+  expect(await install(file, second)).toContain('The server serves the certificate.')
+  expect(connections).toBe(2)
+})

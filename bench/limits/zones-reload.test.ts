@@ -75,7 +75,6 @@ test('with transfers enabled, changing 80,000 records keeps ticks below 20 ms', 
     data: {
       keys: [],
       secondaries: [],
-      journal: { entriesMax: 10, bytesMax: 2 ** 26 },
       transfersMax: 8,
     },
     telemetry,
@@ -86,12 +85,12 @@ test('with transfers enabled, changing 80,000 records keeps ticks below 20 ms', 
     telemetry,
     onChange: (apex, records) => thread.changeZone(apex, records),
   })
-  put(1)
+  put(3)
   await zones.load()
   put(2)
   const longest = await longestTick(async () => {
     await zones.load()
-    await eventually(() => expect(thread.counts.journal.entries).toBe(1))
+    await eventually(() => expect(thread.stuckZones).toHaveLength(1))
   })
   await thread.stop()
   expect(fixture.lookup('h79999.big.test')).toBe('10.2.56.127')

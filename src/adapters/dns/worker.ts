@@ -7,7 +7,7 @@ import type { DnsClient } from '../../core/dns/message/client.ts'
 import { EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import { NameCounter } from '../../core/dns/top-names/name-counter.ts'
 import { FastPath } from '../../core/dns/answer/fast-path.ts'
-import { Responder } from '../../core/dns/answer/responder.ts'
+import { Responder, type ResponderSettings } from '../../core/dns/answer/responder.ts'
 import { makeNameAliases, type NameAliases } from '../../core/dns/answer/name-variants.ts'
 import { ServerCookies } from '../../core/dns/cookie/cookies.ts'
 import { ForwardedDomains } from '../../core/dns/forward/forwarded-domains.ts'
@@ -77,8 +77,7 @@ class DnsWorker {
     const table = openTable(data.table)
     const reader = new TableReadGuard(table, data.worker)
     this.aliases = makeNameAliases(data.groupAliases, data.namespaceAliases)
-    const limits = new TransferLimits(data.transfersPerSecond)
-    const transfer = { access: data.access, limits, now: () => Math.floor(Date.now() / 1000) }
+    const transfer = transferSettings(data, this.transfers)
     this.#cookies = new ServerCookies(data.gate.secrets)
     const gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table)
     const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
@@ -301,6 +300,18 @@ class DnsWorker {
         if (port !== 0 || attempts === 9) throw error
       }
     }
+  }
+}
+
+function transferSettings(
+  { access, transfersPerSecond }: DnsWorkerData,
+  proxy: TransferProxy,
+): NonNullable<ResponderSettings['transfer']> {
+  return {
+    access,
+    limits: new TransferLimits(transfersPerSecond),
+    now: () => Math.floor(Date.now() / 1000),
+    onSecondary: (request) => proxy.report(request),
   }
 }
 

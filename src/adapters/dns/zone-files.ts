@@ -6,6 +6,7 @@ import { makeUnreadyImage } from '../../core/dns/compile/zone-image.ts'
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { formatName, lowerName, parseName } from '../../core/dns/name.ts'
 import type { ZoneState } from '../../core/dns/zone/diagnostics.ts'
+import type { SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { ZoneLoaderThread } from './zone-loader-thread.ts'
 import type { ZoneLoadResult } from './zone-loader.ts'
@@ -16,7 +17,8 @@ const DIAGNOSTICS_MAX = 20
 /** Time spent updating the zone table before yielding to the event loop. */
 const SLICE_MS = 4
 /** Zone files, and hidden, temporary, backup and include files. */
-const EXPECTED_FILE = /^[.#]|^(?:readme|README)|(?:~|\.(?:zone|inc|new|tmp|bak|old|orig|md))$/
+const EXPECTED_FILE =
+  /^[.#]|^(?:readme|README)|(?:~|\.(?:zone|inc|new|tmp|bak|old|orig|replaced|md))$/
 
 export interface ZoneFilesOptions {
   readonly directory: string
@@ -55,6 +57,7 @@ export class ZoneFiles implements Disposable {
   readonly #included = new Map<string, readonly string[]>()
   /** The source file of each zone. */
   readonly #sources = new Map<string, string>()
+  readonly #signatures = new Map<string, SignatureExpiry>()
   readonly #digests = new Map<string, string | undefined>()
   /**
    * Promise chain that runs zone file loads one after another, because the zone table can install
@@ -90,6 +93,11 @@ export class ZoneFiles implements Disposable {
       const digest = this.#digests.get(zone)
       return { zone, files: [file, ...included], digest, isBroken: errors > 0 }
     })
+  }
+
+  /** The expiry of each signed zone, in the version that is served. */
+  get signatures(): ReadonlyMap<string, SignatureExpiry> {
+    return this.#signatures
   }
 
   /** Returns the first errors of a zone's last load, each with its location. */
@@ -218,6 +226,8 @@ export class ZoneFiles implements Disposable {
     if (result.records !== undefined) onChange?.(apex, result.records)
     this.#states.set(zone, { zone, records, errors: 0 })
     this.#digests.set(zone, result.digest)
+    if (result.expiry === undefined) this.#signatures.delete(zone)
+    else this.#signatures.set(zone, result.expiry)
     telemetry.event('info', 'zone_loaded', { zone, records })
   }
 
@@ -242,6 +252,7 @@ export class ZoneFiles implements Disposable {
     this.#errors.delete(zone)
     this.#sources.delete(zone)
     this.#digests.delete(zone)
+    this.#signatures.delete(zone)
     // A file with an invalid zone name has a state but nothing to unload.
     if (!isZoneName(zone)) return
     await runInSlices(table.removeStatic(parseName(zone)))

@@ -7,6 +7,7 @@ import { compileZoneImage, type ZoneImage } from '../../core/dns/compile/zone-im
 import type { IncludedFile } from '../../core/dns/zone/entry-reader.ts'
 import { packRecords } from '../../core/dns/zone/packed-records.ts'
 import { readZone } from '../../core/dns/zone/read-zone.ts'
+import { findSignatureExpiry, type SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
 import { formatZoneError } from '../../core/dns/zone/diagnostics.ts'
 
 /** Maximum size of a zone file, far above any hand-maintained zone. */
@@ -37,6 +38,7 @@ export interface ZoneLoadResult {
   readonly included: readonly string[]
   /** The SHA-256 of the text of the file and its included files. Absent if the file has errors. */
   readonly digest?: string
+  readonly expiry?: SignatureExpiry | undefined
 }
 
 /** Reads and compiles a zone file synchronously. */
@@ -56,7 +58,8 @@ export function loadZoneFile(request: ZoneLoadRequest, text?: string): ZoneLoadR
     if (errors.length > 0) return { errors, warnings, included }
     const records = wantsRecords ? { records: packRecords(parsed.records) } : {}
     const image = compileZoneImage(apex, parsed.records)
-    return { image, ...records, errors, warnings, included, digest: hash.digest('base64') }
+    const expiry = findSignatureExpiry(parsed.records)
+    return { image, ...records, expiry, errors, warnings, included, digest: hash.digest('base64') }
   } catch (error) {
     if (!(error instanceof CairnError) && !isSystemError(error)) throw error
     return { errors: [`${file}: ${error.message}`], warnings: [], included }

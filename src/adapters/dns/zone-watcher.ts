@@ -32,8 +32,7 @@ export class ZoneWatcher implements Disposable {
   readonly #options: ZoneWatcherOptions
   /**
    * Maps each zone file to its fingerprint at the time of its last reported change. A fingerprint
-   * has one line for the file and one for each included file, giving modification time, size and
-   * inode.
+   * has one line for the file and one for each included file.
    */
   readonly #reported = new Map<string, string>()
   #seen: ReadonlyMap<string, string> = new Map()
@@ -162,11 +161,11 @@ export function isZoneFile(name: string): boolean {
   return name.endsWith(ZONE_SUFFIX) && !name.startsWith('.')
 }
 
-/** Returns a file's modification time, size and inode. The inode reveals a replaced file. */
+/** Returns a file's times, size and inode, which also reveal a `chmod` and a replaced file. */
 async function fingerprintFile(path: string): Promise<string> {
   try {
-    const { mtimeNs, size, ino } = await stat(path, { bigint: true })
-    return `${mtimeNs} ${size} ${ino}`
+    const { mtimeNs, ctimeNs, size, ino } = await stat(path, { bigint: true })
+    return `${mtimeNs} ${ctimeNs} ${size} ${ino}`
   } catch {
     return 'none'
   }

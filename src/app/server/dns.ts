@@ -19,6 +19,7 @@ import { EMPTY_ANSWERS_BYTES, EmptyAnswers } from '../../core/dns/table/empty-an
 import { createTable, type TableMemory } from '../../core/dns/table/memory.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
+import type { ZoneDelivery } from '../../engine/status/zone-faults.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { SeededRng } from '../../kernel/rng.ts'
@@ -210,6 +211,11 @@ export class DnsSubsystem {
   /** Undefined until `start` has loaded the zone files. */
   get zoneSources(): readonly ZoneSource[] | undefined {
     return this.#hasLoadedZones ? this.#zones.sources : undefined
+  }
+
+  get zoneDelivery(): ZoneDelivery {
+    const { stuckZones = [], rejections = [] } = this.#transfers ?? {}
+    return { signatures: this.#zones.signatures, stuckZones, rejections }
   }
 
   read(): DnsStats {

@@ -78,6 +78,7 @@ function createDnsPort({ dns }: StatusSources): StatusPorts['dns'] {
     isTableFull: () => dns.publisher.isFull,
     zones: () => dns.zones,
     countUnsentResponses: () => sumOverWorkers(dns, 'drop_send'),
+    zoneDelivery: () => dns.zoneDelivery,
     querySelf: () => dns.workers.findFailure(),
     readForwarding: () => dns.forwarding.read(),
   }

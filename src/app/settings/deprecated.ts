@@ -18,6 +18,7 @@ export const DEPRECATED_SETTINGS: ReadonlyMap<string, DeprecatedSetting> = new M
     'dns.stranger_ratio',
     { arity: 'one', replacement: 'use dns.rrl_per_second to limit responses' },
   ],
+  ['dns.journal_max', { arity: 'one', replacement: 'every transfer sends the whole zone' }],
   ['server.mode', { arity: 'one', replacement: 'set cluster.members to run a cluster' }],
 ])
 

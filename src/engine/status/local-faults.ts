@@ -10,6 +10,7 @@ import type { ConditionReader } from './condition.ts'
 import type { BridgeFacts, StatusPorts } from './ports.ts'
 import type { RequestErrors } from './request-errors.ts'
 import { listNames } from '../../core/cluster/list-names.ts'
+import { findZoneFaults } from './zone-faults.ts'
 
 /** Maximum number of configs that are reported at a time. */
 const CONFIGS_MAX = 10
@@ -37,6 +38,7 @@ export function* readLocalFaults(
   for (const { member, addresses } of cluster.duplicates())
     yield serverFault('member_duplicated', member, addresses)
   yield* findCrashFaults(storage.crashes(), clock.wall())
+  yield* findZoneFaults(sources.dns.zoneDelivery(), clock.wall())
   if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')
   const scraper = engine.access.refusedScraper

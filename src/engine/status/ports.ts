@@ -13,6 +13,7 @@ import type { BridgeStatus } from '../bridge/bridge.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, Telemetry } from '../ports.ts'
 import type { BackupProgress } from './backup-deadline.ts'
+import type { ZoneDelivery } from './zone-faults.ts'
 
 export interface StatusPorts {
   /** This server's name. */
@@ -56,6 +57,7 @@ interface DnsPort {
   isTableFull(): boolean
   zones(): ConditionFacts['zones']
   countUnsentResponses(): number
+  zoneDelivery(): ZoneDelivery
   /** Sends queries to the server's own UDP listeners. */
   querySelf(): Promise<DnsSelfTest>
   readForwarding(): Promise<ForwardingFacts>

@@ -1,10 +1,19 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { ZoneFiles } from '../../../src/adapters/dns/zone-files.ts'
 import { formatName } from '../../../src/core/dns/name.ts'
 import { unpackRecords } from '../../../src/core/dns/zone/packed-records.ts'
+import { findSignatureFaults } from '../../../src/engine/status/zone-faults.ts'
 import { InvariantError } from '../../../src/kernel/errors.ts'
 import { DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -64,7 +73,7 @@ describe('the zones of a directory', () => {
 
   test('do not include a file with another name, which is logged once', async () => {
     put('z.test.zone', `${HEAD}$INCLUDE hosts\n`)
-    for (const name of ['hosts', 'z.test.zone.new', 'README']) put(name, '')
+    for (const name of ['hosts', 'z.test.zone.new', 'z.test.zone.replaced', 'README']) put(name, '')
     using zones = files()
     await zones.load()
     await zones.watch()
@@ -73,6 +82,40 @@ describe('the zones of a directory', () => {
     await eventually(() => expect(events).toContain('zone_file_skipped'))
     await zones.load()
     expect(events.filter((name) => name === 'zone_file_skipped')).toHaveLength(1)
+  })
+
+  test('are read again after a change of permissions', async () => {
+    put('z.test.zone', HEAD)
+    using zones = files()
+    await zones.watch()
+    await eventually(() => {
+      expect(Date.now()).toBeGreaterThan(statSync(join(directory, 'z.test.zone')).ctimeMs + 20)
+    })
+    chmodSync(join(directory, 'z.test.zone'), 0o640)
+    await eventually(() => expect(events).toContain('zone_loaded z.test.'))
+  })
+
+  test('are reported when a record set is about to lose its last signature', async () => {
+    const signatures = [
+      ['SOA', '0105'],
+      ['SOA', '0131'],
+      ['NS', '0301'],
+    ].map(
+      ([type, day]) => `@ RRSIG ${type} 13 2 300 2030${day}000000 20300101000000 1 z.test. AAAA\n`,
+    )
+    put('z.test.zone', HEAD + signatures.join(''))
+    const zones = files()
+    await zones.load()
+    const faultOn = (day: string) =>
+      findSignatureFaults(zones.signatures, Date.parse(`2030-${day}`))[0]?.code
+    expect(['01-24', '01-26', '02-01'].map(faultOn)).toEqual([
+      undefined,
+      'signatures_expiring',
+      'signatures_expired',
+    ])
+    put('z.test.zone', HEAD)
+    await zones.load()
+    expect(faultOn('02-01')).toBeUndefined()
   })
 
   test('are read in their encoding: Latin-1 bytes are kept, UTF-16 is decoded', async () => {

@@ -44,7 +44,6 @@ export function aDnsStats(workers: readonly Float64Array[]): DnsStats {
       running: 1,
       bytes: 48_000,
       notifies: [['sent', 4]],
-      journal: { entries: 5, bytes: 6_000 },
     },
   }
 }

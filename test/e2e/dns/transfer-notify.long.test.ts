@@ -2,6 +2,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { expect, test } from 'vitest'
 import { ChangingZone } from './changing-zone.ts'
+import { query } from '../../core/dns/answer/fixture.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 
@@ -63,6 +64,25 @@ test('a NOTIFY is repeated until it is answered, then waits for changes', async 
   await eventually(async () => expect((await counted(server))['acknowledged']).toBe(1))
   zone.change(3)
   await eventually(async () => expect((await counted(server))['acknowledged']).toBe(2))
+})
+
+test('the status names a rejected secondary and a forgotten serial', async () => {
+  await using secondary = new FakeSecondary()
+  const port = await secondary.listen()
+  const folder = makeDirectory()
+  new ChangingZone(folder, 'a.test', 1).change(3)
+  const flags = [`--dns.secondaries=127.0.0.1:${port}`, '--server.drain=0s']
+  const env = { CAIRN_DNS_TSIG_KEYS: 'xfr=c2VjcmV0IGtleSE=' }
+  await using server = await TestServer.start({ flags, env }, folder)
+  await using socket = createSocket('udp4')
+  new ChangingZone(folder, 'a.test', 2).change(30)
+  await eventually(async () => {
+    socket.send(query('a.test', 'AXFR'), server.dns, '127.0.0.1')
+    const text = await (await sendRequest(`${server.url}/cairn/v1/overview`)).text()
+    expect(text).toContain('without a higher serial')
+    expect(text).toContain('when it asks for a.test. (no TSIG key)')
+  })
+  expect(server.log.filter(({ event }) => event === 'secondary_rejected')).toHaveLength(1)
 })
 
 test('a refused NOTIFY is logged, counted and not retried', async () => {

@@ -27,7 +27,7 @@ const KINDS = [
 for (const { name, program, start } of KINDS) {
   const isAbsent = !hasProgram(program, '-V') || !hasProgram('kdig', '-V')
   const notice = `(skipped without ${program} and kdig)`
-  test.skipIf(isAbsent)(`${name} replicates a zone file incrementally ${notice}`, async () => {
+  test.skipIf(isAbsent)(`${name} replicates each version of a zone file ${notice}`, async () => {
     const port = await freePort()
     const folder = makeDirectory()
     const zone = new ChangingZone(folder, 'follow.test', 5)
@@ -45,7 +45,7 @@ for (const { name, program, start } of KINDS) {
       expect(await axfr(port, ZONE)).toEqual(ours)
     }
     const counted = await (await sendRequest(`${server.url}/metrics`)).text()
-    expect(counted).toMatch(/cairn_dns_transfers_total\{kind="ixfr",result="delta"\} [1-9]/)
+    expect(counted).toMatch(/cairn_dns_transfers_total\{kind="ixfr",result="full"\} [1-9]/)
     expect(counted).toMatch(/cairn_dns_notifies_total\{result="acknowledged"\} [1-9]/)
   })
 }

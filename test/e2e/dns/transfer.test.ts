@@ -154,7 +154,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
     expect(six).toContain('REFUSED')
   })
 
-  test('a new serial is sent as a delta, and a change without one is logged', async () => {
+  test('a change without a new serial is logged, and is sent with the next serial', async () => {
     const file = join(server.folder, 'zones', 'example.test.zone')
     const text = readFileSync(EXAMPLE, 'utf8')
     const serial = await serialOf(server.dns, 'example.test')
@@ -168,7 +168,8 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
       expect(await serialOf(server.dns, 'example.test')).toBe(serial + 1)
     })
     const changes = await dig(`IXFR=${serial}`, 'example.test', '-y', KEY)
-    expect(recordsIn(changes).filter((line) => line.includes(' A '))).toEqual([
+    expect(recordsIn(changes).filter((line) => /^(?:added|more)\./.test(line))).toEqual([
+      'added.example.test. 300 IN A 192.0.2.99',
       'more.example.test. 300 IN A 192.0.2.98',
     ])
   })
@@ -177,12 +178,11 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
     const text = await (await sendRequest(`${server.url}/metrics`)).text()
     for (const pattern of [
       /cairn_dns_transfers_total\{kind="axfr",result="full"\} [1-9]/,
-      /cairn_dns_transfers_total\{kind="ixfr",result="delta"\} [1-9]/,
+      /cairn_dns_transfers_total\{kind="ixfr",result="full"\} [1-9]/,
       /cairn_dns_transfers_total\{kind="ixfr",result="current"\} 1\n/,
       /cairn_dns_transfers_total\{kind="axfr",result="refused"\} 2\n/,
       /cairn_dns_tsig_failures_total\{error="badsig"\} [1-9]/,
       /cairn_dns_tsig_failures_total\{error="badkey"\} [1-9]/,
-      /cairn_dns_journal_entries [1-9]/,
       /cairn_dns_transfers_running 0\n/,
     ]) {
       expect(text).toMatch(pattern)

@@ -127,6 +127,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       isTableFull: () => false,
       zones: () => [],
       countUnsentResponses: () => 0,
+      zoneDelivery: () => ({ signatures: new Map(), stuckZones: [], rejections: [] }),
       querySelf: async () => ({}),
       readForwarding: async () => ({ routes: [] }),
     },

@@ -15,7 +15,7 @@ export function saveZone(site: ChoreSite, serial: number, address: string): void
     'ns A 10.0.0.53',
     `www A ${address}`,
   ]
-  // A server sends a tiny zone whole, because the difference would be longer.
+  // Only a zone of some size would expose a wrong incremental transfer.
   const hosts = Array.from({ length: 50 }, (_, index) => `host${index} A 198.51.100.${index}`)
   site.write('a', 'etc/cairn/zone.new', ['$TTL 60', ...records, ...hosts, ''].join('\n'))
   site.do('a', 'mv /etc/cairn/zone.new /etc/cairn/zones/example.test.zone')

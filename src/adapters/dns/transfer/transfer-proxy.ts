@@ -1,4 +1,8 @@
+import type { SecondaryRequest } from '../../../core/dns/transfer/secondary-requests.ts'
 import type { FromTransferProxy, ToTransferProxy } from './worker-messages.ts'
+
+/** Bounds the main thread's work, because anyone can forge a secondary's address over UDP. */
+const REPORTS_PER_SECOND = 1_000
 
 /** A TCP connection that can request zone transfers. */
 export interface TransferConnection {
@@ -16,6 +20,7 @@ export class TransferProxy {
   readonly #send: (message: FromTransferProxy) => void
   readonly #clients = new Map<number, TransferConnection>()
   #lastId = 0
+  #reports = { second: 0, count: 0 }
 
   constructor(send: (message: FromTransferProxy) => void) {
     this.#send = send
@@ -29,6 +34,14 @@ export class TransferProxy {
     const id = ++this.#lastId
     this.#clients.set(id, client)
     this.#send({ kind: 'transfer', id, request, client: client.address })
+  }
+
+  /** Tells the main thread whether a listed secondary was accepted. */
+  report(request: SecondaryRequest): void {
+    const second = Math.floor(performance.now() / 1_000)
+    if (second !== this.#reports.second) this.#reports = { second, count: 0 }
+    if (this.#reports.count++ < REPORTS_PER_SECOND)
+      this.#send({ kind: 'secondary_request', request })
   }
 
   handle(message: ToTransferProxy): void {

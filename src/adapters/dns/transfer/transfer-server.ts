@@ -11,7 +11,7 @@ import type { Telemetry } from '../../../engine/ports.ts'
 import { concat } from '../../../kernel/bytes.ts'
 import {
   TRANSFER_RESULTS,
-  type FromTransferProxy,
+  type TransferMessage,
   type ToTransferProxy,
   type TransferKind,
   type TransferResult,
@@ -90,7 +90,7 @@ export class TransferServer {
   }
 
   /** Handles a DNS worker's message. `worker` and the message ID together identify a transfer. */
-  handle(worker: number, message: FromTransferProxy, reply: Reply): void {
+  handle(worker: number, message: TransferMessage, reply: Reply): void {
     const key = `${worker} ${message.id}`
     if (message.kind === 'transfer') {
       const { id, client, request } = message

@@ -1,4 +1,9 @@
 import { Worker } from 'node:worker_threads'
+import {
+  RejectedSecondaries,
+  type SecondaryRequest,
+} from '../../../core/dns/transfer/secondary-requests.ts'
+import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
 import type {
   FromTransferProxy,
@@ -24,8 +29,9 @@ const NO_COUNTS: TransferCounts = {
   notifies: [],
   running: 0,
   bytes: 0,
-  journal: { entries: 0, bytes: 0 },
 }
+/** The least time between two log events about one rejected secondary. */
+const LOG_PAUSE_MS = 60_000
 
 /**
  * The main thread's handle for the zone transfer thread. Relays transfer requests from the DNS
@@ -41,6 +47,9 @@ export class TransferThread {
    */
   readonly #channels = new Map<number, number>()
   readonly #replies = new Map<number, ReplyToDnsWorker>()
+  readonly #rejected = new RejectedSecondaries()
+  readonly #loggedAt = new Map<string, number>()
+  #stuckZones: readonly StuckZone[] = []
   #lastChannel = 0
   #counts = NO_COUNTS
 
@@ -58,8 +67,17 @@ export class TransferThread {
     return this.#counts
   }
 
+  get stuckZones(): readonly StuckZone[] {
+    return this.#stuckZones
+  }
+
+  get rejections(): readonly SecondaryRequest[] {
+    return this.#rejected.list(performance.now())
+  }
+
   /** Relays a message from the DNS worker with the given index. */
   handle(worker: number, message: FromTransferProxy, reply: ReplyToDnsWorker): void {
+    if (message.kind === 'secondary_request') return this.#recordRequest(message.request)
     const channel = this.#channels.get(worker) ?? ++this.#lastChannel
     this.#channels.set(worker, channel)
     this.#replies.set(channel, reply)
@@ -93,6 +111,16 @@ export class TransferThread {
     await this.#worker.terminate()
   }
 
+  #recordRequest(request: SecondaryRequest): void {
+    const { secondary, zone, rejection: reason } = request
+    const now = performance.now()
+    this.#rejected.record(request, now)
+    const loggedAt = this.#loggedAt.get(secondary) ?? -Infinity
+    if (reason === undefined || now - loggedAt < LOG_PAUSE_MS) return
+    this.#loggedAt.set(secondary, now)
+    this.#options.telemetry.event('warn', 'secondary_rejected', { secondary, zone, reason })
+  }
+
   #send(message: ToTransferThread, transferList: readonly ArrayBuffer[] = []): void {
     this.#worker.postMessage(message, transferList)
   }
@@ -104,6 +132,8 @@ export class TransferThread {
       this.#replies.get(channel)?.(reply, transferList)
     } else if (message.kind === 'event') {
       this.#options.telemetry.event(message.level, message.name, message.facts)
+    } else if (message.kind === 'stuck') {
+      this.#stuckZones = message.zones
     } else {
       this.#counts = message.counts
     }

@@ -7,23 +7,19 @@ import { ZoneNotifier } from './notifier.ts'
 import { TransferServer } from './transfer-server.ts'
 import type { FromTransferThread, ToTransferThread, TransferData } from './worker-messages.ts'
 
-/**
- * The zone transfer thread. Holds the records of zone files, diffs their versions and generates
- * transfer messages.
- */
+/** The zone transfer thread. Holds the records of zone files and generates transfer messages. */
 class TransferWorker {
-  readonly #zones: TransferZones
+  readonly #zones = new TransferZones()
   readonly #server: TransferServer
   readonly #notifier: ZoneNotifier
   #isReportScheduled = false
 
-  constructor({ keys, secondaries, journal, transfersMax }: TransferData) {
+  constructor({ keys, secondaries, transfersMax }: TransferData) {
     const shared = {
       now: () => Math.floor(Date.now() / 1000),
       telemetry: { event: reportEvent },
       onCount: () => this.#reportCounts(),
     }
-    this.#zones = new TransferZones(journal)
     this.#server = new TransferServer({ ...shared, zones: this.#zones, keys, transfersMax })
     this.#notifier = new ZoneNotifier({ ...shared, secondaries })
   }
@@ -38,7 +34,7 @@ class TransferWorker {
       this.#server.dropWorker(command.line)
     } else if (command.kind === 'unload') {
       this.#zones.unload(command.apex)
-      this.#reportCounts()
+      post({ kind: 'stuck', zones: this.#zones.stuck })
     } else if (command.kind === 'start') {
       this.#notifier.start()
     } else {
@@ -50,6 +46,7 @@ class TransferWorker {
     const change = this.#zones.load(apex, unpackRecords(records))
     if (change === 'newer') this.#notifier.onZoneChanged(lowerName(apex))
     if (change === 'stuck') reportEvent('warn', 'zone_serial_unchanged', { zone: formatName(apex) })
+    post({ kind: 'stuck', zones: this.#zones.stuck })
     this.#reportCounts()
   }
 
@@ -62,8 +59,7 @@ class TransferWorker {
       const { running, bytes } = this.#server
       const transfers = [...this.#server.counts()]
       const notifies = [...this.#notifier.counts()]
-      const journal = this.#zones.journalSize
-      post({ kind: 'counts', counts: { transfers, notifies, running, bytes, journal } })
+      post({ kind: 'counts', counts: { transfers, notifies, running, bytes } })
     })
   }
 }

@@ -1,5 +1,6 @@
-import type { JournalLimits } from '../../../core/dns/transfer/journal.ts'
+import type { SecondaryRequest } from '../../../core/dns/transfer/secondary-requests.ts'
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
+import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
 import type { NotifyResult, Secondary } from './notifier.ts'
 
@@ -9,6 +10,10 @@ import type { NotifyResult, Secondary } from './notifier.ts'
  * Zone transfer messages from a DNS worker to the main thread. `id` is unique within that worker.
  */
 export type FromTransferProxy =
+  | TransferMessage
+  | { readonly kind: 'secondary_request'; readonly request: SecondaryRequest }
+
+export type TransferMessage =
   | {
       readonly kind: 'transfer'
       readonly id: number
@@ -40,12 +45,11 @@ export type ToTransferProxy =
 export type TransferKind = 'axfr' | 'ixfr'
 
 export const TRANSFER_RESULTS = [
-  /**
-   * The whole zone was sent. The other successful results are `delta` (only the changes were sent)
-   * and `current` (the client was up to date).
-   */
+  /** The whole zone was sent. */
   'full',
+  /** Never occurs. The metric keeps the series for existing queries. */
   'delta',
+  /** The client was up to date. */
   'current',
   /** This server does not have the zone. */
   'not_authoritative',
@@ -64,7 +68,7 @@ export type ToTransferThread =
   /**
    * A message relayed from a DNS worker. `line` is an ID of that worker, used to route the replies.
    */
-  | { readonly kind: 'ask'; readonly line: number; readonly message: FromTransferProxy }
+  | { readonly kind: 'ask'; readonly line: number; readonly message: TransferMessage }
   /** The DNS worker has exited, so its transfers must be aborted. */
   | { readonly kind: 'forget'; readonly line: number }
   | {
@@ -89,6 +93,7 @@ export type FromTransferThread =
       readonly name: string
       readonly facts: LogFields
     }
+  | { readonly kind: 'stuck'; readonly zones: readonly StuckZone[] }
   | { readonly kind: 'counts'; readonly counts: TransferCounts }
 
 export interface TransferCounts {
@@ -97,14 +102,12 @@ export interface TransferCounts {
   readonly running: number
   /** Total bytes sent in zone transfers. */
   readonly bytes: number
-  readonly journal: { readonly entries: number; readonly bytes: number }
 }
 
 /** Startup data of the zone transfer thread. Structured-cloneable. */
 export interface TransferData {
   readonly keys: readonly TsigKey[]
   readonly secondaries: readonly Secondary[]
-  readonly journal: JournalLimits
   /** Maximum number of concurrent zone transfers. */
   readonly transfersMax: number
 }

@@ -5,6 +5,8 @@ import { createCollectors } from './collectors.ts'
 const DEPRECATED_METRICS: Readonly<Record<string, 'counter' | 'gauge'>> = {
   cairn_dns_stranger_cut_total: 'counter',
   cairn_dns_forward_queued: 'gauge',
+  cairn_dns_journal_entries: 'gauge',
+  cairn_dns_journal_bytes: 'gauge',
 }
 const HELP = 'Deprecated and always 0. Kept for existing queries.'
 

@@ -31,7 +31,6 @@ interface TransferStats {
   readonly running: number
   readonly bytes: number
   readonly notifies: Iterable<readonly [result: string, count: number]>
-  readonly journal: { readonly entries: number; readonly bytes: number }
 }
 
 interface TableStats {

@@ -41,14 +41,4 @@ export function declareDnsTransferMetrics({ gauge, counter }: MetricCollectors<D
     ({ transfer }) => transfer?.notifies ?? [],
     'result',
   )
-  gauge(
-    'cairn_dns_journal_entries',
-    'Changes stored in the IXFR journals of all zones.',
-    ({ transfer }) => transfer?.journal.entries ?? 0,
-  )
-  gauge(
-    'cairn_dns_journal_bytes',
-    'Memory used by the IXFR journals.',
-    ({ transfer }) => transfer?.journal.bytes ?? 0,
-  )
 }

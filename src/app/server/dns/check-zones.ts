@@ -3,6 +3,7 @@ import { ZoneFiles } from '../../../adapters/dns/zone-files.ts'
 import { ZoneTable } from '../../../core/dns/compile/zone-table.ts'
 import { createTable } from '../../../core/dns/table/memory.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
+import { findSignatureFaults } from '../../../engine/status/zone-faults.ts'
 import { findShadowedRules } from '../../settings/forward-warnings.ts'
 import { zoneTableSettings } from './settings.ts'
 import type { Settings } from '../../settings/settings.ts'
@@ -30,6 +31,8 @@ export async function checkZones(settings: Settings): Promise<ZoneCheck> {
   await files.load()
   const names = [...files.states].map(({ zone }) => zone)
   warnings.push(...findShadowedRules(settings.dns, names))
+  for (const { subject, detail } of findSignatureFaults(files.signatures, Date.now()))
+    warnings.push(`${zonesDir}: DNSSEC signatures of ${subject} are valid only until ${detail}`)
   const zones = names.length === 0 ? 'no zone files' : `zones ${names.join(' ')}`
   return { warnings, mistakes: errors, summary: `${zones} in ${zonesDir}` }
 }

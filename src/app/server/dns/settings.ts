@@ -17,7 +17,10 @@ import type { Settings } from '../../settings/settings.ts'
 /** Converts the DNS settings to the zone table's configuration. */
 export function zoneTableSettings(settings: Settings): ZoneTableSettings {
   const { dns } = settings
-  const addresses = expandWildcards(settings.server.listen)
+  const listening = expandWildcards(settings.server.listen)
+  // A resolver that follows the NS record to a loopback address would ask itself.
+  const reachable = listening.filter((address) => address !== '::1' && !address.startsWith('127.'))
+  const addresses = reachable.length > 0 ? reachable : listening
   const addressBytes = addresses.flatMap((address) => parseIpBytes(address) ?? [])
   return {
     zones: dns.zone.map((zone) => parseName(zone)),

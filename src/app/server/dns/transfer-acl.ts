@@ -11,7 +11,12 @@ export function transferAccess({ dns }: Settings): TransferAccess {
   })
   const secondaries = dns.secondaries.map(({ address, key }): TransferRule => {
     const octets = parseIpBytes(address) ?? new Uint8Array()
-    return { octets, bits: octets.length * 8, key: key === undefined ? undefined : keyNameOf(key) }
+    return {
+      octets,
+      bits: octets.length * 8,
+      key: key === undefined ? undefined : keyNameOf(key),
+      secondary: address,
+    }
   })
   const live = [...dns.zone, ...dns.reverseZones]
   const withheld = new Set(live.map((zone) => latin1(lowerName(parseName(zone)))))

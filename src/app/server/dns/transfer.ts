@@ -5,12 +5,6 @@ import { keyNameOf, transferAccess } from './transfer-acl.ts'
 import type { Settings } from '../../settings/settings.ts'
 
 /**
- * Maximum total size of the change journals kept for incremental zone transfers (IXFR). It applies
- * in addition to the entry limit `dns.journal_max`.
- */
-const JOURNAL_BYTES_MAX = 64 * 2 ** 20
-
-/**
  * Creates the zone transfer thread. Returns undefined if no client may transfer zones, so that no
  * data is kept for transfers.
  */
@@ -24,7 +18,6 @@ export function createTransfers(
   const secondaries = dns.secondaries.map(({ address, port, key }) => {
     return { address, port, key: key === undefined ? undefined : findTsigKey(keys, keyNameOf(key)) }
   })
-  const journal = { entriesMax: dns.journalMax, bytesMax: JOURNAL_BYTES_MAX }
-  const data = { keys, secondaries, journal, transfersMax: dns.transfersMax }
+  const data = { keys, secondaries, transfersMax: dns.transfersMax }
   return new TransferThread({ data, telemetry })
 }

@@ -220,6 +220,26 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '转发的域名仍可通过其他上游解析。',
     '请修复该服务器，或修改相应的设置：',
   ],
+  zone_serial_unchanged: [
+    '{members} 上的区域 {subjects} 已修改，但序列号没有超过 {detail}。',
+    '辅服务器继续返回旧记录。',
+    '请增大序列号。查看随后的区域传送：',
+  ],
+  secondary_rejected: [
+    '{members} 持续拒绝辅服务器 {subjects} 的请求：{detail}',
+    '该辅服务器返回旧记录，直到其区域副本过期。',
+    '请修正辅服务器的配置，并让其重新传送区域。查看拒绝记录：',
+  ],
+  signatures_expiring: [
+    '{members} 上 {subjects} 的 DNSSEC 签名将于 {detail} 过期。',
+    '签名过期后，验证型解析器将返回 SERVFAIL。',
+    '请增大序列号并重新签名。检查新文件：',
+  ],
+  signatures_expired: [
+    '{members} 上 {subjects} 的 DNSSEC 签名已于 {detail} 过期。',
+    '验证型解析器返回 SERVFAIL。',
+    '请增大序列号并重新签名。检查新文件：',
+  ],
   zone_broken: [
     '{members} 上 {subjects} 的区域文件有错误。',
     'DNS 继续使用上一个有效版本，没有则返回 SERVFAIL。',

@@ -1,6 +1,7 @@
 /** The problems that each server finds in itself, and reports to its peers as `ServerFault`. */
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
+import { ZONE_PROBLEMS, type ZoneProblemCode } from './zones.ts'
 
 export const CRASH_WINDOW_MS = 900_000
 /** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
@@ -25,6 +26,7 @@ export type ServerProblemCode =
   | 'forwarding_failing'
   | 'forwarding_down'
   | 'upstream_down'
+  | ZoneProblemCode
   | 'zone_broken'
   | 'checks_cut_off'
   | 'clients_cut_off'
@@ -331,6 +333,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       command: 'cairn settings | grep -E "forward|resolv"',
     }),
   },
+  ...ZONE_PROBLEMS,
   zone_broken: {
     label: 'A zone file has errors',
     severity: 'warning',

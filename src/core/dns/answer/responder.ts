@@ -11,6 +11,7 @@ import type { ForwardedNames } from '../forward/forwarded-names.ts'
 import { writeServfailReason } from '../why/servfail-reason.ts'
 import { mayTransfer, type TransferAccess } from '../transfer/access.ts'
 import type { TransferLimits } from '../transfer/limits.ts'
+import { judgeSecondary, type SecondaryRequest } from '../transfer/secondary-requests.ts'
 import { TSIG_ERROR } from '../transfer/tsig.ts'
 import { TsigGuard, type WallSeconds } from '../transfer/tsig-guard.ts'
 import { ChaosAnswer } from './chaos.ts'
@@ -46,6 +47,7 @@ export interface ResponderSettings extends SelectionSettings {
     readonly access: TransferAccess
     readonly now: WallSeconds
     readonly limits?: TransferLimits
+    readonly onSecondary?: (request: SecondaryRequest) => void
   }
   /** DNS cookie and response rate limiting policy. If absent, all clients are trusted. */
   readonly rrl?: RrlPolicy
@@ -193,6 +195,7 @@ export class Responder {
     this.selection.reset()
     if (verdict === PARSE_RESULT.OK && query.tsigAt > 0)
       verdict = this.#verifyTsig(packet, base, length)
+    if (verdict === PARSE_RESULT.OK || tsig.error !== TSIG_ERROR.NONE) this.#reportSecondary()
     if (verdict === PARSE_RESULT.OK && !this.#readSubnet(packet)) verdict = PARSE_RESULT.FORMERR_OPT
     this.isSlipped = false
     this.#resolver.qnameResult = LOOKUP_RESULT.NAME
@@ -336,6 +339,19 @@ export class Responder {
     } else {
       this.#isTransfer = true
     }
+  }
+
+  /** A secondary with a wrong key already fails at its signed query for the serial. */
+  #reportSecondary(): void {
+    const { type, tsigAt, key, nameLength } = this.query
+    if (type !== TYPE.AXFR && type !== TYPE.IXFR && (type !== TYPE.SOA || tsigAt === 0)) return
+    const request = judgeSecondary(
+      this.#access,
+      key.subarray(0, nameLength),
+      this.client,
+      this.tsig,
+    )
+    if (request !== undefined) this.#settings.transfer?.onSecondary?.(request)
   }
 
   #mayTransfer(): boolean {

@@ -15,6 +15,8 @@ export interface TransferRule {
    * configured.
    */
   readonly key: Uint8Array | undefined
+  /** The address as text, if the rule is that of a listed secondary. */
+  readonly secondary?: string
 }
 
 export interface TransferAccess {
@@ -44,6 +46,11 @@ export function mayTransfer(
       (rule.key === undefined ||
         (signedBy !== undefined && nameKey(signedBy.name) === nameKey(rule.key))),
   )
+}
+
+/** Returns the address of the listed secondary that the client is, or undefined. */
+export function findSecondary({ rules }: TransferAccess, client: DnsClient): string | undefined {
+  return rules.find((rule) => rule.secondary !== undefined && isInNetwork(client, rule))?.secondary
 }
 
 function isInNetwork({ v4, isV6, v6 }: DnsClient, { octets, bits }: TransferRule): boolean {

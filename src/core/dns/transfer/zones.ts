@@ -1,69 +1,78 @@
-import { latin1, lowerName } from '../name.ts'
+import { InvariantError } from '../../../kernel/errors.ts'
+import { formatName, latin1, nameKey } from '../name.ts'
+import { TYPE } from '../protocol.ts'
 import type { ZoneRecord } from '../zone/diagnostics.ts'
-import { FileZone, type ZoneFileChange } from './file-zone.ts'
-import type { JournalLimits } from './journal.ts'
 import type { ZoneVersion } from './plan.ts'
+import { isNewerSerial, soaSerial } from './serial.ts'
 
 /**
- * The file-backed zones available to secondaries, each with its current version and IXFR journal.
+ * Result of reloading a zone file. `stuck` means that the records changed but the serial did not
+ * increase, so secondaries will not fetch them.
  */
+type ZoneFileChange = 'same' | 'newer' | 'stuck'
+
+/** A zone whose current records the secondaries will not fetch. */
+export interface StuckZone {
+  readonly zone: string
+  /** The serial that the next version must exceed. */
+  readonly serial: number
+}
+
+interface FileZone {
+  readonly current: ZoneVersion
+  /** The first version with the highest serial, which secondaries may have. */
+  readonly announced: ZoneVersion
+}
+
+/** The file-backed zones available to secondaries. */
 export class TransferZones {
-  /** Zones by apex, as a lower-case wire name with one character per octet. */
+  /** Zones by the `nameKey` of their apex. */
   readonly #zones = new Map<string, FileZone>()
-  readonly #journalLimits: JournalLimits
 
-  /**
-   * `journalLimits.entriesMax` limits each zone's IXFR journal. `journalLimits.bytesMax` limits all
-   * journals together.
-   */
-  constructor(journalLimits: JournalLimits) {
-    this.#journalLimits = journalLimits
+  get stuck(): readonly StuckZone[] {
+    return [...this.#zones.values()]
+      .filter(({ current, announced }) => current !== announced)
+      .map(({ announced: { soa } }) => ({
+        zone: formatName(soa.owner),
+        serial: soaSerial(soa.rdata),
+      }))
   }
 
-  /** Total entries and bytes of all journals. */
-  get journalSize(): { readonly entries: number; readonly bytes: number } {
-    let entries = 0
-    let bytes = 0
-    for (const { journal } of this.#zones.values()) {
-      entries += journal.size
-      bytes += journal.bytes
-    }
-    return { entries, bytes }
-  }
-
-  /**
-   * Returns the current version of a zone, given its lower-case wire name with one character per
-   * octet.
-   */
+  /** Returns the current version of a zone, given the `nameKey` of its apex. */
   find(zone: string): ZoneVersion | undefined {
-    return this.#zones.get(zone)?.version()
+    return this.#zones.get(zone)?.current
   }
 
-  /** Adds a zone or updates its records. */
+  /** Adds a zone or updates its records, which must include an SOA. */
   load(apex: Uint8Array, records: readonly ZoneRecord[]): ZoneFileChange {
-    const key = latin1(lowerName(apex))
-    const zone = this.#zones.get(key)
-    if (zone !== undefined) {
-      const change = zone.load(records)
-      this.#shrink()
-      return change
-    }
-    this.#zones.set(key, new FileZone(lowerName(apex), records, this.#journalLimits))
-    return 'newer'
+    const soa = records.find(({ type }) => type === TYPE.SOA)
+    if (soa === undefined) throw new InvariantError('a loaded zone has no SOA')
+    const current = { soa, records: records.filter(({ type }) => type !== TYPE.SOA) }
+    const before = this.#zones.get(nameKey(apex))
+    const isStuck =
+      before !== undefined &&
+      !isNewer(current, before.announced) &&
+      !isSame(current, before.announced)
+    this.#zones.set(nameKey(apex), { current, announced: isStuck ? before.announced : current })
+    if (before === undefined || isNewer(current, before.current)) return 'newer'
+    return isStuck && !isSame(current, before.current) ? 'stuck' : 'same'
   }
 
   unload(apex: Uint8Array): void {
-    this.#zones.delete(latin1(lowerName(apex)))
+    this.#zones.delete(nameKey(apex))
   }
+}
 
-  /**
-   * Clears the largest IXFR journals until their total size is within `bytesMax`. Secondaries of
-   * the affected zones fall back to full transfers.
-   */
-  #shrink(): void {
-    while (this.journalSize.bytes > this.#journalLimits.bytesMax) {
-      const journals = Array.from(this.#zones.values(), ({ journal }) => journal)
-      journals.reduce((a, b) => (b.bytes > a.bytes ? b : a)).clear()
-    }
-  }
+function isNewer(version: ZoneVersion, than: ZoneVersion): boolean {
+  return isNewerSerial(soaSerial(version.soa.rdata), soaSerial(than.soa.rdata))
+}
+
+function isSame(a: ZoneVersion, b: ZoneVersion): boolean {
+  if (a.records.length !== b.records.length || keyOf(a.soa) !== keyOf(b.soa)) return false
+  const keys = new Set(a.records.map(keyOf))
+  return b.records.every((record) => keys.has(keyOf(record)))
+}
+
+function keyOf({ owner, type, ttl, rdata }: ZoneRecord): string {
+  return `${nameKey(owner)} ${type} ${ttl} ${latin1(rdata)}`
 }

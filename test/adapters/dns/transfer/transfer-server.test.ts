@@ -28,7 +28,7 @@ interface RequestOptions {
 }
 
 class Harness {
-  readonly zones: TransferZones = new TransferZones({ entriesMax: 10, bytesMax: 1e6 })
+  readonly zones: TransferZones = new TransferZones()
   readonly server: TransferServer
   readonly got: ToTransferProxy[] = []
   readonly events: string[] = []

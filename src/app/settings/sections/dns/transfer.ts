@@ -24,8 +24,6 @@ export interface DnsTransferSettings {
   /** The path of a file with more TSIG keys, or empty if there is none. */
   readonly tsigKeysFile: string
   readonly secondaries: readonly SecondarySetting[]
-  /** The maximum number of IXFR journal entries per zone. */
-  readonly journalMax: number
   readonly transfersMax: number
   readonly transfersPerSecond: number
 }
@@ -106,9 +104,6 @@ export function describeDnsTransfer(define: DefineSetting): DnsTransferSettings 
     secondaries: define('dns.secondaries', listType(SECONDARY, 0), [], {
       doc: 'Secondaries that receive NOTIFY and may transfer zones: "192.0.2.1:53 KEY_NAME".',
       mustMatch: 'value',
-    }),
-    journalMax: define('dns.journal_max', integer(0, 1_000_000), 10_000, {
-      doc: 'Changes kept per zone for IXFR. A secondary further behind gets a full transfer.',
     }),
     transfersMax: define('dns.transfers_max', integer(1, 1_000), 8, {
       doc: 'Maximum concurrent zone transfers. One client may use half of the limit.',

@@ -1,0 +1,85 @@
+/** The problems of a server whose zones do not reach secondaries or validating resolvers. */
+import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
+
+export type ZoneProblemCode =
+  | 'zone_serial_unchanged'
+  | 'secondary_rejected'
+  | 'signatures_expiring'
+  | 'signatures_expired'
+
+const SIGN_AGAIN = {
+  advice: 'Sign the zone again with a higher serial. To check the new file',
+  command: 'cairn server --check-config',
+}
+
+export const ZONE_PROBLEMS: ProblemTable<Record<ZoneProblemCode, unknown>, DashboardEntry> = {
+  zone_serial_unchanged: {
+    label: 'A zone needs a higher serial',
+    severity: 'warning',
+    meaning: 'Transfers are allowed, and a zone has changed without a higher serial.',
+    effect: 'Secondaries keep serving the old records.',
+    alert: {
+      name: 'CairnZoneSerialUnchanged',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The zone {subject} has changed without a higher serial.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `The zone ${subject} has changed on ${on} without a higher serial.`,
+      advice: `Raise the serial above ${detail}. To see the transfers that follow`,
+      command: 'journalctl -u cairn -g zone_transfer',
+    }),
+  },
+  secondary_rejected: {
+    label: 'A secondary is rejected',
+    severity: 'warning',
+    meaning:
+      'Three requests in a row for one zone, from a server in `dns.secondaries`, were rejected. ' +
+      'It ends with an accepted request, or after three hours without a request.',
+    effect: 'The secondary serves old records until its copy of the zone expires.',
+    alert: {
+      name: 'CairnSecondaryRejected',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The secondary {subject} cannot transfer a zone.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `The secondary ${subject} is rejected on ${on} when it asks for ${detail}.`,
+      advice: `Correct the secondary, and let it transfer the zone. For the rejections on ${on}`,
+      command: 'journalctl -u cairn -g secondary_rejected',
+    }),
+  },
+  signatures_expiring: {
+    label: 'Zone signatures expire soon',
+    severity: 'warning',
+    meaning:
+      'DNSSEC signatures have less than a week and less than a fifth of their validity left.',
+    effect: 'Validating resolvers will return SERVFAIL once the signatures have expired.',
+    alert: {
+      name: 'CairnSignaturesExpiring',
+      for: '5m',
+      severity: 'warning',
+      summary: 'DNSSEC signatures of {subject} expire soon.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `DNSSEC signatures of ${subject} on ${on} expire at ${detail}.`,
+      ...SIGN_AGAIN,
+    }),
+  },
+  signatures_expired: {
+    label: 'Zone signatures have expired',
+    severity: 'error',
+    meaning: 'All DNSSEC signatures of a record set in a zone file have expired.',
+    effect: 'Validating resolvers return SERVFAIL.',
+    alert: {
+      name: 'CairnSignaturesExpired',
+      for: '1m',
+      severity: 'critical',
+      summary: 'DNSSEC signatures of {subject} have expired.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `DNSSEC signatures of ${subject} on ${on} expired at ${detail}.`,
+      ...SIGN_AGAIN,
+    }),
+  },
+}

@@ -1,0 +1,36 @@
+import { serverFault, type ServerFault } from '../../core/cluster/server-faults.ts'
+import type { SecondaryRequest } from '../../core/dns/transfer/secondary-requests.ts'
+import type { StuckZone } from '../../core/dns/transfer/zones.ts'
+import type { SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
+
+/** Maximum number of zones that are reported for one cause. */
+const ZONES_MAX = 20
+
+/** What may keep secondaries and validating resolvers from using the zones that are served. */
+export interface ZoneDelivery {
+  readonly signatures: ReadonlyMap<string, SignatureExpiry>
+  readonly stuckZones: readonly StuckZone[]
+  readonly rejections: readonly SecondaryRequest[]
+}
+
+export function* findZoneFaults(facts: ZoneDelivery, wall: number): Iterable<ServerFault> {
+  yield* findSignatureFaults(facts.signatures, wall)
+  for (const { zone, serial } of facts.stuckZones.slice(0, ZONES_MAX))
+    yield serverFault('zone_serial_unchanged', zone, String(serial))
+  for (const { secondary, zone, rejection } of facts.rejections)
+    yield serverFault('secondary_rejected', secondary, `${zone} (${rejection})`)
+}
+
+export function findSignatureFaults(
+  signatures: ZoneDelivery['signatures'],
+  wall: number,
+): readonly ServerFault[] {
+  return [...signatures]
+    .filter(([, { warnAt }]) => warnAt <= wall)
+    .toSorted(([, a], [, b]) => a.expiresAt - b.expiresAt)
+    .slice(0, ZONES_MAX)
+    .map(([zone, { expiresAt }]) => {
+      const code = expiresAt < wall ? 'signatures_expired' : 'signatures_expiring'
+      return serverFault(code, zone, new Date(expiresAt).toISOString().replace('.000', ''))
+    })
+}

@@ -1,12 +1,18 @@
 import { isIP } from 'node:net'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
-import { NAME_NOT_FOUND } from '../../core/health/opinions.ts'
+import { NAME_DENIED } from '../../core/health/opinions.ts'
 import { checkTypeOf } from '../../core/registry/checkers/check-types.ts'
 import type { ProbeAttempt, EngineClock, Prober } from '../../engine/ports.ts'
-import { HostResolver } from '../resolver/host-resolver.ts'
+import { HostResolver, type HostLookup } from '../resolver/host-resolver.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
 import type { ResultCallback } from './endpoint.ts'
 import { probeHttp } from './http.ts'
+import {
+  isConnectionDue,
+  judgeDeniedName,
+  LastAddresses,
+  type KnownHost,
+} from './last-addresses.ts'
 import { ProbeThread } from './probe-thread.ts'
 import { probeTcp } from './tcp.ts'
 import { canonicalHost } from '../../kernel/address.ts'
@@ -14,7 +20,7 @@ import { canonicalHost } from '../../kernel/address.ts'
 /** A check is not started if name resolution has left it less than this share of its timeout. */
 const TIME_LEFT_MIN = 0.2
 
-export type CheckResolver = Pick<HostResolver, 'resolve' | 'isDenied'>
+type CheckResolver = Pick<HostResolver, 'lookUp'>
 
 /**
  * Runs health checks, subject to the egress policy. Each check reports at most one result, and
@@ -24,6 +30,7 @@ export class NetworkProber implements Prober {
   readonly #policy: ProbeEgressPolicy
   readonly #clock: Pick<EngineClock, 'now'>
   readonly #resolver: CheckResolver
+  readonly #lastAddresses = new LastAddresses()
   /** Databases have their own thread, so that many HTTPS checks cannot make roles expire. */
   readonly #databaseThread = new ProbeThread('databases')
   readonly #webThread = new ProbeThread('web-checks')
@@ -58,23 +65,42 @@ export class NetworkProber implements Prober {
     const endsAt = this.#clock.now() + timeoutMs
     let attempt: ProbeAttempt | undefined
     let isAborted = false
-    const onResolved = async (addresses: readonly string[]): Promise<void> => {
-      const isDenied =
-        addresses.length === 0 && !isAborted && (await this.#resolver.isDenied(check.ip))
+    const onResolved = ({ addresses, isDenied }: HostLookup): void => {
+      if (addresses.length > 0) this.#lastAddresses.remember(check, addresses)
       if (isAborted) return
       const leftMs = endsAt - this.#clock.now()
-      attempt =
-        addresses.length === 0 || leftMs < timeoutMs * TIME_LEFT_MIN
-          ? untriedAttempt(isDenied ? NAME_NOT_FOUND : 'unknown_name', onResult)
-          : this.#start(check, addresses, leftMs, onResult)
+      const hasTime = leftMs >= timeoutMs * TIME_LEFT_MIN
+      const known = isDenied === true ? this.#lastAddresses.find(check) : undefined
+      if (hasTime && addresses.length > 0) attempt = this.#start(check, addresses, leftMs, onResult)
+      else if (hasTime && known) attempt = this.#connectToLast(check, known, leftMs, onResult)
+      else attempt = untriedAttempt('unknown_name', onResult)
     }
-    void this.#resolver.resolve(check.ip).then(onResolved)
+    void this.#resolver.lookUp(check.ip).then(onResolved)
     return {
       abort() {
         isAborted = true
         return attempt?.abort() ?? { outcome: 'untried', error: 'unknown_name' }
       },
     }
+  }
+
+  /** Connects without sending anything, because the addresses may belong to another host now. */
+  #connectToLast(
+    check: HealthCheck,
+    known: KnownHost,
+    timeoutMs: number,
+    onResult: ResultCallback,
+  ): ProbeAttempt {
+    const report = (result: ProbeResult): void => {
+      if (result.error === NAME_DENIED) known.survivals++
+      onResult(result)
+    }
+    if (!isConnectionDue(check, known)) return untriedAttempt(NAME_DENIED, report)
+    const tcp: HealthCheck = { ...check, checker: { type: 'TCP' } }
+    const attempt = this.#start(tcp, known.addresses, timeoutMs, (result) =>
+      report(judgeDeniedName(result)),
+    )
+    return { abort: () => judgeDeniedName(attempt.abort()) }
   }
 
   isProhibited(host: string): boolean {

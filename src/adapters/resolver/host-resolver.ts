@@ -35,8 +35,13 @@ interface ResolverConfig {
   readonly search: SearchRules
   /** A resolver for all name servers, one for all but the first, and so on. */
   readonly dns: readonly Resolver[]
-  /** A resolver for the first name server alone. */
-  readonly preferred: Resolver
+}
+
+export interface HostLookup {
+  /** IPv4 first. Empty if the host cannot be resolved. */
+  readonly addresses: readonly string[]
+  /** True if every name of the search list got NXDOMAIN, from whichever name server. */
+  readonly isDenied?: boolean
 }
 
 /**
@@ -47,7 +52,7 @@ interface ResolverConfig {
 export class HostResolver {
   readonly #clock: Pick<EngineClock, 'now'>
   readonly #sources: ResolverSources
-  readonly #lookups = new Map<string, Promise<readonly string[]>>()
+  readonly #lookups = new Map<string, Promise<HostLookup>>()
   #config: Promise<ResolverConfig> | undefined
   #reloadAt = 0
 
@@ -56,36 +61,26 @@ export class HostResolver {
     this.#sources = sources
   }
 
-  /**
-   * Returns a host's addresses, IPv4 first, or an empty list if it cannot be resolved. Concurrent
-   * lookups of one name share their queries, and results are not cached.
-   */
+  /** Returns a host's addresses, IPv4 first, or an empty list if it cannot be resolved. */
   async resolve(host: string): Promise<readonly string[]> {
-    if (isIP(host) !== 0) return [host]
+    return (await this.lookUp(host)).addresses
+  }
+
+  /** Looks up a host. Concurrent lookups of one name share their queries. Nothing is cached. */
+  async lookUp(host: string): Promise<HostLookup> {
+    if (isIP(host) !== 0) return { addresses: [host] }
     const name = host.toLowerCase()
     const { hosts, search, dns } = await this.#currentConfig()
     const listed = hosts.get(name.replace(/\.$/, ''))
-    if (listed !== undefined) return limitAddresses(listed)
+    if (listed !== undefined) return { addresses: limitAddresses(listed) }
     // `localhost` is never resolved through DNS (RFC 6761).
-    if (name === 'localhost') return ['127.0.0.1', '::1']
+    if (name === 'localhost') return { addresses: ['127.0.0.1', '::1'] }
     let lookup = this.#lookups.get(name)
     if (lookup === undefined && this.#lookups.size < LOOKUPS_MAX) {
       lookup = queryNames(dns, expandName(name, search)).finally(() => this.#lookups.delete(name))
       this.#lookups.set(name, lookup)
     }
-    return (await lookup) ?? []
-  }
-
-  /**
-   * Returns true if the first name server answers NXDOMAIN for every name of the search list. A
-   * later server may be a public fallback, which denies all internal names.
-   */
-  async isDenied(host: string): Promise<boolean> {
-    const { search, preferred } = await this.#currentConfig()
-    if (this.#lookups.size >= LOOKUPS_MAX) return false
-    const names = expandName(host.toLowerCase(), search)
-    const answers = await Promise.all(names.map((name) => preferred.resolve4(name).catch(codeOf)))
-    return answers.every((answer) => answer === NOTFOUND)
+    return (await lookup) ?? { addresses: [] }
   }
 
   #currentConfig(): Promise<ResolverConfig> {
@@ -108,9 +103,7 @@ export class HostResolver {
     if (hostsText === previous?.hostsText && resolvText === previous.resolvText) return previous
     const dns = createResolvers(servers)
     const search = parseSearchRules(resolvText, hostname())
-    const preferred = new Resolver(QUERY_OPTIONS)
-    preferred.setServers(dns[0]?.getServers().slice(0, 1) ?? [])
-    return { hostsText, resolvText, hosts: parseHosts(hostsText), search, dns, preferred }
+    return { hostsText, resolvText, hosts: parseHosts(hostsText), search, dns }
   }
 }
 
@@ -132,33 +125,31 @@ function createResolvers(servers: readonly string[] | undefined): readonly Resol
 }
 
 /** Returns the addresses of the first name that has any. Like glibc, it stops at a timeout. */
-async function queryNames(
-  dns: readonly Resolver[],
-  names: readonly string[],
-): Promise<readonly string[]> {
+async function queryNames(dns: readonly Resolver[], names: readonly string[]): Promise<HostLookup> {
+  let isDenied = true
   for (const name of names) {
-    const pendingV6 = queryAddresses(dns, name, 'resolve6')
-    const v4 = await queryAddresses(dns, name, 'resolve4')
-    const hasV4 = v4 !== undefined && v4.length > 0
+    const pendingV6 = queryAddresses(dns, name, 'resolve6').then(({ found }) => found)
+    const { found: v4, code } = await queryAddresses(dns, name, 'resolve4')
+    const hasV4 = v4.length > 0
     const v6 = await (hasV4 ? Promise.race([pendingV6, sleep(RESOLUTION_DELAY_MS, [])]) : pendingV6)
-    const addresses = [...(v4 ?? []), ...(v6 ?? [])]
-    if (addresses.length > 0 || v4 === undefined) return limitAddresses(addresses)
+    const addresses = limitAddresses([...v4, ...v6])
+    if (addresses.length > 0 || code === TIMEOUT) return { addresses }
+    isDenied &&= code === NOTFOUND
   }
-  return []
+  return { addresses: [], isDenied }
 }
 
-/** Returns undefined if the query times out, and an empty list after any other error. */
+/** Returns the addresses of one family, or none and the code of the error. */
 async function queryAddresses(
   [dns, ...remaining]: readonly Resolver[],
   name: string,
   method: 'resolve4' | 'resolve6',
-): Promise<readonly string[] | undefined> {
+): Promise<{ readonly found: readonly string[]; readonly code?: unknown }> {
   try {
-    return (await dns?.[method](name)) ?? []
+    return { found: (await dns?.[method](name)) ?? [] }
   } catch (error) {
     const code = codeOf(error)
-    if (SERVER_ERRORS.has(code)) return queryAddresses(remaining, name, method)
-    return code === TIMEOUT ? undefined : []
+    return SERVER_ERRORS.has(code) ? queryAddresses(remaining, name, method) : { found: [], code }
   }
 }
 

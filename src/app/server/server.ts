@@ -15,7 +15,6 @@ import { ContentChecker } from '../../adapters/config-syntax/content-checker.ts'
 import type { ProbeEgressSettings } from '../../adapters/probes/egress-policy.ts'
 import { PasswordHasher } from '../../adapters/passwords/password-hasher.ts'
 import { NetworkProber } from '../../adapters/probes/network-prober.ts'
-import { HostResolver } from '../../adapters/resolver/host-resolver.ts'
 import { SystemClock } from '../../adapters/clock/system-clock.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import { createMetrics, type Metrics } from '../../adapters/telemetry/metrics.ts'
@@ -28,7 +27,6 @@ import { isLoopbackOnly } from './listen-addresses.ts'
 import { answerPolicy } from './dns/settings.ts'
 import { HttpListeners } from './http.ts'
 import { BackupManager } from './backups.ts'
-import { createCheckResolver } from './check-resolver.ts'
 import { createBridgeLoader } from './bridge-loader.ts'
 import { ClusterSubsystem } from './cluster.ts'
 import { DnsSubsystem } from './dns.ts'
@@ -305,8 +303,7 @@ function createSubsystems(
     systemd,
   }))
   const rng = new CryptoRng()
-  const resolver = createCheckResolver(new HostResolver(clock), () => dns.forwarding.read())
-  const prober = new NetworkProber(egressSettings(settings), clock, resolver)
+  const prober = new NetworkProber(egressSettings(settings), clock)
   const checks = new ContentChecker(settings.config.checkedLengthMax)
   const passwords = new PasswordHasher((error) => {
     log.event('error', 'passwords_failed', { message: errorMessage(error) })

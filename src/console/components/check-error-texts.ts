@@ -19,6 +19,7 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
     too_long: '响应过大',
     read_only: '数据库只读',
     unknown_name: '主机名无法解析',
+    name_denied: '找不到主机名，但其最后的地址仍接受连接',
     name_not_found: '主机名不存在',
     protocol: '响应无效',
     tls_handshake: 'TLS 握手失败',

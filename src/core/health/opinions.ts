@@ -7,7 +7,9 @@ const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent
 const PATH_ERRORS: ReadonlySet<string> = new Set(['refused', 'reset', 'no_answer', 'tls_handshake'])
 /** The error of a check that a setting forbids. */
 export const FORBIDDEN = 'network_not_allowed'
-/** The error of a check whose host name the preferred name server denies. */
+/** The error of a check whose host name is denied, while a last address accepts connections. */
+export const NAME_DENIED = 'name_denied'
+/** The error of a check whose host name is denied, while no last address accepts connections. */
 export const NAME_NOT_FOUND = 'name_not_found'
 
 export type Finding = Pick<ProbeResult, 'outcome' | 'error'>
@@ -37,6 +39,8 @@ export function weighOpinions(own: Finding, opinions: readonly Finding[]): Findi
 }
 
 function rankOf({ outcome, error }: Finding): number {
+  // A connection outweighs silence, and a denial on a member that knows only an outdated address.
+  if (error === NAME_DENIED) return 2 * OUTCOMES.indexOf('silent') - 0.5
   const isVague = outcome === 'untried' ? error !== NAME_NOT_FOUND : PATH_ERRORS.has(error)
   return 2 * OUTCOMES.indexOf(outcome) + Number(isVague)
 }

@@ -12,6 +12,7 @@ export const FAILURE_TEXTS = {
   read_only: 'database is read-only',
   unknown_name: 'host name not resolved',
   name_not_found: 'host name does not exist',
+  name_denied: 'host name not found, but its last address accepts connections',
   protocol: 'invalid response',
   tls_handshake: 'TLS handshake failed',
   tls_unavailable: 'server does not offer TLS',

@@ -274,9 +274,9 @@ export function followsOwner({ isImported, check }: ProbeTarget): boolean {
   return !isImported && check.reportsRole !== true
 }
 
-/** Returns true for a host name that is not known to resolve, and that this member never tried. */
-export function hasUntriedName({ hasResolved, startedAt, check }: ProbeTarget): boolean {
-  if (hasResolved || startedAt > Number.NEGATIVE_INFINITY) return false
+/** Returns true for a host name that this member never tried. */
+export function hasUntriedName({ startedAt, check }: ProbeTarget): boolean {
+  if (startedAt > Number.NEGATIVE_INFINITY) return false
   return parseIpAddress(check.ip) === undefined
 }
 

@@ -440,7 +440,7 @@ export class ProbeDriver implements Disposable {
   #claim(target: ProbeTarget, now: Millis): boolean {
     if (this.#isOwned(target)) return true
     this.#targets.leaveToPeer(target, now)
-    // Only a member that knows that a name resolved can tell, after a takeover, that it is gone.
+    // Only a member that knows a name's addresses can tell, after a takeover, that it is gone.
     if (hasUntriedName(target)) this.#repeat(target)
     this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
@@ -532,11 +532,9 @@ export class ProbeDriver implements Disposable {
     } else this.#count(target, own, own, startedAt)
   }
 
-  /**
-   * Makes the denial of a host name a failure, unless only clients may ever have resolved the name.
-   */
+  /** Makes a lost host name a failure. A peer of 0.6.0 also reports names that never resolved. */
   #judgeName({ ref, key, hasResolved }: ProbeTarget, result: ProbeResult): ProbeResult {
-    if (result.error !== NAME_NOT_FOUND) return result
+    if (result.error !== NAME_NOT_FOUND || result.outcome !== 'untried') return result
     const isGone = hasResolved || this.#deps.registry.find(ref, key)?.failure !== undefined
     return isGone ? { ...result, outcome: 'failed' } : result
   }

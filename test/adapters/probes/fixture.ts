@@ -19,7 +19,7 @@ const TIMEOUT_MS = 30_000
 const prober = new NetworkProber(
   { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: Infinity },
   new SimClock(),
-  { isDenied: () => Promise.resolve(false), resolve: () => Promise.resolve(['127.0.0.1']) },
+  { lookUp: () => Promise.resolve({ addresses: ['127.0.0.1'] }) },
 )
 
 export function runCheck(

@@ -3,9 +3,11 @@ import { createServer, type AddressInfo, type Server } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import type { ProbeEgressSettings } from '../../../src/adapters/probes/egress-policy.ts'
 import { NetworkProber } from '../../../src/adapters/probes/network-prober.ts'
+import type { HostLookup } from '../../../src/adapters/resolver/host-resolver.ts'
 import { parseHost, parsePort } from '../../../src/core/registry/ids.ts'
 import type { HealthCheck, ProbeResult } from '../../../src/core/health/check.ts'
 import { SimClock } from '../../sim/clock.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const servers: Server[] = []
 afterEach(() => {
@@ -62,13 +64,9 @@ test.each([
   ['only allowed addresses', ['127.0.0.2', '127.0.0.1'], ['127.0.0.1'], 'failed', 'refused'],
   ['no denied address', ['127.0.0.1'], ['127.0.0.1'], 'untried', 'network_not_allowed'],
   ['nothing if it has no address', [], [], 'untried', 'unknown_name'],
-  ['nothing if it does not exist', [], [], 'untried', 'name_not_found'],
 ])('a check of a host name uses %s', async (_, addresses, exceptNetworks, outcome, error) => {
   const settings = { networks: ['127.0.0.0/8'], exceptNetworks, perHostMax: 100 }
-  const resolver = {
-    resolve: () => Promise.resolve(addresses),
-    isDenied: () => Promise.resolve(error === 'name_not_found'),
-  }
+  const resolver = { lookUp: () => Promise.resolve({ addresses }) }
   const prober = new NetworkProber(settings, new SimClock(), resolver)
   const check = tcp(await listen(), 'db.test')
   expect(await new Promise((resolve) => void prober.probe(check, resolve))).toEqual({
@@ -77,17 +75,43 @@ test.each([
   })
 })
 
+test.each<[HealthCheck['checker'], number]>([
+  [{ type: 'REDIS', user: '', password: 'secret' }, 8],
+  [{ type: 'MYSQL', user: '', password: '', command: '' }, 4],
+])(
+  'a denied name is judged by its last address, which gets no data: %j',
+  async (checker, count) => {
+    const denial = { addresses: [], isDenied: true }
+    let lookup: HostLookup = denial
+    const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }
+    const prober = new NetworkProber(settings, new SimClock(), { lookUp: async () => lookup })
+    const check = { ...tcp(await listen(), 'db.test'), checker }
+    const received: number[] = []
+    servers[0]?.on('connection', (socket) =>
+      socket.resume().on('close', () => received.push(socket.bytesRead)),
+    )
+    const errorAfter = (next: HostLookup, run: HealthCheck = check): Promise<string> => {
+      lookup = next
+      return new Promise((resolve) => void prober.probe(run, ({ error }) => resolve(error)))
+    }
+    expect(await errorAfter(denial)).toBe('unknown_name')
+    expect(await errorAfter({ addresses: ['127.0.0.1'] }, tcp(check.port, 'db.test'))).toBe('')
+    for (let i = 0; i < 8; i++) expect(await errorAfter(denial)).toBe('name_denied')
+    await eventually(() => expect(received).toEqual(Array(1 + count).fill(0)))
+    await Promise.all(servers.splice(0).map((server) => once(server.close(), 'close')))
+    expect(await errorAfter({ addresses: [] })).toBe('unknown_name')
+    for (let i = 0; i < 3; i++) expect(await errorAfter(denial)).toBe('name_not_found')
+  },
+)
+
 test('slow name resolution is not counted as a failure of the instance', async () => {
   const clock = new SimClock()
-  const resolve = (): Promise<readonly string[]> => {
+  const lookUp = () => {
     clock.pass(450)
-    return Promise.resolve(['127.0.0.1'])
+    return Promise.resolve({ addresses: ['127.0.0.1'] })
   }
   const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }
-  const prober = new NetworkProber(settings, clock, {
-    resolve,
-    isDenied: () => Promise.resolve(true),
-  })
+  const prober = new NetworkProber(settings, clock, { lookUp })
   const check = tcp(await listen(), 'db.test')
   const result = await new Promise((onResult) => void prober.probe(check, onResult))
   expect(result).toEqual({ outcome: 'untried', error: 'unknown_name' })

@@ -8,7 +8,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { expandName, parseSearchRules } from '../../../src/adapters/resolver/host-files.ts'
 import { HostResolver } from '../../../src/adapters/resolver/host-resolver.ts'
 import { SimClock } from '../../sim/clock.ts'
-import { freePort } from '../../support/free-port.ts'
 
 const [SERVFAIL, NXDOMAIN, REFUSED] = [2, 3, 5]
 
@@ -99,10 +98,8 @@ test.each([SERVFAIL, REFUSED])('the next name server is asked after the code %i'
   expect(await resolver.resolve('db.test')).toEqual(['127.0.0.2'])
 })
 
-test('a name is denied only if the first name server denies the whole search list', async () => {
-  const { resolver, clock, servers, ...files } = await setUp({ 'db.b.test': ['::1'] })
-  expect([await resolver.isDenied('gone'), await resolver.isDenied('db')]).toEqual([true, false])
-  const first = `127.0.0.1:${await freePort()}`
-  const fallback = new HostResolver(clock, { ...files, servers: [first, ...servers] })
-  expect(await fallback.isDenied('gone')).toBe(false)
+test('a name is denied only if the whole search list gets NXDOMAIN', async () => {
+  const { resolver } = await setUp({ 'db.b.test': ['::1'], 'empty.a.test': [] })
+  const lookups = await Promise.all(['gone', 'db', 'empty'].map((name) => resolver.lookUp(name)))
+  expect(lookups.map(({ isDenied }) => isDenied === true)).toEqual([true, false, false])
 })

@@ -29,6 +29,18 @@ test.each<ProbeResult>([
   ])
 })
 
+test.each(['untried', 'silent'] as const)(
+  'a denied name stays if one member reaches its last address, and the others are %s',
+  async (outcome) => {
+    const { sim, owner, peers, health, force } = await startCheckedCluster(3)
+    const [blind, sighted] = peers as [SimHost, SimHost]
+    force([owner, blind], { outcome, error: 'name_not_found' })
+    force([sighted], untried('name_denied'))
+    await sim.pass(6_000)
+    expect([health(), reasonsOn([owner])]).toEqual([[true], ['unchecked']])
+  },
+)
+
 test('peers remove a dead host that its owner cannot check', async () => {
   const { sim, owner, health, force } = await startCheckedCluster(3)
   force([owner], untried('emfile'))

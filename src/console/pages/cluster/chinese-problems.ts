@@ -322,7 +322,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   instances_unchecked: [
     '{services} 对 {subjects} 的健康检查无法执行：{detail}',
-    '这些实例保留原有健康状态，DNS 可能返回已故障的实例。',
+    '这些实例保留原有健康状态，DNS 可能返回已故障的实例。客户端也可能无法解析其主机名。',
     '请修复主机名，或 Cairn 主机的解析器和路由。查看检查结果：',
   ],
 } satisfies Record<ProblemCode, ProblemDescription>

@@ -60,7 +60,9 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     meaning:
       'No member could run the last three checks of an instance. Checks that a setting forbids ' +
       'do not count.',
-    effect: 'The instances keep their last health, so DNS may return a failed one.',
+    effect:
+      'The instances keep their last health, so DNS may return a failed one. ' +
+      'If Cairn cannot resolve a host name, clients may fail to resolve it too.',
     alert: {
       name: 'CairnInstancesUnchecked',
       for: '5m',

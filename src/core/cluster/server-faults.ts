@@ -3,6 +3,7 @@ import { asObjects, asString } from '../../kernel/json.ts'
 import { isServerProblemCode } from './problem-codes.ts'
 import {
   CRASH_WINDOW_MS,
+  FORWARDING_LOOP,
   NO_SERVER_IN_FILE,
   type ServerProblemCode,
 } from './problem-kinds/server.ts'
@@ -38,7 +39,7 @@ const FAILURES = {
   silent: 'no response',
   unreachable: 'unreachable',
   refusing: 'queries are refused or fail',
-  looping: 'forwarding loop',
+  looping: FORWARDING_LOOP,
 } as const
 const MIB = 2 ** 20
 /** Space is low below both limits. The first is over an hour of logs on a busy server. */

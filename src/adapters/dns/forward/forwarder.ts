@@ -4,7 +4,7 @@ import {
   type LookupOwner,
 } from '../../../core/dns/forward/admission.ts'
 import type { ForwardCache, NameFilter } from '../../../core/dns/forward/cache.ts'
-import type { CacheEntry } from '../../../core/dns/forward/cache-entry.ts'
+import { isOutranked } from '../../../core/dns/forward/fallback-denial.ts'
 import type { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
 import type {
@@ -192,7 +192,7 @@ export class Forwarder {
     if (outcome.kind === 'failure') {
       count('forward_failures', 1)
       onFailure(question, route)
-    } else if (!this.#isOutranked(question, outcome.entry)) {
+    } else if (!isOutranked(outcome.entry, question, cache, now())) {
       if (lookup.isCacheable) cache.put(question, outcome.entry, now())
       if (lookup.hasBlocked) this.#deps.onHealthyShed()
       failures.delete(question)
@@ -200,12 +200,6 @@ export class Forwarder {
     }
     failures.record(question, now())
     return cache.holdStale(question, now()) ? undefined : { key, outcome }
-  }
-
-  /** Returns true if a fallback denies a name whose cached answer came from a preferred server. */
-  #isOutranked(question: ForwardQuestion, { isFallback, isDenial }: CacheEntry): boolean {
-    if (!isFallback || !isDenial) return false
-    return this.#deps.cache.find(question, this.#deps.now())?.entry.isFallback === false
   }
 
   /** Ends a lookup, and gives its clients the result of `conclude`, or a failure if that throws. */

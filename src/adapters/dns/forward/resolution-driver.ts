@@ -89,7 +89,7 @@ export class ResolutionDriver {
     clearTimeout(this.#timer)
     const { wakeAt } = this.resolution
     const wake = (now: number): ResolutionAction => {
-      this.#deps.count('forward_timeouts', 1)
+      if (!this.resolution.isPaused) this.#deps.count('forward_timeouts', 1)
       // Node's timers can fire slightly early.
       return this.resolution.wake(Math.max(now, wakeAt))
     }

@@ -38,7 +38,8 @@ export class UpstreamList {
         const upstream = previous.get(key) ?? new Upstream(server, server.isTrusted)
         this.#byKey.set(key, upstream)
         upstream.tier = server.tier
-        if (isOwn(server)) upstream.failure = 'looping'
+        upstream.isOwn = isOwn(server)
+        if (upstream.isOwn) upstream.failure = 'looping'
         return upstream
       })
       return { suffix: parseName(suffix), upstreams }

@@ -20,7 +20,7 @@ export function declareDnsForward({ gauge, counter, histogram }: MetricCollector
   for (const [scalar, name, help] of GAUGES) gauge(name, help, (dns) => sumOverWorkers(dns, scalar))
   gauge(
     'cairn_dns_forward_looping',
-    'Upstream DNS servers that are skipped because they forward queries back to Cairn.',
+    'Upstream DNS servers that forward queries back to Cairn.',
     // Every worker detects the same loops, so take the maximum.
     ({ workers }) => Math.max(0, ...readScalar(workers, 'forward_looping')),
   )

@@ -6,6 +6,7 @@ import { ZONE_PROBLEMS, type ZoneProblemCode } from './zones.ts'
 export const CRASH_WINDOW_MS = 900_000
 /** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
 export const NO_SERVER_IN_FILE = 'the file names no server'
+export const FORWARDING_LOOP = 'forwarding loop'
 
 export type ServerProblemCode =
   | 'disk_full'
@@ -308,7 +309,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
     alert: 'CairnForwardingDown',
     describe: ({ on, subject, detail }) => ({
       message: `${describeUpstream(on, subject, detail)}; no other server can take over.`,
-      advice: `Repair it, or change the setting that names it and reload. On ${on}`,
+      advice: adviseOnUpstream(on, detail),
       command: 'cairn settings | grep -E "forward|resolv"',
     }),
   },
@@ -329,7 +330,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
     },
     describe: ({ on, subject, detail }) => ({
       message: `${describeUpstream(on, subject, detail)}.`,
-      advice: `Repair it, or change the setting that names it and reload. On ${on}`,
+      advice: adviseOnUpstream(on, detail),
       command: 'cairn settings | grep -E "forward|resolv"',
     }),
   },
@@ -480,6 +481,15 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       command: formatCommand('webhook test', [subject]),
     }),
   },
+}
+
+function adviseOnUpstream(on: string, cause: string): string {
+  const domains = cause.split(`${FORWARDING_LOOP} for `)[1]?.replaceAll(', ', '/')
+  const cure =
+    domains === undefined
+      ? 'Repair it'
+      : `Make it deny unknown names itself (dnsmasq: local=/${domains}/)`
+  return `${cure}, or change the setting that names it and reload. On ${on}`
 }
 
 /** Members of 0.5.0 send no cause, because they report only silence. */

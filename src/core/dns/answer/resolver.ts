@@ -1,6 +1,7 @@
 import { EDE, RCODE, TYPE } from '../protocol.ts'
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
+import type { LocalZones } from '../forward/local-zones.ts'
 import { BLOCK_FLAG, rolesUntilOffset } from '../table/layout.ts'
 import { AdditionalWriter } from './additional.ts'
 import { DenialWriter } from './denial.ts'
@@ -35,6 +36,7 @@ export interface ResolverDeps {
   /** Source of answers for names outside the local zones. If undefined, such names are refused. */
   readonly forwarded: ForwardedNames | undefined
   readonly forwardedDomains: ForwardedDomains | undefined
+  readonly localZones: LocalZones
   /** True to end a chain at the CNAME of a service instead of resolving its target. */
   readonly stopsAtServices: boolean
   readonly monotonicNow: (() => number) | undefined
@@ -64,6 +66,7 @@ export class Resolver {
   readonly #additional: AdditionalWriter
   readonly #forwarded: ForwardedNames | undefined
   readonly #forwardedDomains: ForwardedDomains | undefined
+  readonly #localZones: LocalZones
   readonly #stopsAtServices: boolean
   readonly #monotonicNow: (() => number) | undefined
   /** Message offsets of the names in the CNAME chain. */
@@ -95,6 +98,7 @@ export class Resolver {
     this.#additional = new AdditionalWriter(deps.message, deps.lookup, deps.nodes)
     this.#forwarded = deps.forwarded
     this.#forwardedDomains = deps.forwardedDomains
+    this.#localZones = deps.localZones
     this.#stopsAtServices = deps.stopsAtServices
     this.#monotonicNow = deps.monotonicNow
   }
@@ -116,6 +120,7 @@ export class Resolver {
     const { key, keyView, labelAt } = query
     this.#lookup.run(key, keyView, query.nameLength, labelAt, query.labelCount)
     this.qnameResult = this.#lookup.result
+    if (query.type === TYPE.DS && this.#answerFromParent(query)) return
     this.#followChain(query)
     this.#writeTrailingSections()
   }
@@ -126,6 +131,7 @@ export class Resolver {
    */
   #writeTrailingSections(): void {
     if (this.#nodes.wantsSignatures) {
+      this.#forwarded?.writeProofs(this.#message)
       for (let i = 0; i < this.#wildcardCount * 3; i += 3) {
         const apex = this.#wildcards[i + 1] ?? 0
         this.#denial.proveWildcard(apex, this.#wildcards[i] ?? 0, this.#wildcards[i + 2] ?? 0)
@@ -134,6 +140,27 @@ export class Resolver {
     const { type, start, count, owner, isGlue } = this.#targetSet
     if (isGlue) this.#additional.writeGlue(start, count, owner)
     else if (count > 0) this.#additional.write(type, start, count, owner)
+  }
+
+  /**
+   * Forwards a recursive DS query for a local or forwarded zone whose parent is not local. Returns
+   * false if the query must be answered like any other.
+   */
+  #answerFromParent(query: DnsQuery): boolean {
+    const { key, nameLength, flags } = query
+    const forwarded = this.#forwarded
+    if (forwarded?.isAllowed !== true || (flags & RD) === 0 || nameLength === 1) return false
+    if (this.#localZones.has(key.subarray(1 + (key[0] ?? 0), nameLength))) return false
+    const isApex =
+      this.#lookup.result !== LOOKUP_RESULT.NOT_LOCAL ||
+      forwarded.routes.findConditional(key.subarray(0, nameLength))?.suffix.length === nameLength
+    const status = isApex ? forwarded.lookUpParent(query) : FORWARD_LOOKUP.ERROR
+    if (status !== FORWARD_LOOKUP.FOUND) return status === FORWARD_LOOKUP.PENDING
+    this.isForwarded = true
+    this.isAuthentic = forwarded.isAuthentic
+    this.ede = forwarded.ede
+    forwarded.write(this.#message, QNAME)
+    return true
   }
 
   #followChain(query: DnsQuery): void {

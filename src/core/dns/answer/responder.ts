@@ -8,6 +8,7 @@ import type { EmptyAnswers } from '../table/empty-answers.ts'
 import type { TableMemory } from '../table/memory.ts'
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import type { ForwardedNames } from '../forward/forwarded-names.ts'
+import { LocalZones } from '../forward/local-zones.ts'
 import { writeServfailReason } from '../why/servfail-reason.ts'
 import { mayTransfer, type TransferAccess } from '../transfer/access.ts'
 import type { TransferLimits } from '../transfer/limits.ts'
@@ -174,6 +175,7 @@ export class Responder {
       services,
       forwarded,
       forwardedDomains: settings.forwardedDomains,
+      localZones: new LocalZones(memory),
       stopsAtServices,
       monotonicNow: settings.monotonicNow,
     })

@@ -17,7 +17,7 @@ export interface ForwardedAnswer extends ForwardingDetails {
   readonly isLooping: boolean
 }
 
-const LOOP_HINT = 'the upstream servers forward queries back to this server, so none is used'
+const LOOP_HINT = 'the upstream servers forward queries back to this server'
 const HINTS_BY_EDE = new Map([
   ...SERVFAIL_HINTS,
   [EDE.PROHIBITED, 'forwarding is not allowed for this client (dns.recursion_allow)'],

@@ -54,6 +54,16 @@ export class AttemptSchedule {
     this.#tries.delete(upstream)
   }
 
+  /** Undoes `exclude` for an upstream that has had an attempt. */
+  readmit(upstream: Upstream): void {
+    this.#tries.set(upstream, 1)
+  }
+
+  /** True if all remaining servers are down, and each has had an attempt. */
+  get isExhausted(): boolean {
+    return this.#tries.entries().every(([{ isDown }, tries]) => isDown && tries > 0)
+  }
+
   /**
    * Returns true if a server of a lower tier can be expected to respond. One that is down cannot,
    * nor one that ignores the names that it does not know.

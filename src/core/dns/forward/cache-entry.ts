@@ -1,6 +1,6 @@
 import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/message-writer.ts'
 import { latin1, nameKey } from '../name.ts'
-import { CLASS, TYPE } from '../protocol.ts'
+import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import type { AnswerRecord } from './parse-response.ts'
 import type { UpstreamAddress } from './upstream.ts'
 
@@ -161,6 +161,14 @@ export function listCnameTargets({ records, answers }: CacheEntry): readonly str
     .map(nameKey)
 }
 
+/**
+ * Returns true if a parent's answer to a DS query can be passed on. A public parent denies a
+ * private domain, or covers it with a wildcard alias.
+ */
+export function isParentAnswer(entry: CacheEntry): boolean {
+  return entry.rcode === RCODE.NOERROR && listCnameTargets(entry).length === 0
+}
+
 /** Empty placeholder that replaces an evicted entry. */
 export const NO_ENTRY: CacheEntry = {
   rcode: 0,
@@ -223,7 +231,8 @@ export class EntryWriter {
     this.#links.fill(0)
     this.#links[0] = owner
     let last = 0
-    const total = entry.answers + entry.authorities
+    const authorities = entry.isUnfinished ? 0 : entry.authorities
+    const total = entry.answers + authorities
     for (let i = 0; i < total; i++) {
       const record = entry.records[rotatedIndex(entry, i, options.rotation)]
       const link = record === undefined ? 0 : this.#writeRecord(message, record, options)
@@ -235,9 +244,19 @@ export class EntryWriter {
       if (link > last) last = link
     }
     message.answers += entry.answers
-    message.authorities += entry.authorities
+    message.authorities += authorities
     const target = this.#links[last] ?? 0
     return entry.isUnfinished && target <= POINTER_MAX ? target : 0
+  }
+
+  /** Appends the authority records of an unfinished entry, once the answer section is complete. */
+  writeProofs(message: MessageWriter, entry: CacheEntry, options: EntryWriteOptions): void {
+    const proofs = entry.records.slice(entry.answers)
+    this.#spare = proofs.reduce((free, { wire }) => free - wire.length, message.freeBytes)
+    if (this.#spare < 0) message.isTruncated = true
+    if (message.isTruncated) return
+    for (const record of proofs) this.#writeRecord(message, record, options)
+    message.authorities += proofs.length
   }
 
   /**

@@ -1,4 +1,4 @@
-import { RCODE } from '../protocol.ts'
+import { RCODE, TYPE } from '../protocol.ts'
 import { listCnameTargets, NO_ENTRY, type CacheEntry } from './cache-entry.ts'
 import { nameInKey, nxdomainKey, questionKey, type ForwardQuestion } from './question.ts'
 
@@ -137,7 +137,8 @@ export class ForwardCache {
     this.#drop(exact)
     this.#drop(nxdomain)
     if (entry.ttl === 0) return
-    const key = isNxdomain ? nxdomain : exact
+    // A resolver passes DS queries to the public parent, which denies a private domain.
+    const key = isNxdomain && question.type !== TYPE.DS ? nxdomain : exact
     const overhead = OVERHEAD_BYTES + entry.records.length * RECORD_OVERHEAD_BYTES
     const bytes = entry.wireBytes + key.length + overhead
     if (bytes > this.#settings.bytesMax) return

@@ -5,7 +5,12 @@ import type { Scalar } from '../counters.ts'
 import { EDE, RCODE } from '../protocol.ts'
 import { isMetaType } from '../records/type-names.ts'
 import type { ForwardCache, CachedAnswer } from './cache.ts'
-import { EntryWriter, type CacheEntry, type EntryWriteOptions } from './cache-entry.ts'
+import {
+  EntryWriter,
+  isParentAnswer,
+  type CacheEntry,
+  type EntryWriteOptions,
+} from './cache-entry.ts'
 import type { FailureCache } from './failure-cache.ts'
 import type { ResolutionOutcome } from './resolution.ts'
 import type { LoopProbe } from './loop-probe.ts'
@@ -103,6 +108,8 @@ export class ForwardedNames {
   #writeOptions: EntryWriteOptions = FRESH
   #question: ForwardQuestion | undefined
   #cached: CachedAnswer | undefined
+  /** The unfinished entries of the response whose authority records are still to be written. */
+  #unproven: (readonly [CacheEntry, EntryWriteOptions])[] | undefined
 
   constructor(routes: ForwardRoutes, deps: ForwardedNamesDeps) {
     this.routes = routes
@@ -114,6 +121,7 @@ export class ForwardedNames {
     this.pending = undefined
     this.prefetch = undefined
     this.#question = undefined
+    this.#unproven = undefined
   }
 
   /**
@@ -123,7 +131,7 @@ export class ForwardedNames {
   get source(): AnswerSource | undefined {
     if (this.#question === undefined) return undefined
     return {
-      route: this.routes.routeOf(this.#question.name),
+      route: this.routes.routeFor(this.#question),
       upstream: this.#entry?.upstream,
       ageSeconds: this.#cached?.age(this.now),
       isStale: this.#cached?.isFresh(this.now) === false,
@@ -138,12 +146,7 @@ export class ForwardedNames {
     this.isAuthentic = false
     if (!this.isAllowed) return this.#setError(RCODE.REFUSED, EDE.PROHIBITED)
     const { type, flags } = query
-    const question: ForwardQuestion = {
-      name: query.key.slice(0, length),
-      type,
-      isDnssec: query.wantsDnssec,
-      isCheckingDisabled: (flags & CD) !== 0,
-    }
+    const question = questionOf(query, length)
     this.#question = question
     this.#cached = undefined
     const outcome = this.resolved.length > 0 ? this.#findResolved(question) : undefined
@@ -156,6 +159,35 @@ export class ForwardedNames {
       return this.#useCached(cached, question)
     }
     return this.#handleMiss(question, (flags & RD) !== 0, cached !== undefined)
+  }
+
+  /**
+   * Looks up the DS record of a local or forwarded zone at the servers of its parent (RFC 4035
+   * §3.1.4.1). Returns `ERROR` if the zone itself must answer.
+   */
+  lookUpParent(query: DnsQuery): number {
+    const question = { ...questionOf(query, query.nameLength), isParentSide: true } as const
+    const route = this.routes.routeFor(question)
+    if (route === undefined) return FORWARD_LOOKUP.ERROR
+    const outcome = this.#findResolved(question)
+    this.#cached = undefined
+    if (outcome !== undefined) {
+      if (outcome.kind === 'failure' || !isParentAnswer(outcome.entry)) return FORWARD_LOOKUP.ERROR
+      this.#question = question
+      return this.#useOutcome(outcome)
+    }
+    const cached = this.#deps.cache.find(question, this.now)
+    if (cached !== undefined && this.#isUsable(cached)) {
+      this.#question = question
+      return this.#useCached(cached, question)
+    }
+    const hasStale = cached !== undefined
+    const isInVain =
+      route.upstreams.every(({ isDown }) => isDown) || this.#deps.failures.has(question, this.now)
+    if (this.isLastAttempt || (isInVain && !hasStale)) return FORWARD_LOOKUP.ERROR
+    this.#deps.count('cache_misses')
+    this.pending = { question, route, hasStale }
+    return FORWARD_LOOKUP.PENDING
   }
 
   /**
@@ -187,7 +219,16 @@ export class ForwardedNames {
    */
   write(message: MessageWriter, owner: number): number {
     const entry = this.#entry
-    return entry === undefined ? 0 : this.#writer.write(message, entry, owner, this.#writeOptions)
+    if (entry === undefined) return 0
+    if (entry.isUnfinished && entry.authorities > 0)
+      (this.#unproven ??= []).push([entry, this.#writeOptions])
+    return this.#writer.write(message, entry, owner, this.#writeOptions)
+  }
+
+  /** Appends the proofs for forwarded wildcard aliases, unless the additional section has begun. */
+  writeProofs(message: MessageWriter): void {
+    if (this.#unproven === undefined || message.additionals > 0) return
+    for (const [entry, options] of this.#unproven) this.#writer.writeProofs(message, entry, options)
   }
 
   #findResolved(question: ForwardQuestion): ResolutionOutcome | undefined {
@@ -245,7 +286,7 @@ export class ForwardedNames {
   }
 
   #pendingFor(question: ForwardQuestion, hasStale: boolean): PendingQuestion | undefined {
-    const route = this.routes.routeOf(question.name)
+    const route = this.routes.routeFor(question)
     return route === undefined ? undefined : { question, route, hasStale }
   }
 
@@ -264,6 +305,11 @@ export class ForwardedNames {
     this.ede = ede
     return FORWARD_LOOKUP.ERROR
   }
+}
+
+function questionOf({ key, type, flags, wantsDnssec }: DnsQuery, length: number): ForwardQuestion {
+  const isCheckingDisabled = (flags & CD) !== 0
+  return { name: key.slice(0, length), type, isDnssec: wantsDnssec, isCheckingDisabled }
 }
 
 const FRESH: EntryWriteOptions = { age: 0, ttl: undefined, rotation: 0 }

@@ -9,6 +9,8 @@ export interface ForwardQuestion {
   readonly isDnssec: boolean
   /** True if the client set the CD bit to accept data that fails validation (RFC 4035 §3.2.2). */
   readonly isCheckingDisabled: boolean
+  /** Set for the DS record of a local or forwarded zone, if the parent's servers are asked. */
+  readonly isParentSide?: true
 }
 
 export const DO_BIT = 1
@@ -18,13 +20,14 @@ export const CD_BIT = 2
  * the name (RFC 2308 §5).
  */
 const NXDOMAIN_BIT = 4
+const PARENT_BIT = 8
 
-export function questionKey({ name, type, isDnssec, isCheckingDisabled }: ForwardQuestion): string {
-  return buildKey(name, type, bitsOf(isDnssec, isCheckingDisabled))
+export function questionKey(question: ForwardQuestion): string {
+  return buildKey(question.name, question.type, bitsOf(question))
 }
 
-export function nxdomainKey({ name, isDnssec, isCheckingDisabled }: ForwardQuestion): string {
-  return buildKey(name, 0, bitsOf(isDnssec, isCheckingDisabled) | NXDOMAIN_BIT)
+export function nxdomainKey(question: ForwardQuestion): string {
+  return buildKey(question.name, 0, bitsOf(question) | NXDOMAIN_BIT)
 }
 
 /**
@@ -40,6 +43,8 @@ export function nameInKey(key: string): string {
   return key.slice(0, -2)
 }
 
-function bitsOf(isDnssec: boolean, isCheckingDisabled: boolean): number {
-  return (isDnssec ? DO_BIT : 0) | (isCheckingDisabled ? CD_BIT : 0)
+function bitsOf({ isDnssec, isCheckingDisabled, isParentSide }: ForwardQuestion): number {
+  return (
+    (isDnssec ? DO_BIT : 0) | (isCheckingDisabled ? CD_BIT : 0) | (isParentSide ? PARENT_BIT : 0)
+  )
 }

@@ -1,7 +1,7 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { EDE, RCODE } from '../protocol.ts'
 import { AttemptSchedule } from './attempt-schedule.ts'
-import type { CacheEntry } from './cache-entry.ts'
+import { isParentAnswer, type CacheEntry } from './cache-entry.ts'
 import type { ForwardQuestion } from './question.ts'
 import { parseDnsResponse, rejectsEdns, type UpstreamResponse } from './parse-response.ts'
 import {
@@ -22,6 +22,12 @@ import { orderUpstreams, type Upstream } from './upstream.ts'
  * later answer is useless.
  */
 export const RESOLUTION_TIMEOUT_MS = 4_500
+/** Deadline for a parent zone's DS record, which leaves time to ask the child instead. */
+const PARENT_TIMEOUT_MS = 2_000
+/** Deadline for a server that sends unknown names back. It has the other names at hand. */
+const LOOP_TIMEOUT_MS = 1_000
+/** The pauses after which the last usable server is asked again if it refuses, as under a burst. */
+const REFUSAL_PAUSES_MS = [250, 500, 1_000]
 /**
  * Upper limit for the TTLs of a fallback's answer, in seconds. The preferred server may give
  * another answer when it is back. A fallback's denial gets a TTL of 0.
@@ -99,6 +105,8 @@ export class Resolution {
   mismatches = 0
   /** True once an attempt has timed out. */
   isOverdue = false
+  /** True if `wakeAt` is the end of a pause after a refusal, and not a timeout. */
+  isPaused = false
   readonly #deps: ResolutionDeps
   readonly #schedule: AttemptSchedule
   /** The tier of the preferred upstreams. */
@@ -111,6 +119,11 @@ export class Resolution {
   readonly #withoutEdns = new Set<Upstream>()
   /** A fallback's denial, which is used only if no preferred upstream answers. */
   #denial: { readonly entry: CacheEntry; readonly tier: number } | undefined
+  /** The looping upstream that is asked, once, because the domain has no other. */
+  readonly #lastResort: Upstream | undefined
+  /** The upstream whose refusal may be worth another attempt. */
+  #refuser: Upstream | undefined
+  #pauses = 0
   #ede: number = EDE.NO_REACHABLE_AUTHORITY
 
   constructor(deps: ResolutionDeps, now: number) {
@@ -120,11 +133,14 @@ export class Resolution {
     this.#deps = deps
     this.#schedule = new AttemptSchedule(order)
     this.#firstTier = route.upstreams[0]?.tier ?? 0
-    this.#deadline = now + RESOLUTION_TIMEOUT_MS
+    this.#lastResort = isProbe ? undefined : findLastResort(route)
+    const timeoutMs = question.isParentSide ? PARENT_TIMEOUT_MS : RESOLUTION_TIMEOUT_MS
+    this.#deadline = now + (this.#lastResort ? LOOP_TIMEOUT_MS : timeoutMs)
     this.wakeAt = this.#deadline
   }
 
   start(now: number): ResolutionAction {
+    if (this.#lastResort) return this.#send(this.#lastResort, 'udp', now, LOOP_TIMEOUT_MS)
     return this.#next(now)
   }
 
@@ -161,6 +177,7 @@ export class Resolution {
 
   /** Handles the timeout at `wakeAt` and returns the next action. */
   wake(now: number): ResolutionAction {
+    if (this.isPaused && this.#refuser) return this.#askAgain(this.#refuser, now)
     const last = this.#exchanges.at(-1)
     if (last !== undefined && last.isOpen && !last.isTimedOut) {
       last.isTimedOut = true
@@ -175,6 +192,13 @@ export class Resolution {
   #next(now: number): ResolutionAction {
     const isDenied = this.#denial && !this.#schedule.awaitsTierBelow(this.#denial.tier)
     if (isDenied === true || now >= this.#deadline) return this.#giveUp()
+    const resumeAt = now + (REFUSAL_PAUSES_MS[this.#pauses] ?? Infinity)
+    this.isPaused =
+      this.#refuser !== undefined && this.#schedule.isExhausted && resumeAt < this.#deadline
+    if (this.isPaused) {
+      this.wakeAt = resumeAt
+      return WAIT
+    }
     const attempt = this.#schedule.next(now)
     if (attempt === undefined) {
       this.wakeAt = this.#deadline
@@ -187,6 +211,13 @@ export class Resolution {
     )
     if (previousRetry !== undefined) previousRetry.isOpen = false
     return this.#send(attempt.upstream, 'udp', now, attempt.waitMs)
+  }
+
+  #askAgain(upstream: Upstream, now: number): ResolutionAction {
+    this.#pauses++
+    this.#refuser = undefined
+    this.#schedule.readmit(upstream)
+    return this.#send(upstream, 'udp', now, upstream.timeoutMs(1))
   }
 
   #send(
@@ -211,6 +242,7 @@ export class Resolution {
       isOpen: true,
       isTimedOut: false,
     })
+    this.isPaused = false
     this.wakeAt = Math.min(this.#deadline, now + waitMs)
     return { kind: 'ask', query: { exchange, upstream, transport, packet: request.packet } }
   }
@@ -270,6 +302,8 @@ export class Resolution {
       exchange.isOpen = false
       return this.#retryWithoutEdns(exchange, now)
     }
+    if (answer.rcode === RCODE.REFUSED && exchange.upstream.isUsuallyWilling)
+      this.#refuser = exchange.upstream
     const entry = this.#scrub(answer, exchange.upstream)
     if (entry === undefined) return this.#reject(exchange, now)
     this.#learnEdns(exchange, now)
@@ -312,7 +346,9 @@ export class Resolution {
       negativeTtlMax: isFallback ? 0 : settings.negativeTtlMax,
       isInBailiwick: route.isInBailiwick,
     })
-    return entry && { ...entry, upstream, isFallback }
+    if (entry === undefined) return undefined
+    const ttl = this.question.isParentSide && !isParentAnswer(entry) ? 0 : entry.ttl
+    return { ...entry, ttl, upstream, isFallback }
   }
 
   /** Handles an unusable response. */
@@ -344,4 +380,14 @@ export class Resolution {
       entry === undefined ? { kind: 'failure', ede: this.#ede } : { kind: 'answer', entry }
     return { kind: 'done', outcome }
   }
+}
+
+/**
+ * Returns a looping server of a forwarded domain that has no working one. A router knows its own
+ * hosts, and sends only other names back. Such a query joins the running lookup, or starts one on
+ * another worker. Without retries, a loop therefore costs one packet per worker.
+ */
+function findLastResort({ suffix, upstreams }: ForwardRoute): Upstream | undefined {
+  if (suffix.length === 1 || !upstreams.every(({ isDown }) => isDown)) return undefined
+  return upstreams.find(({ failure, isOwn }) => failure === 'looping' && !isOwn)
 }

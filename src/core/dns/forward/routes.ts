@@ -1,4 +1,5 @@
 import { latin1, lowerName, nameKey } from '../name.ts'
+import type { ForwardQuestion } from './question.ts'
 import type { Upstream, UpstreamAddress } from './upstream.ts'
 
 /** The upstream servers that names below a suffix are forwarded to. */
@@ -66,6 +67,13 @@ export class ForwardRoutes {
   /** Returns the route for a lower-case, non-local name, or undefined if it is not forwarded. */
   routeOf(name: Uint8Array): ForwardRoute | undefined {
     const route = this.findConditional(name)
+    return route ?? (this.#exclusions.isReserved(name) ? undefined : this.#default)
+  }
+
+  /** Returns the route for a question, or undefined if it is not forwarded. */
+  routeFor({ name, isParentSide }: ForwardQuestion): ForwardRoute | undefined {
+    if (!isParentSide) return this.routeOf(name)
+    const route = this.findConditional(name.subarray(1 + (name[0] ?? 0)))
     return route ?? (this.#exclusions.isReserved(name) ? undefined : this.#default)
   }
 

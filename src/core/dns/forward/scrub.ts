@@ -10,6 +10,8 @@ import type { AnswerRecord, UpstreamResponse } from './parse-response.ts'
  * which advises against caching such answers.
  */
 const NO_SOA_TTL = 5
+/** Offsets in the RDATA of an RRSIG (RFC 4034 §3.1). */
+const [LABELS_AT, SIGNER_AT] = [3, 18]
 
 export interface ScrubRules {
   /** Whether to trust the upstream's AD bit. */
@@ -43,6 +45,8 @@ class Scrubber {
   readonly #builder = new EntryBuilder()
   #name: Uint8Array
   #link = 0
+  /** The signed zones in which a wildcard has matched a name of the chain. */
+  readonly #wildcardZones: Uint8Array[] = []
   #ttl: number
 
   constructor(answer: UpstreamResponse, question: ForwardQuestion, rules: ScrubRules) {
@@ -75,6 +79,7 @@ class Scrubber {
   }
 
   #build(rcode: number, isAuthentic: boolean, isUnfinished: boolean): CacheEntry | undefined {
+    if (isUnfinished) this.#addWildcardProofs()
     return this.#builder.build({ rcode, isAuthentic, isUnfinished, ttl: this.#ttl })
   }
 
@@ -144,6 +149,8 @@ class Scrubber {
     for (const record of this.#answer.answers) {
       if (!isSignatureOf(record, covered) || !sameName(record.owner, owner)) continue
       this.#builder.addAnswer(this.#capTtl(record), this.#link, skip)
+      const zone = findWildcardSigner(record)
+      if (zone !== undefined) this.#wildcardZones.push(zone)
     }
   }
 
@@ -177,9 +184,9 @@ class Scrubber {
   }
 
   /** Adds the authority records that a validating client needs: NSEC, NSEC3 and signatures. */
-  #addProofs(): void {
+  #addProofs(authorities = this.#answer.authorities): void {
     if (!this.#question.isDnssec) return
-    for (const record of this.#answer.authorities) {
+    for (const record of authorities) {
       const isProof =
         record.type === TYPE.NSEC ||
         record.type === TYPE.NSEC3 ||
@@ -188,11 +195,29 @@ class Scrubber {
     }
   }
 
+  /** Adds the proofs for a chain that is cut, but not the upstream's denial of its target. */
+  #addWildcardProofs(): void {
+    const isWanted = (record: AnswerRecord): boolean =>
+      !isSignatureOf(record, TYPE.SOA) &&
+      this.#wildcardZones.some((zone) => isSubdomain(record.owner, zone))
+    this.#addProofs(this.#answer.authorities.filter(isWanted))
+  }
+
   #capTtl(record: AnswerRecord): AnswerRecord {
     const ttl = Math.min(record.ttl, this.#rules.ttlMax)
     this.#ttl = Math.min(this.#ttl, ttl)
     return { ...record, ttl }
   }
+}
+
+/** Returns the signer of an RRSIG that was made for a wildcard (RFC 4035 §5.3.4), or undefined. */
+function findWildcardSigner({ owner, data }: AnswerRecord): Uint8Array | undefined {
+  let labels = 0
+  for (let at = 0; (owner[at] ?? 0) > 0; at += 1 + (owner[at] ?? 0)) labels++
+  let end = SIGNER_AT
+  while ((data[end] ?? 0) > 0) end += 1 + (data[end] ?? 0)
+  const isWildcard = end < data.length && (data[LABELS_AT] ?? 0) < labels
+  return isWildcard ? data.subarray(SIGNER_AT, end + 1) : undefined
 }
 
 function isSignatureOf(record: AnswerRecord, covered: number): boolean {

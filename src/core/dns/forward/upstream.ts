@@ -54,6 +54,8 @@ export class Upstream {
   readonly isTrusted: boolean
   /** A server is a fallback for those with a lower tier. Within a tier, the fastest is used. */
   tier = 0
+  /** True if the address is one on which Cairn itself listens. */
+  isOwn = false
   /** Set by a failed probe. A usable response clears any failure except a loop. */
   failure: UpstreamFailure | undefined
   /** True if the server gave no usable response to the last query for the probe's own name. */
@@ -102,6 +104,11 @@ export class Upstream {
 
   get isDown(): boolean {
     return this.failure !== undefined
+  }
+
+  /** True if a refusal suggests overload, because the server has been answering any name. */
+  get isUsuallyWilling(): boolean {
+    return this.successes > 0 && !this.isDown && !this.rejectsProbeName
   }
 
   recordResponse(roundTripMs: number): void {

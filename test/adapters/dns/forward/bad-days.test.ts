@@ -296,6 +296,106 @@ describe('in listed order', () => {
   })
 })
 
+describe('while the first of the listed servers is down', () => {
+  const NODATA = { ...NXDOMAIN, flags: 0x8180 }
+  const ALIAS = { answers: ['a.com. 60 CNAME old.com.', 'old.com. 60 A 192.0.2.9'] }
+
+  test('a new name resolves, also after a query for a type that it lacks', async () => {
+    const site = await SimulatedSite.start({ ...ORDERED, cacheTtlMax: 3 })
+    site.first.respond = () => NXDOMAIN
+    expect(await site.resolve('new.com')).toBe('rcode 3')
+    site.first.hasRoute = false
+    await pass(4)
+    expect(await site.resolve('new.com', 'AAAA')).toBe('rcode 0')
+    expect(await site.resolve('new.com')).toBe(SECOND)
+  })
+
+  test.each([
+    ['new.com.', 'new.com.'],
+    ['old.com.', '192.0.2.9'],
+  ])('an alias to %s, whose address the fallback denies, gives %s', async (target, expected) => {
+    const site = await SimulatedSite.start({ ...ORDERED, cacheTtlMax: 3 })
+    site.first.respond = () => ALIAS
+    site.second.respond = () => ({ ...NODATA, answers: [`a.com. 60 CNAME ${target}`] })
+    await site.resolve('a.com')
+    site.first.hasRoute = false
+    await pass(4)
+    expect(await site.resolve('a.com')).toBe(expected)
+  })
+
+  test('a name whose address is kept gets no NXDOMAIN for its other cached types', async () => {
+    const site = await SimulatedSite.start({ ...ORDERED, cacheTtlMax: 3 })
+    site.second.respond = () => NXDOMAIN
+    const look = async () => [
+      await site.resolve('a.lan', 'AAAA'),
+      await site.resolve('a.lan'),
+      await site.resolve('b.lan', 'AAAA'),
+    ]
+    await look()
+    site.first.hasRoute = false
+    await pass(4)
+    expect(await look()).toEqual(['rcode 0', FIRST, 'rcode 3'])
+  })
+})
+
+test('a router that sends unknown names back resolves its hosts, and a loop ends', async () => {
+  const workers = [new SimulatedSite(), new SimulatedSite()] as const
+  for (const [index, site] of workers.entries()) {
+    site.vpn.respond = (name) => {
+      if (name === 'printer.corp.') return undefined
+      if (name !== 'typo.corp.') return { answers: [`${name} 0 TXT ${site.loopProof}`] }
+      setTimeout(() => void workers[1 - index]?.ask(name), 10)
+      return 'silence'
+    }
+  }
+  await pass(1)
+  expect(await workers[0].resolve('printer.corp')).toBe(VPN)
+  expect(await settle(workers[0].ask('typo.corp'))).toEqual({ result: SERVFAIL, ms: 1_000 })
+  await pass(20)
+  expect(workers.flatMap(({ sent }) => sent).filter((name) => name === 'typo.corp.')).toHaveLength(
+    2,
+  )
+  expect(problemsOf(...workers)).toEqual([`forwarding_down ${VPN}:53: forwarding loop for corp`])
+})
+
+test.each([{}, TWO])(
+  'a burst that overruns the last working server resolves: %j',
+  async (routes) => {
+    const site = await SimulatedSite.start(routes)
+    site.second.loss = 1
+    await pass(66)
+    let running = 0
+    site.first.respond = () => {
+      if (running === 15) return REFUSED
+      running++
+      setTimeout(() => running--, 200)
+      return undefined
+    }
+    await expectAnswers(Promise.all(Array.from({ length: 40 }, () => site.ask())), 500, 1_000)
+  },
+)
+
+test('refusals are retried three times, and not at all once the server is down', async () => {
+  const site = await SimulatedSite.start()
+  site.first.respond = () => REFUSED
+  expect(await site.resolve('a.com')).toBe(SERVFAIL)
+  await pass(3)
+  expect(await settle(site.ask())).toEqual({ result: SERVFAIL, ms: 10 })
+  site.first.respond = (name) => (name === 'b.com.' ? REFUSED : undefined)
+  await pass(6)
+  expect(await site.resolve('b.com')).toBe(SERVFAIL)
+  expect(site.sent.filter((name) => name === 'b.com.')).toHaveLength(4)
+})
+
+test('a silent parent delays a DS query by two seconds, and not at all once it is down', async () => {
+  const site = await SimulatedSite.start()
+  site.first.loss = 1
+  for (const ms of [2_000, 0]) {
+    expect(await settle(site.ask('nacos', undefined, 'DS'))).toEqual({ result: 'rcode 0', ms })
+    await pass(10)
+  }
+})
+
 test('flushes of one name do not delay another', async () => {
   const site = await SimulatedSite.start()
   for (const ms of [1_000, 2_000]) setTimeout(() => site.forwarding.flush('shop.org.'), ms)

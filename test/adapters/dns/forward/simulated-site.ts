@@ -45,6 +45,7 @@ export interface Lookup {
   readonly ms: number
 }
 
+type QueryType = Parameters<typeof query>[1]
 type DnsSettings = Partial<Settings['dns']>
 
 /** One DNS worker with the default settings, on a simulated clock and network. */
@@ -58,6 +59,8 @@ export class SimulatedSite {
   /** The names of all upstream queries. */
   readonly sent: string[] = []
   readonly sockets: Set<UpstreamExchange> = new Set()
+  /** The text with which a looping server would answer a probe. */
+  readonly loopProof: string
   readonly #handler: QueryHandler
   readonly #rng = new SeededRng(1)
   #serial = 0
@@ -66,8 +69,10 @@ export class SimulatedSite {
     if (!vi.isFakeTimers())
       vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] })
     const settings = settingsWith(overrides)
+    const data = { ...forwardData(settings), routing: buildRouting(settings.dns, undefined) }
+    this.loopProof = data.loop.proof
     const forwarding = (this.forwarding = new WorkerForwarding({
-      data: { ...forwardData(settings), routing: buildRouting(settings.dns, undefined) },
+      data,
       hashKeys: [1, 2],
       slots: new Float64Array(COUNTER_SLOTS),
       isAuthoritative: () => false,
@@ -110,11 +115,11 @@ export class SimulatedSite {
   }
 
   /** Sends a query. A `#` in the name becomes a new number. */
-  ask(name = 'h#.example.com', client = '127.0.0.1'): Promise<Lookup> {
+  ask(name = 'h#.example.com', client = '127.0.0.1', type: QueryType = 'A'): Promise<Lookup> {
     const started = Date.now()
     return new Promise((resolve) => {
       this.#handler.answer({
-        message: query(name.replace('#', String(this.#serial++)), 'A'),
+        message: query(name.replace('#', String(this.#serial++)), type),
         started: 0,
         begin: (target) => {
           setClient(target, client)
@@ -128,8 +133,8 @@ export class SimulatedSite {
     })
   }
 
-  async resolve(name?: string): Promise<string> {
-    return (await settle(this.ask(name))).result
+  async resolve(name?: string, type?: QueryType): Promise<string> {
+    return (await settle(this.ask(name, undefined, type))).result
   }
 
   stream(perSecond: number, seconds: number, name?: string, client?: string): Promise<Lookup[]> {

@@ -34,8 +34,12 @@ function dataOf(type: string, data: readonly string[]): readonly number[] {
     const numbers = [...Array<number>(18).fill(0), ...u16(minimum)]
     return [...parseName(data[0] ?? ''), ...parseName(data[1] ?? ''), ...numbers]
   }
-  // Covered type first; the rest of a signature does not matter here.
-  if (type === 'RRSIG') return [...u16(TYPE[first as keyof typeof TYPE] ?? TYPES[first]), 1, 2]
+  if (type === 'DS') return [0, 1, 13, 99, Number(first)]
+  if (type === 'RRSIG') {
+    // The covered type, two labels, and optionally the signer. The rest does not matter here.
+    const signer = data[1] ? [...Array<number>(14).fill(0), ...parseName(data[1])] : []
+    return [...u16(TYPE[first as keyof typeof TYPE] ?? TYPES[first]), 1, 2, ...signer]
+  }
   return [...parseName(first)]
 }
 

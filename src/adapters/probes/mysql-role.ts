@@ -11,6 +11,7 @@ const READ_ONLY_VARIABLES = ['read_only', 'super_read_only', 'innodb_read_only']
 const DEFAULT_VARIABLES = ['transaction_read_only', 'tx_read_only']
 const OTHER_VARIABLES = [
   'wsrep_on',
+  'wsrep_provider',
   'group_replication_group_name',
   'server_uuid',
   'gtid_mode',
@@ -60,8 +61,13 @@ export type ServerState = ReadonlyMap<string, string>
 
 export async function readState(session: Pick<MysqlSession, 'query'>): Promise<ServerState> {
   const variables = toEntries(await session.query(VARIABLES))
-  const isGalera = new Map(variables).get('wsrep_on') === 'ON'
-  return new Map([...variables, ...(isGalera ? toEntries(await session.query(GALERA_STATUS)) : [])])
+  const status = isGalera(new Map(variables)) ? await session.query(GALERA_STATUS) : []
+  return new Map([...variables, ...toEntries(status)])
+}
+
+/** Without a provider, a server works alone, although its Galera status is `Disconnected`. */
+function isGalera(state: ServerState): boolean {
+  return state.get('wsrep_on') === 'ON' && state.get('wsrep_provider')?.toLowerCase() !== 'none'
 }
 
 /** Returns a failure if the server says that it has no quorum or is still loading. */
@@ -111,7 +117,7 @@ export async function readReplica(session: MysqlSession, state: ServerState): Pr
     ...(Number.isFinite(seconds) && { detachedUptimeMs: seconds * 1_000 }),
   }
   // Galera replicates without a channel, and a node that is ready applies its cluster's changes.
-  if (state.get('wsrep_on') === 'ON') {
+  if (isGalera(state)) {
     return { ...common, isReplicating: isReplicating === true || undefined, isApplying: true }
   }
   const isApplying = (channels && (await hasRunningApplier(session, channels))) ?? isRunning

@@ -27,14 +27,15 @@ const DEFAULT_QUERY = /^\s*select\s+1[\s;]*$/i
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 const UNSUPPORTED_LOGIN: ProbeResult = { outcome: 'failed', error: 'login_method', denial: 'login' }
 
-/** An expired password and an exhausted quota of queries show only after the login. */
-const LATE_DENIALS: ReadonlySet<number> = new Set([1820, 1226])
+/** An expired password, an exhausted quota and a failed `init_connect` show after the login. */
+const LATE_DENIALS: ReadonlySet<number> = new Set([1820, 1226, 1184])
 /** The errors with which a running server refuses a login. `check-failures.ts` describes them. */
 const DENIALS: ReadonlyMap<number, ProbeResult['denial']> = new Map([
   ...[1040, 1135, 1203, 1226].map((number) => [number, 'connections'] as const),
-  ...[1044, 1045, 1129, 1130, 1251, 1698, 1820, 1862, 3118, 3159, 3955, 4150, 4151].map(
-    (number) => [number, 'login'] as const,
-  ),
+  ...[
+    1042, 1044, 1045, 1129, 1130, 1184, 1251, 1275, 1524, 1698, 1820, 1862, 3118, 3159, 3955, 4150,
+    4151,
+  ].map((number) => [number, 'login'] as const),
 ])
 /** The errors for a missing privilege, table or variable, and for unknown syntax. */
 const QUERY_DENIED: ReadonlySet<number> = new Set([1044, 1045, 1064, 1142, 1143, 1146, 1193, 1227])

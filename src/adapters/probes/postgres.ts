@@ -15,8 +15,11 @@ const SCRAM_ITERATIONS_MAX = 100_000
 const DEFAULT_NAME = 'postgres'
 /** The SSLRequest message: its length, 8, and the code 80877103. */
 const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex')
-/** SQLSTATEs that reject the user or the database, after the server accepted the connection. */
-const LOGIN_REJECTED = /^(?:28...|3D000)$/
+/**
+ * SQLSTATEs that reject the check's user or database: a failed authorization, a missing database, a
+ * missing privilege such as CONNECT, and a database with `ALLOW_CONNECTIONS false`.
+ */
+const LOGIN_REJECTED = /^(?:28...|3D000|42501|55000)$/
 /** The SQLSTATE `too_many_connections`, also for the limit of a user or a database. */
 const NO_CONNECTION = '53300'
 /** PgBouncer gives its own errors the SQLSTATE 08P01, so only the message tells them apart. */

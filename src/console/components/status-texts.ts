@@ -16,7 +16,7 @@ interface StatusTexts {
 export const statusTexts = defineTexts<StatusTexts>(
   {
     reasons: {
-      monitor_login: "The primary rejects the check's login",
+      monitor_login: "The primary rejects the check's login or is at a connection limit",
       superseded_running: 'A superseded primary still accepts writes',
       all_draining: 'All healthy instances are draining',
       zero_share: 'A version at 0% gets all lookups',
@@ -55,14 +55,15 @@ export const statusTexts = defineTexts<StatusTexts>(
       contested: 'Compare the servers below, and choose the primary.',
       superseded_running: 'Compare the servers below before you stop or rebuild one.',
       only_superseded: 'It may lack recent writes. Check its evidence below before you choose it.',
-      monitor_login: "A failover would go unseen. Correct the check's credentials.",
+      monitor_login:
+        "A failover would go unseen. Correct the check's credentials, or free connections.",
     },
     endOutage: 'Delete service',
     outageEnded: 'The service is deleted and no longer counts as down.',
   },
   {
     reasons: {
-      monitor_login: '主库拒绝了健康检查的登录',
+      monitor_login: '主库拒绝了健康检查的登录，或连接数已满',
       superseded_running: '被取代的主库仍可写入',
       all_draining: '全部健康实例正在摘流',
       zero_share: '比例为 0% 的版本正在接收全部解析',
@@ -101,7 +102,7 @@ export const statusTexts = defineTexts<StatusTexts>(
       contested: '请比较下方各实例并指定主库。',
       superseded_running: '停止或重建实例前，请先比较下方各实例。',
       only_superseded: '它可能缺少最近的写入。设为主库前请先查看下方的证据。',
-      monitor_login: '此时无法发现主从切换。请更正健康检查的凭据。',
+      monitor_login: '此时无法发现主从切换。请更正健康检查的凭据，或释放连接。',
     },
     endOutage: '删除服务',
     outageEnded: '服务已删除，不再计为故障。',

@@ -90,6 +90,8 @@ export interface ServiceFacts {
     readonly obstacle: string
     readonly cause: string
   }[]
+  /** The other replicas that lastingly do not follow a working primary. */
+  readonly brokenReplicas: ServiceFacts['staleReplicas']
   /** The databases whose role names return SERVFAIL on this member. */
   readonly withoutRoles: readonly ServiceRef[]
 }

@@ -19,16 +19,16 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
     ...facts.blindMonitors.map(({ ref, addresses: subjects }) =>
       createProblem('monitor_lacks_grant', { ref, services: [ref], subjects }),
     ),
-    ...facts.staleReplicas.map(({ ref, address, obstacle, cause }) =>
-      createProblem('replica_superseded', {
-        ref,
-        services: [ref],
-        subjects: [address],
-        detail: obstacle,
-        cause,
-      }),
-    ),
+    ...facts.staleReplicas.map((each) => describeReplica('replica_superseded', each)),
+    ...facts.brokenReplicas.map((each) => describeReplica('replica_broken', each)),
   ]
+}
+
+function describeReplica(
+  code: 'replica_superseded' | 'replica_broken',
+  { ref, address, obstacle, cause }: ServiceFacts['staleReplicas'][number],
+): Problem {
+  return createProblem(code, { ref, services: [ref], subjects: [address], detail: obstacle, cause })
 }
 
 function describeFailedHost({ host, down, degraded }: FailedHost): readonly Problem[] {

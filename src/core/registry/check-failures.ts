@@ -49,7 +49,8 @@ const NUMBERED_FAILURES: readonly (readonly [pattern: RegExp, label: string])[] 
 /** The meanings of the database errors that checks commonly meet, each with its codes. */
 export const DATABASE_ERRORS = {
   'wrong user or password': 'postgres_28P01 mysql_1045 mysql_1698',
-  'login not allowed for this user or host': 'postgres_28000 mysql_1130',
+  'login not allowed for this user or host':
+    'postgres_28000 postgres_55000 mysql_1042 mysql_1130 mysql_1184',
   'database does not exist': 'postgres_3D000 mysql_1049',
   'permission denied': 'postgres_42501 mysql_1044 mysql_1142 mysql_1227',
   'no free connection': 'postgres_53300 mysql_1040 mysql_1135 mysql_1203',
@@ -61,7 +62,7 @@ export const DATABASE_ERRORS = {
   'syntax error in the query': 'mysql_1064',
   'table does not exist': 'mysql_1146',
   'blocked after too many errors': 'mysql_1129 mysql_3955 mysql_4150',
-  'login plugin not supported': 'mysql_1251 mysql_1524',
+  'login plugin not supported': 'mysql_1251 mysql_1275 mysql_1524',
   'password expired': 'mysql_1820 mysql_1862',
   'server is in offline mode': 'mysql_3032',
   'account locked': 'mysql_3118 mysql_4151',

@@ -12,6 +12,7 @@ export const OBSTACLE_TEXTS = {
   applier_stopped: 'it has stopped applying changes',
   other_source: 'its source does not lead to the primary',
   diverged: 'it has changes that the primary lacks, and does not follow the primary',
+  unrelated: 'it is a copy of another database than the primary',
   behind: "it lacks the primary's changes, and is not seen to apply them",
   unproven: 'no check has shown yet that it applies changes of the primary',
 } as const

@@ -5,7 +5,9 @@ type StatusCode = (typeof NAME_STATUSES)[number]
 /** The reasons for a status, with their descriptions. The codes are part of the API. */
 const STATUS_REASON_TEXT = {
   // degraded
-  monitor_login: "the primary rejects the check's login, so a failover would go unseen",
+  monitor_login:
+    "the primary rejects the check's login or has reached a connection limit, " +
+    'so a failover would go unseen',
   superseded_running: 'a superseded primary still accepts writes',
   all_draining: 'all healthy instances are about to be drained',
   fallback: 'a fallback step of the route answers',

@@ -22,6 +22,7 @@ import {
   type ServiceRef,
   type ServiceRoles,
 } from '../../core/registry/state.ts'
+import { BrokenReplicas, type BrokenReplica } from '../../core/roles/broken-replicas.ts'
 import { decideHealth } from '../../core/roles/decide-health.ts'
 import {
   decideRoles,
@@ -113,6 +114,7 @@ interface RoleView extends Pick<RoleDecision, 'roles' | 'isPrimaryKept'> {
 interface RoleService {
   readonly ref: ServiceRef
   readonly id: string
+  readonly replicas: BrokenReplicas
   tenure: Tenure
   view: RoleView | undefined
   /** The contest that any member has seen. It outlasts the claims while the store is down. */
@@ -215,6 +217,13 @@ export class RoleDriver implements Disposable {
     })
   }
 
+  /** Lists the replicas with a role that lastingly do not follow the working primary. */
+  findBrokenReplicas({ ref }: RegistryService): readonly BrokenReplica[] {
+    const superseded = this.records.find(ref)?.record.superseded ?? []
+    const broken = this.#services.get(serviceId(ref))?.replicas.list() ?? []
+    return broken.filter(({ address }) => !superseded.includes(address))
+  }
+
   [Symbol.dispose](): void {
     this.#isRunning = false
     this.#ticker?.[Symbol.dispose]()
@@ -239,7 +248,7 @@ export class RoleDriver implements Disposable {
     } else if (change.kind === 'service_put' && usesRoles(change.settings)) {
       const empty = { tenure: this.#beginTenure(), view: undefined, contest: undefined }
       const added = { ref, id, ...empty, expiresAt: Number.POSITIVE_INFINITY, dueAt: 0 }
-      this.#services.set(id, added)
+      this.#services.set(id, { ...added, replicas: new BrokenReplicas() })
       this.#startTicker()
     }
   }
@@ -465,6 +474,8 @@ export class RoleDriver implements Disposable {
     tenure.isWaiting = outdated.length > 0
     for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)
     if (write !== undefined) this.records.update(ref, () => this.#recordToStore(state, tenure))
+    const leader = candidates.find(({ key }) => roles.get(key)?.role === 'primary')
+    state.replicas.review(leader, candidates, now)
     const syncedAt = Math.min(now, this.#exchange?.syncedAt ?? now)
     const primary = roles.values().find(({ role }) => role === 'primary')
     const answerUntil = primary?.until ?? (this.#exchange ? syncedAt + NO_PRIMARY_MS : Infinity)

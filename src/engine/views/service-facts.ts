@@ -10,6 +10,7 @@ import {
   type RegistryService,
   type ServiceRef,
 } from '../../core/registry/state.ts'
+import type { BrokenReplica } from '../../core/roles/broken-replicas.ts'
 import { OBSTACLE_TEXTS } from '../../core/roles/following.ts'
 import { isWithdrawn } from '../../core/routing/name-status.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
@@ -30,7 +31,7 @@ const SLICE = 2_000
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
-  readonly roles: Pick<RoleDriver, 'services' | 'findObstacles'>
+  readonly roles: Pick<RoleDriver, 'services' | 'findObstacles' | 'findBrokenReplicas'>
   readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'after'>
 }
@@ -50,13 +51,7 @@ export class ServiceFactsView {
     this.#scan ??= this.#findFailedHosts().finally(() => (this.#scan = undefined))
     const failedHosts = await this.#scan
     const databases = [...this.#deps.roles.services()]
-    const staleReplicas = databases.flatMap((service) =>
-      Array.from(this.#deps.roles.findObstacles(service), (each) => ({
-        ref: service.ref,
-        ...each,
-        cause: OBSTACLE_TEXTS[each.obstacle],
-      })),
-    )
+    const { roles } = this.#deps
     const gaps = this.#deps.probes.gaps.all
     return {
       failedHosts,
@@ -64,7 +59,8 @@ export class ServiceFactsView {
       unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
       rejectedMonitors: this.#findServers(databases, ({ denial }) => denial === 'login'),
       blindMonitors: this.#findServers(databases, ({ lacksGrant }) => lacksGrant === true),
-      staleReplicas: staleReplicas.slice(0, LISTED_MAX),
+      staleReplicas: listReplicas(databases, (each) => roles.findObstacles(each)),
+      brokenReplicas: listReplicas(databases, (each) => roles.findBrokenReplicas(each)),
       withoutRoles: databases.filter((each) => rolesOf(each) === undefined).map(({ ref }) => ref),
     }
   }
@@ -132,6 +128,20 @@ export class ServiceFactsView {
     }
     return hosts
   }
+}
+
+function listReplicas(
+  databases: readonly RegistryService[],
+  find: (service: RegistryService) => readonly BrokenReplica[],
+): ServiceFacts['staleReplicas'] {
+  const all = databases.flatMap((service) =>
+    Array.from(find(service), (each) => ({
+      ref: service.ref,
+      ...each,
+      cause: OBSTACLE_TEXTS[each.obstacle],
+    })),
+  )
+  return all.slice(0, LISTED_MAX)
 }
 
 /** Returns, for each service, the instances that the largest set of members misses. */

@@ -100,6 +100,15 @@ test.skipIf(!HAS_POSTGRES)(
     await primary.run('alter user "check" set default_transaction_read_only = on')
     await primary.run('revoke all on function pg_control_system from public')
     expect(summarize(await check(primary))).toBe('passed primary')
+    expect(await checkPostgres(primary.port, { database: 'template0' })).toBe(
+      'failed postgres_55000 login',
+    )
+    await primary.run('revoke connect on database template1 from public')
+    expect(await checkPostgres(primary.port, { database: 'template1' })).toBe(
+      'failed postgres_42501 login',
+    )
+    await primary.run('revoke all on function pg_is_in_recovery from public')
+    expect(summarize(await check(primary))).toBe('failed postgres_42501 login')
     await primary.run('alter user "check" connection limit 0')
     expect(summarize(await check(primary))).toBe('failed postgres_53300 connections')
     await replica.run('alter system set default_transaction_read_only = on')
@@ -190,6 +199,12 @@ test.skipIf(!HAS_MARIADB)(
     expect(await checkMysql(primary.port, 'select 1', true, { ...LOGIN, user: 'limited' })).toBe(
       'failed mysql_1226 connections',
     )
+    await primary.run("uninstall soname 'auth_ed25519'")
+    expect(await checkMysql(primary.port, 'select 1', true, { ...LOGIN, user: 'curve' })).toBe(
+      'failed mysql_1524 login',
+    )
+    await primary.run("set global init_connect = 'select 1 from mysql.user'")
+    expect(await checkMysql(primary.port, 'select 1', true)).toBe('failed mysql_1184 login')
     await primary.run('set global max_connections = 10')
     // Connections that never log in fill the server, which then sends an error as its greeting.
     const idle = Array.from({ length: 12 }, () => connect(primary.port, primary.host))

@@ -1,7 +1,9 @@
 import { expect, test, vi } from 'vitest'
 import {
+  checkRole,
   isReadOnlyQuery,
   readProgress,
+  readState,
   type MysqlSession,
 } from '../../../src/adapters/probes/mysql-role.ts'
 
@@ -27,3 +29,25 @@ test.each([
     replication: { position },
   })
 })
+
+test.each([
+  ['none', ''],
+  ['/usr/lib/libgalera_smm.so', 'no_quorum'],
+])(
+  'a disconnected server with the Galera provider %s has the error %j',
+  async (provider, error) => {
+    const values = {
+      read_only: 'OFF',
+      wsrep_on: 'ON',
+      wsrep_provider: provider,
+      wsrep_cluster_status: 'Disconnected',
+    }
+    const query = async (sql: string) =>
+      Object.entries(values)
+        .filter(([name]) => sql.includes(`'${name}'`))
+        .map(([name, value]) => ({ variable_name: name, value }))
+    expect(await checkRole({ queryIfAllowed: query }, await readState({ query }))).toMatchObject({
+      error,
+    })
+  },
+)

@@ -309,7 +309,13 @@ test.each([
   [['b', 'c'], 0],
 ])('if %j cannot reach an instance, %i members may fail', (members, toleratedFailures) => {
   const unreached = [{ ref: ref('db'), addresses: ['10.0.0.1:1'], members, cause: 'timed out' }]
-  const databases = { rejectedMonitors: [], blindMonitors: [], staleReplicas: [], withoutRoles: [] }
+  const databases = {
+    rejectedMonitors: [],
+    blindMonitors: [],
+    staleReplicas: [],
+    brokenReplicas: [],
+    withoutRoles: [],
+  }
   const services = { ...databases, failedHosts: [], unchecked: [], unreached }
   expect(assess({}, 'abc', { services })).toMatchObject({
     toleratedFailures,

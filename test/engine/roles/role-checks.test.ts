@@ -163,6 +163,17 @@ test('a replica that lags keeps its role, and its verdict while there is no prim
   expect(healthOf(built)).toEqual(['ok', 'ok', 'ok'])
 })
 
+test('a broken replica keeps its role, and is reported until it follows again', async () => {
+  const built = build()
+  const broken = async () => (await built.member.serviceFacts.read()).brokenReplicas
+  await addDatabase(built, DB, [1, 2])
+  const roles = await rolesAfter(built, 35_000, [PRIMARY, { ...REPLICA, isReplicating: false }])
+  expect(roles).toEqual(['primary', 'replica'])
+  expect(await broken()).toMatchObject([{ address: address(2), obstacle: 'detached' }])
+  await rolesAfter(built, 2_000, [PRIMARY, { ...REPLICA, isReplicating: true }])
+  expect(await broken()).toEqual([])
+})
+
 test('a Redis replica that restarts without a primary stays out until it connects', async () => {
   const built = build()
   await addDatabase(built, DB, [1], { max_lag: '5s' })

@@ -108,6 +108,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
           rejectedMonitors: [],
           blindMonitors: [],
           staleReplicas: [],
+          brokenReplicas: [],
           withoutRoles: [],
         }),
       },

@@ -305,10 +305,15 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '故障转移到该服务器后，主库域名将没有地址。',
     '请在该数据库上修正检查账号。查看错误：',
   ],
+  replica_broken: [
+    '{services} 的从库 {subjects} 未跟随主库（{detail}）。',
+    '从该服务器会读到旧数据；故障转移到该服务器将丢失写入。',
+    '请修复其复制，或从主库重建。比较各服务器：',
+  ],
   replica_superseded: [
     '{services} 的 {subjects} 未跟随主库，仍处于被取代状态（{detail}）。',
     '从库域名不返回该服务器；故障转移到该服务器后，主库域名将没有地址。',
-    '请修复其复制，或从主库重建。比较各服务器：',
+    '若复制正常，请授予检查账号查看复制状态的权限；否则请修复或重建。比较各服务器：',
   ],
   monitor_lacks_grant: [
     '{services} 的健康检查看不到 {subjects} 的复制状态。',

@@ -6,6 +6,10 @@ import type { ProblemTable } from './problem-kind.ts'
 const MYSQL_GRANTS = ['connection', 'applier']
   .map((part) => `GRANT SELECT ON performance_schema.replication_${part}_status TO USER`)
   .join('; ')
+/** The obstacles that rest on log positions, which a visible replication status would outrank. */
+const BY_POSITION: ReadonlySet<string> = new Set(['diverged', 'behind', 'unproven'])
+const REPAIR_REPLICA =
+  'Repair its replication, or rebuild it from the primary. To compare the servers'
 
 interface OfService {
   /** The service that the message and the command name. */
@@ -19,6 +23,7 @@ export interface ServiceProblemFacts {
   readonly instances_unchecked: OfService
   readonly check_overruled: OfService
   readonly monitor_lacks_grant: OfService
+  readonly replica_broken: OfService & { readonly cause: string }
   readonly replica_superseded: OfService & { readonly cause: string }
 }
 
@@ -112,6 +117,24 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       command: `mysql -e '${MYSQL_GRANTS}'`,
     }),
   },
+  replica_broken: {
+    severity: 'warning',
+    meaning:
+      'A replica that is not drained has [not followed a working ' +
+      'primary](database-roles.md#broken-replicas) for 30 s. The message says why.',
+    effect: 'Its readers get old data, and a failover to it would lose writes.',
+    alert: {
+      name: 'CairnReplicaBroken',
+      for: '5m',
+      severity: 'warning',
+      summary: 'The replica {subject} of {service} does not follow the primary.',
+    },
+    describe: ({ ref, subject, cause }) => ({
+      message: `Replica ${subject} of ${ref.name} is broken: ${cause}.`,
+      advice: REPAIR_REPLICA,
+      command: formatScopedCommand('primary', ref),
+    }),
+  },
   replica_superseded: {
     severity: 'warning',
     meaning:
@@ -124,9 +147,12 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       severity: 'warning',
       summary: 'A former primary of {service} is read-only, but does not follow the primary.',
     },
-    describe: ({ ref, subject, cause }) => ({
+    describe: ({ ref, subject, detail, cause }) => ({
       message: `Server ${subject} of ${ref.name} stays superseded: ${cause}.`,
-      advice: 'Repair its replication, or rebuild it from the primary. To compare the servers',
+      advice: BY_POSITION.has(detail)
+        ? "If it does replicate, grant the check's account the right to see that. Otherwise " +
+          'repair or rebuild it. To compare the servers'
+        : REPAIR_REPLICA,
       command: formatScopedCommand('primary', ref),
     }),
   },

@@ -358,15 +358,19 @@ test('a failed forward names its upstream server and is not taken for a typo', a
   expect(await server.logged('dns_forward_failed')).toMatchObject({ upstreams: '127.0.0.1:9' })
 })
 
-test('an added instance is pending only under a configured check that may run', async () => {
+test('an added instance is pending only on request', async () => {
   await using checking = await TestServer.start({
     flags: ['--health.checks=true', '--health.check-networks=127.0.9.2/32'],
   })
   const send = (line: string): Promise<CairnRunResult> => run(line, { url: checking.url })
-  expect((await send('instance add fresh 127.0.9.1:9')).stderr).not.toContain('pending')
-  await send('service set fresh check=tcp')
-  for (const host of ['127.0.9.2', '127.0.9.3'])
-    expect(await send(`instance add fresh ${host}:9`)).toMatchObject({ code: 0 })
+  await send('service add fresh check=tcp')
+  const added = await send('instance add fresh 127.0.9.2:7')
+  expect([added.code, added.stderr.includes('pending')]).toEqual([0, false])
+  expect((await send('instance add fresh 127.0.9.2:8 --check tcp')).stderr).toContain('pending')
+  for (const ip of ['127.0.9.2', '127.0.9.3']) {
+    const form = { serviceName: 'fresh', ip, port: '9', pendingIfChecked: 'true' }
+    await callCairnApi(checking.url, 'PUT', 'instance', form)
+  }
   const { stdout } = await send('instance list --unhealthy')
   expect(stdout).toMatch(/fresh +127.0.9.2:9 +pending/)
   expect(stdout).not.toContain('127.0.9.3')

@@ -116,7 +116,7 @@ export async function runRegister(
       ...instanceParams(args),
       weight,
       metadata: JSON.stringify(pairs),
-      ...(args.verb === 'add' && { expected: '{"exists":false}', pendingIfChecked: 'true' }),
+      ...(args.verb === 'add' && { expected: '{"exists":false}' }),
     }
     await report(await registerPersistent(context.url, form, check !== undefined))
     return 0

@@ -760,6 +760,38 @@ groups:
           summary: >-
             The upstream DNS server {{ $labels.subject }} is down. The others still work.
           runbook_url: docs/operations/alerts.md#cairnupstreamdown
+      - alert: CairnZoneSerialUnchanged
+        expr: max by (job, subject) (cairn_server_problems{problem="zone_serial_unchanged"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The zone {{ $labels.subject }} has changed without a higher serial.
+          runbook_url: docs/operations/alerts.md#cairnzoneserialunchanged
+      - alert: CairnSecondaryRejected
+        expr: max by (job, subject) (cairn_server_problems{problem="secondary_rejected"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The secondary {{ $labels.subject }} cannot transfer a zone.
+          runbook_url: docs/operations/alerts.md#cairnsecondaryrejected
+      - alert: CairnSignaturesExpiring
+        expr: max by (job, subject) (cairn_server_problems{problem="signatures_expiring"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            DNSSEC signatures of {{ $labels.subject }} expire soon.
+          runbook_url: docs/operations/alerts.md#cairnsignaturesexpiring
+      - alert: CairnSignaturesExpired
+        expr: max by (job, subject) (cairn_server_problems{problem="signatures_expired"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            DNSSEC signatures of {{ $labels.subject }} have expired.
+          runbook_url: docs/operations/alerts.md#cairnsignaturesexpired
       - alert: CairnMemberDuplicated
         expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
         for: 1m
@@ -816,6 +848,16 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} lacks a grant to see replication.
           runbook_url: docs/operations/alerts.md#cairnmonitorlacksgrant
+      - alert: CairnReplicaBroken
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="replica_broken"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The replica {{ $labels.subject }} of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} does not follow the primary.
+          runbook_url: docs/operations/alerts.md#cairnreplicabroken
       - alert: CairnReplicaSuperseded
         expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
         for: 5m

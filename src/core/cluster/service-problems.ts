@@ -19,16 +19,13 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
     ...facts.blindMonitors.map(({ ref, addresses: subjects }) =>
       createProblem('monitor_lacks_grant', { ref, services: [ref], subjects }),
     ),
-    ...facts.staleReplicas.map((each) => describeReplica('replica_superseded', each)),
-    ...facts.brokenReplicas.map((each) => describeReplica('replica_broken', each)),
+    ...facts.staleReplicas.map((each) => createProblem('replica_superseded', replicaFacts(each))),
+    ...facts.brokenReplicas.map((each) => createProblem('replica_broken', replicaFacts(each))),
   ]
 }
 
-function describeReplica(
-  code: 'replica_superseded' | 'replica_broken',
-  { ref, address, obstacle, cause }: ServiceFacts['staleReplicas'][number],
-): Problem {
-  return createProblem(code, { ref, services: [ref], subjects: [address], detail: obstacle, cause })
+function replicaFacts({ ref, address, obstacle, cause }: ServiceFacts['staleReplicas'][number]) {
+  return { ref, services: [ref], subjects: [address], detail: obstacle, cause }
 }
 
 function describeFailedHost({ host, down, degraded }: FailedHost): readonly Problem[] {

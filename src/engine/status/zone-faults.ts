@@ -2,6 +2,7 @@ import { serverFault, type ServerFault } from '../../core/cluster/server-faults.
 import type { SecondaryRequest } from '../../core/dns/transfer/secondary-requests.ts'
 import type { StuckZone } from '../../core/dns/transfer/zones.ts'
 import type { SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
+import { formatIsoTime } from '../../core/notify/message-text.ts'
 
 /** Maximum number of zones that are reported for one cause. */
 const ZONES_MAX = 20
@@ -31,6 +32,6 @@ export function findSignatureFaults(
     .slice(0, ZONES_MAX)
     .map(([zone, { expiresAt }]) => {
       const code = expiresAt < wall ? 'signatures_expired' : 'signatures_expiring'
-      return serverFault(code, zone, new Date(expiresAt).toISOString().replace('.000', ''))
+      return serverFault(code, zone, formatIsoTime(expiresAt))
     })
 }

@@ -88,10 +88,13 @@ describe('the zones of a directory', () => {
     put('z.test.zone', HEAD)
     using zones = files()
     await zones.watch()
+    const path = join(directory, 'z.test.zone')
+    const { ctimeMs } = statSync(path)
+    // File times are coarse.
     await eventually(() => {
-      expect(Date.now()).toBeGreaterThan(statSync(join(directory, 'z.test.zone')).ctimeMs + 20)
+      chmodSync(path, 0o640)
+      expect(statSync(path).ctimeMs).not.toBe(ctimeMs)
     })
-    chmodSync(join(directory, 'z.test.zone'), 0o640)
     await eventually(() => expect(events).toContain('zone_loaded z.test.'))
   })
 

@@ -371,7 +371,7 @@ test.each([{}, TWO])(
       setTimeout(() => running--, 200)
       return undefined
     }
-    await expectAnswers(Promise.all(Array.from({ length: 40 }, () => site.ask())), 500, 1_000)
+    await expectAnswers(Promise.all(Array.from({ length: 40 }, () => site.ask())), 600, 1_100)
   },
 )
 

@@ -60,8 +60,11 @@ test('a wildcard alias into a local zone keeps its proof, but not the denial of 
     ],
   })
   for (let i = 0; i < 2; i++) {
-    const { answers, authorities } = fixture.query('x.shop.org.', 'A', { edns: { isDo: true } })
+    const { answers, authorities } = fixture.query('x.shop.org.', 'A', {
+      edns: 1_232,
+      ednsFlags: 0x8000,
+    })
     expect(answers.at(-1)?.data).toBe('192.0.2.7')
-    expect(authorities.map(({ name }) => name)).toEqual(['a.shop.org.', 'a.shop.org.'])
+    expect(authorities.map(({ owner }) => owner)).toEqual(['a.shop.org.', 'a.shop.org.'])
   }
 })

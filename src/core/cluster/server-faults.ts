@@ -35,12 +35,12 @@ export interface ForwardingFacts {
   readonly failure?: string | undefined
 }
 
-const FAILURES = {
+const FAILURES: Readonly<Record<'silent' | 'unreachable' | 'refusing' | 'looping', string>> = {
   silent: 'no response',
   unreachable: 'unreachable',
   refusing: 'queries are refused or fail',
   looping: FORWARDING_LOOP,
-} as const
+}
 const MIB = 2 ** 20
 /** Space is low below both limits. The first is over an hour of logs on a busy server. */
 const LOW_BYTES = 1_024 * MIB

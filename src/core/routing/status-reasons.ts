@@ -6,8 +6,7 @@ type StatusCode = (typeof NAME_STATUSES)[number]
 const STATUS_REASON_TEXT = {
   // degraded
   monitor_login:
-    "the primary rejects the check's login or has reached a connection limit, " +
-    'so a failover would go unseen',
+    "the primary rejects the check's login or is at a connection limit, so a failover goes unseen",
   superseded_running: 'a superseded primary still accepts writes',
   all_draining: 'all healthy instances are about to be drained',
   fallback: 'a fallback step of the route answers',

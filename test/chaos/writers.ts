@@ -194,11 +194,16 @@ export class Writers {
 
   async #audit(): Promise<void> {
     const reads: Promise<unknown>[] = []
+    // Drawing a frozen member again and again would look like an outage of the majority.
+    let untried: readonly MemberName[] = []
     while (!this.#run.isOver) {
       await sleep(1_000)
-      const [member, start] = [this.#random.pick(this.#run.members), this.#run.now()]
+      if (untried.length === 0) untried = this.#run.members
+      const [member, start] = [this.#random.pick(untried), this.#run.now()]
       const registers = this.#slots.map(({ register }) => register)
-      if (await this.#synchronize(member)) reads.push(this.#read(member, start, registers))
+      const isSynchronized = await this.#synchronize(member)
+      untried = isSynchronized ? [] : untried.filter((other) => other !== member)
+      if (isSynchronized) reads.push(this.#read(member, start, registers))
     }
     await Promise.all(reads)
   }

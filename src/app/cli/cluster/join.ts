@@ -5,7 +5,7 @@ import { assert } from '../../../kernel/assert.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { planSettingEdits, type SettingEdits } from '../../settings/edit.ts'
 import type { EffectiveSetting } from '../../settings/read.ts'
-import type { MemberSetting } from '../../settings/sections/cluster.ts'
+import { PEER_PORT, type MemberSetting } from '../../settings/sections/cluster.ts'
 import { readIfPresent } from '../../cluster/member-certificates.ts'
 import { saveLocalMembers } from '../../cluster/member-list.ts'
 import { clientUrl, memberPaths, type MemberPaths } from '../../cluster/member-paths.ts'
@@ -151,6 +151,10 @@ function editsFor(
   const local = self.host.includes(':') ? '::1' : '127.0.0.1'
   const others = isExplicit ? listen : isLoopback(self.host) ? [] : [local]
   if (!isListening) edits['server.listen'] = tomlArray([self.host, ...others])
+  // Peers dial `PEER_PORT` if the list names no port, but `http.port` moves the setting's default.
+  const port = rows.find(({ key, origin }) => key === 'peer.port' && origin === 'default')
+  const isMoved = port !== undefined && !['0', `${PEER_PORT}`].includes(port.formatted)
+  if (isMoved && self.port === PEER_PORT) edits['peer.port'] = `${PEER_PORT}`
   return edits
 }
 

@@ -50,7 +50,7 @@ export interface MemberSetting {
   readonly text: string
 }
 
-const PEER_PORT = 7848
+export const PEER_PORT = 7848
 const THREE_YEARS = millis(1_095 * 86_400_000)
 
 const MEMBER: SettingType<MemberSetting> = stringType(

@@ -124,6 +124,11 @@ describe('a host', () => {
     return file
   }
 
+  test('listens on the port that its peers dial, even if http.port is moved', async () => {
+    const rows = [{ key: 'peer.port', formatted: '17848', isSecret: false, origin: 'default' }]
+    expect(becomeMember(await fileOf('b'), { ...home, rows }).changes).toContain('peer.port = 7848')
+  })
+
   const readAuthority = (): { cert: string; key: string; plan: ClusterPlan } => {
     const plan = readPlan(home.file)
     if (plan === undefined) throw new Error('no plan')

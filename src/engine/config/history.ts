@@ -73,10 +73,10 @@ export class ConfigHistory implements Disposable {
   /** The number of versions, by config path. Undefined once a config could not be tracked. */
   #versionsByPath: Map<string, number> | undefined = new Map()
   /**
-   * The version ID for the time at which this process started; IDs are time-based. Older versions
-   * are missing from `#versions` and `#bytes` until the first `trim` counts them.
+   * The version ID for the time at which the store was last loaded; IDs are time-based. Older
+   * versions are missing from `#versions` and `#bytes` until `#countAll` has run.
    */
-  readonly #startVersion: VersionId
+  #startVersion: VersionId
   #isCounted = false
   /** The history size in bytes at which publications are rejected. */
   #ceiling: number
@@ -97,6 +97,7 @@ export class ConfigHistory implements Disposable {
       read: ({ key, value }) => ({ aged: readAge(key, value ?? ''), isGone: value === undefined }),
       apply: (changes) => this.#onChanges(changes),
     })
+    deps.durable.onReload(() => void this.#run(() => this.#recount()))
   }
 
   count(): HistoryCounts {
@@ -180,6 +181,17 @@ export class ConfigHistory implements Disposable {
     const { versionsMax } = this.#limits
     const versions = this.#isCounted ? this.#versionsByPath?.get(path) : undefined
     return (versions ?? Infinity) > versionsMax && id % Math.ceil(versionsMax / 4) === 0
+  }
+
+  /** Discards the counts of a history that a restore may have replaced. */
+  async #recount(): Promise<void> {
+    const wasCounted = this.#isCounted
+    this.#isCounted = false
+    this.#startVersion = versionAt(this.#deps.clock.wall())
+    this.#versions = this.#bytes = 0
+    this.#bytesByPath.clear()
+    this.#versionsByPath = new Map()
+    if (wasCounted) await this.#countAll()
   }
 
   async #countAll(): Promise<void> {

@@ -104,7 +104,10 @@ function instanceChange(
 ): RegistryChange | undefined {
   if (value === undefined) return { kind: 'instance_removed', ref, key, reason: 'deregistered' }
   const before = registry.find(ref, key)
-  const after = withCurrentHealth(readInstanceRecord(key, value), before)
+  const stored = readInstanceRecord(key, value)
+  // `healthSaid` restarts with a new registration, so a backup can have another mark at that count.
+  const hasOtherMark = !isLive && (stored.down === 'operator') !== (before?.down === 'operator')
+  const after = hasOtherMark ? stored : withCurrentHealth(stored, before)
   if (!isLive) return { kind: 'instance_put', ref, after, reason: 'restored' }
   if (before && encodeInstanceRecord(before) === encodeInstanceRecord(after)) return undefined
   return { kind: 'instance_put', ref, after, reason: before ? 'updated' : 'registered' }

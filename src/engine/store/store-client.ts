@@ -127,6 +127,8 @@ export interface StoreClientDeps {
 export class StoreClient implements Disposable {
   readonly #deps: StoreClientDeps
   readonly #consumers: Apply[] = []
+  readonly #reloadListeners: (() => void)[] = []
+  #isLoaded = false
   readonly #unreadable: UnreadableEntries
   /** The revision of every locally applied entry. */
   readonly #revisions = new Map<string, Revision>()
@@ -203,6 +205,14 @@ export class StoreClient implements Disposable {
       const read = this.decodeEntries(own, (change) => consumer.read(change, isLive))
       if (read.length > 0) consumer.apply(read)
     })
+  }
+
+  /**
+   * Calls `listener` after each full sync except the first. A restore causes such a sync. Consumers
+   * learn nothing about entries under `archive/` from it, so state derived from those is outdated.
+   */
+  onReload(listener: () => void): void {
+    this.#reloadListeners.push(listener)
   }
 
   /** Enables write fencing in a cluster. Call it before `start`. */
@@ -441,6 +451,7 @@ export class StoreClient implements Disposable {
     switch (event.kind) {
       case 'start_over':
         this.#unseen = new Set(this.#revisions.keys())
+        this.#unreadable.clearArchived()
         // A restored store may be at a lower revision.
         this.#applied = ABSENT
         return
@@ -456,8 +467,7 @@ export class StoreClient implements Disposable {
         this.#applied = event.revision
         return
       case 'caught_up':
-        this.#dropUnseen()
-        this.#applied = event.position.revision
+        this.#finishSync(event.position.revision)
         return
       case 'damaged':
         throw new CairnError('internal', event.message)
@@ -470,6 +480,14 @@ export class StoreClient implements Disposable {
     this.#unseen?.delete(key)
     if (revision === undefined) this.#revisions.delete(key)
     else this.#revisions.set(key, revision)
+  }
+
+  #finishSync(revision: Revision): void {
+    const isReload = this.#isLoaded && this.#unseen !== undefined
+    this.#dropUnseen()
+    this.#applied = revision
+    this.#isLoaded = true
+    if (isReload) for (const listener of this.#reloadListeners) listener()
   }
 
   #dropUnseen(): void {

@@ -1,4 +1,4 @@
-import type { EntryChange } from '../../core/store/write.ts'
+import { isArchived, type EntryChange } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Telemetry } from '../ports.ts'
 
@@ -37,6 +37,11 @@ export class UnreadableEntries {
   /** Clears an entry's unreadable status after it was changed or deleted. */
   clear(key: string): void {
     if (this.#keys.size > 0) this.#keys.delete(key)
+  }
+
+  /** Forgets the entries under `archive/`, which a full sync replaces without sending them. */
+  clearArchived(): void {
+    for (const key of this.#keys) if (isArchived(key)) this.#keys.delete(key)
   }
 
   #add(key: string, error: unknown): void {

@@ -99,6 +99,7 @@ jobs:
           - { program: test/sim/cluster/writes.ts, seeds: 300 }
           - { program: test/sim/etcd/run.ts, seeds: 1000 }
           - { program: test/sim/roles/run.ts, seeds: 1000 }
+          - { program: test/sim/bridge/run.ts, seeds: 1000 }
     env:
       PROGRAM: ${{ matrix.program }}
       SEEDS: ${{ matrix.seeds }}

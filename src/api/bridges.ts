@@ -2,6 +2,8 @@ export interface BridgeJson {
   readonly name: string
   /** The member that runs the bridge, if it is another member. */
   readonly holder: string | null
+  /** Set if `queryHolders` is true and the holder did not reply, so the state is unknown. */
+  readonly holderFault?: string
   readonly services: number
   readonly instances: number
   /** The number of exported instances. */

@@ -62,6 +62,7 @@ import { TieBreaker } from './cluster/tie-breaker.ts'
 import { SwitchStore } from './health/switches.ts'
 import { RegistryCounts } from './registry/registry-counts.ts'
 import { BridgeStatuses } from './views/bridge-statuses.ts'
+import { BridgeSubscribers } from './views/bridge-subscribers.ts'
 import { CheckTests } from './naming/check-tests.ts'
 import { createViews, type Views, type ViewSettings } from './views/views.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
@@ -142,6 +143,7 @@ export interface Engine extends Disposable, Views {
   readonly roles: RoleDriver
   readonly bridges: Bridges
   readonly bridgeStatuses: BridgeStatuses
+  readonly bridgeSubscribers: BridgeSubscribers
   readonly connections: ClientConnections
   readonly deliveries: Deliveries
   readonly subscriptions: ServiceSubscriptions
@@ -254,7 +256,9 @@ export function createEngine(
     configs,
     namespaces,
     naming: (): Naming => naming,
+    connections: (): ClientConnections => connections,
   })
+  durable.onReload(() => bridges.onStoreReload())
   const connections = new ClientConnections({
     ...ports,
     registry,
@@ -425,6 +429,7 @@ export function createEngine(
     naming,
     bridges,
     bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
+    bridgeSubscribers: new BridgeSubscribers({ bridges, queries: cluster?.queries }),
     overrides,
     hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, featureGate }),
     metadataEdits,

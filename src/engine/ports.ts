@@ -2,7 +2,7 @@ import type { Millis } from '../kernel/brand.ts'
 import type { Rng } from '../kernel/rng.ts'
 import type { CatalogCounts } from '../core/bridge/service-count-check.ts'
 import type { ExportedInstance } from '../core/bridge/exported-instances.ts'
-import type { RemoteInstance } from '../core/bridge/remote-instance.ts'
+import type { RemoteInstance, RemoteServiceRef } from '../core/bridge/remote-instance.ts'
 import type { ConfigPublication } from '../core/config/mutations.ts'
 import type { DataId } from '../core/config/ids.ts'
 import type { ConfigName, ConfigRef } from '../core/config/state.ts'
@@ -293,8 +293,11 @@ export interface PeerFeatures extends Pick<Peers, 'others'> {
 /** A remote registry that a bridge synchronizes with. Failures carry human-readable messages. */
 export interface RemoteRegistry extends Disposable {
   namespaces(): Promise<readonly NamespaceId[]>
-  /** Lists a namespace's services that have instances. */
-  services(namespace: NamespaceId): Promise<readonly CatalogCounts[]>
+  /** Lists a namespace's services that have instances. Invalid names go to `onInvalid` instead. */
+  services(
+    namespace: NamespaceId,
+    onInvalid?: (ref: RemoteServiceRef) => void,
+  ): Promise<readonly CatalogCounts[]>
   /** Counts the services that have instances, which is cheaper than listing them. */
   countServices(namespace: NamespaceId): Promise<number>
   /** Reads a service's metadata if the remote registry is a Cairn. Otherwise returns undefined. */
@@ -316,7 +319,8 @@ export interface RemoteRegistry extends Disposable {
 export interface ConfigMirrorSource extends Disposable {
   /** Returns the namespace's display name and description. */
   about(): Promise<Pick<NamespaceInfo, 'name' | 'description'>>
-  names(): Promise<readonly ConfigName[]>
+  /** Lists the configs. Names that are invalid in Cairn go to `onInvalid` instead. */
+  names(onInvalid?: (group: string, dataId: string) => void): Promise<readonly ConfigName[]>
   /** Counts the configs, which is cheaper than listing them. */
   count(): Promise<number>
   /** Reads a config's formal release, or undefined if there is none. */

@@ -12,7 +12,7 @@ import type { DurableStore } from '../../src/engine/ports.ts'
 /** An in-memory durable store without latency, for testing the layers above the store. */
 export class MemoryStore implements DurableStore {
   readonly entries: Map<string, StoreEntry> = new Map()
-  readonly #listeners = new Set<(event: StoreEvent) => unknown>()
+  readonly #listeners = new Map<(event: StoreEvent) => unknown, SyncScope>()
   #revision: Revision = ABSENT
   /** If set, reads and commits reject with this error. */
   fault: Error | undefined
@@ -29,8 +29,16 @@ export class MemoryStore implements DurableStore {
       kind: 'caught_up',
       position: { store: storeId('memory'), revision: this.#revision },
     })
-    this.#listeners.add(listener)
+    this.#listeners.set(listener, scope)
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) }
+  }
+
+  /** Replaces all entries under the watchers, as the restore of a cluster does. */
+  restore(backup: readonly StoreEntry[]): void {
+    const revision = (this.#revision = nextRevision(this.#revision))
+    this.entries.clear()
+    for (const entry of backup) this.entries.set(entry.key, { ...entry, revision })
+    for (const [listener, scope] of this.#listeners) this.watch(undefined, listener, scope)
   }
 
   async read(range: KeyRange): Promise<StorePage> {
@@ -50,7 +58,7 @@ export class MemoryStore implements DurableStore {
       if (value === undefined) this.entries.delete(key)
       else this.entries.set(key, { key, value, revision })
     }
-    for (const listener of this.#listeners)
+    for (const listener of this.#listeners.keys())
       listener({ kind: 'change', revision, changes: write.changes })
     return { revision }
   }

@@ -75,7 +75,8 @@ export class TestConfigs implements ConfigMirrorSource {
   }
 
   [Symbol.dispose](): void {
-    this.cut()
+    this.#watched.clear()
+    this.#listener = undefined
   }
 
   #reach(): void {

@@ -1,4 +1,5 @@
 import type { Instance } from '../../client/transport.ts'
+import { ORIGIN_KEY } from '../../core/bridge/remote-instance.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 
@@ -94,12 +95,13 @@ export class ListCorrector {
   }
 
   #correct(list: PushedList, catalog: readonly Instance[]): readonly Instance[] {
-    const byKey = new Map(catalog.map((instance) => [keyOf(instance), instance]))
+    const keys = new Set(catalog.map(keyOf))
+    const health = new Map(catalog.map((entry) => [registrationKeyOf(entry), entry.healthy]))
     const healthOf = (instance: Instance): Instance => {
-      return { ...instance, healthy: byKey.get(keyOf(instance))?.healthy ?? instance.healthy }
+      return { ...instance, healthy: health.get(registrationKeyOf(instance)) ?? instance.healthy }
     }
     const listed = list.isProtected ? list.instances.map(healthOf) : list.instances
-    const disabled = this.#omitted(list).filter((instance) => byKey.has(keyOf(instance)))
+    const disabled = this.#omitted(list).filter((instance) => keys.has(keyOf(instance)))
     return [...listed, ...disabled.map(asDisabled)]
   }
 
@@ -117,6 +119,11 @@ export class ListCorrector {
     this.#delivered.set(serviceId(ref), notable)
     this.#deliver(ref, instances, errors)
   }
+}
+
+/** Tells an export from an application's own registration, which Nacos lists beside it. */
+function registrationKeyOf(instance: Instance): string {
+  return `${keyOf(instance)} ${ORIGIN_KEY in instance.metadata}`
 }
 
 function asDisabled(instance: Instance): Instance {

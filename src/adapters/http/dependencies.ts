@@ -162,6 +162,7 @@ type UseCase =
   | 'roles'
   | 'bridges'
   | 'bridgeStatuses'
+  | 'bridgeSubscribers'
   | 'catalog'
   | 'switches'
   | 'access'

@@ -55,13 +55,14 @@ export class NacosConfigSource implements ConfigMirrorSource {
     return { name, description }
   }
 
-  async names(): Promise<readonly ConfigName[]> {
+  async names(onInvalid?: (group: string, dataId: string) => void): Promise<readonly ConfigName[]> {
     const names = await this.#request((nacos) => nacos.configNames(this.#tenant))
     return names.flatMap(({ group, dataId }) => {
       const name = tryParse(() => ({
         group: parseConfigGroup(group),
         dataId: parseDataId(dataId),
       }))
+      if (name === undefined) onInvalid?.(group, dataId)
       return name ?? []
     })
   }

@@ -1,6 +1,5 @@
 import { RemoteNacos, type RemoteNacosOptions } from '../../adapters/bridge/remote-nacos.ts'
 import { instanceFromHost } from '../../client/json.ts'
-import { LoginError } from '../../client/login.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
 import { parseDataId, type DataId } from '../../core/config/ids.ts'
 import { serviceRefOf } from '../../core/nacos/parse-service.ts'
@@ -20,6 +19,7 @@ import type {
   RemoteListener,
   RemoteRegistry,
 } from '../../engine/ports.ts'
+import { RemoteLoginError } from '../../core/bridge/login-error.ts'
 import { CairnError, ignore } from '../../kernel/errors.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { RemoteServiceName } from './nacos-forms.ts'
@@ -32,7 +32,7 @@ import {
   type NacosReadApi,
 } from './nacos-http.ts'
 import { NacosConfigSource } from './nacos-config-source.ts'
-import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
+import { BRIDGE_APP_NAME, type RemoteServiceRef } from '../../core/bridge/remote-instance.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
 import type { RawService } from './nacos-responses.ts'
 
@@ -57,7 +57,7 @@ export class NacosRegistry implements RemoteRegistry {
 
   async namespaces(): Promise<readonly NamespaceId[]> {
     const items = await this.#request((nacos) => nacos.namespaces()).catch((error: unknown) => {
-      if (!this.#hasLogin || isLoginFailure(error)) throw error
+      if (!this.#hasLogin || error instanceof RemoteLoginError) throw error
       undefinedIfDenied(error)
       const cause = `this user may not list namespaces, which requires ${NAMESPACE_LIST_RESOURCE}`
       throw new CairnError('not_found', `${cause}: ${NAMESPACES_ADVICE}`, { cause: error })
@@ -74,11 +74,17 @@ export class NacosRegistry implements RemoteRegistry {
     })
   }
 
-  async services(namespace: NamespaceId): Promise<readonly CatalogCounts[]> {
+  async services(
+    namespace: NamespaceId,
+    onInvalid?: (ref: RemoteServiceRef) => void,
+  ): Promise<readonly CatalogCounts[]> {
     const items = await this.#request((nacos) => nacos.nonEmptyServices(idOf(namespace)))
     return items.flatMap(({ instances, healthy, ...name }) => {
       const ref = readName(name)
-      return ref === undefined ? [] : [{ ref, instances, healthy }]
+      if (ref !== undefined) return [{ ref, instances, healthy }]
+      const [group = '', ...rest] = name.serviceName.split('@@')
+      onInvalid?.({ namespace, group, name: rest.join('@@') })
+      return []
     })
   }
 
@@ -159,11 +165,6 @@ export class NacosRegistry implements RemoteRegistry {
       throw error
     }
   }
-}
-
-/** Returns true if a request was denied because the bridge's user could not log in. */
-export function isLoginFailure(error: unknown): boolean {
-  return error instanceof CairnError && error.cause instanceof LoginError
 }
 
 function remoteNameOf(ref: ServiceRef): RemoteServiceName {

@@ -20,14 +20,14 @@ export interface ExportInput {
   readonly local: readonly Instance[]
   /** All instances of the service that the remote registry lists. */
   readonly remote: readonly RemoteInstance[]
-  /** Addresses that this server has exported to the remote registry. */
+  /** Addresses that this server currently exports to the remote registry. */
   readonly exported: ReadonlySet<string>
 }
 
 /**
  * Selects the local instances to register in the remote registry. Skips imported, disabled and
  * draining instances. Also skips instances that registered there themselves, to avoid listing them
- * twice.
+ * twice, unless that registration has lapsed and the local instance is healthy.
  */
 export function selectExports({
   local,
@@ -36,18 +36,27 @@ export function selectExports({
 }: ExportInput): readonly ExportedInstance[] {
   const marked = new Set<string>()
   const unmarked = new Set<string>()
-  for (const instance of remote)
-    (instance.metadata.has(ORIGIN_KEY) ? marked : unmarked).add(instanceAddress(instance))
-  // An instance without the origin marker may still be an export whose metadata was edited
-  // remotely.
-  const isRemoteOwned = (address: string): boolean => {
-    return unmarked.has(address) && (marked.has(address) || !exported.has(address))
+  const live = new Set<string>()
+  for (const instance of remote) {
+    const address = instanceAddress(instance)
+    if (instance.metadata.has(ORIGIN_KEY)) marked.add(address)
+    else {
+      unmarked.add(address)
+      if (instance.healthy || instance.persistent) live.add(address)
+    }
+  }
+  const isRemoteOwned = (instance: Instance): boolean => {
+    const address = instanceAddress(instance)
+    // In Nacos 1 and Cairn, an edit of an export's metadata can remove the origin marker.
+    const mayBeExport = exported.has(address) && !marked.has(address)
+    if (instance.healthy) return live.has(address) && !mayBeExport
+    return live.has(address) || (unmarked.has(address) && !mayBeExport)
   }
   return local
     .filter(
       (instance) => isLocalOrigin(instance) && instance.enabled && instance.drain === undefined,
     )
-    .filter((instance) => !isRemoteOwned(instanceAddress(instance)))
+    .filter((instance) => !isRemoteOwned(instance))
     .map(({ ip, port, cluster, weight, enabled, healthy, metadata }) => {
       const marks = new Map(metadata).set(ORIGIN_KEY, CAIRN)
       return { ip, port, cluster, weight, enabled, healthy, metadata: marks }
@@ -67,6 +76,33 @@ export function exportableInstances(service: RegistryService): readonly Instance
     if (instance.healthy && !excluded.has(instance)) return listed
     return { ...listed, metadata: new Map(listed.metadata).set(DRAIN_KEY, 'true') }
   })
+}
+
+/** Returns the exports that ask for traffic, but that the remote registry's clients do not get. */
+export function findUnlistedExports(
+  exports: readonly ExportedInstance[],
+  remote: readonly RemoteInstance[],
+): readonly ExportedInstance[] {
+  if (exports.length === 0) return exports
+  const listed = new Set(remote.filter(({ enabled }) => enabled).map(instanceAddress))
+  return exports.filter(
+    (instance) => instance.healthy && instance.weight > 0 && !listed.has(instanceAddress(instance)),
+  )
+}
+
+/**
+ * Returns the healthy instances of a Nacos that have the export marker, but are not among
+ * `exports`. Nacos stores a console edit with all metadata, and applies it to the next registration
+ * of the address. A Cairn, whose lists have verdicts, does not pass the marker on.
+ */
+export function findForeignMarks(
+  exports: readonly ExportedInstance[],
+  remote: readonly RemoteInstance[],
+): readonly RemoteInstance[] {
+  const own = new Set(exports.map(instanceAddress))
+  return remote
+    .filter(({ metadata, verdict }) => metadata.get(ORIGIN_KEY) === CAIRN && verdict === undefined)
+    .filter((instance) => instance.healthy && !own.has(instanceAddress(instance)))
 }
 
 function isLocalOrigin({ copiedFrom, metadata }: Instance): boolean {

@@ -24,6 +24,8 @@ export interface ImportState {
   readonly place: BridgePlace
   /** All local instances of the service, including imported ones. */
   readonly local: readonly Instance[]
+  /** The local instances whose client has closed its connection or stopped its heartbeats. */
+  readonly ended: ReadonlySet<InstanceKey>
   /**
    * The latest instance list from the remote registry. Undefined if none has arrived since the
    * connection was established.
@@ -75,9 +77,7 @@ export interface ReconcilePlan {
  */
 export function planImport(state: ImportState): ReconcilePlan {
   const { bridge, place, local, remote, exported, capacity } = state
-  const shadowed = new Set(
-    local.filter((instance) => hasPrecedence(instance, bridge)).map(instanceAddress),
-  )
+  const shadowed = findShadowed(state)
   const imported = local.filter(({ copiedFrom }) => copiedFrom === bridge)
   const copies = new Map(imported.map((instance) => [instance.key, instance]))
   const desired = new Map<InstanceKey, ImportedInstance>()
@@ -121,6 +121,18 @@ export function planImport(state: ImportState): ReconcilePlan {
   }
 }
 
+/** Returns the addresses at which a local instance prevents an import. */
+function findShadowed({ bridge, local, remote = [], ended }: ImportState): ReadonlySet<string> {
+  const live = remote.filter(({ healthy, metadata }) => healthy && !metadata.has(ORIGIN_KEY))
+  const moved = new Set(ended.size === 0 ? [] : live.map(instanceAddress))
+  return new Set(
+    local
+      .filter((instance) => hasPrecedence(instance, bridge))
+      .filter((instance) => !ended.has(instance.key) || !moved.has(instanceAddress(instance)))
+      .map(instanceAddress),
+  )
+}
+
 /** Returns new versions, without a role, of the imported instances that still have one. */
 export function withdrawRoles(copies: readonly Instance[]): readonly Instance[] {
   return copies.map(withoutSourceRole).filter((after, i) => after !== copies[i])
@@ -147,7 +159,7 @@ function shouldRemove(copy: Instance, missingSince: Millis, state: ImportState):
 
 /**
  * Returns true if the given instance takes precedence over an instance with the same address that
- * `bridge` would import. A locally registered instance always does. Between two bridges, the one
+ * `bridge` would import. A locally registered instance does. Between two bridges, the one
  * whose name sorts first wins.
  */
 function hasPrecedence({ copiedFrom }: Instance, bridge: BridgeName): boolean {

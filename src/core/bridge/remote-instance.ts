@@ -5,6 +5,7 @@ import {
   parsePort,
   parseWeight,
   type BridgeName,
+  type NamespaceId,
 } from '../registry/ids.ts'
 import { DRAIN_KEY, NO_METADATA, type Instance } from '../registry/instance.ts'
 import { metadataCharCount } from '../registry/instances.ts'
@@ -34,6 +35,13 @@ export const ORIGIN_KEY = 'cairn.origin'
  * distinguished from users' applications.
  */
 export const BRIDGE_APP_NAME = 'cairn-bridge'
+
+/** A service of the remote registry, whose group or name may be invalid in Cairn. */
+export interface RemoteServiceRef {
+  readonly namespace: NamespaceId
+  readonly group: string
+  readonly name: string
+}
 
 type SharedFields = Pick<
   Instance,

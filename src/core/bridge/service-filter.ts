@@ -1,6 +1,7 @@
 import { matchesGlob, parseGlob, type Glob } from '../../kernel/glob.ts'
-import { groupedName, type ServiceRef } from '../registry/state.ts'
+import { groupedName } from '../registry/state.ts'
 import { isDubboConsumers } from '../registry/clients.ts'
+import type { RemoteServiceRef } from './remote-instance.ts'
 
 /**
  * Selects services by globs such as `*`, `orders` or `order-*`. A glob that contains `@@` also
@@ -15,7 +16,7 @@ export class BridgeServiceFilter {
     this.#grouped = patterns.filter(isGrouped).map(parseGlob)
   }
 
-  has(ref: ServiceRef): boolean {
+  has(ref: RemoteServiceRef): boolean {
     if (isDubboConsumers(ref)) return false
     if (this.#names.some((pattern) => matchesGlob(ref.name, pattern))) return true
     return this.#grouped.some((pattern) => matchesGlob(groupedName(ref), pattern))

@@ -141,6 +141,7 @@ type ExplainParam =
   | 'extraName'
   | 'exceptNamespaceId'
   | 'queryHolders'
+  | 'cairnImport'
   | 'minutes'
   | 'clientEncrypts'
 
@@ -343,6 +344,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   extraName: 63,
   exceptNamespaceId: 64,
   queryHolders: SHORT,
+  cairnImport: SHORT,
   minutes: SHORT,
   clientEncrypts: SHORT,
   keyword: 270,

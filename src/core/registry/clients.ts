@@ -17,7 +17,7 @@ export interface NamingClient {
 }
 
 /** Returns true for the entry that lists the consumers of a Dubbo interface. Nothing calls it. */
-export function isDubboConsumers({ name }: ServiceRef): boolean {
+export function isDubboConsumers({ name }: { readonly name: string }): boolean {
   return name.startsWith('consumers:')
 }
 

@@ -191,6 +191,11 @@ export interface Instance {
    * `selectLocality`).
    */
   readonly far?: true | undefined
+  /**
+   * The registry that manages a persistent instance: `remote` for a copy of another registry's
+   * instance, and `local` once its application has registered it in Cairn. Absent if unknown.
+   */
+  readonly home?: 'remote' | 'local' | undefined
 }
 
 /** The values with which one client has registered an address. */
@@ -273,6 +278,7 @@ export function isSameRegistration(a?: Registration, b?: Registration): boolean 
 export function isSameExceptHolders(a: Instance, b: Instance): boolean {
   return (
     hasSameRouting(a, b) &&
+    a.home === b.home &&
     isSameJson(a.override, b.override) &&
     isSameJson(a.drains, b.drains) &&
     isSameTimes(a.times, b.times) &&

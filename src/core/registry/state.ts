@@ -216,6 +216,6 @@ export function serviceId(ref: ServiceRef): string {
 }
 
 /** The name of a service on the Nacos wire: `GROUP@@name`. */
-export function groupedName(ref: ServiceRef): string {
+export function groupedName(ref: Readonly<Record<'group' | 'name', string>>): string {
   return `${ref.group}@@${ref.name}`
 }

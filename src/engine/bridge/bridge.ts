@@ -1,8 +1,9 @@
 import type { ConfigRef } from '../../core/config/state.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
+import { hasRemoteCopies } from '../../core/bridge/persistent-changes.ts'
 import { BridgeServiceFilter } from '../../core/bridge/service-filter.ts'
 import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
-import { servicesOf, type ServiceRef } from '../../core/registry/state.ts'
+import { findService, servicesOf, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { EngineClock, RemoteRegistry } from '../ports.ts'
@@ -15,6 +16,7 @@ import type { ConfigStore } from '../config/store.ts'
 import type { BridgedOptions, ImportedService } from './imported-service.ts'
 import type { BridgeConnectionStatus } from './connection-state.ts'
 import { ConfigMirror, type ConfigMirrorDeps } from './config-mirror.ts'
+import { INVALID_NAME } from './errors.ts'
 import { ServiceNamePoller } from './service-name-poller.ts'
 import { RemoteSubscribers, type RemoteSubscriber } from './remote-subscribers.ts'
 
@@ -120,7 +122,7 @@ export class Bridge implements Disposable {
       if (this.#isSelected(ref, imports)) this.#namespaceOf(ref.namespace).track(ref)
     }
     for (const namespace of deps.registry.snapshot.namespaces.values()) {
-      for (const { ref } of servicesOf(namespace)) this.#trackForExport(ref)
+      for (const { ref } of servicesOf(namespace)) this.#trackLocal(ref)
     }
     this.#ticker = deps.clock.every(TICK_MS, () => this.#tick())
     void this.#names.poll()
@@ -155,13 +157,29 @@ export class Bridge implements Disposable {
    */
   onLocalChange(ref: ServiceRef, existed: boolean, exists: boolean): void {
     this.#namespaces.get(ref.namespace)?.onLocalChange(ref, existed, exists)
-    if (exists) this.#trackForExport(ref)
+    if (exists) this.#trackLocal(ref)
   }
 
-  /** Starts tracking a service with local instances if it is selected for export. */
-  #trackForExport(ref: ServiceRef): void {
-    if (this.find(ref) !== undefined || !this.#isSelected(ref, this.#options.exports)) return
+  /** Discards what the bridge remembers about the local configs. */
+  onStoreReload(): void {
+    for (const namespace of this.#namespaces.values()) namespace.onStoreReload()
+    const mirrored = [...this.#configs.keys()]
+    for (const mirror of this.#configs.values()) mirror[Symbol.dispose]()
+    this.#configs.clear()
+    this.#mirrorConfigs(mirrored)
+  }
+
+  /** Starts tracking a service with local instances if the bridge exports or follows them. */
+  #trackLocal(ref: ServiceRef): void {
+    if (this.find(ref) !== undefined) return
+    if (!this.#isSelected(ref, this.#options.exports) && !this.#followsCopiesIn(ref)) return
     if (this.#size < this.#options.servicesMax) this.#namespaceOf(ref.namespace).track(ref)
+  }
+
+  #followsCopiesIn(ref: ServiceRef): boolean {
+    const { persistent, imports } = this.#options
+    if (persistent !== 'follow' || !this.#isSelected(ref, imports)) return false
+    return hasRemoteCopies(findService(this.#deps.registry.snapshot, ref))
   }
 
   /** Returns the clients that still subscribe through the remote registry. */
@@ -177,9 +195,7 @@ export class Bridge implements Disposable {
   }
 
   read(): Omit<BridgeStatus, 'name' | 'holder' | 'services' | 'instances'> {
-    const connections = [...this.#namespaces.values()].flatMap(
-      (namespace) => namespace.connection ?? [],
-    )
+    const connections = [...this.#connections()]
     const downTimes = connections.filter(({ isOpen }) => !isOpen).map(({ since }) => since)
     if (this.#names.errorSince !== undefined) downTimes.push(this.#names.errorSince)
     return {
@@ -232,8 +248,21 @@ export class Bridge implements Disposable {
     for (const mirror of this.#configs.values()) mirror[Symbol.dispose]()
   }
 
+  /** Yields each connection's status. Without a login, an open connection counts as lost. */
+  *#connections(): Iterable<BridgeConnectionStatus> {
+    const { loginError: reason, errorSince: since } = this.#names
+    for (const { connection } of this.#namespaces.values()) {
+      if (connection === undefined) continue
+      const isDenied = connection.isOpen && reason !== undefined && since !== undefined
+      yield isDenied ? { ...connection, isOpen: false, since, reason } : connection
+    }
+  }
+
   *#serviceErrors(): Iterable<BridgedServiceError> {
     for (const namespace of this.#namespaces.values()) yield* namespace.errors()
+    for (const ref of this.#names.invalidNames) {
+      if (this.#options.imports.has(ref)) yield { ref, reason: INVALID_NAME }
+    }
   }
 
   *#configErrors(): Iterable<string> {

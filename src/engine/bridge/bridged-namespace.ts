@@ -5,7 +5,7 @@ import {
   type CatalogCounts,
 } from '../../core/bridge/service-count-check.ts'
 import { InitialImport } from '../../core/bridge/initial-import.ts'
-import type { RemoteInstance } from '../../core/bridge/remote-instance.ts'
+import type { RemoteInstance, RemoteServiceRef } from '../../core/bridge/remote-instance.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import type { Rng } from '../../kernel/rng.ts'
@@ -48,7 +48,7 @@ interface TrackedService {
 
 /** The reason that a service could not be fully imported or exported. */
 export interface BridgedServiceError {
-  readonly ref: ServiceRef
+  readonly ref: RemoteServiceRef
   readonly reason: string
 }
 
@@ -107,6 +107,7 @@ export class BridgedNamespace implements Disposable {
       if (reason !== undefined) yield { ref: service.ref, reason }
       const failure = exportError ?? service.exported?.rejection
       if (failure !== undefined) yield { ref: service.ref, reason: `export failed: ${failure}` }
+      for (const difference of service.differences()) yield { ref: service.ref, reason: difference }
     }
     yield* this.#dubbo.errors()
   }
@@ -197,6 +198,10 @@ export class BridgedNamespace implements Disposable {
     this.#markDue(tracked)
   }
 
+  onStoreReload(): void {
+    this.#dubbo.recheck()
+  }
+
   /** Reconciles due services and queues their subscription and export requests. */
   tick(): void {
     const now = this.#deps.clock.now()
@@ -284,6 +289,7 @@ export class BridgedNamespace implements Disposable {
       () => undefined,
       (error: unknown) => errorMessage(error),
     )
+    tracked.service.compareMarks()
     this.#markDue(tracked)
   }
 

@@ -173,6 +173,14 @@ export class Bridges implements Disposable {
     return result
   }
 
+  /** Yields the `near` bridges that this member does not run, each with the member that does. */
+  *nearBridgesOfPeers(): Iterable<readonly [bridge: BridgeName, holder: string]> {
+    for (const [name, { bridge, options }] of this.#sections) {
+      const holder = bridge === undefined ? this.ownerOf(name) : undefined
+      if (holder !== undefined && options.place === 'near') yield [name, holder]
+    }
+  }
+
   /** Returns a service's imported instances, or none if the caller may not read the service. */
   list(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly Instance[] {
     if (!grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
@@ -191,6 +199,11 @@ export class Bridges implements Disposable {
     this.#sections.set(options.name, { options, connect, bridge: undefined })
     this.#hasSettings = true
     this.#reconcile()
+  }
+
+  /** Copies the remote configs again, because a restore may have reverted the local copies. */
+  onStoreReload(): void {
+    for (const { bridge } of this.#sections.values()) bridge?.onStoreReload()
   }
 
   /** Stops all bridges not in `names` and removes their imported instances. */

@@ -11,7 +11,7 @@ import type { WriteConfig } from '../auth/actions.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { ConfigStore } from '../config/store.ts'
 import type { EngineClock, ConfigMirrorSource, RemoteRegistry } from '../ports.ts'
-import { isUnreachable } from './errors.ts'
+import { INVALID_NAME, isUnreachable } from './errors.ts'
 
 /** How often the remote config count is polled. Names are listed again if the count has changed. */
 const POLL_MS = 10_000
@@ -75,6 +75,7 @@ export class ConfigMirror implements Disposable {
    * at the next poll.
    */
   #count: number | undefined
+  #invalidNames: readonly string[] = []
   #pollAt = 0
   #resyncAt = 0
   #isRunning = false
@@ -125,6 +126,7 @@ export class ConfigMirror implements Disposable {
     for (const { ref, fault } of this.#remoteConfigs.values()) {
       if (fault !== undefined) yield `${ref.dataId} in ${ref.group}: ${fault}`
     }
+    for (const name of this.#invalidNames) yield `${name}: ${INVALID_NAME}`
     const orphanCount = this.#orphans.size
     if (orphanCount > 0)
       yield `configs missing from the remote registry, kept until you delete them: ${orphanCount}`
@@ -171,7 +173,7 @@ export class ConfigMirror implements Disposable {
     // A failed count forces a listing, which reports the real error.
     const count = await this.#source.count().catch(() => NaN)
     if (!isSteady || count !== this.#count) {
-      const names = (await this.#source.names()).filter(isMirrorable)
+      const names = await this.#listNames()
       // Create the namespace only after the listing proves that it is readable remotely.
       if (!namespaces.has(this.#namespace)) await this.#addNamespace()
       if (this.#isListed) this.#compare(names)
@@ -185,6 +187,13 @@ export class ConfigMirror implements Disposable {
     this.#unchanged.clear()
     if (now >= this.#resyncAt) this.#resyncAt = now + RESYNC_MS
     this.#pollAt = now + Math.max(POLL_MS, POLL_FACTOR * (now - startedAt))
+  }
+
+  async #listNames(): Promise<readonly ConfigName[]> {
+    const invalid: string[] = []
+    const names = await this.#source.names((group, dataId) => invalid.push(`${dataId} in ${group}`))
+    this.#invalidNames = invalid
+    return names.filter(isMirrorable)
   }
 
   async #addNamespace(): Promise<void> {

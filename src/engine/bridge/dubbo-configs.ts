@@ -48,7 +48,7 @@ export class DubboConfigs implements Disposable {
     here: new Map<string, BridgedApplication>(),
     there: new Map<string, BridgedApplication>(),
   }
-  readonly #copied = new WeakSet<DubboApplication>()
+  #copied = new WeakSet<DubboApplication>()
   #remoteConfigs: RemoteConfigs | undefined
   #nextAt = 0
   #busyUntil = 0
@@ -97,6 +97,12 @@ export class DubboConfigs implements Disposable {
     for (const applications of Object.values(this.#applications)) {
       for (const { ref } of applications.values()) yield { ref, reason }
     }
+  }
+
+  /** Makes the next tick check again whether both sides have each application's metadata. */
+  recheck(): void {
+    this.#copied = new WeakSet()
+    this.#nextAt = 0
   }
 
   tick(): void {

@@ -1,5 +1,8 @@
 import { CairnError } from '../../kernel/errors.ts'
 
+/** The reason given for a remote service or config that is skipped because of its name. */
+export const INVALID_NAME = 'Cairn does not allow this name; rename it in the remote registry'
+
 /** Returns true if the remote registry is unreachable, so further requests would also fail. */
 export function isUnreachable(error: unknown): boolean {
   return error instanceof CairnError && (error.code === 'unavailable' || error.code === 'timeout')

@@ -1,11 +1,14 @@
-import { instanceAddress } from '../../core/bridge/address.ts'
+import { instanceAddress, summarizeAddresses } from '../../core/bridge/address.ts'
 import {
   areSameExports,
   exportableInstances,
   exportKey,
+  findUnlistedExports,
   selectExports,
   type ExportedInstance,
 } from '../../core/bridge/exported-instances.ts'
+import { LastingMismatches } from '../../core/bridge/lasting-mismatches.ts'
+import { isRemoteCopy } from '../../core/bridge/persistent-changes.ts'
 import type { RemoteInstance } from '../../core/bridge/remote-instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -13,7 +16,6 @@ import type { EngineClock, RemoteConnection } from '../ports.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
 import { isRejected } from './errors.ts'
 import { exportAccepted, type ExportResult } from './partial-export.ts'
-import { formatAddress } from '../../kernel/address.ts'
 
 /** Minimum delay between two exports of one service. */
 const MIN_INTERVAL_MS = 500
@@ -23,6 +25,13 @@ const RETRY_MS = 30_000
 const [BACKOFF_MS, BACKOFF_MAX_MS] = [1_000, 8_000]
 /** How long remote instance lists may still contain a deregistered instance. */
 const LINGER_MS = 3_000
+/** How long remote lists may lack an accepted export, and how often the export is then repeated. */
+const UNLISTED_MS = 10_000
+/**
+ * How long an unlisted export is repeated. Nacos drops the offline mark of a former registration
+ * up to 100 s after its client has stopped, but rebuilds the list only at the next write.
+ */
+const REPEAT_FOR_MS = 120_000
 
 interface ExportedServiceDeps {
   readonly clock: Pick<EngineClock, 'now'>
@@ -41,6 +50,11 @@ interface Rejection {
 export class ExportedService {
   readonly ref: ServiceRef
   readonly #deps: ExportedServiceDeps
+  readonly #followsPersistent: boolean
+  /** The exports that the remote registry has accepted, but does not list. */
+  readonly #unlisted = new LastingMismatches(UNLISTED_MS)
+  /** When the last export began. */
+  #sentAt = -Infinity
   /**
    * The latest remote instance list, or undefined if none has arrived on the current connection.
    */
@@ -74,14 +88,23 @@ export class ExportedService {
   /** The instances that the remote registry rejected. They are left out until `retryAt`. */
   #rejected: Rejection | undefined
 
-  constructor(ref: ServiceRef, deps: ExportedServiceDeps) {
+  constructor(ref: ServiceRef, deps: ExportedServiceDeps, followsPersistent: boolean) {
+    this.#followsPersistent = followsPersistent
     this.ref = ref
     this.#deps = deps
   }
 
-  /** The number of instances currently exported. */
+  /** The number of exported instances, without those that the remote registry does not list. */
   get count(): number {
-    return this.#written.length
+    return this.#written.length - this.unlisted.length
+  }
+
+  get written(): readonly ExportedInstance[] {
+    return this.#written
+  }
+
+  get unlisted(): readonly Pick<ExportedInstance, 'ip' | 'port'>[] {
+    return this.#unlisted.listAt(this.#deps.clock.now())
   }
 
   /** Names the instances that the remote registry rejected, with its reason. */
@@ -132,6 +155,7 @@ export class ExportedService {
     this.#epoch += 1
     this.#remoteList = undefined
     this.#written = []
+    this.#unlisted.retain([])
     this.#rejected = undefined
     this.#hasResponse = false
     // A write in flight may continue on the next connection.
@@ -142,7 +166,9 @@ export class ExportedService {
   }
 
   onRemoteList(listed: readonly RemoteInstance[]): void {
+    const isNew = listed !== this.#remoteList
     this.#remoteList = listed
+    if (isNew) this.#compareWithList()
     this.#isDirty = true
   }
 
@@ -160,7 +186,16 @@ export class ExportedService {
    */
   get dueAt(): number {
     if (this.#remoteList === undefined || this.#isWriting) return Infinity
-    return this.#isDirty ? this.#nextAt : (this.#rejected?.retryAt ?? Infinity)
+    return this.#isDirty
+      ? this.#nextAt
+      : Math.min(this.#rejected?.retryAt ?? Infinity, this.#repeatAt)
+  }
+
+  /** When to send the unchanged batch again, which changes neither siblings nor offline marks. */
+  get #repeatAt(): number {
+    const since = this.#unlisted.newestSince
+    if (since === undefined || this.#sentAt >= since + REPEAT_FOR_MS) return Infinity
+    return Math.max(since, this.#sentAt) + UNLISTED_MS
   }
 
   isDue(now: number): boolean {
@@ -169,7 +204,9 @@ export class ExportedService {
     // The rejected instances have changed or ended.
     if (this.#sendable(desired, -Infinity).length === desired.length) this.#rejected = undefined
     this.#isDirty =
-      this.#isUnconfirmed || !areSameExports(this.#sendable(desired, now), this.#written)
+      this.#isUnconfirmed ||
+      now >= this.#repeatAt ||
+      !areSameExports(this.#sendable(desired, now), this.#written)
     return this.#isDirty
   }
 
@@ -181,6 +218,8 @@ export class ExportedService {
     const until = startedAt + LINGER_MS
     for (const instance of this.#written) this.#lingering.set(instanceAddress(instance), until)
     const [epoch, hadExports] = [this.#epoch, this.#written.length > 0]
+    const listBefore = this.#remoteList
+    this.#sentAt = startedAt
     this.#isWriting = this.#isUnconfirmed = true
     try {
       const result = await exportAccepted(instances, this.#written, async (batch) => {
@@ -188,6 +227,8 @@ export class ExportedService {
       })
       if (epoch === this.#epoch) {
         this.#written = result.written
+        if (this.#remoteList === listBefore) this.#unlisted.retain(result.written)
+        else this.#compareWithList()
         this.#recordRejected(result, startedAt)
         this.#deps.dubbo.record('there', this.ref, result.written)
         this.#isUnconfirmed = false
@@ -202,6 +243,11 @@ export class ExportedService {
     }
   }
 
+  #compareWithList(): void {
+    const unlisted = findUnlistedExports(this.#written, this.#remoteList ?? [])
+    this.#unlisted.update(unlisted, this.#deps.clock.now())
+  }
+
   /** Returns the instances except those whose rejection is too recent for a retry at `now`. */
   #sendable(instances: readonly ExportedInstance[], now: number): readonly ExportedInstance[] {
     const rejected = this.#rejected
@@ -211,12 +257,10 @@ export class ExportedService {
 
   #recordRejected({ rejected, reason }: ExportResult, startedAt: number): void {
     if (startedAt >= (this.#rejected?.retryAt ?? Infinity)) this.#rejected = undefined
-    const [first] = rejected
-    if (first === undefined) return
-    const more = rejected.length > 1 ? ` and ${rejected.length - 1} more` : ''
+    if (rejected.length === 0) return
     this.#rejected = {
       keys: new Set([...(this.#rejected?.keys ?? []), ...rejected.map(exportKey)]),
-      message: `${formatAddress(first.ip, first.port)}${more}: ${reason}`,
+      message: `${summarizeAddresses(rejected)}: ${reason}`,
       retryAt: this.#rejected?.retryAt ?? this.#deps.clock.now() + RETRY_MS,
     }
   }
@@ -239,6 +283,10 @@ export class ExportedService {
   #desired(): readonly ExportedInstance[] {
     const service = findService(this.#deps.registry.snapshot, this.ref)
     const here = service === undefined ? [] : exportableInstances(service)
-    return selectExports({ local: here, remote: this.#remoteList ?? [], exported: this.addresses })
+    return selectExports({
+      local: this.#followsPersistent ? here.filter((instance) => !isRemoteCopy(instance)) : here,
+      remote: this.#remoteList ?? [],
+      exported: new Set(this.#written.map(instanceAddress)),
+    })
   }
 }

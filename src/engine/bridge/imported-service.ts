@@ -1,4 +1,6 @@
-import { instanceAddress } from '../../core/bridge/address.ts'
+import { instanceAddress, summarizeAddresses } from '../../core/bridge/address.ts'
+import { findForeignMarks } from '../../core/bridge/exported-instances.ts'
+import { LastingMismatches } from '../../core/bridge/lasting-mismatches.ts'
 import { isListStale, type CatalogCounts } from '../../core/bridge/service-count-check.ts'
 import type { InitialImport } from '../../core/bridge/initial-import.ts'
 import {
@@ -10,12 +12,13 @@ import type { BridgeServiceFilter } from '../../core/bridge/service-filter.ts'
 import { planImport, withdrawRoles, type ReconcilePlan } from '../../core/bridge/reconcile.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { BridgeName, InstanceKey } from '../../core/registry/ids.ts'
-import type { Instance } from '../../core/registry/instance.ts'
+import { isClosed, leaseKindOf, type Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
 import { keyOfSpec, type InstanceBuilder } from '../naming/instance-builder.ts'
+import type { ClientConnections } from '../naming/connections.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ImportedInstances } from './imported-instances.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
@@ -43,6 +46,15 @@ const QUOTA_RETRY_MS = 30_000
  * one too.
  */
 const REMOVAL_GRACE_MS = 3_000
+/** How long the remote registry may take to drop the exports of a connection that has died. */
+const FOREIGN_MARK_MS = 25_000
+
+const UNLISTED =
+  'exported, but the remote registry does not list it; ' +
+  'it is probably marked offline there, so bring it online there or disable it in Cairn'
+const FOREIGN_MARK =
+  `not imported, because it has the metadata ${ORIGIN_KEY}; ` +
+  'unless another Cairn exports it, delete that key from the instance in the remote registry'
 
 const NONE: ReadonlySet<string> = new Set()
 
@@ -51,6 +63,8 @@ export interface ImportedServiceDeps extends PersistentFollowerDeps {
   readonly builder: InstanceBuilder
   readonly probes: Pick<ProbeDriver, 'refresh' | 'imports'>
   readonly copies: ImportedInstances
+  /** Returns the client connections, which are created after the bridges. */
+  readonly connections: () => Pick<ClientConnections, 'ownerOf'>
   readonly dubbo: Pick<DubboConfigs, 'record'>
 }
 
@@ -84,6 +98,7 @@ export class ImportedService {
   readonly #options: BridgedOptions
   readonly #firstLists: FirstListTracker
   readonly #follower: PersistentFollower | undefined
+  readonly #foreignMarks = new LastingMismatches(FOREIGN_MARK_MS)
   #remoteList: readonly RemoteInstance[] | undefined
   #confirmed: ReadonlySet<InstanceKey> = new Set()
   #missing: ReadonlyMap<InstanceKey, Millis> = new Map()
@@ -105,9 +120,11 @@ export class ImportedService {
   ) {
     this.ref = ref
     this.#firstLists = firstLists
-    this.exported = options.exports.has(ref) ? new ExportedService(ref, deps) : undefined
     this.isImported = options.imports.has(ref)
     const isFollowed = this.isImported && options.persistent === 'follow'
+    this.exported = options.exports.has(ref)
+      ? new ExportedService(ref, deps, isFollowed)
+      : undefined
     this.#follower = isFollowed ? new PersistentFollower(ref, deps) : undefined
     this.#deps = deps
     this.#options = options
@@ -126,6 +143,23 @@ export class ImportedService {
     return writeError ?? routeError ?? (this.#skippedCount > 0 ? full : this.#parseError)
   }
 
+  /** Yields a message for each difference between the registries that the bridge cannot end. */
+  *differences(): Iterable<string> {
+    if (this.#remoteList === undefined) return
+    const unlisted = this.exported?.unlisted ?? []
+    if (unlisted.length > 0) yield `${summarizeAddresses(unlisted)}: ${UNLISTED}`
+    const marked = this.#foreignMarks.listAt(this.#deps.clock.now())
+    if (marked.length > 0) yield `${summarizeAddresses(marked)}: ${FOREIGN_MARK}`
+    yield* this.#follower?.differences() ?? []
+  }
+
+  /** Finds the remote instances with a foreign export marker, after a new list or an export. */
+  compareMarks(): void {
+    if (!this.isImported) return
+    const marked = findForeignMarks(this.exported?.written ?? [], this.#remoteList ?? [])
+    this.#foreignMarks.update(marked, this.#deps.clock.now())
+  }
+
   /**
    * Whether the service has no known remote instances, no imported instances and nothing to export.
    */
@@ -133,7 +167,7 @@ export class ImportedService {
     const isEmpty =
       !this.#localInstances.some((instance) => this.#isOwnImport(instance)) &&
       (this.#remoteList ?? []).length === 0
-    return isEmpty && this.#follower?.isPending !== true && this.exported?.isIdle !== false
+    return isEmpty && this.#follower?.isIdle !== false && this.exported?.isIdle !== false
   }
 
   /**
@@ -158,6 +192,7 @@ export class ImportedService {
     this.exported?.resetConnection()
     this.#disconnectedSince ??= this.#deps.clock.now()
     this.#remoteList = undefined
+    this.#foreignMarks.retain([])
     this.#confirmed = new Set()
     // Roles are withdrawn at once.
     const delayMs = this.routes.expiresAt === Infinity ? UNVERIFIED_AFTER_MS : 0
@@ -171,6 +206,7 @@ export class ImportedService {
     this.#remoteList = this.routes.accept(listed, this.#deps.clock.now())
     this.#disconnectedSince = undefined
     this.#parseError = errors[0]
+    this.compareMarks()
     this.reconcile()
     const originals = this.isImported
       ? listed.filter(({ metadata }) => !metadata.has(ORIGIN_KEY))
@@ -200,11 +236,10 @@ export class ImportedService {
    */
   onLocalChange(existed: boolean, exists: boolean): void {
     this.exported?.markDirty()
-    // Adding or removing a local instance displaces or restores imports with the same address.
-    if (existed === exists) return
+    // A local instance that begins, lapses or ends displaces or restores an import of its address.
     this.#reconcileAt = Math.min(
       this.#reconcileAt,
-      this.#deps.clock.now() + (existed ? REMOVAL_GRACE_MS : 0),
+      this.#deps.clock.now() + (existed && !exists ? REMOVAL_GRACE_MS : 0),
     )
   }
 
@@ -223,6 +258,8 @@ export class ImportedService {
   /** Compares local and remote instances and commits the differences. */
   reconcile(): void {
     this.#reconciledAt = this.#deps.clock.now()
+    if (this.#remoteList !== undefined)
+      this.#follower?.compare(this.#localInstances, this.#remoteList)
     // An instance that was deregistered remotely must not be exported while its removal is pending.
     if (this.#remoteList !== undefined && this.#follower?.isRemoving !== true) {
       this.exported?.onRemoteList(this.#remoteList)
@@ -239,6 +276,9 @@ export class ImportedService {
       bridge,
       place,
       local: this.#localInstances,
+      ended: new Set(
+        this.#localInstances.filter((own) => this.#hasEnded(own)).map(({ key }) => key),
+      ),
       remote: this.#remoteList?.filter(({ enabled, persistent }) => enabled || !persistent),
       confirmed: this.#confirmed,
       missing: this.#missing,
@@ -269,6 +309,14 @@ export class ImportedService {
     return findService(this.#deps.registry.snapshot, this.ref)?.instances.list ?? []
   }
 
+  /** Returns true if an instance is unhealthy because its client no longer keeps it alive. */
+  #hasEnded(instance: Instance): boolean {
+    const kind = leaseKindOf(instance)
+    if (instance.healthy || kind === 'permanent') return false
+    if (kind === 'beating') return instance.down === undefined
+    return isClosed(instance) || this.#deps.connections().ownerOf(this.ref, instance) === undefined
+  }
+
   #nextReconcileAt(now: Millis): number {
     if (this.#follower?.isPending === true) return now + FOLLOW_RETRY_MS
     if (this.#isUnverified || this.#hasUnverified) return now + RECHECK_MS
@@ -285,9 +333,11 @@ export class ImportedService {
       return { kind: 'instance_removed', ref, key, reason: 'deregistered' }
     })
     const toChange = (copy: ReconcilePlan['puts'][number]): RegistryChange => {
-      const before = registry.find(ref, keyOfSpec(copy))
+      const existing = registry.find(ref, keyOfSpec(copy))
+      // An import inherits only the drains from a local registration that has ended.
+      const before = existing?.copiedFrom === undefined ? undefined : existing
       const after = builder.fromImport(ref, before, copy)
-      const reason = before === undefined ? 'registered' : 'updated'
+      const reason = existing === undefined ? 'registered' : 'updated'
       return { kind: 'instance_put', ref, after, reason }
     }
     this.#commitError = undefined

@@ -1,13 +1,28 @@
-import { persistentChanges, type PersistentChange } from '../../core/bridge/persistent-changes.ts'
+import { summarizeAddresses } from '../../core/bridge/address.ts'
+import {
+  comparePersistent,
+  hasRemoteCopies,
+  mayFollow,
+  persistentChanges,
+  type PersistentChange,
+  type PersistentComparison,
+} from '../../core/bridge/persistent-changes.ts'
 import type { RemoteInstance } from '../../core/bridge/remote-instance.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { OWNER_KEY } from '../../core/registry/owners.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { internalGrant, type Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { Registry } from '../registry/registry.ts'
+
+const MISSING =
+  'copied from the remote registry, which no longer lists it; ' +
+  'delete or disable it in Cairn, or register it again in either registry'
+const OUTDATED =
+  'its weight or enabled state differs in the remote registry; ' +
+  'set the same values on both sides, or repeat the import'
 
 export interface PersistentFollowerDeps {
   readonly registry: Registry
@@ -25,6 +40,7 @@ export class PersistentFollower {
   readonly #deps: PersistentFollowerDeps
   /** The changes that are not stored yet. */
   readonly #pending = new Map<InstanceKey, PersistentChange>()
+  #comparison: Omit<PersistentComparison, 'unmarked'> | undefined
   #isWriting = false
   #error: string | undefined
 
@@ -42,6 +58,11 @@ export class PersistentFollower {
     return this.#pending.size > 0
   }
 
+  /** Whether there is neither a copy to compare nor a change to store. */
+  get isIdle(): boolean {
+    return !this.isPending && !hasRemoteCopies(findService(this.#deps.registry.snapshot, this.#ref))
+  }
+
   /** Whether a deregistration is not stored yet. */
   get isRemoving(): boolean {
     return this.#pending.values().some(({ patch }) => patch === undefined)
@@ -56,6 +77,22 @@ export class PersistentFollower {
         patch: patch && { ...this.#pending.get(key)?.patch, ...patch },
       })
     }
+  }
+
+  /** Finds the changes that were missed, and queues the marking of newly recognized copies. */
+  compare(local: readonly Instance[], remote: readonly RemoteInstance[]): void {
+    const { unmarked, missing, outdated } = comparePersistent(local, remote)
+    const isSettled = ({ key }: Instance): boolean => !this.#pending.has(key)
+    this.#comparison = { missing: missing.filter(isSettled), outdated: outdated.filter(isSettled) }
+    // Any copied patch sets `home`.
+    for (const { key } of unmarked) this.#pending.getOrInsert(key, { key, patch: {} })
+  }
+
+  /** Yields a message for the changes that an outage has hidden, or a restore has reverted. */
+  *differences(): Iterable<string> {
+    const { missing = [], outdated = [] } = this.#comparison ?? {}
+    if (missing.length > 0) yield `${summarizeAddresses(missing)}: ${MISSING}`
+    if (outdated.length > 0) yield `${summarizeAddresses(outdated)}: ${OUTDATED}`
   }
 
   /** Stores the queued changes. A change that fails stays queued. Never rejects. */
@@ -85,9 +122,8 @@ export class PersistentFollower {
     this.#isWriting = false
   }
 
-  /** Returns true if the instance exists locally and `cairn apply --owner` does not manage it. */
   #isFollowed(key: InstanceKey): boolean {
     const instance = this.#deps.registry.find(this.#ref, key)
-    return instance !== undefined && !instance.metadata.has(OWNER_KEY)
+    return instance !== undefined && mayFollow(instance)
   }
 }

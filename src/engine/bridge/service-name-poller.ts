@@ -1,8 +1,10 @@
 import { ServiceCountCheck, type CatalogCounts } from '../../core/bridge/service-count-check.ts'
+import type { RemoteServiceRef } from '../../core/bridge/remote-instance.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { EngineClock, RemoteRegistry } from '../ports.ts'
+import { RemoteLoginError } from '../../core/bridge/login-error.ts'
 
 /** Minimum delay before listing service names again after an error. */
 const RETRY_MS = 3_000
@@ -33,6 +35,8 @@ export class ServiceNamePoller implements Disposable {
   readonly #clock: EngineClock
   readonly #listener: PollListener
   readonly #countChecks = new Map<NamespaceId, ServiceCountCheck>()
+  readonly #invalidNames = new Map<NamespaceId, readonly RemoteServiceRef[]>()
+  #loginError: string | undefined
   #timer: Disposable | undefined
   #error: string | undefined = 'not queried yet'
   #errorSince: number | undefined
@@ -58,6 +62,16 @@ export class ServiceNamePoller implements Disposable {
     return this.#errorSince
   }
 
+  /** Why the bridge's user cannot log in. Undefined once a request has another outcome. */
+  get loginError(): string | undefined {
+    return this.#loginError
+  }
+
+  /** The remote services whose names are invalid in Cairn. */
+  get invalidNames(): Iterable<RemoteServiceRef> {
+    return this.#invalidNames.values().flatMap((refs) => refs)
+  }
+
   /** The number of services skipped because of the service limit. */
   get skippedCount(): number {
     return this.#skippedCount
@@ -80,6 +94,8 @@ export class ServiceNamePoller implements Disposable {
       const ids =
         namespaces.length > 0 ? namespaces : await this.#timed(() => this.#remote.namespaces())
       this.#listener.onNamespaces(ids)
+      for (const id of this.#invalidNames.keys())
+        if (!ids.includes(id)) this.#invalidNames.delete(id)
       for (const id of ids) {
         // A denied namespace must not prevent polling the others.
         const result = await this.#pollNamespace(id)
@@ -111,7 +127,11 @@ export class ServiceNamePoller implements Disposable {
   async #timed<T>(request: () => Promise<T>): Promise<T> {
     const clock = this.#clock
     const startedAt = clock.now()
-    const response = await request()
+    const response = await request().catch((error: unknown) => {
+      this.#loginError = error instanceof RemoteLoginError ? error.message : undefined
+      throw error
+    })
+    this.#loginError = undefined
     this.#spentMs += clock.now() - startedAt
     return response
   }
@@ -128,7 +148,10 @@ export class ServiceNamePoller implements Disposable {
       const count = (): Promise<number> => this.#remote.countServices(id)
       if (expected !== undefined && expected === (await this.#timed(count))) return 0
       countCheck.begin(clock.now())
-      services = await this.#timed(() => this.#remote.services(id))
+      const invalid: RemoteServiceRef[] = []
+      services = await this.#timed(() => this.#remote.services(id, (ref) => invalid.push(ref)))
+      if (invalid.length === 0) this.#invalidNames.delete(id)
+      else this.#invalidNames.set(id, invalid)
     } catch (error) {
       return `${id}: ${errorMessage(error)}`
     }

@@ -34,6 +34,19 @@ export interface RegistrationOptions {
    * the override of a persistent instance, which any other registration ends.
    */
   readonly isFromLibrary?: boolean
+  /** True for `cairn import nacos`, which copies the instance from another registry. */
+  readonly isCopied?: boolean
+}
+
+/** Adds to the registration of a persistent instance what it reveals about `Instance.home`. */
+export function withHome(
+  spec: InstanceSpec,
+  before: Instance | undefined,
+  { isFromLibrary, isCopied }: RegistrationOptions,
+): InstanceSpec {
+  if (spec.kind === 'ephemeral') return spec
+  if (isCopied === true) return { ...spec, home: before?.home ?? 'remote' }
+  return isFromLibrary === true || before?.home !== undefined ? { ...spec, home: 'local' } : spec
 }
 
 export function keyOfSpec({ kind, ip, port, cluster }: InstanceSpec): InstanceKey {

@@ -44,6 +44,7 @@ import { authorOf, type MaybePromise } from '../store/store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import {
   keyOfSpec,
+  withHome,
   type InstanceSpec,
   type InstanceBuilder,
   type RegistrationOptions,
@@ -171,22 +172,23 @@ export class Naming {
   register(
     grant: Grant<WriteService>,
     spec: InstanceSpec,
-    { check, isFromLibrary }: RegistrationOptions = {},
+    options: RegistrationOptions = {},
   ): MaybePromise<RegistrationOutcome> {
     const ref = grant.action.service
     const key = keyOfSpec(spec)
-    const keepsOverride = isFromLibrary === true || isEphemeral(spec)
+    const keepsOverride = options.isFromLibrary === true || isEphemeral(spec)
     const register = (): MaybePromise<RegistrationOutcome> =>
       this.#decide(grant, spec.kind, () => {
         const service = this.#service(ref)
         const before = unlessImported(service?.instances.get(key))
-        check?.(before !== undefined)
+        options.check?.(before !== undefined)
         const prior = keepsOverride
           ? before
           : before && this.#deps.builder.forgetOverride(ref, before)
+        const draft = withHome(spec, before, options)
         const after =
           this.#deps.http.outranked(ref, before, spec) ??
-          this.#deps.builder.register(grant, { service, before: prior }, spec)
+          this.#deps.builder.register(grant, { service, before: prior }, draft)
         if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
         const outcome = before ? 'updated' : 'registered'
         return put(ref, after, outcome, outcome)

@@ -27,5 +27,5 @@ export function applyInstancePatch(
   const override = isCopied
     ? remainingOverride(before.override, overriddenValues(before), after)
     : overrideOf(before, after, { ...terms, ...setter })
-  return { ...after, override }
+  return { ...after, override, ...(isCopied && { home: before.home ?? 'remote' }) }
 }

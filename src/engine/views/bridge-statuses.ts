@@ -40,7 +40,8 @@ export class BridgeStatuses {
     const reports = answers.flatMap((text) => asObjects<BridgeJson>(parseJson(text)))
     return local.map((bridge) => {
       const report = reports.find(({ name }) => name === bridge.name)
-      return bridge.holder === null || report === undefined ? bridge : withReport(bridge, report)
+      if (bridge.holder === null) return bridge
+      return report === undefined ? withoutReport(bridge) : withReport(bridge, report)
     })
   }
 
@@ -82,6 +83,10 @@ function formatTime(ms: number | undefined): string | null {
   if (ms === undefined) return null
   const instant = Temporal.Instant.fromEpochMilliseconds(Math.floor(ms))
   return instant.toString({ smallestUnit: 'millisecond' })
+}
+
+function withoutReport(bridge: BridgeJson): BridgeJson {
+  return { ...bridge, holderFault: `member ${bridge.holder} did not report the bridge's state` }
 }
 
 /** Adds a peer's report to a status. Reads it leniently, as the peer may run another version. */

@@ -97,8 +97,8 @@ class TableZones implements ZonePublisher {
  * A real engine on simulated time behind a real HTTP server. No socket is opened until `listen`.
  */
 export class HttpFixture implements AsyncDisposable {
-  readonly clock: SimClock = new SimClock()
-  readonly prober: SimProber = new SimProber(this.clock)
+  readonly clock: SimClock
+  readonly prober: SimProber
   readonly observed: string[] = []
   readonly faults: unknown[] = []
   readonly member: Engine
@@ -128,7 +128,10 @@ export class HttpFixture implements AsyncDisposable {
     overrides: Partial<HttpDeps> = {},
     store: DurableStore = new MemoryStore(),
     copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
+    clock: SimClock = new SimClock(),
   ) {
+    this.clock = clock
+    this.prober = new SimProber(clock)
     const zones = new TableZones()
     const { telemetry } = this
     this.member = createEngine(
@@ -231,6 +234,7 @@ export class HttpFixture implements AsyncDisposable {
       serviceDetails: this.member.serviceDetails,
       serviceHealth: this.member.serviceHealth,
       bridgeStatuses: this.member.bridgeStatuses,
+      bridgeSubscribers: this.member.bridgeSubscribers,
       overviews: this.member.overviews,
       targets: this.member.targets,
       metadataEdits: this.member.metadataEdits,

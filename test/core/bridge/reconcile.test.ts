@@ -24,6 +24,7 @@ function plan(state: Partial<ImportState>): ReconcilePlan {
     bridge: OLD,
     place: 'near',
     local: [],
+    ended: new Set(),
     remote: undefined,
     confirmed: new Set(),
     missing: new Map(),

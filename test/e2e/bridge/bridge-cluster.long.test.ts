@@ -43,6 +43,10 @@ test.skipIf(isSkipped)(
     const statuses = await Promise.all(cluster.servers.map(status))
     const owner = statuses.findIndex((text) => /^old +connected/m.test(text))
     expect(statuses.filter((text) => /^old +runs on [abc] /m.test(text))).toHaveLength(2)
+    await eventually(async () => {
+      const text = await status(cluster.servers[(owner + 1) % 3])
+      expect(text).toContain('no subscribers left\nClients that poll')
+    })
     const left = [0, 1, 2].filter((i) => i !== owner)
     const looking = new AbortController()
     const watching = (async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ownerOf } from '../../../src/core/cluster/owner-of.ts'
 import type { BridgeName } from '../../../src/core/registry/ids.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { bridge, remoteInstance, OLD } from '../../core/bridge/build.ts'
 import { ref } from '../../core/registry/build.ts'
 import { LOST } from '../../sim/prober.ts'
@@ -37,6 +38,31 @@ async function liveBeside(
 }
 
 describe('in a cluster', () => {
+  test("a member gives the holder's status and subscribers, or says that it has none", async () => {
+    const built = await startClustered()
+    const [, name] = names()
+    const { bridges, bridgeStatuses, bridgeSubscribers } = built.member
+    await liveBeside(built, 2, [name])
+    bridges.open(() => new TestRegistry(), { ...OPTIONS, name })
+    await liveBeside(built, 5, [name])
+    const ask = async (): Promise<readonly object[]> => {
+      const grant = internalGrant({ action: 'admin' })
+      const replies = Promise.all([bridgeStatuses.list(grant, true), bridgeSubscribers.list(grant)])
+      await liveBeside(built, 6, [name])
+      return (await replies).flat()
+    }
+    expect(await ask()).toMatchObject([
+      { holderFault: "member b did not report the bridge's state" },
+      { count: null, fault: 'member b did not reply; ask that member directly' },
+    ])
+    const found = { name, count: 1, subscribers: [{ address: '10.0.0.9', services: ['G@@a'] }] }
+    built.answer('bridge-status', JSON.stringify([{ name, namesFault: 'refused' }]))
+    built.answer('bridge-subscribers', JSON.stringify([found]))
+    const replies = await ask()
+    expect(replies).toMatchObject([{ namesFault: 'refused' }, { ...found, fault: null }])
+    expect(replies[0]).not.toHaveProperty('holderFault')
+  })
+
   test('one member owns a bridge, and another takes over when it dies', async () => {
     const built = await startClustered()
     sendReport(built, 1)

@@ -5,7 +5,7 @@ import {
   findInstance,
   resolveInstanceKey,
 } from '../../../core/nacos/find-instance.ts'
-import { optionalParam } from '../../../core/nacos/params.ts'
+import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
 import {
   parseInstance,
@@ -39,11 +39,12 @@ export function registerEndpoint(
         ref,
         instance: parseInstance(params, limits.metadata, defaultInstanceKind(switches.current)),
         isFromLibrary: isClientLibrary(request.agent, request.header('client-version')),
+        isCopied: booleanParam(params, 'cairnImport', false),
       }
     },
     access: ({ ref, instance }) => keepsAlive(ref, instance),
-    handle: ({ instance, isFromLibrary }, grant) =>
-      mapMaybePromise(naming.register(grant, instance, { isFromLibrary }), () => success),
+    handle: ({ instance, isFromLibrary, isCopied }, grant) =>
+      mapMaybePromise(naming.register(grant, instance, { isFromLibrary, isCopied }), () => success),
   })
 }
 

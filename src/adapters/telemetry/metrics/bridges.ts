@@ -41,8 +41,9 @@ export function declareBridgeMetrics({ gauge }: MetricCollectors<readonly Bridge
   gauge(
     'cairn_bridge_missing_services',
     'Services that the bridge could not fully import or export.',
-    perBridge(({ serviceErrors, leftOut }) =>
-      Iterator.from(serviceErrors()).reduce((sum) => sum + 1, leftOut),
+    perBridge(
+      ({ serviceErrors, leftOut }) =>
+        new Set(Array.from(serviceErrors(), ({ ref }) => ref)).size + leftOut,
     ),
     'bridge',
   )

@@ -10,7 +10,8 @@ import { InvalidSettingsError } from '../exit-codes.ts'
 import { LOGIN_ADVICE, PERMISSION_ADVICE } from '../import/auth-hints.ts'
 import type { CommandContext } from '../command-types.ts'
 import { PASSWORD_ADVICE } from '../../remote/nacos-http.ts'
-import { isLoginFailure, NacosRegistry } from '../../remote/nacos-registry.ts'
+import { RemoteLoginError } from '../../../core/bridge/login-error.ts'
+import { NacosRegistry } from '../../remote/nacos-registry.ts'
 import type { BridgeSettings } from '../../settings/sections/bridge.ts'
 import { readBridgeFiles, type BridgeFiles } from '../../server/bridge-credentials.ts'
 import type { BridgeArgs } from './usage.ts'
@@ -181,7 +182,7 @@ function adviceFor(error: unknown, { url, username }: Target): string {
     return /^https:\/\/(?![^/]*:\d+(?:\/|$))/i.test(url.trim()) ? PORT_ADVICE : HTTP_ADVICE
   }
   if (username === '') return LOGIN_ADVICE
-  return isLoginFailure(error) ? PASSWORD_ADVICE : PERMISSION_ADVICE
+  return error instanceof RemoteLoginError ? PASSWORD_ADVICE : PERMISSION_ADVICE
 }
 
 /** Returns true if an OpenSSL error message indicates a certificate from an unknown issuer. */

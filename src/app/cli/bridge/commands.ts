@@ -20,7 +20,7 @@ async function showStatus(
   { output }: Extract<BridgeArgs, { readonly verb: 'status' }>,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
-  const bridges = asObjects<BridgeJson>(await getCairnApi(url, 'bridges'))
+  const bridges = asObjects<BridgeJson>(await getCairnApi(url, 'bridges', { queryHolders: 'true' }))
   if (output === 'table') {
     if (bridges.length === 0) writeStderr('no [bridge.NAME] is configured on the server\n')
     write(formatRows(bridges.map(statusRow), output, { given: 'exported' }))
@@ -35,6 +35,9 @@ async function showStatus(
  * remote Nacos. Further applications are only counted.
  */
 const SUBSCRIBERS_SHOWN_MAX = 50
+const UNSEEN_CALLERS =
+  'Clients that poll over HTTP or only read configs are not listed. ' +
+  "Look for them in the remote registry's access log and connections.\n"
 
 /**
  * Formats the list of applications that still subscribe to each remote registry, and so have not
@@ -46,12 +49,14 @@ async function describeSubscribers(url: string): Promise<string> {
       const error = asString(fault)
       if (error !== '')
         return `\n${asString(name)}: cannot list the subscribers of the remote registry: ${error}\n`
-      if (count === 0) return `\n${asString(name)}: the remote registry has no subscribers left\n`
+      if (count === 0)
+        return `\n${asString(name)}: the remote registry has no subscribers left\n${UNSEEN_CALLERS}`
       const shown = asObjects(subscribers).slice(0, SUBSCRIBERS_SHOWN_MAX)
       const more = Number(count) - shown.length
       const rest = more > 0 ? `${more} more clients\n` : ''
       const table = formatRows(shown.map(subscriberRow), 'table')
-      return `\n${asString(name)}: remaining subscribers of the remote registry\n${table}${rest}`
+      const heading = `${asString(name)}: remaining subscribers of the remote registry`
+      return `\n${heading}\n${table}${rest}${UNSEEN_CALLERS}`
     })
     .join('')
 }
@@ -117,6 +122,7 @@ function problemsOf(bridge: Unvalidated<BridgeJson>): readonly string[] {
   )
   const more = Number(leftOut)
   return [
+    ...(bridge.holderFault === undefined ? [] : [asString(bridge.holderFault)]),
     ...(names === '' ? [] : [`cannot list services: ${names}`]),
     ...disconnected,
     ...missing,

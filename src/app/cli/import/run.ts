@@ -383,6 +383,7 @@ class Importer {
     }
     const [path, create, update] = CALLS[kind]
     const form: Record<string, string> = { ...existing, ...desired, src_user: userName() }
+    if (kind === 'instances') form['cairnImport'] = 'true'
     if (kind === 'instances' && existing !== undefined)
       form['metadata'] = sortedJson({ ...metadataOf(existing), ...metadataOf(desired) })
     const response = await this.#server.send(existing === undefined ? create : update, path, form)

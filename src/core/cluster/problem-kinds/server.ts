@@ -448,7 +448,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
   bridge_disconnected: {
     label: 'A bridge is disconnected',
     severity: 'error',
-    meaning: 'A bridge has no connection to its remote registry.',
+    meaning: 'A bridge has no connection to its remote registry, or cannot log in.',
     effect: 'Changes do not pass between the two registries.',
     alert: 'CairnBridgeCut',
     describe: ({ on, subject, detail }) => ({

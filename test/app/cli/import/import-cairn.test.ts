@@ -52,6 +52,18 @@ test("an import from a Cairn copies a check that Nacos' API can express", async 
   )
 })
 
+test('an imported instance counts as a copy until it is registered again', async () => {
+  await using source = new HttpFixture()
+  await using target = await ImportTarget.start()
+  const readHome = (): string | undefined =>
+    findService(target.http.member.registry.snapshot, ref('db'))?.instances.list[0]?.home
+  await source.text(REGISTER)
+  await target.run(await flagsFor(source))
+  expect(readHome()).toBe('remote')
+  await target.http.text(REGISTER)
+  expect(readHome()).toBe('local')
+})
+
 test('a repeated import keeps the DNS settings of the destination, and names them', async () => {
   await using source = new HttpFixture()
   await using target = await ImportTarget.start()

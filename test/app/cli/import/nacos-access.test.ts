@@ -3,10 +3,11 @@ import { expect, test } from 'vitest'
 import { unpackConfigs } from '../../../../src/adapters/config-archive/unpack.ts'
 import { parseImportCommand } from '../../../../src/app/cli/import/usage.ts'
 import { NacosHttpSession } from '../../../../src/app/remote/nacos-http.ts'
-import { isLoginFailure, NacosRegistry } from '../../../../src/app/remote/nacos-registry.ts'
+import { NacosRegistry } from '../../../../src/app/remote/nacos-registry.ts'
 import { parseConfigGroup, parseDataId } from '../../../../src/core/config/ids.ts'
 import { RemoteNacos } from '../../../../src/adapters/bridge/remote-nacos.ts'
 import { parseNamespaceId, PUBLIC_NAMESPACE } from '../../../../src/core/registry/ids.ts'
+import { RemoteLoginError } from '../../../../src/core/bridge/login-error.ts'
 import { ignore } from '../../../../src/kernel/errors.ts'
 import { FakeNacos } from './fake-nacos.ts'
 import { ImportTarget, LOGIN } from './import-target.ts'
@@ -30,9 +31,20 @@ test.each([true, false])(
     using registry = new NacosRegistry({ url: await nacos.listen(), ...LOGIN, ca: '' })
     const error = await registry.namespaces().catch((thrown: unknown) => thrown)
     expect(error).toMatchObject({ code: fails ? 'permission_denied' : 'not_found' })
-    expect(isLoginFailure(error)).toBe(fails)
+    expect(error instanceof RemoteLoginError).toBe(fails)
   },
 )
+
+test('a bridge learns which service names are invalid in Cairn', async () => {
+  await using nacos = new FakeNacos(3)
+  const data = { totalCount: 1, pageItems: [{ name: '订单', groupName: 'G', ipCount: 1 }] }
+  nacos.intercept = (url, response) =>
+    url.includes('ns/service/list') && Boolean(response.end(JSON.stringify({ data })))
+  using registry = new NacosRegistry({ url: await nacos.listen(), ...LOGIN, ca: '' })
+  const invalid: unknown[] = []
+  expect(await registry.services(PUBLIC_NAMESPACE, (ref) => invalid.push(ref))).toEqual([])
+  expect(invalid).toEqual([{ namespace: PUBLIC_NAMESPACE, group: 'G', name: '订单' }])
+})
 
 test('a bridge sends one config search at a time', async () => {
   await using nacos = new FakeNacos(3)

@@ -1,0 +1,10 @@
+import { expect, test } from 'vitest'
+import { runCount } from '../../support/long.ts'
+import { runSeed } from './run.ts'
+
+test('both sides of a random migration settle on the live providers', async () => {
+  for (let seed = 1; seed <= runCount(60, 2); seed++) {
+    const { steps, violations } = await runSeed(seed)
+    expect(violations, `seed ${seed}\n${steps.join('\n')}`).toEqual([])
+  }
+})

@@ -3,9 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { freeHttpPort, freePort } from '../../support/free-port.ts'
-import type { Application, RegistryEndpoint } from './applications/application.ts'
+import type { RegistryEndpoint } from './applications/application.ts'
 import { DUBBO, HELLO, startDubbo } from './applications/dubbo.ts'
 import { waitForConsumer, SPRING, startSpring } from './applications/spring.ts'
+import { Caller, leave } from './applications/traffic.ts'
 import { fetchPackages } from './client.ts'
 import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
@@ -47,53 +48,6 @@ async function startBoth(): Promise<Sides> {
       await registry[Symbol.asyncDispose]()
     },
   }
-}
-
-/** Sends ten requests per second until disposed. */
-class Caller implements Disposable {
-  readonly #url: string
-  readonly #name: string
-  readonly #over = new AbortController()
-  #calls = 0
-  readonly #failures: string[] = []
-
-  constructor(name: string, url: string) {
-    this.#name = name
-    this.#url = url
-    void this.#run()
-  }
-
-  get shown(): string {
-    const [first] = this.#failures
-    const why = first === undefined ? '' : `, the first at ${first}`
-    return `${this.#name}: ${this.#calls} calls, ${this.#failures.length} failed${why}`
-  }
-
-  [Symbol.dispose](): void {
-    this.#over.abort()
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#over.signal.aborted) {
-      this.#calls += 1
-      const failure = await fetch(this.#url).then(
-        async (answer) => (answer.ok ? undefined : `${answer.status} ${await answer.text()}`),
-        String,
-      )
-      const at = (performance.now() / SECOND).toFixed(1)
-      if (failure !== undefined) this.#failures.push(`${at} s: ${failure.slice(0, 200)}`)
-      await sleep(100)
-    }
-  }
-}
-
-/** Deregisters a provider before stopping it. */
-async function leave(provider: Application, at: number): Promise<void> {
-  const answer = await fetch(`http://127.0.0.1:${at}/leave`, { method: 'POST' })
-  if (!answer.ok) throw new Error(`${answer.status} ${await answer.text()}`)
-  await sleep(SETTLE_MS / 4)
-  provider.stop('SIGTERM')
-  await sleep(SETTLE_MS / 4)
 }
 
 async function moveSpring(): Promise<void> {

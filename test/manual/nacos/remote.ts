@@ -26,7 +26,7 @@ export function bridgeTo(url: string, folder: string): string {
 /** A request to a registry, with its login. */
 export async function requestRegistry(
   { address, login }: RegistryEndpoint,
-  method: 'GET' | 'PUT',
+  method: string,
   path: string,
   form: Readonly<Record<string, string>>,
 ): Promise<Response> {

@@ -183,7 +183,8 @@ export class Model {
       { key, kind: 'persistent', times: DEFAULT_LEASE_TIMES },
       at,
     )
-    if (instance.written?.healthSaid !== written.healthSaid) instance.spoken = at
+    const hasOtherMark = (instance.written?.down === 'operator') !== (written.down === 'operator')
+    if (instance.written?.healthSaid !== written.healthSaid || hasOtherMark) instance.spoken = at
     instance.written = written
   }
 

@@ -38,7 +38,11 @@ export class WatchClient {
   }
 
   /** Waits for another version than the seen one, for about 30 s or until a retry is due. */
-  poll({ applied, seen }: Versions, signal?: AbortSignal, retryInMs = Infinity): Promise<void> {
+  poll(
+    { applied, seen }: Versions,
+    signal?: AbortSignal,
+    retryInMs: number = Infinity,
+  ): Promise<void> {
     const { positionals, group = DEFAULT_GROUP } = this.#args
     const isRetryNear = retryInMs < LONG_POLL_MS + POLL_MIN_MS
     const ms = isRetryNear ? Math.max(retryInMs + POLL_MARGIN_MS, POLL_MIN_MS) : LONG_POLL_MS

@@ -6,6 +6,7 @@ import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 /** The command for each write request of the console. */
 const COMMANDS: Readonly<Record<string, string>> = {
   'POST ns/service': 'service add web',
+  'PUT ns/service': 'service set web protect_threshold=0.5 metadata.team=shop',
   'DELETE ns/service': 'service delete web',
   'PUT service/metadata': 'service set web ttl=5s metadata.team=shop',
   'PUT service/threshold': 'service set web protect_threshold=0.5',

@@ -24,7 +24,7 @@ import { orderUpstreams, type Upstream } from './upstream.ts'
 export const RESOLUTION_TIMEOUT_MS = 4_500
 /** Deadline for a parent zone's DS record, which leaves time to ask the child instead. */
 const PARENT_TIMEOUT_MS = 2_000
-/** Deadline for a server that sends unknown names back. It has the other names at hand. */
+/** Deadline if all servers send unknown names back. They have the other names at hand. */
 const LOOP_TIMEOUT_MS = 1_000
 /** The pauses after which the last usable server is asked again if it refuses, as under a burst. */
 const REFUSAL_PAUSES_MS = [250, 500, 1_000]
@@ -119,7 +119,7 @@ export class Resolution {
   readonly #withoutEdns = new Set<Upstream>()
   /** A fallback's denial, which is used only if no preferred upstream answers. */
   #denial: { readonly entry: CacheEntry; readonly tier: number } | undefined
-  /** The looping upstream that is asked, once, because the domain has no other. */
+  /** The looping upstream that is asked, once, because the domain has no working one. */
   readonly #lastResort: Upstream | undefined
   /** The upstream whose refusal may be worth another attempt. */
   #refuser: Upstream | undefined
@@ -135,13 +135,14 @@ export class Resolution {
     this.#firstTier = route.upstreams[0]?.tier ?? 0
     this.#lastResort = isProbe ? undefined : findLastResort(route)
     const timeoutMs = question.isParentSide ? PARENT_TIMEOUT_MS : RESOLUTION_TIMEOUT_MS
-    this.#deadline = now + (this.#lastResort ? LOOP_TIMEOUT_MS : timeoutMs)
+    this.#deadline = now + (order.length === 0 ? LOOP_TIMEOUT_MS : timeoutMs)
     this.wakeAt = this.#deadline
   }
 
   start(now: number): ResolutionAction {
-    if (this.#lastResort) return this.#send(this.#lastResort, 'udp', now, LOOP_TIMEOUT_MS)
-    return this.#next(now)
+    if (this.#lastResort === undefined) return this.#next(now)
+    // Servers that seem down get their turn too, because they may only ignore the probe's name.
+    return this.#send(this.#lastResort, 'udp', now, this.#lastResort.timeoutMs(0))
   }
 
   /** Returns false if the caller can close the socket of an `OutgoingQuery`. */

@@ -358,6 +358,20 @@ test('a router that sends unknown names back resolves its hosts, and a loop ends
   expect(problemsOf(...workers)).toEqual([`forwarding_down ${VPN}:53: forwarding loop for corp`])
 })
 
+test.each([10, 1_500])(
+  'a looping server does not displace one that ignores only the probe and takes %i ms',
+  async (delayMs) => {
+    const forwardZones = new Map([['corp.', [`${SECOND}:53`, `${VPN}:53`]]])
+    const site = new SimulatedSite({ forwardZones })
+    site.second.delayMs = delayMs
+    site.second.respond = (name) => (name === 'db.corp.' ? undefined : 'silence')
+    site.vpn.respond = (name) =>
+      name === 'db.corp.' ? 'silence' : { answers: [`${name} 0 TXT ${site.loopProof}`] }
+    await pass(60)
+    expect(await site.resolve('db.corp')).toBe(SECOND)
+  },
+)
+
 test.each([{}, TWO])(
   'a burst that overruns the last working server resolves: %j',
   async (routes) => {

@@ -123,14 +123,19 @@ export function planImport(state: ImportState): ReconcilePlan {
 
 /** Returns the addresses at which a local instance prevents an import. */
 function findShadowed({ bridge, local, remote = [], ended }: ImportState): ReadonlySet<string> {
-  const live = remote.filter(({ healthy, metadata }) => healthy && !metadata.has(ORIGIN_KEY))
-  const moved = new Set(ended.size === 0 ? [] : live.map(instanceAddress))
+  const moved = findLiveAddresses(ended.size === 0 ? [] : remote)
   return new Set(
     local
       .filter((instance) => hasPrecedence(instance, bridge))
       .filter((instance) => !ended.has(instance.key) || !moved.has(instanceAddress(instance)))
       .map(instanceAddress),
   )
+}
+
+/** Returns the addresses at which applications have a healthy registration in a remote list. */
+export function findLiveAddresses(remote: readonly RemoteInstance[]): ReadonlySet<string> {
+  const live = remote.filter(({ healthy, metadata }) => healthy && !metadata.has(ORIGIN_KEY))
+  return new Set(live.map(instanceAddress))
 }
 
 /** Returns new versions, without a role, of the imported instances that still have one. */

@@ -9,7 +9,12 @@ import {
   type RemoteInstance,
 } from '../../core/bridge/remote-instance.ts'
 import type { BridgeServiceFilter } from '../../core/bridge/service-filter.ts'
-import { planImport, withdrawRoles, type ReconcilePlan } from '../../core/bridge/reconcile.ts'
+import {
+  findLiveAddresses,
+  planImport,
+  withdrawRoles,
+  type ReconcilePlan,
+} from '../../core/bridge/reconcile.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { BridgeName, InstanceKey } from '../../core/registry/ids.ts'
 import { isClosed, leaseKindOf, type Instance } from '../../core/registry/instance.ts'
@@ -101,6 +106,8 @@ export class ImportedService {
   readonly #foreignMarks = new LastingMismatches(FOREIGN_MARK_MS)
   #remoteList: readonly RemoteInstance[] | undefined
   #confirmed: ReadonlySet<InstanceKey> = new Set()
+  /** The instances that an operator took out of traffic, and that were live on both sides. */
+  #parked: ReadonlySet<InstanceKey> = new Set()
   #missing: ReadonlyMap<InstanceKey, Millis> = new Map()
   #disconnectedSince: Millis | undefined
   #isUnverified = false
@@ -276,9 +283,7 @@ export class ImportedService {
       bridge,
       place,
       local: this.#localInstances,
-      ended: new Set(
-        this.#localInstances.filter((own) => this.#hasEnded(own)).map(({ key }) => key),
-      ),
+      ended: this.#reviewEnded(),
       remote: this.#remoteList?.filter(({ enabled, persistent }) => enabled || !persistent),
       confirmed: this.#confirmed,
       missing: this.#missing,
@@ -307,6 +312,24 @@ export class ImportedService {
 
   get #localInstances(): readonly Instance[] {
     return findService(this.#deps.registry.snapshot, this.ref)?.instances.list ?? []
+  }
+
+  /**
+   * Updates `#parked`, and returns the other registrations that have ended. A client that uses both
+   * registries may only be reconnecting, and an import would discard the operator's override.
+   */
+  #reviewEnded(): ReadonlySet<InstanceKey> {
+    const local = this.#localInstances
+    const ended = new Set(local.filter((own) => this.#hasEnded(own)).map(({ key }) => key))
+    const parked = local
+      .filter(({ override, enabled, weight }) => override && (!enabled || weight === 0))
+      .filter(({ key }) => !ended.has(key) || this.#parked.has(key))
+    if (this.#remoteList !== undefined) {
+      const live = findLiveAddresses(parked.length === 0 ? [] : this.#remoteList)
+      const onBothSides = parked.filter((own) => live.has(instanceAddress(own)))
+      this.#parked = new Set(onBothSides.map(({ key }) => key))
+    }
+    return ended.difference(this.#parked)
   }
 
   /** Returns true if an instance is unhealthy because its client no longer keeps it alive. */

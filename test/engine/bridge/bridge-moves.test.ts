@@ -73,6 +73,35 @@ test.for([
   },
 )
 
+test.for([
+  [false, 1],
+  [true, 0],
+] as const)(
+  'an address on both sides keeps enabled=%s and weight=%i while its client reconnects',
+  async ([enabled, weight]) => {
+    const { site, provider } = await startAt('cairn')
+    const { member } = site.cairn
+    await provider.register('nacos')
+    await provider.editInCairn(enabled, weight)
+    await pass(site, 10 * SECOND)
+    member.connections.close(connectionId(`1_${IP}_1`))
+    await pass(site, 10 * SECOND)
+    await provider.register('cairn')
+    expect(find(member, ORDERS, instance(1))).toMatchObject({ enabled, weight })
+  },
+)
+
+test('an instance that was disabled and killed takes traffic once it starts in Nacos', async () => {
+  const { site, provider } = await startAt('cairn')
+  await new Provider(site, 'orders', 2, 'grpc').register('cairn')
+  await provider.editInCairn(false, 1)
+  await provider.stop(false)
+  await pass(site, 6 * SECOND)
+  await provider.register('nacos')
+  await pass(site, 2 * SECOND)
+  expect(site.seenAt('cairn', 'orders')).toContain(IP)
+})
+
 test('a connected client that reports itself unhealthy keeps its registration', async () => {
   const { site } = await startAt('nacos')
   const [{ connections }, id] = [site.cairn.member, connectionId(`1_${IP}_1`)]

@@ -30,7 +30,7 @@ import { withFileErrors } from './files.ts'
 /** The errors of a mount point, an unwritable directory, and a file of another owner. */
 const RENAME_ERRORS: ReadonlySet<string> = new Set(['EBUSY', 'EXDEV', 'EROFS', 'EACCES', 'EPERM'])
 
-const STAGING_PREFIX = '.cairn-'
+export const STAGING_PREFIX = '.cairn-'
 const NEIGHBOURS_MAX = 1_000
 
 /** The next content of a file, in a temporary file that disposal removes. */

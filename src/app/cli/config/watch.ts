@@ -62,6 +62,7 @@ export async function syncToFile(
   const client = new WatchClient(args, context)
   const file: WatchedFile = new WatchedFile(options, {
     now: () => performance.now(),
+    stop: signal,
     writeStderr: context.writeStderr,
     async run(command, variables) {
       using _ = options.isOnce ? undefined : client.stayListed(file.appliedMd5)

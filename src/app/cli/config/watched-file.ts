@@ -1,5 +1,6 @@
-import { resolve } from 'node:path'
-import { stageFile } from './staged-file.ts'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { stageFile, STAGING_PREFIX } from './staged-file.ts'
 import type { SyncOptions } from './usage.ts'
 
 /** The pause after a failed check, and after the first failure of the command. */
@@ -13,6 +14,7 @@ interface Deps {
   /** Runs a shell command. Resolves to why it failed, or to undefined. */
   readonly run: (command: string, variables?: Record<string, string>) => Promise<string | undefined>
   readonly now: () => number
+  readonly stop: AbortSignal
   readonly writeStderr: (text: string) => void
 }
 
@@ -25,6 +27,9 @@ interface Retry {
 export class WatchedFile {
   readonly #options: SyncOptions
   readonly #deps: Deps
+  /** An empty file that tells the next watch of a failed command. */
+  readonly #marker: string
+  #hasInheritedFailure: boolean
   #appliedMd5 = ''
   #rejected: Retry | undefined
   /** Set while the file has a version for which the command has not succeeded. */
@@ -33,6 +38,8 @@ export class WatchedFile {
   constructor(options: SyncOptions, deps: Deps) {
     this.#options = options
     this.#deps = deps
+    this.#marker = join(dirname(options.file), `${STAGING_PREFIX}${basename(options.file)}-failed`)
+    this.#hasInheritedFailure = !options.isOnce && existsSync(this.#marker)
   }
 
   /** The MD5 of the version that was checked, written and reloaded, or '' if that is unknown. */
@@ -51,7 +58,10 @@ export class WatchedFile {
     const { now } = this.#deps
     const isRejected = this.#rejected?.md5 === md5 && now() < this.#rejected.dueAt
     const outcome = isRejected ? 'check_failed' : await this.#write(content, md5)
-    if (outcome === 'written') this.#unloaded = { md5, dueAt: -Infinity, failures: 0 }
+    if (outcome === 'written' || (outcome === 'unchanged' && this.#hasInheritedFailure)) {
+      this.#unloaded = { md5, dueAt: -Infinity, failures: 0 }
+      this.#hasInheritedFailure = false
+    }
     const unloaded = this.#unloaded
     if (unloaded === undefined) {
       if (outcome === 'unchanged') this.#appliedMd5 = md5
@@ -81,6 +91,7 @@ export class WatchedFile {
     const [{ command, isOnce }, { run, now, writeStderr }] = [this.#options, this.#deps]
     // While the command runs, and after it has failed, the program may have any version or none.
     this.#appliedMd5 = ''
+    this.#setMarker(false)
     const failure = command === undefined ? undefined : await run(command)
     if (failure === undefined) {
       this.#appliedMd5 = md5
@@ -88,9 +99,20 @@ export class WatchedFile {
       if (command !== undefined) writeStderr('the command succeeded\n')
       return
     }
+    // A command that restarts the watch itself would otherwise run for ever.
+    if (!isOnce && !this.#deps.stop.aborted) this.#setMarker(true)
     const pauseMs = isOnce || failures === REPEATS_MAX ? Infinity : RETRY_MS * 2 ** failures
     this.#unloaded = { md5, dueAt: now() + pauseMs, failures: failures + 1 }
     const when = pauseMs === Infinity ? 'after the next change' : `in ${pauseMs / 1_000} s`
     writeStderr(`warning: the command ${failure}; it runs again ${when}\n`)
+  }
+
+  #setMarker(hasFailed: boolean): void {
+    try {
+      if (hasFailed) writeFileSync(this.#marker, '', { flag: 'wx' })
+      else rmSync(this.#marker, { force: true })
+    } catch {
+      // In an unwritable directory, only this process remembers the failure.
+    }
   }
 }

@@ -114,7 +114,8 @@ export class PasswordLogin implements TokenProvider {
     const fields = parseJsonObject(response?.text ?? '')
     const text = fields?.get('accessToken')
     if (typeof text !== 'string') {
-      const isOutage = [502, 503, 504].includes(response?.status ?? 0)
+      // A rate limit says nothing about this password: other clients' failures can cause it.
+      const isOutage = [429, 502, 503, 504].includes(response?.status ?? 0)
       throw new NacosError(
         isOutage ? 'UNREACHABLE' : 'DENIED',
         describeLoginFailure(response?.status),

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { md5 } from '../kernel/hash.ts'
 
@@ -81,7 +81,8 @@ export class ClientSnapshotStore {
     while (this.#pending.has(file)) {
       const text = this.#pending.get(file)
       if (text === undefined) await rm(file, { force: true })
-      else {
+      // Every read of a config saves it, and must not cost a flush of the disk.
+      else if (text !== (await readFile(file, 'utf8').catch(() => undefined))) {
         await writeFile(tempFile, text, { mode: 0o600, flush: true })
         await rename(tempFile, file)
       }

@@ -1,9 +1,14 @@
+import { mkdtempDisposableSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { ConfigSnapshots } from '../../src/client/config-snapshots.ts'
 import { NacosError } from '../../src/client/errors.ts'
 import { PasswordLogin } from '../../src/client/login.ts'
 import { parseClientOptions } from '../../src/client/options.ts'
+import { ClientSnapshotStore } from '../../src/client/snapshot-store.ts'
 import { TestRuntime } from './fixture.ts'
 
 const NEVER = new AbortController().signal
@@ -61,4 +66,26 @@ test('a wrong password is reported as such, regardless of the anonymous response
 test('an API key is the token, and needs no login', async () => {
   const login = new PasswordLogin(parseClientOptions('a', { key: 'k' }), new TestRuntime())
   expect(await login.run({ host: 'a', port: 1, path: '' }, NEVER, async (token) => token)).toBe('k')
+})
+
+test.for([
+  [403, undefined],
+  [429, 'kept'],
+  [503, 'kept'],
+] as const)("after a login with status %i, a config's snapshot is %s", async ([status, text]) => {
+  using dir = mkdtempDisposableSync(join(tmpdir(), 'cairn-login-'))
+  await using registry = createServer((_, response) => response.writeHead(status).end())
+  await new Promise<void>((done) => registry.listen(0, '127.0.0.1', done))
+  const { port } = registry.address() as AddressInfo
+  const settings = parseClientOptions(`127.0.0.1:${port}`, { username: 'app', password: 'secret' })
+  const error = await new PasswordLogin(settings, new TestRuntime())
+    .run({ host: '127.0.0.1', port, path: '' }, NEVER, async () => {
+      throw new NacosError('DENIED', 'unknown user!')
+    })
+    .catch((error: unknown) => error)
+  const store = new ClientSnapshotStore(dir.path, () => undefined)
+  const [snapshots, key] = [new ConfigSnapshots(store, ''), { group: 'g', dataId: 'a' }]
+  snapshots.save(key, 'kept')
+  expect(snapshots.recover(key, error)).toBe(text)
+  await store.flush()
 })

@@ -148,3 +148,15 @@ test('an empty snapshot counts as missing', () => {
   writeFileSync(join(dir, 'a'), '')
   expect(new ClientSnapshotStore(dir, () => undefined).read('a')).toBeUndefined()
 })
+
+test('an unchanged snapshot is not written again', async () => {
+  const store = new ClientSnapshotStore(dir, () => undefined)
+  const save = async (text: string): Promise<number> => {
+    store.save(text, 'a')
+    await store.flush()
+    return statSync(join(dir, 'a')).ino
+  }
+  const inode = await save('1')
+  expect(await save('1')).toBe(inode)
+  expect(await save('2')).not.toBe(inode)
+})

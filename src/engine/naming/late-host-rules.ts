@@ -27,7 +27,8 @@ interface NewInstance {
 /**
  * An ephemeral registration does not wait for the store, so a member that is cut off or behind
  * applies outdated host rules. This class judges each such instance again once the member has all
- * writes that preceded the registration.
+ * writes that preceded the registration. It also drains an older instance that a drain has missed,
+ * because only a member that was cut off still had the instance.
  */
 export class LateHostRules implements Disposable {
   readonly #deps: Deps
@@ -51,8 +52,12 @@ export class LateHostRules implements Disposable {
     if (change.kind !== 'instance_put' || change.after.kind !== 'ephemeral') return
     const { ref, after, before, reason, origin } = change
     const { key } = after
-    if (reason === 'registered' && origin !== 'member') {
-      const hadRule = this.#deps.hostRules.find(ref, after) !== undefined
+    if (reason === 'registered') {
+      const rule = this.#deps.hostRules.find(ref, after)
+      // An instance that an operator has undrained has changed its status after the rule began.
+      const wasMissed = rule !== undefined && after.drain === undefined && after.since < rule.at
+      if (origin === 'member' && !wasMissed) return
+      const hadRule = rule !== undefined && !wasMissed
       this.#unconfirmed.set(idOf({ ref, key }), { ref, key, hadRule })
       this.#schedule()
     } else if (before && drainsOf(before)?.host && !drainsOf(after)?.host) {

@@ -7,6 +7,8 @@ import { STORE, type RoleSimulation } from '../../sim/roles/simulation.ts'
 import { toWrite } from '../grants.ts'
 import { startCheckedCluster } from '../health/checked-cluster.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
+import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
+import { keyOfSpec } from '../../../src/engine/naming/instance-builder.ts'
 
 const ABSENT_MS = 50_000
 
@@ -130,5 +132,31 @@ test.for([
     expect(read(b)).toBe(change !== 'ended')
     await sim.pass(ABSENT_MS)
     expect(sim.hosts.map(read)).toEqual([isEnabled, isEnabled, isEnabled])
+  },
+)
+
+test.for([20_000, 90_000])(
+  'a host rule that begins %i ms into a cut applies to an older instance behind the cut',
+  async (delayMs) => {
+    const { sim } = await startCheckedCluster(3, '30s', 20_000)
+    const [a, b] = sim.hosts as [SimHost, SimHost]
+    const [ref, spec, connection] = [refOf(1), specOf(1), connectionId('0_10.0.0.1_1')]
+    b.open(connection)
+    void b.member?.connections.register(toWrite(ref), connection, [spec])
+    await sim.pass(5_000)
+    for (const other of ['a', 'c', STORE]) sim.cut(b.name, other, delayMs + 20_000)
+    await sim.pass(delayMs)
+    const admin = internalGrant({ action: 'drain_hosts' })
+    void a.member?.hostDrains.begin(admin, { host: spec.ip, keeps: true, allowsEmpty: true })
+    await sim.pass(ABSENT_MS + 20_000)
+    const read = ({ member }: SimHost): unknown =>
+      member && findService(member.registry.snapshot, ref)?.instances.list[0]?.enabled
+    expect(sim.hosts.map(read)).toEqual([false, false, false])
+    // An operator's exception outlasts the next cut.
+    void a.member?.naming.undrain(toWrite(ref), keyOfSpec(spec), HOST_MARK)
+    await sim.pass(5_000)
+    for (const other of ['a', 'c', STORE]) sim.cut(b.name, other, 110_000)
+    await sim.pass(160_000)
+    expect(sim.hosts.map(read)).toEqual([true, true, true])
   },
 )

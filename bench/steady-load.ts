@@ -47,7 +47,11 @@ export function startOn(core: number, port: number, command: string[]): Promise<
 }
 
 /** Prints the median and the range of a subject's CPU time per operation, given in nanoseconds. */
-export function printCost(row: string, { name, pid }: BenchProcess, costs: number[]): void {
+export function printCost(
+  row: string,
+  { name, pid }: Pick<BenchProcess, 'name' | 'pid'>,
+  costs: number[],
+): void {
   const sorted = costs.toSorted((a, b) => a - b).map((cost) => (cost / 1_000).toFixed(1))
   const time = `${sorted[sorted.length >> 1]} µs (${sorted[0]} to ${sorted.at(-1)})`
   console.log(`${row}, ${name}: ${time}, ${readMemoryMib(pid, 'VmRSS').toFixed(0)} MiB`)

@@ -12,6 +12,9 @@ const UPSTREAM_PORT = 5300
 const HOSTS = Array.from({ length: 2_000 }, (_, i) => `h${i}`)
 const SERVICES = HOSTS.slice(0, 100)
 const APEX = '@ 3600 SOA ns admin 1 1h 1h 1d 1h\n@ 3600 NS ns\nns 3600 A 127.0.0.1\n'
+const OWN_ZONE = APEX + HOSTS.map((host) => `${host} 60 A 192.0.2.2\n`).join('')
+/** The suffix of a `cairn` command that is measured with the other UDP engine. */
+const DGRAM = /:dgram$/
 let serial = 0
 
 const NAMES: Readonly<Record<string, (count: number) => readonly string[]>> = {
@@ -21,7 +24,7 @@ const NAMES: Readonly<Record<string, (count: number) => readonly string[]>> = {
   uncached: (length) => Array.from({ length }, () => `new-${serial++}.up.example`),
 }
 
-/** Measures the CPU time per query of Cairn and Unbound, which take turns on one core. */
+/** Measures the CPU time per query of Cairn and its peers, which take turns on one core. */
 export async function runQueryCost(): Promise<void> {
   const { rows, subjects } = await beginComparison(ROWS)
   await using stack = new AsyncDisposableStack()
@@ -30,7 +33,8 @@ export async function runQueryCost(): Promise<void> {
   const servers = new Map<number, BenchProcess>()
   for (const [i, subject] of subjects.entries()) {
     const port = UPSTREAM_PORT + 1 + i
-    const start = isCairn(subject) ? startCairn : startUnbound
+    const startPeer = subject.endsWith('coredns') ? startCoreDns : startUnbound
+    const start = isCairn(subject.replace(DGRAM, '')) ? startCairn : startPeer
     servers.set(port, stack.use(await start(subject, folder, port)))
   }
   for (const kind of new Set(rows.map(([name]) => name))) {
@@ -44,7 +48,8 @@ export async function runQueryCost(): Promise<void> {
           costs.getOrInsert(server, []).push(cpuSince(server.pid, before).run / answers)
         }
       }
-      for (const [server, all] of costs) printCost(`${kind} at ${rate}/s`, server, all)
+      for (const [i, [{ pid }, all]] of [...costs].entries())
+        printCost(`${kind} at ${rate}/s`, { name: subjects[i] ?? '', pid }, all)
     }
   }
 }
@@ -77,11 +82,11 @@ function startUpstream(folder: string): Promise<BenchProcess> {
   return startOn(CLIENT_CORE, UPSTREAM_PORT, ['knotd', '-c', `${folder}/knot.conf`])
 }
 
-async function startCairn(command: string, folder: string, port: number): Promise<BenchProcess> {
+async function startCairn(subject: string, folder: string, port: number): Promise<BenchProcess> {
+  const command = subject.replace(DGRAM, '')
   const [zones, http] = [`${folder}/zones-${port}`, port + 3_000]
   mkdirSync(zones)
-  const records = HOSTS.map((host) => `${host} 60 A 192.0.2.2\n`)
-  writeFileSync(`${zones}/own.example.zone`, APEX + records.join(''))
+  writeFileSync(`${zones}/own.example.zone`, OWN_ZONE)
   const definition = 'check = { type = "none" }\ninstances = ["127.0.0.2:80"]\n'
   const services = SERVICES.map((name) => `[service.${name}]\n${definition}`)
   writeFileSync(`${folder}/services.toml`, services.join(''))
@@ -91,6 +96,7 @@ async function startCairn(command: string, folder: string, port: number): Promis
     `--http.port=${http}`,
     `--dns.port=${port}`,
     `--dns.forward=127.0.0.1:${UPSTREAM_PORT}`,
+    `--dns.engine=${command === subject ? 'batch' : 'dgram'}`,
     `--dns.zones-dir=${zones}`,
   ])
   await run([command, 'health', '--wait', '60', `--server=http://127.0.0.1:${http}`])
@@ -109,4 +115,18 @@ function startUnbound(command: string, folder: string, port: number): Promise<Be
   ]
   writeFileSync(`${folder}/unbound.conf`, settings.join('\n'))
   return startOn(SERVER_CORE, port, [command, '-d', '-c', `${folder}/unbound.conf`])
+}
+
+/** Starts CoreDNS with a cache that holds all names of a run, like those of the other programs. */
+function startCoreDns(command: string, folder: string, port: number): Promise<BenchProcess> {
+  const services = SERVICES.map((name) => `${name} 60 A 127.0.0.2\n`)
+  writeFileSync(`${folder}/own.zone`, OWN_ZONE)
+  writeFileSync(`${folder}/nacos.zone`, APEX + services.join(''))
+  const blocks = [
+    `own.example:${port} {\nfile ${folder}/own.zone\n}`,
+    `nacos:${port} {\nfile ${folder}/nacos.zone\n}`,
+    `.:${port} {\ncache {\nsuccess 100000\n}\nforward . 127.0.0.1:${UPSTREAM_PORT}\n}`,
+  ]
+  writeFileSync(`${folder}/Corefile`, blocks.join('\n'))
+  return startOn(SERVER_CORE, port, [command, '-conf', `${folder}/Corefile`])
 }

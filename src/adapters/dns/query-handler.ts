@@ -27,7 +27,7 @@ const NO_RESULTS: readonly ResolvedQuestion[] = []
  * to wait for an upstream server.
  */
 export interface SingleQuery {
-  /** The query bytes. No other code writes to this buffer. */
+  /** The query bytes, which are valid from `begin` to `end`. */
   readonly message: Uint8Array
   /** Arrival time from `performance.now()`, in ms. */
   readonly started: number
@@ -63,11 +63,6 @@ export interface QueryHandlerDeps {
  * There is one per transport and worker.
  */
 export class QueryHandler {
-  /**
-   * True after this handler has started an upstream lookup. The lookup needs Node's event loop, so
-   * the loop that serves UDP batches must yield and reset this flag.
-   */
-  needsEventLoop = false
   readonly #deps: QueryHandlerDeps
   #heldCount = 0
   /** True from the decision of `respond` to hold a query until the call of `defer`. */
@@ -110,7 +105,7 @@ export class QueryHandler {
     if (forwarding !== undefined) {
       if (forwarding.isPending) return DEFERRED
       // A popular name may be due for prefetch even if no response is sent.
-      if (forwarding.refresh()) this.needsEventLoop = true
+      forwarding.refresh()
     }
     if (responder.ede === EDE.ROLES_UNKNOWN && result > 0 && proto === UDP) {
       this.#mustHold = !this.#isReleasing && this.#heldCount < HELD_MAX
@@ -163,7 +158,6 @@ export class QueryHandler {
    */
   defer(query: SingleQuery, results: readonly ResolvedQuestion[] = NO_RESULTS): void {
     const { responder, forwarding } = this.#deps
-    this.needsEventLoop = true
     if (this.#mustHold) return this.#hold(query, results)
     forwarding?.postpone(formatClient(responder.client), results, (more) =>
       this.answer(query, more),

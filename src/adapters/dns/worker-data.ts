@@ -25,6 +25,8 @@ export interface DnsWorkerData {
   readonly counters: SharedArrayBuffer
   /** Buffer of `TOP_NAMES_BYTES` in which this worker counts queried names. */
   readonly names: SharedArrayBuffer
+  /** The buffer of this thread's `DescriptorTable`. */
+  readonly descriptors: SharedArrayBuffer
   /** Buffer of `EMPTY_ANSWERS_BYTES`, which all workers share. */
   readonly emptyAnswers?: SharedArrayBuffer
   readonly seed: number

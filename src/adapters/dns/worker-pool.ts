@@ -25,6 +25,7 @@ import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy } from './transfer/worker-messages.ts'
 import type { TransferThread } from './transfer/transfer-thread.ts'
 import type { StoredSockets } from './stored-sockets.ts'
+import { DescriptorTable } from './udp-batch/descriptor-table.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
 import type {
   BindFailure,
@@ -60,7 +61,7 @@ export interface DnsWorkerPoolOptions {
   /** Startup data common to all workers. The pool adds the per-worker fields. */
   readonly shared: Omit<
     DnsWorkerData,
-    'worker' | 'table' | 'counters' | 'names' | 'seed' | 'queryLog' | 'notifySocket'
+    'worker' | 'table' | 'counters' | 'names' | 'descriptors' | 'seed' | 'queryLog' | 'notifySocket'
   >
   /**
    * Sampling interval of the query log: with 100, one response in 100 is logged. 0 disables the
@@ -296,12 +297,14 @@ export class DnsWorkerPool {
 
   #spawnWorker(index: number, counters: SharedArrayBuffer): RunningWorker {
     const names = this.#names[index] ?? new SharedArrayBuffer(TOP_NAMES_BYTES)
+    const descriptors = new DescriptorTable()
     const workerData: DnsWorkerData = {
       ...this.#shared,
       worker: index,
       table: this.#options.memory.buffer,
       counters,
       names,
+      descriptors: descriptors.buffer,
       seed: this.#options.seed(),
       queryLog: this.#queryLogOf(index),
       notifySocket: this.#options.systemd?.notifySocket,
@@ -319,6 +322,7 @@ export class DnsWorkerPool {
     const running = { worker, index, listening }
     this.#running.set(index, running)
     worker.on('error', (error) => this.#reportDeath(index, error))
+    worker.on('exit', () => descriptors.closeAll())
     worker.on('exit', () => this.#restart(running))
     worker.on('message', (message: FromWorker) => {
       if (message.kind === 'listening') this.#onListening(running, message)

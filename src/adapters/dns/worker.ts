@@ -20,7 +20,7 @@ import { QueryHandler } from './query-handler.ts'
 import type { DohServer, DohDeps } from './doh.ts'
 import type { DotServer } from './dot.ts'
 import { CryptoRng } from './forward/crypto-rng.ts'
-import { queryUpstream } from './forward/exchange.ts'
+import { NODE_UPSTREAM_IO, type UpstreamIo } from './forward/exchange.ts'
 import { ForwardStatusHandler } from './forward/status-handler.ts'
 import type { ForwardStatusRequest } from './forward/worker-messages.ts'
 import { WorkerForwarding } from './forward/forwarding.ts'
@@ -30,12 +30,14 @@ import type { TlsIdentity } from '../tls/server-options.ts'
 import { AnswerCounters } from './answer-counters.ts'
 import { TransferProxy } from './transfer/transfer-proxy.ts'
 import { BatchUdpServer } from './udp-batch/batch-server.ts'
+import { DescriptorTable } from './udp-batch/descriptor-table.ts'
+import { UpstreamSockets } from './udp-batch/upstream-sockets.ts'
 import { openLibc } from '../libc/libc.ts'
 import { openNotifySocket } from '../systemd/notify-socket.ts'
 import { SocketKeeper, type SocketKeeperOptions } from './socket-keeper.ts'
 import { setRealtimePriority } from './udp-batch/realtime.ts'
 import { DgramServer } from './dgram-server.ts'
-import type { UdpEngine } from './udp-engine-interface.ts'
+import type { UdpEngine, UdpEngineDeps } from './udp-engine-interface.ts'
 import type { ForwardRouting } from './forward/worker-settings.ts'
 import type { BindFailure, FromWorker, DnsPorts, ToWorker, DnsWorkerData } from './worker-data.ts'
 
@@ -88,7 +90,9 @@ class DnsWorker {
     const rng = new SeededRng(data.seed)
     const slots = new Float64Array(data.counters)
     const counters = new AnswerCounters(slots, openQueryLog(data, rng))
-    const forwarding = (this.#forwarding = openForwarding(data, table, reader))
+    const keeper = (this.#keeper = openKeeper(data))
+    const { io, openEngine } = prepareEngine(data, keeper)
+    const forwarding = (this.#forwarding = openForwarding(data, table, reader, io))
     const createResponder = (output: Uint8Array): Responder =>
       new Responder(table, settings, rng, output, forwarding.forwardedNames)
     this.#createForwardHandler = () => {
@@ -101,14 +105,10 @@ class DnsWorker {
     const openFastPath = (client: DnsClient): FastPath =>
       new FastPath({ memory: table, settings, rng, client, cache: foreign })
     const names = new NameCounter(data.names, rng)
-    const keeper = (this.#keeper = openKeeper(data))
     const shared = { reader, counters, forwarding, names, keeper }
     const udp = { ...shared, createResponder, openFastPath, gate, settings: data.udp }
     if (data.udp.isRealtime) becomeRealtime()
-    this.#udp =
-      data.udp.engine === 'batch'
-        ? new BatchUdpServer(udp, openLibc(), (sockets) => keeper.setBatchSockets(sockets))
-        : new DgramServer(udp)
+    this.#udp = openEngine(udp)
     // Stream transports handle one query at a time, so they share the responder and its output
     // buffer.
     const responder = createResponder(tcpOutput)
@@ -319,10 +319,26 @@ function openQueryLog({ queryLog }: DnsWorkerData, rng: Rng): QueryLogWriter | u
   return queryLog && new QueryLogWriter(queryLog.ring, queryLog.sample, rng)
 }
 
+/** Returns the engine's upstream side first, because the engine itself needs the forwarder. */
+function prepareEngine(
+  { udp, descriptors }: DnsWorkerData,
+  keeper: SocketKeeper,
+): { io: UpstreamIo; openEngine: (deps: UdpEngineDeps) => UdpEngine } {
+  if (udp.engine === 'dgram')
+    return { io: NODE_UPSTREAM_IO, openEngine: (deps) => new DgramServer(deps) }
+  const libc = openLibc()
+  const io = new UpstreamSockets(libc, new DescriptorTable(descriptors))
+  return {
+    io,
+    openEngine: (deps) => new BatchUdpServer(deps, libc, io, (all) => keeper.setBatchSockets(all)),
+  }
+}
+
 function openForwarding(
   { forward, counters }: DnsWorkerData,
   table: TableMemory,
   reader: TableReadGuard,
+  { send, defer }: UpstreamIo,
 ): WorkerForwarding {
   const own = new LocalZones(table)
   // Called when an upstream responds, never during a query, so the read guard is free.
@@ -344,7 +360,8 @@ function openForwarding(
     hashKeys,
     slots,
     isAuthoritative: isOurs,
-    send: queryUpstream,
+    send,
+    defer,
     rng: new CryptoRng(),
     report: (event) => post({ kind: 'forward_event', event }),
   })

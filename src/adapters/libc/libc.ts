@@ -19,6 +19,12 @@ const SIGNATURES = {
   getsockname: { return: 'int32', arguments: ['int32', 'pointer', 'pointer'] },
   setsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'uint32'] },
   getsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'pointer'] },
+  connect: { return: 'int32', arguments: ['int32', 'pointer', 'uint32'] },
+  send: { return: 'int64', arguments: ['int32', 'pointer', 'uint64', 'int32'] },
+  recv: { return: 'int64', arguments: ['int32', 'pointer', 'uint64', 'int32'] },
+  epoll_create1: { return: 'int32', arguments: ['int32'] },
+  epoll_ctl: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer'] },
+  epoll_wait: { return: 'int32', arguments: ['int32', 'pointer', 'int32', 'int32'] },
   close: { return: 'int32', arguments: ['int32'] },
   fcntl: { return: 'int32', arguments: ['int32', 'int32', 'int32'] },
   poll: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] },
@@ -81,6 +87,8 @@ export const SYS = {
   MSG_TRUNC: 0x20,
   MSG_DONTWAIT: 0x40,
   POLLIN: 1,
+  EPOLL_CLOEXEC: 0x8_0000,
+  EPOLL_CTL_ADD: 1,
   EPERM: 1,
   EINTR: 4,
   EIO: 5,
@@ -136,6 +144,10 @@ export const CMSG = { LENGTH: 0, LEVEL: 8, TYPE: 12, DATA: 16 } as const
 /** Field offsets and size of struct pollfd. */
 export const POLLFD = { FD: 0, EVENTS: 4, RETURNED: 6, SIZE: 8 } as const
 
+/** Field offsets and size of struct epoll_event, which is packed only on x86-64. */
+export const EPOLL_EVENT: Readonly<Record<'EVENTS' | 'FD' | 'SIZE', number>> =
+  process.arch === 'x64' ? { EVENTS: 0, FD: 4, SIZE: 12 } : { EVENTS: 0, FD: 8, SIZE: 16 }
+
 /**
  * Size of the canary area before and after each block of native memory. The area holds a known byte
  * pattern, so that an overrun can be detected.
@@ -164,6 +176,12 @@ interface LibcFunctions {
   readonly getsockname: (fd: number, address: bigint, length: bigint) => number
   readonly setsockopt: SocketOptionCall<number>
   readonly getsockopt: SocketOptionCall<bigint>
+  readonly connect: (fd: number, address: bigint, length: number) => number
+  readonly send: (fd: number, from: bigint, length: bigint, flags: number) => bigint
+  readonly recv: (fd: number, to: bigint, length: bigint, flags: number) => bigint
+  readonly epoll_create1: (flags: number) => number
+  readonly epoll_ctl: (epoll: number, operation: number, fd: number, event: bigint) => number
+  readonly epoll_wait: (epoll: number, events: bigint, n: number, ms: number) => number
   readonly close: (fd: number) => number
   readonly fcntl: (fd: number, command: number, argument: number) => number
   readonly poll: (fds: bigint, count: bigint, ms: number) => number

@@ -1,8 +1,9 @@
 import { once } from 'node:events'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { FakeUpstream, WELL_BEHAVED } from '../../adapters/dns/forward/fake-upstream.ts'
 import { isBatchEngineAvailable } from '../../adapters/dns/udp-batch/availability.ts'
 import { freePort } from '../../support/free-port.ts'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
@@ -117,4 +118,25 @@ test('a restarted worker whose port is in use retries until it can bind', async 
   await closed
   using client = new DnsClient(server.dns)
   expect(await client.addresses('order-service.nacos')).toHaveLength(1)
+})
+
+test('a worker that dies leaves no upstream socket open', async () => {
+  await using upstream = await FakeUpstream.start()
+  upstream.behaviour = (query, reply) => {
+    if (!/dead/i.test(query.name)) WELL_BEHAVED(query, reply)
+  }
+  const { server, inspector } = await startInspected(1, `--dns.forward=${upstream.address}`)
+  await using _server = server
+  using _inspector = inspector
+  const countDescriptors = (): number => readdirSync(`/proc/${server.pid}/fd`).length
+  const before = countDescriptors()
+  {
+    using client = new DnsClient(server.dns)
+    for (let i = 0; i < 50; i++) client.query(`h${i}.dead.com`, 'A', HANG_MS).catch(() => undefined)
+    await eventually(() => expect(countDescriptors()).toBeGreaterThan(before + 40))
+  }
+  await inspector.inWorkers('setImmediate(() => { throw new Error("planted") })')
+  await server.logged('dns_worker_died')
+  expect(await answersTo(1, server)).toBe(1)
+  await eventually(() => expect(countDescriptors()).toBeLessThanOrEqual(before))
 })

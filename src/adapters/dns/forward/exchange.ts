@@ -10,6 +10,7 @@ const HEADER_BYTES = 12
 
 /** Callbacks for one upstream query. Neither is called synchronously, or after `close()`. */
 export interface ExchangeEvents {
+  /** The bytes are valid only during the call. */
   readonly onPacket: (bytes: Uint8Array) => void
   readonly onError: () => void
 }
@@ -18,9 +19,18 @@ export interface UpstreamExchange {
   close(): void
 }
 
-export function queryUpstream(query: OutgoingQuery, events: ExchangeEvents): UpstreamExchange {
-  const send = query.transport === 'udp' ? queryOverUdp : queryOverTcp
-  return send(query.upstream, query.packet, events)
+/** The forwarder's access to the network, which the UDP engine provides. */
+export interface UpstreamIo {
+  readonly send: (query: OutgoingQuery, events: ExchangeEvents) => UpstreamExchange
+  /** Runs `work` as soon as no query is being answered. */
+  readonly defer: (work: () => void) => void
+}
+
+export const NODE_UPSTREAM_IO: UpstreamIo = {
+  send: ({ transport, upstream, packet }, events) =>
+    (transport === 'udp' ? queryOverUdp : queryOverTcp)(upstream, packet, events),
+  // `queueMicrotask` would create an async resource for each call.
+  defer: (work) => void Promise.resolve().then(work),
 }
 
 /**

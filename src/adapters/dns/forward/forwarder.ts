@@ -237,7 +237,7 @@ export class Forwarder {
 
   /** Calls back later, because a lookup can end while another query is being answered. */
   #deliver(callbacks: readonly LookupCallback[], result: ResolvedQuestion | undefined): void {
-    queueMicrotask(() => {
+    this.#deps.defer(() => {
       for (const done of callbacks) this.#deps.guard(() => done(result))
     })
   }

@@ -34,7 +34,7 @@ const AT_LIMIT = 'they exceed dns.forward_per_client_max or dns.forward_in_fligh
 
 export type { ResolvedQuestion }
 
-export interface WorkerForwardingDeps extends Pick<ResolutionDriverDeps, 'send' | 'rng'> {
+export interface WorkerForwardingDeps extends Pick<ResolutionDriverDeps, 'send' | 'defer' | 'rng'> {
   readonly data: WorkerForwardSettings
   /**
    * Seeds for hashing DNS names. The forwarding cache must use the same seeds as the zone table.
@@ -63,7 +63,7 @@ export class WorkerForwarding {
   #listening: ListenAddresses | undefined
 
   constructor(deps: WorkerForwardingDeps) {
-    const { data, send, rng, report } = deps
+    const { data, send, defer, rng, report } = deps
     this.#deps = deps
     this.#routing = data.routing
     this.#allowed = new AddressSet(data.allow)
@@ -75,6 +75,7 @@ export class WorkerForwarding {
       probe: new LoopProbe(data.loop),
       settings: { randomizesCase, ttlMax, negativeTtlMax },
       send,
+      defer,
       rng,
       now: () => performance.now(),
       count: (scalar: Scalar, by = 1) => this.#add(scalar, by),
@@ -193,13 +194,11 @@ export class WorkerForwarding {
 
   /**
    * Prefetches the cache entry that answered the last query, if the entry is popular and about to
-   * expire. Returns whether a prefetch was due.
+   * expire.
    */
-  refresh(): boolean {
+  refresh(): void {
     const { prefetch } = this.forwardedNames
-    if (prefetch === undefined) return false
-    this.#forwarder.refresh(prefetch)
-    return true
+    if (prefetch !== undefined) this.#forwarder.refresh(prefetch)
   }
 
   /** Waits until no upstream lookup is in flight, or until `maxMs` has passed. */

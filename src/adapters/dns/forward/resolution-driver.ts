@@ -7,12 +7,11 @@ import {
   type ResolutionOutcome,
 } from '../../../core/dns/forward/resolution.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
-import type { queryUpstream, UpstreamExchange } from './exchange.ts'
+import type { UpstreamExchange, UpstreamIo } from './exchange.ts'
 
-export interface ResolutionDriverDeps extends Pick<ResolutionDeps, 'settings' | 'rng'> {
+export interface ResolutionDriverDeps extends UpstreamIo, Pick<ResolutionDeps, 'settings' | 'rng'> {
   readonly now: () => number
   readonly count: (scalar: Scalar, by: number) => void
-  readonly send: typeof queryUpstream
   /** Runs `work`, and reports an exception instead of throwing. Returns false if there was one. */
   readonly guard: (work: () => void) => boolean
 }

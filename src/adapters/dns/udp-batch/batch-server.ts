@@ -15,6 +15,7 @@ import {
 } from './receive-table.ts'
 import { SendTable } from './send-table.ts'
 import { isWildcard, NativeSockets } from './socket.ts'
+import type { UpstreamSockets } from './upstream-sockets.ts'
 
 /**
  * Batches served from one socket before checking other sockets and the event loop. About 1 ms of
@@ -57,8 +58,8 @@ type SocketListener = (sockets: readonly BatchSocket[]) => void
 
 /**
  * DNS-over-UDP server that works in batches: one system call receives up to 64 queries, and another
- * sends their responses. When idle, the thread waits in `poll` for both the UDP sockets and Node's
- * event loop, so timers, TCP and thread messages are still handled.
+ * sends their responses. When idle, the thread waits in `poll` for the listening and upstream
+ * sockets and for Node's event loop, so timers, TCP and thread messages are still handled.
  */
 export class BatchUdpServer implements UdpEngine {
   readonly canAnswerFromAny = true
@@ -72,12 +73,15 @@ export class BatchUdpServer implements UdpEngine {
   readonly #client: DnsClient
   readonly #fast: FastPath
   readonly #sockets: NativeSockets
+  readonly #upstreams: UpstreamSockets
   readonly #wait: LoopWait
   readonly #v4: ReceiveTable
   readonly #v6: ReceiveTable
   readonly #send: SendTable
   readonly #v6Address = new Uint8Array(16)
   #open: readonly BatchSocket[] = []
+  /** The open sockets, or none after `pause`. */
+  #watched: readonly BatchSocket[] = []
   #immediate: NodeJS.Immediate | undefined
   /** The number of responses in the current batch that the metrics omit. */
   #uncounted = 0
@@ -85,7 +89,13 @@ export class BatchUdpServer implements UdpEngine {
   /** Total number of datagrams that the kernel dropped on sockets that are now closed. */
   #closedDrops = 0
 
-  constructor(shared: UdpEngineDeps, libc: Libc, onChange: SocketListener) {
+  constructor(
+    shared: UdpEngineDeps,
+    libc: Libc,
+    upstreams: UpstreamSockets,
+    onChange: SocketListener,
+  ) {
+    this.#upstreams = upstreams
     this.#onChange = onChange
     this.#libc = libc
     this.#send = new SendTable(libc, true)
@@ -150,8 +160,7 @@ export class BatchUdpServer implements UdpEngine {
   }
 
   pause(): void {
-    clearImmediate(this.#immediate)
-    this.#immediate = undefined
+    this.#watch([])
   }
 
   reportLosses(): void {
@@ -163,10 +172,16 @@ export class BatchUdpServer implements UdpEngine {
   #setOpen(sockets: readonly BatchSocket[]): void {
     this.#open = sockets
     this.#onChange([...sockets, ...this.#adopted])
-    this.#wait.watch(sockets.map(({ fd }) => fd))
+    this.#watch(sockets)
+    this.#upstreams.isPolled = sockets.length > 0
     if (this.#immediate !== undefined) clearImmediate(this.#immediate)
     this.#wokeAt = performance.now()
     this.#immediate = sockets.length > 0 ? setImmediate(this.#runTick) : undefined
+  }
+
+  #watch(sockets: readonly BatchSocket[]): void {
+    this.#watched = sockets
+    this.#wait.watch([...sockets.map(({ fd }) => fd), this.#upstreams.fd])
   }
 
   /**
@@ -179,13 +194,13 @@ export class BatchUdpServer implements UdpEngine {
     const next = setImmediate(this.#runTick)
     this.#immediate = next
     next.unref()
-    this.#handler.needsEventLoop = false
+    this.#upstreams.needsEventLoop = false
     for (;;) {
       const ms = this.#wait.loopMs
       this.#wait.wait(ms < 0 || ms > POLL_MAX_MS ? POLL_MAX_MS : ms)
       this.#checkStall()
       this.#serveReady()
-      if (ms === 0 || this.#wait.isLoopReady || this.#handler.needsEventLoop) break
+      if (ms === 0 || this.#wait.isLoopReady || this.#upstreams.needsEventLoop) break
     }
     next.ref()
   }
@@ -202,7 +217,7 @@ export class BatchUdpServer implements UdpEngine {
     this.#wokeAt = now
     if (elapsedMs <= POLL_MAX_MS + CLIENT_TIMEOUT_MS) return
     this.#deps.reader.recordPause()
-    for (const socket of this.#open) this.#answerNewest(socket)
+    for (const socket of this.#watched) this.#answerNewest(socket)
   }
 
   /**
@@ -233,7 +248,8 @@ export class BatchUdpServer implements UdpEngine {
   }
 
   #serveReady(): void {
-    for (const [i, socket] of this.#open.entries()) {
+    if (this.#wait.isReady(this.#watched.length)) this.#upstreams.serve()
+    for (const [i, socket] of this.#watched.entries()) {
       if (!this.#wait.isReady(i)) continue
       for (let k = 0; k < BATCHES_PER_POLL; k++) if (this.#serve(socket) < BATCH_DATAGRAMS) break
     }
@@ -350,7 +366,7 @@ export class BatchUdpServer implements UdpEngine {
     const table = socket.isV6 ? this.#v6 : this.#v4
     let slot = 0
     return {
-      message: datagram.message,
+      message: table.viewRestored(datagram),
       started,
       begin: () => {
         if (!this.#open.includes(socket)) return -1

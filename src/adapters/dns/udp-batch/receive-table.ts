@@ -209,16 +209,23 @@ export class ReceiveTable {
   }
 
   /**
-   * Copies a saved datagram's source and destination addresses into the slot reserved for queries
-   * answered outside a batch. Returns that slot's index.
+   * Copies a saved datagram into the slot reserved for queries answered outside a batch.
+   * Returns that slot's index.
    */
-  restore({ name, control, controlBytes }: SavedDatagram): number {
+  restore({ message, name, control, controlBytes }: SavedDatagram): number {
+    this.slots.bytes.set(message, DEFERRED_SLOT * STRIDE)
     this.names.bytes.set(name, DEFERRED_SLOT * NAME_STRIDE)
     this.controls.bytes.set(control, DEFERRED_SLOT * CONTROL_STRIDE)
     const header = DEFERRED_SLOT * WORDS_PER_HEADER
     this.#headers.words[header + (MMSGHDR.CONTROL_LENGTH >> 2)] = controlBytes
     this.#hasInfo = controlBytes > 0
     return DEFERRED_SLOT
+  }
+
+  /** Returns the bytes to which `restore` copies a datagram's message. */
+  viewRestored({ message }: SavedDatagram): Uint8Array {
+    const start = DEFERRED_SLOT * STRIDE
+    return this.slots.bytes.subarray(start, start + message.length)
   }
 
   /**

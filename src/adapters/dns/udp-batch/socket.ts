@@ -110,7 +110,7 @@ export class NativeSockets {
 
   #bind(fd: number, address: string, port: number): void {
     if (address === this.#floatingAddress) this.#set(fd, SYS.IPPROTO_IP, SYS.IP_FREEBIND, 1)
-    const size = this.#putAddress(address, port)
+    const size = putSocketAddress(this.#block, address, port)
     if (this.#libc.functions.bind(fd, this.#block.address, size) !== 0) throw this.#error('bind')
   }
 
@@ -163,22 +163,6 @@ export class NativeSockets {
     return this.#libc.functions.setsockopt(fd, level, option, this.#block.address, 4) === 0
   }
 
-  /** Writes a sockaddr to the scratch buffer and returns its size. */
-  #putAddress(address: string, port: number): number {
-    const { view, bytes } = this.#block
-    bytes.fill(0)
-    view.setUint16(SOCKADDR.PORT, port)
-    const v4 = parseIPv4(address)
-    if (v4 !== undefined) {
-      view.setUint16(SOCKADDR.FAMILY, SYS.AF_INET, true)
-      view.setUint32(SOCKADDR.V4_ADDRESS, v4)
-      return SOCKADDR.V4_SIZE
-    }
-    view.setUint16(SOCKADDR.FAMILY, SYS.AF_INET6, true)
-    bytes.set(parseIPv6(address) ?? [], SOCKADDR.V6_ADDRESS)
-    return SOCKADDR.V6_SIZE
-  }
-
   #portOf(fd: number): number {
     this.#length.view.setUint32(0, SOCKADDR.V6_SIZE, true)
     const { functions } = this.#libc
@@ -195,4 +179,23 @@ export class NativeSockets {
 
 export function isWildcard(address: string): boolean {
   return address === '0.0.0.0' || address === '::'
+}
+
+/** Writes a sockaddr to the block and returns its size. */
+export function putSocketAddress(
+  { view, bytes }: NativeBlock,
+  address: string,
+  port: number,
+): number {
+  bytes.fill(0)
+  view.setUint16(SOCKADDR.PORT, port)
+  const v4 = parseIPv4(address)
+  if (v4 !== undefined) {
+    view.setUint16(SOCKADDR.FAMILY, SYS.AF_INET, true)
+    view.setUint32(SOCKADDR.V4_ADDRESS, v4)
+    return SOCKADDR.V4_SIZE
+  }
+  view.setUint16(SOCKADDR.FAMILY, SYS.AF_INET6, true)
+  bytes.set(parseIPv6(address) ?? [], SOCKADDR.V6_ADDRESS)
+  return SOCKADDR.V6_SIZE
 }

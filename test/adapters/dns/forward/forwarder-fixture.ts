@@ -1,6 +1,6 @@
 import { millis } from '../../../../src/kernel/brand.ts'
 import { CryptoRng } from '../../../../src/adapters/dns/forward/crypto-rng.ts'
-import { queryUpstream } from '../../../../src/adapters/dns/forward/exchange.ts'
+import { NODE_UPSTREAM_IO } from '../../../../src/adapters/dns/forward/exchange.ts'
 import { Forwarder } from '../../../../src/adapters/dns/forward/forwarder.ts'
 import type { ForwardLimits } from '../../../../src/core/dns/forward/admission.ts'
 import { ForwardCache, type CachedAnswer } from '../../../../src/core/dns/forward/cache.ts'
@@ -41,7 +41,7 @@ export class ForwarderFixture implements Disposable {
       onHealthyShed: () => undefined,
       onFailure: () => undefined,
       onMiss: () => undefined,
-      send: queryUpstream,
+      ...NODE_UPSTREAM_IO,
       guard: (work) => {
         work()
         return true

@@ -72,6 +72,7 @@ export class SimulatedSite {
     const data = { ...forwardData(settings), routing: buildRouting(settings.dns, undefined) }
     this.loopProof = data.loop.proof
     const forwarding = (this.forwarding = new WorkerForwarding({
+      defer: (work) => queueMicrotask(work),
       data,
       hashKeys: [1, 2],
       slots: new Float64Array(COUNTER_SLOTS),

@@ -160,7 +160,7 @@ describe.runIf(isBatchEngineAvailable).each(ADDRESSES)('at %s', (address) => {
   test('a forwarded query that resolves immediately is answered with its batch', async () => {
     const forwarding = new StubForwarding()
     const isKnown = (): void => {
-      for (const go of forwarding.waiting.splice(0)) queueMicrotask(go)
+      for (const go of forwarding.waiting.splice(0)) harness.engine.upstreams.defer(go)
     }
     const push = forwarding.waiting.push.bind(forwarding.waiting)
     forwarding.waiting.push = (...all) => {
@@ -186,7 +186,7 @@ describe.runIf(isBatchEngineAvailable).each(ADDRESSES)('at %s', (address) => {
     let wentOn = Promise.withResolvers<void>()
     forwarding.waiting.push = (...all) => {
       const length = Array.prototype.push.apply(forwarding.waiting, all)
-      queueMicrotask(() => {
+      harness.engine.upstreams.defer(() => {
         steps.push('goes on')
         for (const go of forwarding.waiting.splice(0)) go()
         wentOn.resolve()

@@ -12,6 +12,8 @@ import type { ResolvedQuestion } from '../../../../src/core/dns/forward/forwarde
 import { RCODE } from '../../../../src/core/dns/protocol.ts'
 import { TableReadGuard } from '../../../../src/core/dns/table/memory.ts'
 import { BatchUdpServer } from '../../../../src/adapters/dns/udp-batch/batch-server.ts'
+import { DescriptorTable } from '../../../../src/adapters/dns/udp-batch/descriptor-table.ts'
+import { UpstreamSockets } from '../../../../src/adapters/dns/udp-batch/upstream-sockets.ts'
 import { openLibc, type Libc } from '../../../../src/adapters/libc/libc.ts'
 import { AnswerCounters } from '../../../../src/adapters/dns/answer-counters.ts'
 import type { UdpEngineDeps } from '../../../../src/adapters/dns/udp-engine-interface.ts'
@@ -50,9 +52,7 @@ export class StubForwarding implements NonNullable<UdpEngineDeps['forwarding']> 
   }
 
   /** Never prefetches. */
-  refresh(): boolean {
-    return false
-  }
+  refresh(): void {}
 
   postpone(_client: string, given: readonly ResolvedQuestion[], retry: Retry): void {
     this.waiting.push(() => retry([...given, FAILED]))
@@ -64,6 +64,7 @@ const FAILED: ResolvedQuestion = { key: '', outcome: { kind: 'failure', ede: 0 }
 /** A complete batched UDP engine over a DNS fixture, with sockets in this thread. */
 export interface TestBatchServer {
   readonly front: BatchUdpServer
+  readonly upstreams: UpstreamSockets
   readonly responder: Responder
   /** Returns the open sockets, as last reported for a successor worker. */
   readonly sockets: () => readonly BatchSocket[]
@@ -99,12 +100,14 @@ export function openBatchServer(
     names: new NameCounter(names, new SeededRng(5)),
   }
   const onChange = (open: readonly BatchSocket[]): void => void (sockets = open)
-  const front = new BatchUdpServer(shared, libc, onChange)
+  const upstreams = new UpstreamSockets(libc, new DescriptorTable())
+  const front = new BatchUdpServer(shared, libc, upstreams, onChange)
   front.adopt(inherited)
   if (responder === undefined) throw new Error('the engine has no responder')
   if (forwarding !== undefined) forwarding.responder = responder
   return {
     front,
+    upstreams,
     responder,
     sockets: () => sockets,
     count: (scalar) => readScalar([slots], scalar)[0] ?? 0,

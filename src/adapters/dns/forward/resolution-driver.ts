@@ -32,12 +32,12 @@ export class ResolutionDriver {
   #isDone = false
 
   constructor(
-    task: Omit<ResolutionDeps, 'settings' | 'rng'>,
+    { question, route, isProbe = false, onMiss }: Omit<ResolutionDeps, 'settings' | 'rng'>,
     deps: ResolutionDriverDeps,
     onDone: (outcome: ResolutionOutcome) => void,
   ) {
     const { settings, rng, now } = deps
-    this.resolution = new Resolution({ ...task, settings, rng }, now())
+    this.resolution = new Resolution({ question, route, isProbe, onMiss, settings, rng }, now())
     this.#deps = deps
     this.#onDone = onDone
   }

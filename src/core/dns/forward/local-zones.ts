@@ -1,3 +1,4 @@
+import { DOMAIN_NAME_MAX } from '../name.ts'
 import type { TableMemory } from '../table/memory.ts'
 import { NameFinder } from '../table/name-index.ts'
 
@@ -7,6 +8,8 @@ import { NameFinder } from '../table/name-index.ts'
  */
 export class LocalZones {
   readonly #finder: NameFinder
+  readonly #name = new Uint8Array(DOMAIN_NAME_MAX)
+  readonly #view = new DataView(this.#name.buffer)
 
   constructor(memory: TableMemory) {
     this.#finder = new NameFinder(memory)
@@ -17,9 +20,9 @@ export class LocalZones {
    * the zone table, which contains at least the apex of every local zone.
    */
   has(name: Uint8Array): boolean {
-    const view = new DataView(name.buffer, name.byteOffset, name.byteLength)
+    this.#name.set(name)
     for (let at = 0; ; at += 1 + (name[at] ?? 0)) {
-      if (this.#finder.find(view, at, name.length) !== 0) return true
+      if (this.#finder.find(this.#view, at, name.length) !== 0) return true
       if ((name[at] ?? 0) === 0) return false
     }
   }

@@ -18,6 +18,10 @@ const CD = 0x0010
 const QR = 0x8000
 const OPCODE_BITS = 0x7800
 
+// A view of a small new array would make V8 move that array out of its heap, which is slow.
+const scratch = new Uint8Array(NO_EDNS_UDP_BYTES)
+const view = new DataView(scratch.buffer)
+
 export interface UpstreamRequestOptions {
   /** Whether to randomize the name's letter case (0x20), which the response must echo. */
   readonly randomizesCase: boolean
@@ -51,14 +55,14 @@ export function buildUpstreamRequest(
   const { name, type, isDnssec, isCheckingDisabled } = question
   const { hasEdns, randomizesCase, wantsAuthentic } = options
   const questionEnd = HEADER_BYTES + name.length + 4
-  const packet = new Uint8Array(questionEnd + (hasEdns ? OPT_BYTES : 0))
-  const view = new DataView(packet.buffer)
+  const end = questionEnd + (hasEdns ? OPT_BYTES : 0)
+  scratch.fill(0, 0, end)
   view.setUint16(0, rng.u32() >>> 16)
   view.setUint16(2, RD | (isCheckingDisabled ? CD : 0) | (wantsAuthentic ? AD : 0))
   view.setUint16(4, 1)
   view.setUint16(10, hasEdns ? 1 : 0)
-  packet.set(name, HEADER_BYTES)
-  if (randomizesCase) randomizeCase(packet.subarray(HEADER_BYTES, HEADER_BYTES + name.length), rng)
+  scratch.set(name, HEADER_BYTES)
+  if (randomizesCase) randomizeCase(scratch.subarray(HEADER_BYTES, HEADER_BYTES + name.length), rng)
   view.setUint16(questionEnd - 4, type)
   view.setUint16(questionEnd - 2, CLASS.IN)
   if (hasEdns) {
@@ -66,7 +70,7 @@ export function buildUpstreamRequest(
     view.setUint16(questionEnd + 3, UPSTREAM_UDP_BYTES)
     view.setUint16(questionEnd + 7, isDnssec ? 0x8000 : 0)
   }
-  return { packet, hasEdns, questionEnd }
+  return { packet: scratch.slice(0, end), hasEdns, questionEnd }
 }
 
 /**
@@ -90,13 +94,11 @@ function randomizeCase(name: Uint8Array, rng: Rng): void {
 }
 
 /**
- * Returns a copy of a matching response with the question in lower case. Compressed names point
- * into the question, and would otherwise show its random case to clients.
+ * Changes the question of a matching response to lower case. Compressed names point into the
+ * question, and would otherwise show its random case to clients.
  */
-export function restoreCase(response: Uint8Array, { name }: ForwardQuestion): Uint8Array {
-  const copy = new Uint8Array(response)
-  copy.set(name, HEADER_BYTES)
-  return copy
+export function restoreCase(response: Uint8Array, { name }: ForwardQuestion): void {
+  response.set(name, HEADER_BYTES)
 }
 
 /** How a received packet matches an upstream request. */

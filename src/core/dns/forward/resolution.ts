@@ -152,7 +152,7 @@ export class Resolution {
 
   /**
    * Handles a packet received from an upstream. `exchangeId` is the `exchange` number of the
-   * `OutgoingQuery` that it may answer.
+   * `OutgoingQuery` that it may answer. May change `bytes`, and keeps no reference to them.
    */
   receive(exchangeId: number, bytes: Uint8Array, now: number): ResolutionAction {
     const exchange = this.#exchanges[exchangeId]
@@ -285,7 +285,8 @@ export class Resolution {
   }
 
   #onResponse(exchange: Exchange, bytes: Uint8Array, now: number): ResolutionAction {
-    const answer = parseDnsResponse(restoreCase(bytes, this.question))
+    restoreCase(bytes, this.question)
+    const answer = parseDnsResponse(bytes)
     const limit = exchange.request.hasEdns ? UPSTREAM_UDP_BYTES : NO_EDNS_UDP_BYTES
     // Treat a response above the advertised size as truncated. A truncated response may be
     // unparsable.

@@ -97,6 +97,8 @@ export function planDefinition(
   service: RegistryService | undefined,
   request: DefinitionRequest,
 ): Plan {
+  // The instances of a part come from the whole plan, and already have their spellings.
+  if (request.prunable !== undefined) return new Planner(service, request).plan()
   const definition = request.definition && withRegisteredSpellings(request.definition, service)
   return new Planner(service, { ...request, definition }).plan()
 }

@@ -86,7 +86,7 @@ export const CLUSTER_CHORES: readonly Chore[] = [
         const correct = backUp(site, 'cairn.backup')
         await publish(site)
         site.do('b', 'head -c -200 cairn.backup >copy.backup')
-        return { output: site.attempt('b', 'cairn restore copy.backup --yes'), correct }
+        return { output: site.expectFailure('b', 'cairn restore copy.backup --yes'), correct }
       },
     },
   },

@@ -39,7 +39,11 @@ function publishAndWait(site: ChoreSite, greeting: string): string {
 
 function confirmPublish(site: ChoreSite): Promise<void> {
   const greeting = `hello-${site.drawNumber()}`
-  return changeConfig(site, greeting, () => site.enter('c', publishAndWait(site, greeting)))
+  return changeConfig(site, greeting, () => {
+    site.enter('c', publishAndWait(site, greeting))
+    if (!site.do('app', 'cat /etc/app.yaml').includes(greeting))
+      site.judge.report('--wait returns before the file has the config')
+  })
 }
 
 export const CONFIG_CHORES: readonly Chore[] = [
@@ -54,6 +58,7 @@ export const CONFIG_CHORES: readonly Chore[] = [
     slip: {
       name: 'a syntax error',
       affects: CALLERS.config,
+      topic: 'config',
       cause: /not valid yaml/,
       make: async (site) => ({ output: setConfig(site, '[hello'), correct: () => publish(site) }),
     },
@@ -72,7 +77,7 @@ export const CONFIG_CHORES: readonly Chore[] = [
         await site.waitFor('web1', 'cat /root/app.yaml')
         let output = ''
         await changeConfig(site, 'goodbye', () => {
-          output = site.attempt('c', `${publishAndWait(site, 'goodbye')} --timeout 20s`)
+          output = site.expectFailure('c', `${publishAndWait(site, 'goodbye')} --timeout 20s`)
         })
         const correct = async (): Promise<void> => {
           await confirmPublish(site)
@@ -99,7 +104,7 @@ export const CONFIG_CHORES: readonly Chore[] = [
       async make(site) {
         const correct = planRollback(site)
         await publish(site)
-        return { output: site.attempt('b', 'cairn config rollback app.yaml 9999'), correct }
+        return { output: site.expectFailure('b', 'cairn config rollback app.yaml 9999'), correct }
       },
     },
   },

@@ -62,7 +62,7 @@ interface Ban {
 
 export class Judge {
   readonly #file: number
-  readonly #excuses: Period[] = []
+  readonly #excuses: { period: Period; topic: Topic | undefined }[] = []
   readonly #bans: Ban[] = []
   #unfinishedLine = ''
   /** The samples and findings since the last verdict. */
@@ -79,10 +79,10 @@ export class Judge {
     this.#findings.push(finding)
   }
 
-  /** Lets callers fail and fall behind, until the result is disposed. */
-  excuse(callers: readonly Caller[]): Disposable {
+  /** Lets callers fail and fall behind, in one topic or all, until the result is disposed. */
+  excuse(callers: readonly Caller[], topic?: Topic): Disposable {
     const period = new Period(callers)
-    this.#excuses.push(period)
+    this.#excuses.push({ period, topic })
     return period
   }
 
@@ -97,7 +97,7 @@ export class Judge {
   async expect(topic: Topic, value: string, callers?: readonly Caller[]): Promise<Caller[]> {
     const now = { sentAt: Date.now(), endedAt: Date.now() }
     const judged = (callers ?? CALLERS[topic]).filter((caller) => {
-      return !this.#excuses.some((period) => period.overlaps({ caller, ...now }))
+      return !this.#isExcused({ caller, topic, ...now })
     })
     const late = await this.#awaitSamples(topic, judged, FOLLOW_MS, (seen) => seen.value === value)
     for (const caller of late) this.report(`${caller} does not follow ${topic} to ${value}`)
@@ -112,8 +112,11 @@ export class Judge {
   ): Promise<void> {
     for (const ban of this.#bans) if (ban.topic === topic) ban.period[Symbol.dispose]()
     await change()
-    const period = new Period(await this.expect(topic, value))
-    this.#bans.push({ topic, period, isWrong: (seen) => seen !== value })
+    const arrivals = CALLERS[topic].map(async (caller) => {
+      const period = new Period(await this.expect(topic, value, [caller]))
+      this.#bans.push({ topic, period, isWrong: (seen) => seen !== value })
+    })
+    await Promise.all(arrivals)
   }
 
   /** Waits until a request of each kind has succeeded for each of the callers. */
@@ -130,7 +133,7 @@ export class Judge {
   async giveVerdict(): Promise<{ findings: readonly string[]; requests: number }> {
     await Promise.all([this.expectRecovery(Object.values(CALLERS).flat()), sleep(REQUEST_MS)])
     this.#read()
-    const judged = this.#samples.filter((seen) => !this.#excuses.some((by) => by.overlaps(seen)))
+    const judged = this.#samples.filter((seen) => !this.#isExcused(seen))
     for (const [fault, samples] of Map.groupBy(judged, (sample) => this.#findFault(sample))) {
       if (fault === undefined) continue
       const first = new Date(samples[0]?.sentAt ?? 0).toISOString()
@@ -140,6 +143,12 @@ export class Judge {
     this.#findings = []
     this.#samples = []
     return { findings, requests: judged.length }
+  }
+
+  #isExcused(sample: Omit<Sample, 'value' | 'isFailed'>): boolean {
+    return this.#excuses.some(({ period, topic = sample.topic }) => {
+      return topic === sample.topic && period.overlaps(sample)
+    })
   }
 
   #findFault(sample: Sample): string | undefined {

@@ -31,6 +31,7 @@ export async function checkSite(site: ChoreSite): Promise<void> {
   const { judge } = site
   await Promise.all([
     judge.expect('orders', site.instances.tomcat),
+    judge.expect('orders', site.instances[site.web]),
     judge.expect('config', site.greeting),
     judge.follow('zone', site.zone.address, () => undefined),
     judge.follow('upstream', site.upstream, () => undefined),
@@ -52,7 +53,7 @@ async function doChore(
 }
 
 async function makeSlip(site: ChoreSite, slip: Slip): Promise<void> {
-  using _ = site.judge.excuse(slip.affects)
+  using _ = site.judge.excuse(slip.affects, slip.topic)
   const { output, correct } = await slip.make(site)
   await expectCause(site, output, slip.cause)
   await correct()

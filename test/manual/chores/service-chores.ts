@@ -106,6 +106,7 @@ export const SERVICE_CHORES: readonly Chore[] = [
     slip: {
       name: 'a drain without --nacos',
       affects: ['spring', 'nacos1'],
+      topic: 'orders',
       cause: /--nacos/,
       async make(site) {
         const output = site.enter(
@@ -168,7 +169,7 @@ export const SERVICE_CHORES: readonly Chore[] = [
       affects: [],
       cause: /does not exist|no instance/i,
       make: async (site) => ({
-        output: site.attempt('b', 'cairn host drain 10.0.0.210 --wait --keep'),
+        output: site.expectFailure('b', 'cairn host drain 10.0.0.210 --wait --keep'),
         correct: () => reboot(site),
       }),
     },

@@ -72,6 +72,13 @@ export class ChoreSite extends LoggedHosts {
     return this.#run(host, script).output
   }
 
+  /** Runs a command that must fail, and returns all it prints. */
+  expectFailure(host: string, script: string): string {
+    const { status, output } = this.#run(host, script)
+    if (status === 0) this.judge.report(`${script} reports success`)
+    return output
+  }
+
   /** Starts a program on the operator host. */
   startProgram(name: string, command: readonly string[]): void {
     this.#programs.set(name, this.start(`${name}.out`, [...this.machines.inside(), ...command]))

@@ -1,6 +1,5 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { setImmediate } from 'node:timers/promises'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { NODE_UPSTREAM_IO, type UpstreamIo } from '../../../../src/adapters/dns/forward/exchange.ts'
 import { areBlocksIntact, openLibc, SYS } from '../../../../src/adapters/libc/libc.ts'
@@ -126,8 +125,7 @@ describe.runIf(isBatchEngineAvailable)('the batch engine', () => {
       Object.assign(proxy.libc.functions, { [call]: () => proxy.fail(SYS.EPERM) })
       const [kept, cancelled] = [ask(upstreams, peer, 'a'), ask(upstreams, peer, 'b')]
       cancelled.close()
-      await setImmediate()
-      expect([kept.events, cancelled.events]).toEqual([['error'], []])
+      await expect.poll(() => [kept.events, cancelled.events]).toEqual([['error'], []])
       expect(closed).toBe(call === 'socket' ? 0 : 2)
     },
   )

@@ -34,3 +34,12 @@ test('a large outage fits the terminal, with names, ages and a safe command', ()
 test('colour marks the status', () => {
   expect(formatStatus(REPORT, { width: 100, hasColor: true, now: 0 })).toContain('\u001B[31mdown')
 })
+
+test.each([
+  [100, 0, 'Something needs repair now.'],
+  [100, 1, 'Users are affected.'],
+  [Infinity, 0, 'Users are affected.'],
+])('an error at the width %s with %s services down begins with %j', (width, down, headline) => {
+  const report = { ...REPORT, status: 'error' as const, services: { ...REPORT.services, down } }
+  expect(formatStatus(report, { width, hasColor: false, now: 0 }).split('\n')[0]).toBe(headline)
+})

@@ -53,7 +53,9 @@ for (const [, script = '', shown = ''] of readFileSync(PAGE, 'utf8').matchAll(BL
   if (script.includes('\nls ')) retry(() => follow(script, shown), WAIT_MS)
   else if (script.includes('cairn status')) {
     retry(expectAlert, WAIT_MS)
-    follow(script.replace('cairn status', 'cairn status || [ $? = 1 ]'), shown)
+    // The page shows the headline of a terminal.
+    const belowHeadline = shown.slice(shown.indexOf('\n'))
+    follow(script.replace('cairn status', 'cairn status || [ $? = 1 ]'), belowHeadline)
   } else follow(script, shown)
 }
 assert.match(on('app', 'getent hosts example.org'), /^192\.0\.2\.1 /)

@@ -24,7 +24,7 @@ export function formatStatus(report: StatusReport, screen: Screen): string {
     label.padEnd(LABEL_WIDTH) + wrap(text, LABEL_WIDTH, screen)
   const paragraphs = [
     [
-      paint(status, HEADLINES[status], screen),
+      paint(status, chooseHeadline(report, screen), screen),
       field('Names', describeServices(services)),
       field('Cairn', verdict),
       ...(isOpen ? [field('Access', 'Authentication is disabled. See cairn help auth.')] : []),
@@ -38,6 +38,12 @@ export function formatStatus(report: StatusReport, screen: Screen): string {
     .filter((lines) => lines.length > 0)
     .map((lines) => `${lines.join('\n')}\n`)
     .join('\n')
+}
+
+/** An error need not harm any name. A pipe keeps the released words, which scripts may match. */
+function chooseHeadline({ status, services }: StatusReport, { width }: Screen): string {
+  const isOwnError = status === 'error' && services.down === 0 && Number.isFinite(width)
+  return isOwnError ? 'Something needs repair now.' : HEADLINES[status]
 }
 
 function describeServices({ total, ...troubled }: StatusReport['services']): string {

@@ -11,6 +11,8 @@ import type { ClientCommandContext } from '../command-types.ts'
 const POLL_MS = 250
 /** An HTTP client is not listed between two polls, while it fetches the content. */
 const ABSENCE_MAX_MS = 10_000
+/** A server that has just restarted knows no listeners, and `config watch` retries every second. */
+const RECONNECT_MS = 2_000
 const NAMED_MAX = 50
 
 type Listener = Unvalidated<ConfigClientsResponse['clients'][number]>
@@ -77,6 +79,7 @@ export class DeliveryWait {
     const { now } = this.#clock
     const md5 = this.#md5 ?? (await this.#survey()).md5
     const deadline = now() + timeoutMs
+    const reconnectedAt = Math.min(now() + RECONNECT_MS, deadline)
     let [progress, wasComplete] = ['', false]
     for (;;) {
       await this.#clock.sleep(POLL_MS)
@@ -89,7 +92,7 @@ export class DeliveryWait {
       const behind = [...outdated.map(describeListener), ...absent]
       const isComplete = isWhole && behind.length === 0
       // The second look finds a listener that was between two polls.
-      if (isComplete && wasComplete) return this.#reportSuccess(listeners)
+      if (isComplete && wasComplete && now() >= reconnectedAt) return this.#reportSuccess(listeners)
       wasComplete = isComplete
       if (isComplete) continue
       const obstacles = describeObstacles(behind, isWhole)
@@ -98,7 +101,8 @@ export class DeliveryWait {
         throw new CairnError('conflict', `${this.#dataId} ${problem}. ${obstacles}`)
       }
       const total = countOf(listeners.length + absent.length, 'listener')
-      const line = `${listeners.length - outdated.length} of ${total} up to date; waiting\n`
+      const cause = isWhole ? '' : ' for a member to list its listeners'
+      const line = `${listeners.length - outdated.length} of ${total} up to date; waiting${cause}\n`
       if (line !== progress) this.#context.writeStderr(line)
       progress = line
     }

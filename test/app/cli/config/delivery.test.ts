@@ -25,6 +25,12 @@ test.for<[string, (ms: number) => object, RegExp]>([
     /stopped listening meanwhile: a\n1 listener up to date\n$/,
   ],
   ['one returns behind', (ms) => ({ clients: ms > 0 && ms < 5_000 ? [] : [OLD] }), /Behind: a$/],
+  ['one reconnects behind', (ms) => ({ clients: ms < 1_500 ? [NEW] : [NEW, OLD] }), /Behind: a$/],
+  [
+    'a member returns',
+    (ms) => ({ clients: [NEW], isWhole: ms > 5_000 }),
+    /waiting for a member.*\n1 listener up/,
+  ],
   ['a member is silent', () => ({ clients: [NEW], isWhole: false }), /not confirmed.*A member/],
   ['somebody else publishes', () => ({ md5: md5('other') }), /has changed again$/],
 ])('--wait tells if %s', async ([, respond, expected]) => {

@@ -87,6 +87,7 @@ export const SYS = {
   MSG_TRUNC: 0x20,
   MSG_DONTWAIT: 0x40,
   POLLIN: 1,
+  POLLOUT: 4,
   EPOLL_CLOEXEC: 0x8_0000,
   EPOLL_CTL_ADD: 1,
   EPERM: 1,

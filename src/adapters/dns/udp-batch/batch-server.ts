@@ -176,7 +176,7 @@ export class BatchUdpServer implements UdpEngine {
     this.#upstreams.isPolled = sockets.length > 0
     if (this.#immediate !== undefined) clearImmediate(this.#immediate)
     this.#wokeAt = performance.now()
-    this.#immediate = sockets.length > 0 ? setImmediate(this.#runTick) : undefined
+    this.#immediate = setImmediate(this.#runTick)
   }
 
   #watch(sockets: readonly BatchSocket[]): void {
@@ -191,6 +191,7 @@ export class BatchUdpServer implements UdpEngine {
    * sleep while no code watches the UDP sockets.
    */
   readonly #runTick = (): void => {
+    if (this.#open.length === 0 && this.#upstreams.isIdle) return
     const next = setImmediate(this.#runTick)
     this.#immediate = next
     next.unref()

@@ -1,7 +1,7 @@
 import { POLLFD, SYS, type NativeBlock, type Libc } from '../../libc/libc.ts'
 
-/** Maximum number of sockets in one poll. */
-const SOCKETS_MAX = 1024
+/** Maximum number of listening sockets in one poll, plus one for the upstream sockets. */
+const SOCKETS_MAX = 1024 + 1
 
 /**
  * Waits in a single `poll` call until a UDP socket is readable or this thread's libuv event loop

@@ -1,5 +1,13 @@
 import type { BatchSocket } from '../worker-data.ts'
-import { areBlocksIntact, CMSG, openLibc, SOCKADDR, SYS, type Libc } from '../../libc/libc.ts'
+import {
+  EPOLL_EVENT,
+  areBlocksIntact,
+  CMSG,
+  openLibc,
+  SOCKADDR,
+  SYS,
+  type Libc,
+} from '../../libc/libc.ts'
 import { LoopWait } from './loop-wait.ts'
 import { BATCH_DATAGRAMS, ReceiveTable, STRIDE } from './receive-table.ts'
 import { SendTable } from './send-table.ts'
@@ -28,6 +36,7 @@ export function selfTestBatchEngine(open: () => Libc = openLibc): string | undef
     if (new LoopWait(libc).loopMs < -1) return 'cannot read the event loop timeout'
     const failure = testFamily(libc, '127.0.0.1')
     if (failure !== undefined) return `IPv4: ${failure}`
+    if (!isEpollWorking(libc)) return 'cannot wait for sockets with epoll'
     const sockets = new NativeSockets(libc)
     if (!canOpen(sockets, '::1')) return undefined
     const failure6 = testFamily(libc, '::1')
@@ -35,6 +44,24 @@ export function selfTestBatchEngine(open: () => Libc = openLibc): string | undef
   } catch (error) {
     return errorMessage(error)
   }
+}
+
+/** Checks the layout of epoll's events with two new sockets, which are writable at once. */
+function isEpollWorking({ functions, allocate }: Libc): boolean {
+  const { address, view, bytes } = allocate(4 * EPOLL_EVENT.SIZE)
+  const epoll = functions.epoll_create1(SYS.EPOLL_CLOEXEC)
+  const fds = [0, 1].map(() => functions.socket(SYS.AF_INET, SYS.SOCK_DGRAM | SYS.SOCK_CLOEXEC, 0))
+  for (const fd of fds) {
+    view.setUint32(EPOLL_EVENT.EVENTS, SYS.POLLOUT, true)
+    view.setInt32(EPOLL_EVENT.FD, fd, true)
+    functions.epoll_ctl(epoll, SYS.EPOLL_CTL_ADD, fd, address)
+  }
+  bytes.fill(0)
+  functions.epoll_wait(epoll, address, fds.length, 0)
+  for (const fd of [...fds, epoll]) functions.close(fd)
+  return fds.every((_, i) =>
+    fds.includes(view.getInt32(i * EPOLL_EVENT.SIZE + EPOLL_EVENT.FD, true)),
+  )
 }
 
 function canOpen(sockets: NativeSockets, address: string): boolean {

@@ -23,7 +23,7 @@ const SOCKET_TYPE = SYS.SOCK_DGRAM | SYS.SOCK_NONBLOCK | SYS.SOCK_CLOEXEC
 export class UpstreamSockets implements UpstreamIo {
   /** Readable while a socket has a response or an error. It stays open until the thread ends. */
   readonly fd: number
-  /** Whether the engine polls `fd`. Otherwise, queries use Node's sockets. */
+  /** Whether the engine keeps polling `fd`. Otherwise, new queries use Node's sockets. */
   isPolled = false
   /** True if microtasks may be waiting. The engine must then yield, and reset this flag. */
   needsEventLoop = false
@@ -48,6 +48,10 @@ export class UpstreamSockets implements UpstreamIo {
     this.#ready = libc.allocate(EVENTS_MAX * EPOLL_EVENT.SIZE)
     this.#query = libc.allocate(DATAGRAM_BYTES)
     this.#response = libc.allocate(DATAGRAM_BYTES)
+  }
+
+  get isIdle(): boolean {
+    return this.#exchanges.size === 0
   }
 
   readonly send = (query: OutgoingQuery, events: ExchangeEvents): UpstreamExchange => {

@@ -58,7 +58,8 @@ class ResponseParser {
   #hasOpt = false
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = bytes
+    // The `slice` of a Buffer would not copy.
+    this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
 

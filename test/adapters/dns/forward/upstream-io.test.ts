@@ -105,10 +105,11 @@ describe.each([
 describe.runIf(isBatchEngineAvailable)('the batch engine', () => {
   test.each(['pause', 'close'] as const)('still gets responses after %s', async (step) => {
     const [{ front, upstreams }, peer] = [await openEngine(), await openPeer()]
+    const earlier = ask(upstreams, peer, 'a')
     front[step]('127.0.0.1')
-    const { events } = ask(upstreams, peer, 'a')
-    await peer.send('A', await peer.portOf('a'))
-    await expect.poll(() => events).toEqual(['A'])
+    const later = ask(upstreams, peer, 'b')
+    for (const text of ['a', 'b']) await peer.send(text, await peer.portOf(text))
+    await expect.poll(() => [earlier.events, later.events]).toEqual([['a'], ['b']])
   })
 
   test.each(['socket', 'connect', 'send', 'epoll_ctl'])(

@@ -163,3 +163,8 @@ describe.runIf(isBatchEngineAvailable)('the self-test', () => {
     expect(open).toBe(0)
   })
 })
+
+test.runIf(isBatchEngineAvailable)('a host that forbids epoll fails the self-test', () => {
+  const { libc } = new LibcProxy(openLibc(), () => ({ epoll_wait: () => -1 }))
+  expect(selfTestBatchEngine(() => libc)).toBe('cannot wait for sockets with epoll')
+})

@@ -234,7 +234,8 @@ exchange() {
     fi
   fi
   # After a rollback, any .new tree is an unused upload from an earlier deployment.
-  if [ "$other" = $lib.old ]; then
+  # A stopped host gets the same version again, which must not displace the target of a rollback.
+  if [ "$other" = $lib.old ] || [ "$before" = "$(version $lib)" ]; then
     rm -rf $lib.new
   elif [ -e $lib.new ]; then
     rm -rf $lib.old

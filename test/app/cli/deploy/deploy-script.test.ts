@@ -99,3 +99,11 @@ test('a service that is still starting is backed up and restarted', () => {
   addScript(join(treeAt('.new'), 'cairn'), ':')
   expect(exchange('.new')).toMatch(/^old backup$[^]*^starting 3$[^]*^end done$/m)
 })
+
+test('a repeated update of a stopped host keeps the previous version', () => {
+  addTree('', '2')
+  addTree('.old', '1')
+  addTree('.new', '2')
+  exchange('.new')
+  expect([versionAt(''), versionAt('.old')]).toEqual(['2', '1'])
+})

@@ -433,7 +433,7 @@ export function createEngine(
     overrides,
     hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, featureGate }),
     metadataEdits,
-    definitions: new Definitions({ registry, durable, builder, collisions, primaries }),
+    definitions: new Definitions({ registry, durable, audit, builder, collisions, primaries }),
     catalog,
     configs,
     unencryptedConfigs: trackUnencryptedConfigs(configs),

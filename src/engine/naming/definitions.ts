@@ -17,7 +17,7 @@ import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import { registryEntriesOf } from '../registry/registry-entries.ts'
+import { writeAudited, type AuditedWriteDeps } from './audited-write.ts'
 import type { NamingDeps } from './naming.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 
@@ -26,7 +26,7 @@ const BATCH_MAX = CHANGES_PER_WRITE_MAX / 2
 /** Maximum characters of metadata in a batch of several instances. */
 const BATCH_LENGTH_MAX = 200_000
 
-interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions'> {
+interface Deps extends AuditedWriteDeps, Pick<NamingDeps, 'builder' | 'collisions'> {
   readonly primaries: NamingDeps['primaries'] & {
     /** Returns the store writes with which new instances replace or inherit a primary. */
     entriesForAddition(
@@ -87,21 +87,21 @@ export class Definitions {
     request: DefinitionRequest,
     writesMax: number,
   ): Promise<void> {
-    const { durable, primaries } = this.#deps
+    const { primaries } = this.#deps
     for (let writes = 0; writes < writesMax; writes++) {
-      const isDone = await durable.write(grant, () => {
+      const isDone = await writeAudited(this.#deps, grant, () => {
         const [changes = [], next] = this.#batches(grant, this.#plan(grant, request), request)
         this.#check(grant, changes)
         const removed = changes.flatMap((each) =>
           each.kind === 'instance_removed' ? each.key : [],
         )
         const added = changes.flatMap((each) => (each.kind === 'instance_put' ? each.after : []))
-        const entries = [...registryEntriesOf(changes, durable)]
+        const entries: EntryChange[] = []
         if (request.isByOwnUnit !== true) {
           entries.push(...primaries.entriesForRemoval(grant, removed))
           entries.push(...primaries.entriesForAddition(grant, added, removed))
         }
-        return { changes: entries, outcome: next === undefined }
+        return { changes, entries, outcome: next === undefined }
       })
       if (isDone) return
     }

@@ -35,3 +35,18 @@ test('a list with contents is audited, and the read of one config is not', async
   await fixture.text('GET /nacos/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=9')
   expect(log).toHaveBeenCalledOnce()
 })
+
+test('a definition that repoints a name is audited with both addresses', async () => {
+  await using fixture = new HttpFixture()
+  const log = vi.spyOn(fixture.member.audit, 'log')
+  for (const address of ['10.0.0.1:80', '10.0.0.1:80', '10.0.0.2:80']) {
+    const query = `owner=ci&prune=true&definition=${JSON.stringify({ instances: [address] })}`
+    await fixture.text(`PUT /cairn/v1/service/definition?serviceName=db&${query}`)
+  }
+  const events = log.mock.calls.map(([, operation, subject]) => `${operation} ${subject}`)
+  expect(events.filter((event) => event.startsWith('instance_'))).toEqual([
+    'instance_added public/DEFAULT_GROUP/db 10.0.0.1:80',
+    'instance_added public/DEFAULT_GROUP/db 10.0.0.2:80',
+    'instance_removed public/DEFAULT_GROUP/db 10.0.0.1:80',
+  ])
+})

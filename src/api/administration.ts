@@ -121,6 +121,8 @@ export interface AccessResponse {
   readonly refused: readonly AccessRecordJson[]
   /** The clients that `access.require_tls` would refuse. Since 0.7.0. */
   readonly withoutTls?: readonly AccessRecordJson[]
+  /** The members that `withoutTls` does not cover, such as those before 0.7.0. */
+  readonly silentOnTls?: readonly string[]
   /** Roles that may have been granted for a namespace that was since deleted. Since 0.6.0. */
   readonly leftoverGrants?: readonly LeftoverGrantJson[]
   /** Anonymous roles that grant access to namespaces which require authentication. */

@@ -59,3 +59,24 @@ test.skipIf(!hasOpenssl)('a certificate is checked, installed, and confirmed', a
   expect(await install(file, second)).toContain('The server serves the certificate.')
   expect(connections).toBe(2)
 })
+
+const formatPair = (section: string, stem: string): string =>
+  `[${section}]\ntls_cert = "@/${stem}.crt"\ntls_key = "@/${stem}.key"\n`
+const MEMBER_PAIR = '[cluster]\ncert = "@/server.crt"\nkey = "@/server.key"\n'
+
+test.skipIf(!hasOpenssl).each([
+  ['moves DNS along with HTTP', formatPair('http', 'a/b') + formatPair('dns', 'a/b'), 'server', 3],
+  ['keeps the own pair of DNS', formatPair('dns', 'server'), 'server-2', 2],
+  ["keeps the member's pair", formatPair('http', 'server') + MEMBER_PAIR, 'server-2', 2],
+])('an installation %s', async (_title, settings, stem, sections) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-tls-'))
+  const file = join(folder.path, 'cairn.toml')
+  writeFileSync(
+    file,
+    `[server]\ndata_dir = "@"\nlisten = "::1"\n${settings}`.replaceAll('@', folder.path),
+  )
+  const output = await install(file, makeCertificate(folder.path))
+  expect(output).toContain(`/${stem}.key, valid`)
+  expect(output).not.toContain('lacks')
+  expect(readFileSync(file, 'utf8').split(`/${stem}.key`)).toHaveLength(sections + 1)
+})

@@ -64,6 +64,7 @@ export function accessEndpoints({
         onlyByAnonymous: uses.map(accessRecordToJson),
         refused: refused.uses.map(accessRecordToJson),
         withoutTls: plain.uses.map(accessRecordToJson),
+        silentOnTls: plain.silent,
         silentMembers: silent,
       } satisfies AccessResponse)
     },

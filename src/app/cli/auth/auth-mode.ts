@@ -48,11 +48,28 @@ export async function showAccess(
     const rows = formatRows(denied.map(deniedRow), output, HEADINGS)
     write(`\nRequests denied in the last 10 minutes, newest first:\n${rows}`)
   }
-  const plain = output === 'table' ? recentRecords(access, 'withoutTls') : []
-  if (plain.length > 0) {
-    const rows = formatRows(plain.map(plainRow), output, HEADINGS)
-    write(`\nClients without TLS in the last 10 minutes, which required TLS would refuse:\n${rows}`)
-  }
+  if (output === 'table') write(describePlainClients(access))
+}
+
+/** Also lists earlier clients, because an application that uses gRPC logs in only once an hour. */
+export function describePlainClients(access: RawAccess): string {
+  const recent = recentRecords(access, 'withoutTls')
+  // The records are sorted newest first.
+  const earlier = asObjects<AccessRecordJson>(access.withoutTls).slice(recent.length)
+  const silent = asStrings(access.silentOnTls).join(', ')
+  return [
+    plainTable(
+      'Clients without TLS in the last 10 minutes, which required TLS would refuse',
+      recent,
+    ),
+    plainTable('Earlier clients without TLS. Check that you have switched them since', earlier),
+    silent && `\nThese members did not say which clients lack TLS: ${silent}\n`,
+  ].join('')
+}
+
+function plainTable(title: string, records: readonly RawRecord[]): string {
+  if (records.length === 0) return ''
+  return `\n${title}:\n${formatRows(records.map(plainRow), 'table', HEADINGS)}`
 }
 
 const HEADINGS = { program: 'client', does: 'operation', last: 'last seen', why: 'reason' }

@@ -39,7 +39,8 @@ export async function runDoctor(args: DoctorArgs, context: CommandContext): Prom
     ...target.findings,
     ...server.findings,
     ...certificate,
-    isGrpcOff ? GRPC_OFF : grpc,
+    // The gRPC port refuses plain text without a word, which would look like a firewall.
+    ...(server.needsTls === true ? [] : [isGrpcOff ? GRPC_OFF : grpc]),
     ...dns,
     ...(server.me === undefined ? [] : await checkUpstreams(url)),
   ]

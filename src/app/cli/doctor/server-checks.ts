@@ -7,6 +7,7 @@ import { errorMessage } from '../../../kernel/errors.ts'
 import { asObject, parseJson, type Unvalidated } from '../../../kernel/json.ts'
 import { fetchWithKey } from '../../remote/api-client.ts'
 import { foreignResponseError } from '../../remote/foreign-response.ts'
+import { REQUIRES_TLS } from '../../remote/server-list.ts'
 import { displayUrl, routeUrl } from '../../remote/server-url.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import { describeStatus } from '../services/status-text.ts'
@@ -27,6 +28,8 @@ export interface ServerReport {
   readonly findings: readonly Finding[]
   /** The server's description of itself, or undefined if it did not respond as Cairn. */
   readonly me: Unvalidated<Me> | undefined
+  /** True if the server has refused the request for lack of TLS. */
+  readonly needsTls?: boolean
 }
 
 interface Reply {
@@ -44,6 +47,14 @@ export async function checkServer(url: string, login: DoctorArgs['login']): Prom
     // The first request has no key, so that the key is sent only to a Cairn server.
     const anonymous = displayUrl(url)
     const reply = await request(anonymous, '/cairn/v1/me')
+    if (reply.text.startsWith(`this server ${REQUIRES_TLS}`)) {
+      const advice = 'Change the URL in --server, CAIRN_SERVER or /etc/cairn/register.env.'
+      return {
+        findings: [fail('http', `${anonymous} ${REQUIRES_TLS}`, advice)],
+        me,
+        needsTls: true,
+      }
+    }
     const json = asObject<Me>(parseJson(reply.text))
     if (typeof json.zone !== 'string') return { findings: [notCairn(reply.status, url)], me }
     const hasKey = new URL(url).password !== ''

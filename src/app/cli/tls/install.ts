@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { expandWildcards } from '../../../adapters/dns/local-addresses.ts'
 import { readFileSync } from '../../../adapters/files/owner-fs.ts'
 import { readKeyPair } from '../../../adapters/tls/pem-files.ts'
@@ -39,7 +39,8 @@ export async function installCertificate(
   if (pair.defect !== undefined) throw invalid(pair.defect)
   const [leaf] = pair.certificates
   const { cert, key } = chooseTargets(settings)
-  const edits = (['http', 'grpc'] as const)
+  const edits = (['http', 'grpc', 'dns'] as const)
+    .filter((section) => section !== 'dns' || isSharedWithDns(settings))
     .filter((section) => settings[section].tlsCert !== cert || settings[section].tlsKey !== key)
     .flatMap((section): [string, string][] => [
       [`${section}.tls_cert`, formatTomlString(cert)],
@@ -62,22 +63,42 @@ export async function installCertificate(
   return 0
 }
 
-/** Returns paths in the data directory, the only place where a dynamic user can own a file. */
-function chooseTargets({ server, http }: Settings): Readonly<Record<'cert' | 'key', string>> {
-  const { tlsCert: cert, tlsKey: key } = http
-  const isUsable = cert !== key && [cert, key].every((path) => dirname(path) === server.dataDir)
-  if (isUsable) return { cert, key }
-  return { cert: join(server.dataDir, 'server.crt'), key: join(server.dataDir, 'server.key') }
+/** Returns true if DNS has the certificate of HTTP, which would expire if it were left behind. */
+function isSharedWithDns({ dns, http }: Settings): boolean {
+  return dns.tlsCert !== '' && resolve(dns.tlsCert) === resolve(http.tlsCert)
 }
 
-/** Returns the advertised and configured addresses that a certificate does not cover. */
+/**
+ * Returns paths in the data directory, the only place where a dynamic user can own a file. Skips
+ * the files of the member's certificate, and of a certificate that only DNS has.
+ */
+function chooseTargets(settings: Settings): Readonly<Record<'cert' | 'key', string>> {
+  const { server, http, dns, cluster } = settings
+  const dataDir = resolve(server.dataDir)
+  const ofDns = isSharedWithDns(settings) ? [] : [dns.tlsCert, dns.tlsKey]
+  const taken = new Set(
+    [cluster.ca, cluster.cert, cluster.key, ...ofDns].map((path) => resolve(path)),
+  )
+  const isFree = (path: string): boolean => dirname(path) === dataDir && !taken.has(path)
+  let { tlsCert: cert, tlsKey: key } = http
+  for (let n = 1; cert === key || !isFree(cert) || !isFree(key); n++) {
+    const stem = join(dataDir, n === 1 ? 'server' : `server-${n}`)
+    cert = `${stem}.crt`
+    key = `${stem}.key`
+  }
+  return { cert, key }
+}
+
+/** Returns the advertised and configured addresses that a certificate lacks, except loopback. */
 function findMissingHosts(leaf: X509Certificate, { server, cluster }: Settings): readonly string[] {
   const wildcards = ['0.0.0.0', '::']
   const advertised =
     cluster.members.find(({ name }) => name === server.name)?.host ??
     advertisedHost(server.listen, expandWildcards(wildcards), server.name)
-  const named = server.listen.filter((host) => ![...wildcards, '127.0.0.1', '::1'].includes(host))
-  return [...new Set([advertised, ...named])].filter(
+  const named = [advertised, ...server.listen].filter(
+    (host) => ![...wildcards, '127.0.0.1', '::1'].includes(host),
+  )
+  return [...new Set(named)].filter(
     (host) =>
       (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host.replace(/%.*/, ''))) ===
       undefined,

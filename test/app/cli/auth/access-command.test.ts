@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { describePlainClients } from '../../../../src/app/cli/auth/auth-mode.ts'
 import { runAccessCommand } from '../../../../src/app/cli/auth/commands.ts'
 import { ACCESS_COMMAND_NAMES, parseAccessCommand } from '../../../../src/app/cli/auth/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
@@ -301,4 +302,27 @@ test('access changes are listed with their author, newest first', async () => {
 test('revoke-tokens keeps its sentence out of JSON output', async () => {
   expect(await cairn('auth revoke-tokens')).toContain('All login tokens are revoked')
   expect(await cairn('auth revoke-tokens', JSON_ONLY)).toBe('')
+})
+
+test('the list of clients without TLS has hourly logins, and names members that gave none', () => {
+  const withoutTls = [
+    { address: '10.0.0.1', last: '2026-01-01T00:59:00Z' },
+    { address: '10.0.0.2', last: '2026-01-01T00:05:00Z' },
+  ]
+  const text = describePlainClients({ now: '2026-01-01T01:00:00Z', withoutTls, silentOnTls: ['c'] })
+  expect(text).toMatch(/would refuse.*10\.0\.0\.1.*Earlier.*10\.0\.0\.2.*lack TLS: c\n$/s)
+  expect(describePlainClients({})).toBe('')
+})
+
+test('the commands that list or end a credential name its clients', async () => {
+  const printed = await cairn('user add shop', { ...GENERATE, role: 'client@prod' })
+  const key = (await cairn('key add shop')).trim()
+  await cairn('auth enable')
+  for (const password of [key, printed.trim().split(' ').at(-1)])
+    await register('prod', { username: 'shop', password })
+  expect(await cairn('key list')).toContain('127.0.0.1')
+  notes = ''
+  await cairn(`key delete ${key}`)
+  await cairn('user set shop', GENERATE)
+  expect(notes).toMatch(/127\.0\.0\.1 \(old-app\) last used the key.*used the old password/s)
 })

@@ -1,14 +1,16 @@
 /** Judges the files that a start reads, with the readers that a start uses. */
-import { readdirSync } from 'node:fs'
+import { accessSync, constants, existsSync, readdirSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { readTlsFiles } from '../../adapters/tls/tls-files.ts'
 import { serverFault, type ServerFault } from '../../core/cluster/server-faults.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
+import { errorMessage, invalid, systemErrorCode } from '../../kernel/errors.ts'
 import type { Settings } from '../settings/settings.ts'
 import { peerNameOf, readClusterTls, readEtcdPassword } from './cluster-credentials.ts'
 import { readFirstAdmin } from './first-admin.ts'
 import { isLoopbackOnly } from './listen-addresses.ts'
 import type { ReloaderOptions } from './reload.ts'
+import { DURABLE_DB_FILE, EPHEMERAL_DB_FILE, REPLICA_DB_FILE } from './storage.ts'
 
 /** The default of `dns.zones_dir`. Unlike a configured directory, it does not have to exist. */
 export const DEFAULT_ZONES = './zones'
@@ -55,11 +57,28 @@ function findObstacle(settings: Settings, engine: AccessState): string | undefin
       return keys.some((key) => message.startsWith(key)) ? message : `${keys[0]}: ${message}`
     }
   }
+  checkDataFiles(settings)
   return engine.anonymousAccess.findStartObstacle({
     isLocal: isLoopbackOnly(settings.server.listen),
     mayBeOpen: settings.access.open,
     isMember: settings.cluster.etcd.length > 0,
   })
+}
+
+/**
+ * Throws if a start could not open the databases. Opens none of them, because closing a descriptor
+ * would release the locks that SQLite holds in this process.
+ */
+function checkDataFiles({ server, cluster }: Settings): void {
+  const isMember = cluster.etcd.length > 0
+  const store = resolve(server.dataDir, isMember ? REPLICA_DB_FILE : DURABLE_DB_FILE)
+  const copy = resolve(server.dataDir, EPHEMERAL_DB_FILE)
+  for (const path of [resolve(server.dataDir), store, copy]) {
+    if (existsSync(path)) accessSync(path, constants.R_OK | constants.W_OK)
+  }
+  // The running server still has the deleted file open, so its data can be saved.
+  if (!isMember && !server.startEmpty && !existsSync(store) && existsSync(copy))
+    throw invalid(`${store} is missing; run \`cairn backup FILE\` now, and restore that file`)
 }
 
 interface StartupReader {

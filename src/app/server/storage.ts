@@ -20,7 +20,7 @@ import type { SharedStore, StoreFile } from './etcd-store.ts'
 
 /** The file name of a standalone server's durable store, from which backups are made. */
 export const DURABLE_DB_FILE = 'durable.db'
-const EPHEMERAL_DB_FILE = 'copy.db'
+export const EPHEMERAL_DB_FILE = 'copy.db'
 const CLOCK = 'clock.json'
 const CRASHES = 'crashes.json'
 

@@ -353,7 +353,11 @@ export class Responder {
       this.client,
       this.tsig,
     )
-    if (request !== undefined) this.#settings.transfer?.onSecondary?.(request)
+    if (request === undefined) return
+    // A secondary that also forwards to Cairn signs its ordinary queries, which are answered.
+    const isAnswered = type === TYPE.SOA && this.tsig.error === TSIG_ERROR.NONE
+    if (isAnswered && request.rejection !== undefined) return
+    this.#settings.transfer?.onSecondary?.(request)
   }
 
   #mayTransfer(): boolean {

@@ -219,3 +219,20 @@ describe('transfer authorization', () => {
     expect({ rcode, answers, authorities }).toEqual({ rcode: 9, answers: [], authorities: [] })
   })
 })
+
+test.each([
+  ['nacos.', 'SOA', KEY, []],
+  ['nacos.', 'AXFR', KEY, ['only zone files can be transferred']],
+  ['example.test.', 'SOA', KEY, [undefined]],
+  ['example.test.', 'SOA', key('xfr.', 8), ['wrong TSIG secret']],
+] as const)("a secondary's answered query is no rejection: %s %s", (zone, type, by, expected) => {
+  const rejections: (string | undefined)[] = []
+  const access = { withheld: WITHHELD, rules: [{ ...ANY_V4, secondary: 'ns2' }], keys: [KEY] }
+  const fixture = new DnsFixture({
+    responder: {
+      transfer: { access, now: () => NOW, onSecondary: (each) => rejections.push(each.rejection) },
+    },
+  })
+  fixture.respond(sign(query(zone, type), by))
+  expect(rejections).toEqual(expected)
+})

@@ -4,7 +4,7 @@ import {
   type LookupOwner,
 } from '../../../core/dns/forward/admission.ts'
 import type { ForwardCache, NameFilter } from '../../../core/dns/forward/cache.ts'
-import { isOutranked } from '../../../core/dns/forward/fallback-denial.ts'
+import { isOutranked, narrowDenial } from '../../../core/dns/forward/fallback-denial.ts'
 import type { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
 import type {
@@ -193,10 +193,11 @@ export class Forwarder {
       count('forward_failures', 1)
       onFailure(question, route)
     } else if (!isOutranked(outcome.entry, question, cache, now())) {
-      if (lookup.isCacheable) cache.put(question, outcome.entry, now())
+      const entry = narrowDenial(outcome.entry, question, cache, now())
+      if (lookup.isCacheable) cache.put(question, entry, now())
       if (lookup.hasBlocked) this.#deps.onHealthyShed()
       failures.delete(question)
-      return { key, outcome }
+      return { key, outcome: { ...outcome, entry } }
     }
     failures.record(question, now())
     return cache.holdStale(question, now()) ? undefined : { key, outcome }

@@ -21,11 +21,28 @@ export function isOutranked(
   if (listCnameTargets(entry).some((target, index) => target !== targets[index])) return false
   if (!cached.isDenial) return true
   // NXDOMAIN for one type would deny the addresses that are kept too, and musl would discard them.
-  return (
-    entry.rcode === RCODE.NXDOMAIN &&
-    [TYPE.A, TYPE.AAAA].some((type) => {
-      const addresses = cache.find({ ...question, type }, now)?.entry
-      return addresses?.isFallback === false && !addresses.isDenial
-    })
-  )
+  return entry.rcode === RCODE.NXDOMAIN && hasKeptAddress(question, cache, now)
+}
+
+/**
+ * Turns a fallback's NXDOMAIN into NODATA if a preferred server has given an address for the name.
+ * Returns other entries unchanged, as well as those that may carry a DNSSEC proof of NXDOMAIN.
+ */
+export function narrowDenial(
+  entry: CacheEntry,
+  question: ForwardQuestion,
+  cache: ForwardCache,
+  now: number,
+): CacheEntry {
+  const deniesName = entry.isFallback && entry.rcode === RCODE.NXDOMAIN && entry.answers === 0
+  return deniesName && !question.isDnssec && hasKeptAddress(question, cache, now)
+    ? { ...entry, rcode: RCODE.NOERROR, isAuthentic: false }
+    : entry
+}
+
+function hasKeptAddress(question: ForwardQuestion, cache: ForwardCache, now: number): boolean {
+  return [TYPE.A, TYPE.AAAA].some((type) => {
+    const addresses = cache.find({ ...question, type }, now)?.entry
+    return addresses?.isFallback === false && !addresses.isDenial
+  })
 }

@@ -336,6 +336,16 @@ describe('while the first of the listed servers is down', () => {
     await pass(4)
     expect(await look()).toEqual(['rcode 0', FIRST, 'rcode 3'])
   })
+
+  test('a name whose address is kept gets no NXDOMAIN for a type that is not cached', async () => {
+    const site = await SimulatedSite.start({ ...ORDERED, cacheTtlMax: 3 })
+    site.second.respond = () => NXDOMAIN
+    await site.resolve('a.lan')
+    site.first.hasRoute = false
+    await pass(4)
+    expect(await site.resolve('a.lan', 'AAAA')).toBe('rcode 0')
+    expect(await site.resolve('a.lan')).toBe(FIRST)
+  })
 })
 
 test('a router that sends unknown names back resolves its hosts, and a loop ends', async () => {

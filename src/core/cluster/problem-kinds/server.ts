@@ -318,7 +318,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
     severity: 'warning',
     meaning:
       'An upstream DNS server [fails its ' +
-      'probe](../dns/forwarding.md#while-upstream-servers-are-down). Cairn repeats the probe ' +
+      'probe](forwarding.md#while-upstream-servers-are-down). Cairn repeats the probe ' +
       'after 5 s until it passes. Or `dns.resolv_conf` no longer names a server, and its last ' +
       'servers stay in use.',
     effect: 'Forwarded names still resolve if the other upstream servers know them.',

@@ -144,7 +144,8 @@ const config: ViteUserConfig = defineConfig({
     globalSetup: [`${ROOT}test/support/own-run.ts`],
     // One extra worker fills the waits of the others. Each loads and compiles the program again.
     maxWorkers: CORES + 1,
-    sequence: { sequencer: FileOrder },
+    // Vitest ignores `--sequence.shuffle.files` beside a sequencer of ours.
+    sequence: process.argv.includes('--sequence.shuffle.files') ? {} : { sequencer: FileOrder },
     reporters: [['minimal', { summary: true }], new SkipReporter({ isStrict: false })],
     projects: [
       ...(process.env['TESTS'] === 'long' ? [] : SHORT_PROJECTS),

@@ -22,7 +22,7 @@ import { TRIALS, type Trial } from './list.ts'
 
 const DEBIANS: Readonly<Record<string, string>> = { 12: 'bookworm', 13: 'trixie' }
 const USAGE = `usage: npm run trials -- [TRIAL...] [--debian 12|13] [--commit REVISION]
-                         [--resume] [--results] [--cache DIRECTORY]
+                         [--resume] [--results] [--cache DIRECTORY] [--args=WORDS]
 trials: ${TRIALS.map(({ name }) => name).join(' ')}`
 const TRIAL_MAX_MS = 3_600_000
 /** With these flags of `unshare`, the mounts and containers of a trial end with it. */
@@ -68,6 +68,7 @@ function prepare({ trial, debian }: Job, log: number): readonly string[] {
     program.endsWith('.sh') ? 'sh' : process.execPath,
     resolve(ROOT, 'test/manual', program),
     ...args,
+    ...(values.args?.split(' ') ?? []),
   ]
 }
 
@@ -154,6 +155,7 @@ function printResults(): void {
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
+    args: { type: 'string' },
     debian: { type: 'string' },
     commit: { type: 'string', default: 'HEAD' },
     cache: { type: 'string', default: '/var/cache/cairn-trials' },
@@ -175,7 +177,7 @@ if (values.help || jobs.length === 0) refuse(USAGE)
 const cache = resolve(values.cache)
 const next = new Build(cache, values.commit)
 const old = next.findPrevious()
-const logs = join(cache, next.commit, 'results')
+const logs = join(cache, next.commit, values.args === undefined ? 'results' : 'other-results')
 const hasPassed = (job: Job): boolean => readResult(job).outcome === 'passed'
 if (!values.results) {
   const pending = jobs.filter((job) => !values.resume || !hasPassed(job))

@@ -8,7 +8,7 @@ import { CONFIG_USAGE, parseConfigCommand } from './config/usage.ts'
 import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
 import { DOCTOR_USAGE, parseDoctorCommand } from './doctor/usage.ts'
 import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
-import type { FlagValues } from './flags.ts'
+import { isOn, type FlagValues } from './flags.ts'
 import type { CommandContext, CommandSpec, CommandUsage } from './command-types.ts'
 import { NAMESPACE_NOUN, parseNamespaceCommand } from './namespace/usage.ts'
 import { HOST_NOUN } from './host/usage.ts'
@@ -159,8 +159,12 @@ const CACHE = implement(
 const TLS = implement(
   TLS_USAGE,
   (words, flags) => parseArguments(TLS_USAGE, words, flags),
-  async ({ positionals }, context) =>
-    (await import('./tls/install.ts')).installCertificate(positionals, context),
+  async ({ positionals, flags }, context) =>
+    (await import('./tls/install.ts')).installCertificate(
+      positionals,
+      context,
+      isOn(flags, 'force'),
+    ),
 )
 
 const HOST = implement(

@@ -12,19 +12,25 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { expect, test } from 'vitest'
+import { issueCertificate } from '../../../src/adapters/certificates/authority.ts'
 import { installCertificate } from '../../../src/app/cli/tls/install.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
 import { hasOpenssl, makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
+import { CA, writeFiles } from '../../support/tls-fixture.ts'
 
-async function install(path: string, { cert, key }: CertificateFiles): Promise<string> {
+async function install(
+  path: string,
+  { cert, key }: CertificateFiles,
+  isForced = false,
+): Promise<string> {
   const file = parseToml(path, readFileSync(path, 'utf8'))
   if ('what' in file) throw new Error(file.what)
   const { settings, rows } = resolveSettings({ file, env: {}, flags: [] }, { name: 'a', cores: 1 })
   let output = ''
   const write = (text: string): void => void (output += text)
   const local = { settings, rows, file: path }
-  await installCertificate([cert, key], { local, write, writeStderr: write })
+  await installCertificate([cert, key], { local, write, writeStderr: write }, isForced)
   return output
 }
 
@@ -58,6 +64,28 @@ test.skipIf(!hasOpenssl)('a certificate is checked, installed, and confirmed', a
   })
   expect(await install(file, second)).toContain('The server serves the certificate.')
   expect(connections).toBe(2)
+})
+
+test('a renewal that loses a name or an address needs --force', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-tls-'))
+  const file = join(folder.path, 'cairn.toml')
+  const installed = join(folder.path, 'server.crt')
+  const files = { cert: join(folder.path, 'cert'), key: join(folder.path, 'key') }
+  const renew = async (hosts: readonly string[], isForced = false): Promise<string> => {
+    // Without the pair of gRPC, the command asks for a restart and contacts no server.
+    const settings = `[server]\ndata_dir = "@"\nlisten = "::1"\n${formatPair('http', 'server')}`
+    writeFileSync(file, settings.replaceAll('@', folder.path))
+    writeFiles(folder.path, await issueCertificate(CA, { name: 'a', hosts }, new Date()))
+    return install(file, files, isForced)
+  }
+  const kept = ['2001:db8::1', '*.example.org']
+  const all = [...kept, '203.0.113.1', 'cairn.example']
+  expect(await renew(all)).toMatch(/lacks (?!127\.|::1)/)
+  await renew([...all, '203.0.113.2'])
+  const before = readFileSync(installed, 'utf8')
+  await expect(renew(kept)).rejects.toThrow('lacks 203.0.113.1, cairn.example, 203.0.113.2, which')
+  expect(readFileSync(installed, 'utf8')).toBe(before)
+  expect(await renew(kept, true)).toContain('Installed')
 })
 
 const formatPair = (section: string, stem: string): string =>

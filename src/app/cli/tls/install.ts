@@ -1,4 +1,4 @@
-import type { X509Certificate } from 'node:crypto'
+import { X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
@@ -15,6 +15,9 @@ import { warn } from '../changes.ts'
 import type { CommandContext } from '../command-types.ts'
 import { awaitCertificate } from './served-certificate.ts'
 
+/** Node spells out the zeros of a certificate's IPv6 addresses. */
+const LOOPBACK = /^(?:localhost|127\.[\d.]+|[0:]+:1)$/
+
 const OUTCOMES = {
   served: 'The server serves the certificate.',
   stopped: 'The server is not running. It will serve the certificate when it starts.',
@@ -25,6 +28,7 @@ const OUTCOMES = {
 export async function installCertificate(
   [certFile = '', keyFile = '']: readonly string[],
   context: Pick<CommandContext, 'local' | 'write' | 'writeStderr'>,
+  isForced: boolean,
 ): Promise<number> {
   const { settings, file } = context.local
   if (file === undefined || !existsSync(settings.server.dataDir)) {
@@ -38,6 +42,13 @@ export async function installCertificate(
   )
   if (pair.defect !== undefined) throw invalid(pair.defect)
   const [leaf] = pair.certificates
+  const lost = isForced ? [] : findLostHosts(leaf, settings)
+  if (lost.length > 0) {
+    throw invalid(
+      `the certificate lacks ${lost.join(', ')}, which the installed certificate covers. ` +
+        'Nothing was changed. If no client connects that way, add --force',
+    )
+  }
   const { cert, key } = chooseTargets(settings)
   const edits = (['http', 'grpc', 'dns'] as const)
     .filter((section) => section !== 'dns' || isSharedWithDns(settings))
@@ -92,15 +103,41 @@ function chooseTargets(settings: Settings): Readonly<Record<'cert' | 'key', stri
 /** Returns the advertised and configured addresses that a certificate lacks, except loopback. */
 function findMissingHosts(leaf: X509Certificate, { server, cluster }: Settings): readonly string[] {
   const wildcards = ['0.0.0.0', '::']
+  const local = expandWildcards(wildcards)
   const advertised =
     cluster.members.find(({ name }) => name === server.name)?.host ??
-    advertisedHost(server.listen, expandWildcards(wildcards), server.name)
+    advertisedHost(server.listen, local, server.name)
   const named = [advertised, ...server.listen].filter(
     (host) => ![...wildcards, '127.0.0.1', '::1'].includes(host),
   )
-  return [...new Set(named)].filter(
-    (host) =>
-      (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host.replace(/%.*/, ''))) ===
-      undefined,
+  if (named.length > 0) return [...new Set(named)].filter((host) => !covers(leaf, host))
+  // A server listens only on loopback until it joins, and may then use any address of its host.
+  const isForNetwork = listHosts(leaf).some((host) => !LOOPBACK.test(host))
+  if (!isForNetwork || local.some((host) => !LOOPBACK.test(host) && covers(leaf, host))) return []
+  return [advertisedHost(wildcards, local, server.name)]
+}
+
+/** Returns the names and addresses of the installed certificates that `leaf` does not cover. */
+function findLostHosts(leaf: X509Certificate, { http, grpc }: Settings): readonly string[] {
+  const installed = [http.tlsCert, grpc.tlsCert].flatMap((path) => {
+    try {
+      return listHosts(new X509Certificate(readFileSync(path, 'utf8')))
+    } catch {
+      // A missing or damaged certificate must be replaceable.
+      return []
+    }
+  })
+  return [...new Set(installed)].filter((host) => !covers(leaf, host))
+}
+
+function listHosts({ subjectAltName = '' }: X509Certificate): readonly string[] {
+  return subjectAltName
+    .split(', ')
+    .flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? [])
+}
+
+function covers(leaf: X509Certificate, host: string): boolean {
+  return (
+    (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host.replace(/%.*/, ''))) !== undefined
   )
 }

@@ -1,13 +1,18 @@
-import { defineCommand } from '../define-command.ts'
+import { defineCommand, switchFlag } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
-export const TLS_USAGE: CommandUsage = defineCommand({
+export const TLS_USAGE: CommandUsage<'install', 'force'> = defineCommand({
   name: 'tls',
   summary: 'install or renew the certificate for HTTP and gRPC',
   subcommands: {
     install: {
       synopsis: 'CERT KEY',
       summary: 'check a certificate chain and its key, and give them to the server on this host',
+      flags: {
+        force: switchFlag(
+          'accept the loss of a name or address that the installed certificate covers',
+        ),
+      },
     },
   },
   notes: `  Run it as root, with PEM files. The first time, it changes the settings and

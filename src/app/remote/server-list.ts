@@ -48,6 +48,8 @@ export interface ServerProbe {
   readonly state: 'ready' | 'degraded' | 'unreachable'
   /** A phrase that follows the server's URL, such as `has no quorum`. Empty if ready. */
   readonly problem: string
+  /** The error code of a failed connection. */
+  readonly code?: string | undefined
 }
 
 /** Asks a server whether it can serve a command. Sends no credentials, and never rejects. */
@@ -68,9 +70,11 @@ export async function probeServer(server: string, signal: AbortSignal): Promise<
     }
     return { server, state: 'ready', problem: '' }
   } catch (error) {
-    const cause = errorMessage(error) || systemErrorCode(error)
+    const code = systemErrorCode(error)
+    // Node suggests a flag that commands neither take nor need.
+    const cause = errorMessage(error).replace(/;[^;]*--use-system-ca.*/, '') || code
     const problem = signal.aborted ? 'does not respond' : `failed: ${cause}`
-    return { server, state: 'unreachable', problem }
+    return { server, state: 'unreachable', problem, code }
   }
 }
 

@@ -16,8 +16,9 @@ import { parseServerList } from '../../settings/urls.ts'
 import type { CommandContext } from '../command-types.ts'
 import { ENVIRONMENT_FILE } from '../unit/usage.ts'
 import { queryDns, type DnsAddress, type DnsQuery } from './dns-query.ts'
-import { fail, ok, skip, TIMEOUT_MS, warn, type Finding } from './finding.ts'
+import { fail, isCertificateFailure, ok, skip, TIMEOUT_MS, warn, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
+import { adviseOnCertificate } from './port-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 import { trustSystemCas } from '../../remote/system-cas.ts'
 
@@ -89,12 +90,17 @@ async function checkList(urls: readonly string[], source: string): Promise<Found
 /** Selects the member that a command would use, and warns about each member that it could not. */
 function selectServer(probes: readonly ServerProbe[], source: string): FoundServer {
   const url = (bestOf(probes) ?? probes[0])?.server ?? ''
-  const advice = `Run cairn cluster status. If the member was removed, correct ${source}.`
   const warnings = probes
     .filter(({ server, state }) => server !== url && state !== 'ready')
-    .map((result) => warn('server', describeProbe(result), advice))
+    .map((result) => warn('server', describeProbe(result), adviseOnProbe(result, source)))
   const findings = [ok('server', `checking ${displayUrl(url)}, from ${source}`), ...warnings]
   return { url, isTrusted: true, findings }
+}
+
+function adviseOnProbe({ problem, code = '' }: ServerProbe, source: string): string {
+  if (isCertificateFailure(code)) return adviseOnCertificate(code)
+  if (problem === REQUIRES_TLS) return `Change the URL in ${source}.`
+  return `Run cairn cluster status. If the member was removed, correct ${source}.`
 }
 
 /** Asks the host's resolvers for `_members.ZONE`, in each zone that the host is likely to use. */

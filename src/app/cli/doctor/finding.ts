@@ -59,6 +59,11 @@ export function failureCause(error: unknown): string {
   return cause instanceof Error && 'code' in cause ? String(cause.code) : errorMessage(cause)
 }
 
+/** Returns true if a result of `failureCause` means that this host rejected a certificate. */
+export function isCertificateFailure(cause: string): boolean {
+  return /CERT|SIGNATURE/.test(cause)
+}
+
 /** Describes the result of `failureCause`, to follow the name of a port. */
 export function describeCause(cause: string): string {
   if (cause === 'timeout') return `does not respond within ${TIMEOUT_MS / 1_000} s`

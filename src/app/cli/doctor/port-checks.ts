@@ -4,7 +4,16 @@ import { isIP } from 'node:net'
 import { connect } from 'node:tls'
 import { GrpcChannel } from '../../../client/grpc/channel.ts'
 import { formatAddress, type HostAndPort } from '../../../kernel/address.ts'
-import { describeCause, fail, failureCause, ok, TIMEOUT_MS, warn, type Finding } from './finding.ts'
+import {
+  describeCause,
+  fail,
+  failureCause,
+  isCertificateFailure,
+  ok,
+  TIMEOUT_MS,
+  warn,
+  type Finding,
+} from './finding.ts'
 
 /** Nacos clients add this offset to the HTTP port to get the gRPC port. */
 const GRPC_OFFSET = 1_000
@@ -33,6 +42,13 @@ export async function checkGrpc(server: HttpAddress): Promise<Finding> {
   const subject = `gRPC port ${formatAddress(server.host, port)}`
   let cause = await probeGrpc(server, server.isTls)
   if (cause === undefined) return ok('grpc', `${subject} responds`)
+  if (isCertificateFailure(cause)) {
+    return warn(
+      'grpc',
+      `the certificate of ${subject} is rejected (${cause})`,
+      adviseOnCertificate(cause),
+    )
+  }
   if (server.isTls && cause !== 'timeout') {
     cause = await probeGrpc(server, false)
     const advice = 'Set grpc.tls_cert and grpc.tls_key to a valid certificate for this host.'
@@ -81,16 +97,20 @@ export async function checkCertificate({ host, port }: HttpAddress): Promise<rea
       const advice = `Use a name that the certificate lists (${names}), or add ${host} to it.`
       return [fail('certificate', `${subject} is for another host`, advice)]
     }
-    const advice =
-      code === 'CERT_NOT_YET_VALID'
-        ? "Check this host's clock."
-        : 'To trust a private CA, set NODE_EXTRA_CA_CERTS to its root certificate file.'
-    return [fail('certificate', `${subject} is not trusted (${code})`, advice)]
+    return [fail('certificate', `${subject} is not trusted (${code})`, adviseOnCertificate(code))]
   } catch {
     return []
   } finally {
     socket.destroy()
   }
+}
+
+/** Returns the advice for the error code with which this host rejected a certificate. */
+export function adviseOnCertificate(code: string): string {
+  if (code === 'CERT_HAS_EXPIRED') return RENEW
+  if (code === 'CERT_NOT_YET_VALID') return "Check this host's clock."
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return 'Use an address that the certificate lists.'
+  return "To trust a private CA, add it to this host's CAs, or set NODE_EXTRA_CA_CERTS to its file."
 }
 
 /** Returns a finding if a certificate has expired or expires soon. */

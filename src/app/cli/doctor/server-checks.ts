@@ -12,7 +12,7 @@ import { displayUrl, routeUrl } from '../../remote/server-url.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import { describeStatus } from '../services/status-text.ts'
 import { describeCause, fail, failureCause, ok, skip, TIMEOUT_MS, warn } from './finding.ts'
-import type { Finding } from './finding.ts'
+import { isCertificateFailure, type Finding } from './finding.ts'
 import { checkCluster, SEE_STATUS } from './member-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -113,7 +113,7 @@ function unreachable(url: string, cause: string): Finding {
   if (/WRONG_VERSION|PACKET_LENGTH|ECONNRESET/.test(cause) && protocol === 'https:') {
     return fail('http', `${server} does not use TLS`, 'Use http://, or set http.tls_cert.')
   }
-  if (/CERT|SIGNATURE/.test(cause)) {
+  if (isCertificateFailure(cause)) {
     return skip('http', `no request was sent to ${server}, because its certificate is invalid`)
   }
   const advice =

@@ -16,7 +16,7 @@ export function md5(text: string): string {
 }
 
 /** Returns the HMAC-SHA-256 (RFC 2104) of the concatenated parts. */
-export function hmacSha256(key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
+export function hmacSha256(key: Uint8Array, parts: readonly (string | Uint8Array)[]): Uint8Array {
   const hmac = createHmac('sha256', key)
   for (const part of parts) hmac.update(part)
   return hmac.digest()

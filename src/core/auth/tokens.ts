@@ -32,6 +32,7 @@ export type TokenError = 'invalid' | 'expired'
 const BASE64 = { alphabet: 'base64url', omitPadding: true } as const
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
+const headers = new WeakMap<SigningKey, string>()
 
 export function signToken(
   { account, stamp, endsAt, keyId, session, secret }: Claims,
@@ -90,12 +91,14 @@ function claimsOf(payload: string): Claims {
   }
 }
 
-function headerOf({ id }: SigningKey): string {
-  return encode(JSON.stringify({ alg: 'HS256', kid: id }))
+function headerOf(key: SigningKey): string {
+  return headers.getOrInsertComputed(key, ({ id }) =>
+    encode(JSON.stringify({ alg: 'HS256', kid: id })),
+  )
 }
 
 function signatureOf(signed: string, { secret }: SigningKey): string {
-  return hmacSha256(secret, [encoder.encode(signed)]).toBase64(BASE64)
+  return hmacSha256(secret, [signed]).toBase64(BASE64)
 }
 
 function encode(text: string): string {

@@ -96,8 +96,6 @@ const QUEUED_CHECKS_MAX = 2_000
 /** How long a request that carries a password instead of a token waits for the password check. */
 const CHECK_TIMEOUT_MS = millis(3_000)
 
-const encoder = new TextEncoder()
-
 export interface AuthenticatorDeps {
   readonly accounts: {
     readonly isOpen: boolean
@@ -363,9 +361,8 @@ export class Authenticator {
    * replaced with each password change, so that a change invalidates cached results.
    */
   #cacheKeyOf(username: string, account: Account | undefined, password: string): string {
-    const parts = [username, account?.stamp ?? '', password].map((text) => encoder.encode(text))
-    const lengths = new Uint8Array(new Uint32Array(parts.map(({ length }) => length)).buffer)
-    return hmacSha256(this.#pepper, [lengths, ...parts]).toHex()
+    const text = JSON.stringify([username, account?.stamp ?? '', password])
+    return hmacSha256(this.#pepper, [text]).toHex()
   }
 
   #find(username: string): Account | undefined {

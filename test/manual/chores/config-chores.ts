@@ -33,8 +33,8 @@ function planRollback(site: ChoreSite): Step {
 }
 
 function publishAndWait(site: ChoreSite, greeting: string): string {
-  const command = site.manual.quote('configs', 'cairn config set app.yaml app.yaml --wait')
-  return `echo 'greeting: ${greeting}' >app.yaml; ${command}`
+  const command = site.manual.quote('configs', 'cairn config set app.yaml - --wait')
+  return `echo 'greeting: ${greeting}' | ${command}`
 }
 
 function confirmPublish(site: ChoreSite): Promise<void> {

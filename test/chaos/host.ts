@@ -177,7 +177,8 @@ export class Host {
     const pid = this.member.pidOf('server')
     const limitedPid = this.#find('no-descriptors') && pid
     this.#change('descriptors', limitedPid, () => {
-      const limit = limitedPid === undefined ? readDescriptorLimit() : 3
+      // Node holds the lowest descriptors. `poll` would fail with a limit below its own count.
+      const limit = limitedPid === undefined ? readDescriptorLimit() : 8
       if (pid !== undefined) spawnSync('prlimit', [`--pid=${pid}`, `--nofile=${limit}:`])
     })
   }

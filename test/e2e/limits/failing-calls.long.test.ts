@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readdirSync } from 'node:fs'
 import { connect } from 'node:net'
 import { expect, test } from 'vitest'
 import { hasProgram } from '../../support/databases/process.ts'
@@ -7,6 +8,8 @@ import { DnsClient } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { whenClosed } from '../../support/sockets.ts'
+
+const LIMIT = 8
 
 test.runIf(process.platform === 'linux')(
   'a server without a free descriptor keeps answering, and later drops the abandoned writes',
@@ -22,7 +25,10 @@ test.runIf(process.platform === 'linux')(
     }
     await register('ip=127.0.0.3')
     expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
-    limitDescriptors(3)
+    // `poll` rejects more descriptors than the limit, so the limit must cover those that DNS polls.
+    for (let fd = 0; fd < LIMIT; fd++)
+      expect(readdirSync(`/proc/${server.pid}/fd`)).toContain(`${fd}`)
+    limitDescriptors(LIMIT)
     const abandoned = connect(server.http, '127.0.0.1').resume()
     const closed = whenClosed(abandoned)
     abandoned.end(

@@ -24,7 +24,7 @@ async function main(): Promise<void> {
   await pinSelf()
   using native = requested.isSlow ? undefined : await NativeTools.make()
   if (requested.places.includes('apart')) await checkApart(native)
-  const plan = await withoutAbsent(requested, native)
+  const plan = withoutAbsent(requested, native)
   console.error(`${describeMachine()}, ${plan.rounds} rounds`)
   const rows: Row[] = []
   let isRight = true
@@ -45,13 +45,10 @@ async function checkApart(native: NativeTools | undefined): Promise<void> {
     throw new Error('--place apart requires real-time scheduling (CAP_SYS_NICE)')
 }
 
-async function withoutAbsent(
-  plan: DnsBenchPlan,
-  native: NativeTools | undefined,
-): Promise<DnsBenchPlan> {
+function withoutAbsent(plan: DnsBenchPlan, native: NativeTools | undefined): DnsBenchPlan {
   const subjects: SubjectName[] = []
   for (const name of plan.subjects) {
-    const why = await whyAbsent(name, native)
+    const why = whyAbsent(name, native)
     if (why === undefined) subjects.push(name)
     else console.error(`skipping ${name}: ${why}`)
   }

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { freeHttpPort } from '../../test/support/free-port.ts'
 import { NODE_FLAGS } from '../../test/support/node-flags.ts'
 import { populate } from '../http/populate.ts'
-import { findFreePort, findProgram, readRss, run, SERVER_CORE, BenchProcess } from '../process.ts'
+import { findFreePort, findProgram, readRss, SERVER_CORE, BenchProcess } from '../process.ts'
 import type { Certificate } from './certificate.ts'
 import { startDnsmasq } from './dnsmasq.ts'
 import type { NativeTools } from './native.ts'
@@ -113,7 +113,7 @@ export async function startPopulated(
   const cairn = await startCairn({
     ...rest,
     flags,
-    ...((await hasEngines()) ? { engine } : {}),
+    engine,
     ...(hasStatic ? { names } : {}),
     ...(isBig ? { room: { services: names } } : {}),
   })
@@ -131,16 +131,6 @@ export async function startPopulated(
 /** Above these, Cairn's limits and Node's heap are raised. */
 const SERVICES_MAX = 50_000
 const INSTANCES_MAX = 400_000
-
-let engines: Promise<boolean> | undefined
-
-/** Returns whether this Cairn has the `dns.engine` setting. */
-async function hasEngines(): Promise<boolean> {
-  engines ??= run(['sh', 'src/launcher/node', 'src/main.ts', '--help']).then((help) =>
-    help.includes('--dns.engine'),
-  )
-  return await engines
-}
 
 /** Starts a server with only the forwarded zone in its cache. `flags` are passed to Node. */
 export async function startCache(
@@ -283,14 +273,9 @@ const PROGRAMS: Partial<Record<SubjectName, string>> = {
 }
 
 /** Returns why a subject is unavailable on this host, or undefined if it is available. */
-export async function whyAbsent(
-  name: SubjectName,
-  native: NativeTools | undefined,
-): Promise<string | undefined> {
+export function whyAbsent(name: SubjectName, native: NativeTools | undefined): string | undefined {
   const program = PROGRAMS[name]
   if (isEcho(name) && native === undefined) return 'not compiled'
   if (program !== undefined && findProgram(program) === undefined) return 'not installed'
-  if (name === 'cairn-dgram' && !(await hasEngines()))
-    return 'this version has no dns.engine setting; use the subject cairn'
   return undefined
 }

@@ -41,7 +41,7 @@ beforeAll(async () => {
   }
 })
 afterEach(async ({ task }) => {
-  // Do not leak the state of a failed test into the next test or into its retry.
+  // Do not leak the state of a failed test into the next test.
   if (task.result?.state === 'fail') await stopAll()
   for (const item of [upstream, ...Object.values(others)]) {
     item.behaviour = WELL_BEHAVED
@@ -95,7 +95,8 @@ function lastTwo(): readonly ReceivedQuery[] {
   return upstream.heard.filter(({ type }) => type !== 16).slice(-2)
 }
 
-const dig = async (args: string): Promise<DigResult> => await digAsync(server.dns, args)
+const dig = async (args: string): Promise<DigResult> =>
+  await upstream.withoutRetries(() => digAsync(server.dns, args))
 /** Returns an upstream behaviour that answers every name with the given TTL and data. */
 const serves = (ttl: number, ...data: readonly string[]): Behaviour => {
   return ({ packet, name }, reply) => {

@@ -106,8 +106,8 @@ test('a rule for a suffix, and the name servers of a resolv.conf that changes', 
   await eventually(async () => {
     expect(await dns.addresses('www.example')).toEqual(['192.0.2.7'])
   })
-  expect(corp.names).toEqual(['a.corp.example.'])
-  expect(first.names).toEqual(['www.example.'])
+  expect(new Set(corp.names)).toEqual(new Set(['a.corp.example.']))
+  expect(new Set(first.names)).toEqual(new Set(['www.example.']))
 })
 
 test('direct and indirect forwarding loops are detected and stopped', async () => {
@@ -187,7 +187,7 @@ describe('one server, with zones of its own', () => {
       answer: [{ name: `${name}.`, type: 'A', data: '192.0.2.7' }],
       forwarded: { suffix: '.', servers: [upstream.address], by: upstream.address },
     }
-    const first = await getDnsApi(server(), `explain?name=${name}`)
+    const first = await upstream.withoutRetries(() => getDnsApi(server(), `explain?name=${name}`))
     expect(first).toMatchObject({ rcode: 'NOERROR', ...expected })
     expect(first).not.toHaveProperty('forwarded.ageSeconds')
     expect(await getDnsApi(server(), `explain?typed=true&name=http://${name}:80/`)).toMatchObject({

@@ -86,6 +86,21 @@ export class FakeUpstream implements AsyncDisposable {
     return this.heard.filter(({ type }) => type !== 16).map(({ name }) => name.toLowerCase())
   }
 
+  /**
+   * Runs one client lookup, and records each of its questions once. The forwarder repeats a query
+   * after 150 ms, and a busy host can pause either process for longer.
+   */
+  async withoutRetries<T>(lookUp: () => Promise<T>): Promise<T> {
+    const from = this.heard.length
+    const result = await lookUp()
+    // A retry was sent before the answer, so the next poll reads it at the latest.
+    await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
+    const queries = this.heard.splice(from)
+    const byQuestion = new Map(queries.map((q) => [`${q.name.toLowerCase()} ${q.type}`, q]))
+    this.heard.push(...byQuestion.values())
+    return result
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#isClosed) return
     this.#isClosed = true

@@ -15,6 +15,13 @@ import { Upstream } from '../../../../src/core/dns/forward/upstream.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
 import type { FakeUpstream } from './fake-upstream.ts'
 
+/** Gets the longest timeout at once, so that a pause of the host does not cause a retry. */
+class PatientUpstream extends Upstream {
+  override timeoutMs(): number {
+    return super.timeoutMs(Infinity)
+  }
+}
+
 /** A forwarder on real sockets with its cache. Its counters are collected in `counts`. */
 export class ForwarderFixture implements Disposable {
   readonly cache: ForwardCache = new ForwardCache({
@@ -27,7 +34,7 @@ export class ForwarderFixture implements Disposable {
 
   constructor(upstreams: readonly FakeUpstream[], limits: Partial<ForwardLimits> = {}) {
     this.#upstreams = upstreams.map(
-      ({ port }) => new Upstream({ address: '127.0.0.1', port }, false),
+      ({ port }) => new PatientUpstream({ address: '127.0.0.1', port }, false),
     )
     this.forwarder = new Forwarder({
       cache: this.cache,

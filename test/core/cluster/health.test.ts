@@ -211,7 +211,9 @@ test('a difference names the setting and the command, but no digest', () => {
   expect(problems).toMatchObject([
     {
       message: 'The setting dns.forward differs on b, c from a.',
-      advice: 'Sync all members from the one that is right. If that is a, run as root on b, c',
+      advice:
+        'To keep the version of b, run `cairn cluster sync b && systemctl restart cairn` as root ' +
+        'on each other member in turn. To keep that of a instead, run as root on b, c',
       command: 'cairn cluster sync a && systemctl restart cairn',
     },
   ])

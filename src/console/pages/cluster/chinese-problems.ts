@@ -103,7 +103,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   setting_differs: [
     '{members} 的设置 {subjects} 与其他节点不同。',
     '客户端从不同节点可能得到不同的结果。',
-    '如果命令中的节点是正确的，请在这些节点上以 root 运行：',
+    '要保留这些节点的版本，请让其他节点逐个从其中之一同步。要放弃该版本，请在这些节点上以 root 运行：',
   ],
   tls_differs: [
     '各节点的 TLS 设置不同：{detail}。',
@@ -113,7 +113,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   zone_differs: [
     '{members} 的区域 {subjects} 与其他节点不同。',
     '客户端从不同节点可能得到不同的结果。',
-    '如果命令中的节点是正确的，请在这些节点上以 root 运行：',
+    '要保留这些节点的版本，请让其他节点逐个从其中之一同步。要放弃该版本，请在这些节点上以 root 运行：',
   ],
   floating_address_unheld: [
     '没有在线节点持有浮动地址 {subjects}。',

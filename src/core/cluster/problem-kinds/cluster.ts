@@ -364,14 +364,18 @@ function remedyForNoQuorum(expired: string | undefined): Omit<ProblemWording, 'm
 
 function describeDifference(
   kind: 'setting' | 'zone',
-  { on, subjects, reference }: CommonFacts & DifferenceFacts,
+  { on, members, subjects, reference }: CommonFacts & DifferenceFacts,
 ): ProblemWording {
   const [noun, verb] = subjects.length === 1 ? [kind, 'differs'] : [`${kind}s`, 'differ']
-  const choice = 'Sync all members from the one that is right.'
-  const sync = formatCommand('cluster sync', reference.slice(0, 1))
+  const restart = kind === 'zone' ? '' : ' && systemctl restart cairn'
+  const syncFrom = (names: readonly string[]): string =>
+    formatCommand('cluster sync', names.slice(0, 1)) + restart
   return {
     message: `The ${noun} ${listNames(subjects)} ${verb} on ${on} from ${listNames(reference)}.`,
-    advice: `${choice} If that is ${reference[0]}, run as root on ${on}`,
-    command: kind === 'zone' ? sync : `${sync} && systemctl restart cairn`,
+    // The majority may be the side that lacks an edit, so the advice gives both directions.
+    advice:
+      `To keep the version of ${members[0]}, run \`${syncFrom(members)}\` as root on each other ` +
+      `member in turn. To keep that of ${reference[0]} instead, run as root on ${on}`,
+    command: syncFrom(reference),
   }
 }

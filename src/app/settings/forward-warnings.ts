@@ -23,10 +23,12 @@ export function* findForwardWarnings({
   }
   const limits = {
     'dns.forward_per_client_max': dns.forwardPerClientMax,
-    'dns.forward_in_flight_max': dns.forwardInFlightMax,
+    // The threads divide this limit, and one client's burst can reach a single thread.
+    'dns.forward_in_flight_max': Math.ceil(dns.forwardInFlightMax / dns.workers),
   }
   for (const [key, limit] of Object.entries(limits)) {
-    if (limit < ORDINARY_BURST) yield [key, `a burst of more than ${limit} new names gets SERVFAIL`]
+    if (limit < ORDINARY_BURST)
+      yield [key, `a burst of more than ${limit} new names can get SERVFAIL; raise the limit`]
   }
 }
 

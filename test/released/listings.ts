@@ -7,6 +7,7 @@ import { runCairn, TestServer } from '../support/server.ts'
 function normalize(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME')
+    .replaceAll(/(?<= {2})\d+ (?:s|min)(?= {2})/g, 'AGE')
     .replaceAll(/\b(?:\d{15,}|[\da-f]{12})\b/g, 'ID')
     .replaceAll(/(?<=formal +)\S+/g, 'USER')
     .replaceAll(/ {2,}/g, '  ')

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 
-/** The rows of the performance page that the README repeats, in the README's order. */
+/** The rows and columns of the performance page that the README repeats, in the README's order. */
 const SOURCES = [
-  '1,000 registrations and deregistrations per second',
-  'Memory under the load with subscribers',
-  'A, one outstanding query per client',
-  'Slowest lookup through a local dnsmasq',
-]
+  ['Memory under the load with subscribers', 1, 2],
+  ['A, one outstanding query per client', 1, 2],
+  ['From a zone file', 2, 4, 5],
+  ['Slowest lookup through a local dnsmasq', 1],
+] as const
 
 const rowsOf = (path: string) =>
   readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -19,7 +19,10 @@ const figuresOf = (text = '') => text.match(/[\d.]+(?:%| MiB| µs| ms)/g) ?? []
 
 test.each(['README.md', 'README.zh-CN.md'])('%s has the measured figures', (path) => {
   const measured = rowsOf('docs/performance.md')
-  const expected = SOURCES.map((name) => figuresOf(measured.find(([row]) => row === name)?.join()))
+  const expected = SOURCES.map(([name, ...columns]) => {
+    const cells = measured.find(([row]) => row === name)
+    return columns.flatMap((column) => figuresOf(cells?.[column]))
+  })
   const shown = rowsOf(path).map(([, result]) => figuresOf(result))
   expect(shown.filter((figures) => figures.length > 0)).toEqual(expected)
 })

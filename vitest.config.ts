@@ -126,7 +126,7 @@ const SHORT_PROJECTS = [
     // These tests do nearly all their work in child processes.
     isolate: false,
     // They wait half the time. They run after the unit tests, whose load would stall servers.
-    // CI runs those of the other engine beside a cluster.
+    // Those of the other engine include long files, which keep a core busy.
     maxWorkers: HAS_OTHER_ENGINE ? CORES : CORES + 2,
     sequence: { groupOrder: 1 },
   },

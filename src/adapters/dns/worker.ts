@@ -16,6 +16,7 @@ import { QueryLogWriter } from '../../core/dns/query-log/ring.ts'
 import { TransferLimits } from '../../core/dns/transfer/limits.ts'
 import { TABLE_HEADER } from '../../core/dns/table/layout.ts'
 import { openTable, TableReadGuard, type TableMemory } from '../../core/dns/table/memory.ts'
+import { probeTcpPort } from './port-check.ts'
 import { QueryHandler } from './query-handler.ts'
 import type { DohServer, DohDeps } from './doh.ts'
 import type { DotServer } from './dot.ts'
@@ -293,6 +294,8 @@ class DnsWorker {
     for (let attempts = 0; ; attempts++) {
       const bound = await this.#udp.listen(address, port)
       try {
+        // Listening alone would also succeed beside another Cairn, and share its connections.
+        if (port === 0) await probeTcpPort(address, bound)
         await this.#tcp.listen(address, bound)
         return bound
       } catch (error) {

@@ -75,7 +75,7 @@ function namedLongFiles(): string[] {
 
 /** Small but slow test files. If started last, one of them would run alone at the end. */
 const SLOW =
-  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover|nouns)\.long|fuzz\/http2|nacos-model|inputs\.prop)\.test\.ts$/
+  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover|nouns|nacos-model)\.long|fuzz\/http2|inputs\.prop)\.test\.ts$/
 
 /** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
 class FileOrder extends BaseSequencer {

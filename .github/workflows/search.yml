@@ -58,7 +58,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: ALL_SEEDS=1 npm run test:long -- .sim.test.ts nacos-model
+      - run: ALL_SEEDS=1 npm run test:long -- .sim. nacos-model
 
   properties:
     runs-on: ubuntu-latest

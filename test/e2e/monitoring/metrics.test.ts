@@ -12,6 +12,7 @@ import { NacosApi } from '../../support/nacos-api.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { settingsWith, TestWebhook } from './webhook.ts'
+import { IS_LONG } from '../../support/long.ts'
 
 let server: TestServer
 /** A second server, which runs health checks and so has the metrics of roles and certificates. */
@@ -116,33 +117,38 @@ test.skipIf(!has('promtool'))(`promtool accepts the scrape ${NOTICE}`, async () 
   expect({ status, said: stdout + stderr }).toEqual({ status: 0, said: '' })
 })
 
-test.skipIf(!has('prometheus'))(`every panel has data in Prometheus ${NOTICE}`, async () => {
-  const port = await freePort()
-  const config = join(server.folder, 'prometheus.yml')
-  const targets = [server, checking].map(({ http }) => `127.0.0.1:${http}`)
-  writeFileSync(
-    config,
-    JSON.stringify({
-      global: { scrape_interval: '1s' },
-      scrape_configs: [{ job_name: 'cairn', static_configs: [{ targets }] }],
-    }),
-  )
-  const prometheus = spawn('prometheus', [
-    `--config.file=${config}`,
-    `--storage.tsdb.path=${join(server.folder, 'tsdb')}`,
-    `--web.listen-address=127.0.0.1:${port}`,
-  ])
-  try {
-    await eventually(async () => {
-      await makeTraffic(server)
-      expect(await seriesOf(port, 'count_over_time(up{job="cairn"}[1m]) >= 3')).toBe(targets.length)
-    })
-    // A scrape that takes too long leaves a gap in all of them.
-    for (const dashboard of DASHBOARDS)
-      await eventually(async () => expect(await emptyPanels(port, dashboard)).toEqual([]))
-  } finally {
-    const ended = once(prometheus, 'exit')
-    prometheus.kill('SIGKILL')
-    await ended
-  }
-})
+test.runIf(IS_LONG && has('prometheus'))(
+  `every panel has data in Prometheus ${NOTICE}`,
+  async () => {
+    const port = await freePort()
+    const config = join(server.folder, 'prometheus.yml')
+    const targets = [server, checking].map(({ http }) => `127.0.0.1:${http}`)
+    writeFileSync(
+      config,
+      JSON.stringify({
+        global: { scrape_interval: '1s' },
+        scrape_configs: [{ job_name: 'cairn', static_configs: [{ targets }] }],
+      }),
+    )
+    const prometheus = spawn('prometheus', [
+      `--config.file=${config}`,
+      `--storage.tsdb.path=${join(server.folder, 'tsdb')}`,
+      `--web.listen-address=127.0.0.1:${port}`,
+    ])
+    try {
+      await eventually(async () => {
+        await makeTraffic(server)
+        expect(await seriesOf(port, 'count_over_time(up{job="cairn"}[1m]) >= 3')).toBe(
+          targets.length,
+        )
+      })
+      // A scrape that takes too long leaves a gap in all of them.
+      for (const dashboard of DASHBOARDS)
+        await eventually(async () => expect(await emptyPanels(port, dashboard)).toEqual([]))
+    } finally {
+      const ended = once(prometheus, 'exit')
+      prometheus.kill('SIGKILL')
+      await ended
+    }
+  },
+)

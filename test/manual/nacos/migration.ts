@@ -246,7 +246,7 @@ await newApp.close()
 for (const server of backends) server.close()
 logStep('nothing was lost')
 
-/** Saves the responses that `test/app/cli/import/recorded-nacos.test.ts` replays. */
+/** Saves the responses that `test/app/cli/import/recorded-nacos.long.test.ts` replays. */
 async function record(): Promise<void> {
   const grpcPort = admin.port + 1_000
   const importFrom = (url: string, more: string, code: number, password: string): Promise<string> =>

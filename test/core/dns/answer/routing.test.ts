@@ -11,6 +11,7 @@ import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { DnsFixture, at, query, type DnsFixtureOptions } from './fixture.ts'
 import { readMessage } from './message-reader.ts'
 import { refOf, withMetadata, setRoles } from './routing-fixture.ts'
+import { IS_LONG } from '../../../support/long.ts'
 
 const WEB = refOf('web')
 const DB = refOf('db')
@@ -318,20 +319,23 @@ describe('role routes', () => {
     expect(all(dns, 'db')).toBe('-')
   })
 
-  test('a full table answers SERVFAIL instead of the previous primary, in every zone', () => {
-    const zones = [parseName('nacos.'), parseName('svc.')]
-    const dns = database(['primary', 'replica'], { bytes: 1 << 20, table: { zones } })
-    const many = Array.from({ length: 30_000 }, (_, i) => at(`10.1.${i >> 8}.${i & 255}`))
-    expect(() => dns.put(DB, [FIRST, SECOND, ...many], settings)).toThrow(/full/)
-    for (const name of ['db.nacos', 'db.svc', 'db-read.svc']) {
-      expect(readMessage(respond(dns, name, 'A')).rcode).toBe(2)
-    }
-    dns.put(DB, [FIRST, SECOND], settings)
-    expect(dns.lookup('db.svc')).toBe('10.0.0.1')
-    const routeRemoved = withMetadata({ 'dns.name.db-read': 'role=replica' })
-    expect(() => dns.put(DB, [FIRST, SECOND, ...many], routeRemoved)).toThrow(/full/)
-    expect(readMessage(respond(dns, 'db.nacos', 'A')).rcode).toBe(2)
-  })
+  test.runIf(IS_LONG)(
+    'a full table answers SERVFAIL instead of the previous primary, in every zone',
+    () => {
+      const zones = [parseName('nacos.'), parseName('svc.')]
+      const dns = database(['primary', 'replica'], { bytes: 1 << 20, table: { zones } })
+      const many = Array.from({ length: 30_000 }, (_, i) => at(`10.1.${i >> 8}.${i & 255}`))
+      expect(() => dns.put(DB, [FIRST, SECOND, ...many], settings)).toThrow(/full/)
+      for (const name of ['db.nacos', 'db.svc', 'db-read.svc']) {
+        expect(readMessage(respond(dns, name, 'A')).rcode).toBe(2)
+      }
+      dns.put(DB, [FIRST, SECOND], settings)
+      expect(dns.lookup('db.svc')).toBe('10.0.0.1')
+      const routeRemoved = withMetadata({ 'dns.name.db-read': 'role=replica' })
+      expect(() => dns.put(DB, [FIRST, SECOND, ...many], routeRemoved)).toThrow(/full/)
+      expect(readMessage(respond(dns, 'db.nacos', 'A')).rcode).toBe(2)
+    },
+  )
 })
 
 describe('splits', () => {

@@ -18,7 +18,6 @@ import { SimClock } from '../../sim/clock.ts'
 import { memberAmong, ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { STALE_RECORD_MS } from '../../../src/core/cluster/timing.ts'
-import { IS_LONG } from '../../support/long.ts'
 
 const { key } = instance(1)
 
@@ -58,7 +57,7 @@ function load(loader: ClusteredFixture, peer: ClusteredFixture, isPeerOlder: boo
   return count
 }
 
-test.runIf(IS_LONG).each([
+test.each([
   ['only new and changed records', false, 2_501],
   ['all records from an older peer', true, 5_000],
 ])('a loading member receives %s, and every age', async (_title, isPeerOlder, count) => {
@@ -209,30 +208,27 @@ test('an old instance stays if its client registers again during the load', asyn
   member[Symbol.dispose]()
 })
 
-test.runIf(IS_LONG)(
-  'updates and heartbeats count during a long load, from the first page on',
-  async () => {
-    const [loader, peer] = [await startWith(1), await startWith(5_000)]
-    const { registry, health, cluster } = loader.member
-    loader.clock.stall(4_000)
-    loader.member.stalls.detect()
-    expect(cluster?.distro.isReady).toBe(false)
-    loader.deliver({ kind: 'records', records: [recordOf(0, 2)] })
-    expect(registry.find(ref('s0'), key)?.weight).toBe(1)
-    peer.deliver(ofKind(loader.sent, 'load').at(-1) ?? expect.unreachable())
-    loader.deliver(ofKind(peer.sent, 'page').at(-1) ?? expect.unreachable())
-    loader.deliver({ kind: 'records', records: [recordOf(0, 3)] })
-    expect(registry.find(ref('s0'), key)?.weight).toBe(3)
-    loader.clock.pass(5_000)
-    peer.member.cluster?.distro.recordHeartbeat(ref('s0'), key)
-    peer.sent.length = 0
-    peer.clock.pass(2_000)
-    for (const report of ofKind(peer.sent, 'report')) loader.deliver({ ...report, origin: OTHER })
-    expect(health.timeSinceHeartbeat(ref('s0'), key)).toBeLessThanOrEqual(2_000)
-    expect(cluster?.distro.isReady).toBe(false)
-    for (const { member } of [loader, peer]) member[Symbol.dispose]()
-  },
-)
+test('updates and heartbeats count during a long load, from the first page on', async () => {
+  const [loader, peer] = [await startWith(1), await startWith(5_000)]
+  const { registry, health, cluster } = loader.member
+  loader.clock.stall(4_000)
+  loader.member.stalls.detect()
+  expect(cluster?.distro.isReady).toBe(false)
+  loader.deliver({ kind: 'records', records: [recordOf(0, 2)] })
+  expect(registry.find(ref('s0'), key)?.weight).toBe(1)
+  peer.deliver(ofKind(loader.sent, 'load').at(-1) ?? expect.unreachable())
+  loader.deliver(ofKind(peer.sent, 'page').at(-1) ?? expect.unreachable())
+  loader.deliver({ kind: 'records', records: [recordOf(0, 3)] })
+  expect(registry.find(ref('s0'), key)?.weight).toBe(3)
+  loader.clock.pass(5_000)
+  peer.member.cluster?.distro.recordHeartbeat(ref('s0'), key)
+  peer.sent.length = 0
+  peer.clock.pass(2_000)
+  for (const report of ofKind(peer.sent, 'report')) loader.deliver({ ...report, origin: OTHER })
+  expect(health.timeSinceHeartbeat(ref('s0'), key)).toBeLessThanOrEqual(2_000)
+  expect(cluster?.distro.isReady).toBe(false)
+  for (const { member } of [loader, peer]) member[Symbol.dispose]()
+})
 
 test('a loading member relays reports between peers that cannot reach each other', async () => {
   const [clock, third] = [new SimClock(), parseMemberName('c')]

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { ref } from '../../core/registry/build.ts'
-import { IS_LONG } from '../../support/long.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { GOOD, HOOK, ONE, unhealthy, textsOf, TWO, NotifierFixture } from './notifier-fixture.ts'
 
@@ -83,7 +82,7 @@ test('reports the recovery of a service that was down before a restart', async (
   ])
 })
 
-test.runIf(IS_LONG)('a message about a mass outage includes the number of services', async () => {
+test('a message about a mass outage includes the number of services', async () => {
   const fixture = new NotifierFixture([])
   const hooks = [HOOK, { ...HOOK, name: 'chat', template: 'slack' } as const]
   fixture.add('a', false, new MemoryEphemeralStore(), hooks)

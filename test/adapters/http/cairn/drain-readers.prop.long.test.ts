@@ -6,7 +6,7 @@ import { toWrite } from '../../../engine/grants.ts'
 import { MemoryEphemeralStore } from '../../../engine/memory-ephemeral-store.ts'
 import { MemoryStore } from '../../../engine/memory-store.ts'
 import { SimRandom } from '../../../sim/random.ts'
-import { runCount, seedCount } from '../../../support/long.ts'
+import { seedCount } from '../../../support/long.ts'
 import { HttpFixture } from '../fixture.ts'
 import { DrainModel } from './drain-model.ts'
 import {
@@ -22,8 +22,8 @@ import { selectExports } from '../../../../src/core/bridge/exported-instances.ts
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 
 /** Sequences run side by side on one server, because a restart is slow. */
-const SEQUENCES = runCount(100, 15)
-const SEEDS = Array.from({ length: runCount(seedCount(100, 3), 1) }, (_, seed) => seed)
+const SEQUENCES = 100
+const SEEDS = Array.from({ length: seedCount(100, 3) }, (_, seed) => seed)
 const STEPS = 16
 /** Enough for a push, and so little that no lease ends. */
 const STEP_MS = 600

@@ -17,11 +17,10 @@ import { aMember, someSources } from '../../../adapters/telemetry/sources.ts'
 import { DnsFixture } from '../../../core/dns/answer/fixture.ts'
 import { instance, ref } from '../../../core/registry/build.ts'
 import { HOOK } from '../../../engine/notify/notifier-fixture.ts'
-import { IS_LONG } from '../../../support/long.ts'
 
 const SERVICES = Array.from({ length: 40 }, (_, n) => `s${n}`)
 const ROUNDS = 4
-const SEEDS = Array.from({ length: IS_LONG ? 20 : 1 }, (_, n) => n + 1)
+const SEEDS = Array.from({ length: 20 }, (_, n) => n + 1)
 const ROUTES = ['*', 'v=2', 'v=2;*', 'role=primary', 'role=replica', 'role=replica;role=primary']
 const DRAIN = { by: 'operator', outAt: millis(0), clearAt: millis(0), phase: 'drained' } as const
 const FAILED = { healthy: false, down: 'checks' } as const

@@ -3,7 +3,6 @@ import type { AccessResponse } from '../../src/api/administration.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { describeLife, PASSWORD, type Action } from './operator-actions.ts'
 import { SimulatedSite, WEBHOOK_URL } from './simulated-site.ts'
-import { sampleOf } from '../support/long.ts'
 
 const IP = '127.0.0.2'
 const SHOP = { namespaceId: 'shop', serviceName: 'shop', groupName: 'DEFAULT_GROUP' }
@@ -51,14 +50,11 @@ async function observeSecondLife(
   return { views, events: site.events.toSorted(), plain: site.member.unencryptedConfigs }
 }
 
-test.each(sampleOf([0, 1, 2], 1))(
-  'reused names and addresses behave like new ones (seed %i)',
-  async (seed) => {
-    expect(await observeSecondLife('shop', IP, seed)).toEqual(
-      await observeSecondLife('mail', '127.0.0.3', seed),
-    )
-  },
-)
+test.each([0, 1, 2])('reused names and addresses behave like new ones (seed %i)', async (seed) => {
+  expect(await observeSecondLife('shop', IP, seed)).toEqual(
+    await observeSecondLife('mail', '127.0.0.3', seed),
+  )
+})
 
 test.each([
   [0, 'false', ['service_down shop down']],

@@ -5,7 +5,6 @@ import { concatNames, formatName, parseName, prefixName } from '../../../../src/
 import type { ServiceRef } from '../../../../src/core/registry/state.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from './fixture.ts'
-import { runCount } from '../../../support/long.ts'
 
 const APEX = parseName('nacos.')
 
@@ -63,7 +62,7 @@ function sample(count: number, seed: number): readonly ServiceRef[] {
 const addressOf = (i: number): string => `10.${i >> 16}.${(i >> 8) & 255}.${i & 255}`
 
 test('each of many valid names resolves to its own service only', () => {
-  const count = runCount(10_000, 500)
+  const count = 10_000
   const refs = sample(count, 20_261_101)
   const fixture = new DnsFixture({ bytes: 1 << 26 })
   const fresh = fixture.table.nameCount
@@ -151,6 +150,6 @@ test('the winner of a name collision does not depend on registration order', () 
       expect(lookup(rotated)).toBe(lookup(names))
       expect(lookup(names.toReversed())).toBe(lookup(names))
     }),
-    { numRuns: runCount(60, 8) },
+    { numRuns: 60 },
   )
 })

@@ -14,7 +14,6 @@ import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
-import { runCount } from '../../support/long.ts'
 
 const TEXT = 'a text that fills some of a page '.repeat(10)
 const ALL = { from: '', to: undefined }
@@ -112,7 +111,7 @@ test('any flipped bit on disk is either detected or harmless', () => {
   const rng = new SeededRng(1)
   const results = { found: 0, harmless: 0 }
   for (let page = 0; page < original.length; page += 4096) {
-    for (let i = 0; i < runCount(4, 1); i++) {
+    for (let i = 0; i < 4; i++) {
       const corrupted = Buffer.from(original)
       const at = page + (rng.u32() % 4096)
       corrupted[at] = (corrupted[at] ?? 0) ^ (1 << (rng.u32() % 8))

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { GrpcServer } from '../../src/adapters/grpc/server.ts'
 import { FairScheduler } from '../../src/kernel/fair-scheduler.ts'
-import { runCount, seedCount } from '../support/long.ts'
+import { seedCount } from '../support/long.ts'
 import { compareConfig, compareService } from '../support/nacos-model/compare.ts'
 import type { DrivenServer } from '../support/nacos-model/driver.ts'
 import { EXCEPTIONS } from '../support/nacos-model/exceptions.ts'
@@ -42,8 +42,8 @@ async function start(): Promise<DrivenServer & AsyncDisposable> {
 }
 
 test.each([
-  ['service', compareService, runCount(seedCount(1_500, 300), 4)],
-  ['config', compareConfig, runCount(seedCount(300, 100), 3)],
+  ['service', compareService, seedCount(1_500, 300)],
+  ['config', compareConfig, seedCount(300, 100)],
 ])('clients see a %s as in Nacos, apart from the listed differences', async (_, compare, seeds) => {
   for (let seed = 1; seed <= seeds; seed++) {
     await using server = await start()

@@ -7,12 +7,11 @@ import { ServerCookies } from '../../../../src/core/dns/cookie/cookies.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { createFuzzFixture } from '../../../fuzz/dns-fuzz.ts'
 import { PacketSource } from '../../../fuzz/dns-packets.ts'
-import { IS_LONG, runCount } from '../../../support/long.ts'
 import { query, RESPONDER, type DnsFixture } from '../answer/fixture.ts'
 
 /** An untrusted client address in TEST-NET-3. */
 const UNTRUSTED = 0xcb00_7105
-const PACKETS = runCount(100_000, 40_000)
+const PACKETS = 100_000
 const EDNS = { edns: 1232 }
 
 /**
@@ -92,7 +91,7 @@ function sum(responder: Responder, next: () => Uint8Array): Sums {
   return sums
 }
 
-test.runIf(IS_LONG)('without rate limiting some fuzzed queries are amplified 20 times', () => {
+test('without rate limiting some fuzzed queries are amplified 20 times', () => {
   const source = new PacketSource(new SeededRng(11), names)
   expect(sum(untrustedResponder(0), () => source.next()).largest).toBeGreaterThan(20)
 })

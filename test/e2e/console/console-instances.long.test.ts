@@ -109,9 +109,8 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       // this drain.
       const last = page.getByRole('row', { name: '10.0.0.6:80' })
       await last.getByRole('button', { name: 'Drain' }).click()
-      const draining = page.getByRole('button', { name: 'Return to service' })
-      await draining.first().waitFor()
-      expect(await draining.count()).toBe(1)
+      await last.getByRole('button', { name: 'Return to service' }).waitFor()
+      expect(await below.count()).toBe(1)
     })
   })
 

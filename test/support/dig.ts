@@ -54,9 +54,17 @@ export function dataOf(lines: readonly string[]): readonly string[] {
   return lines.map((line) => line.split(' ').slice(2).join(' '))
 }
 
+/**
+ * Returns the arguments that point dig at a server on loopback. dig and the server both set
+ * SO_REUSEPORT, so dig may pick the server's ephemeral port as its source port. From the same
+ * address, it would then receive its own query and print it as an empty NOERROR answer.
+ */
+export function digTarget(port: number): readonly string[] {
+  return ['-b', '127.0.0.2', '@127.0.0.1', '-p', String(port)]
+}
+
 function argsOf(port: number, args: string): readonly string[] {
-  const usual = ['@127.0.0.1', '-p', String(port), '+nocookie', '+tries=1', '+time=60']
-  return [...usual, ...args.split(' ')]
+  return [...digTarget(port), '+nocookie', '+tries=1', '+time=60', ...args.split(' ')]
 }
 
 function section(text: string, name: string): readonly string[] {

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { digTarget } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { NacosProcess, type NacosHost } from './nacos-process.ts'
 import { eventually, TestServer } from '../../support/server.ts'
@@ -83,7 +84,7 @@ test('the client gets all instances with their weights', async () => {
 const hasDig = spawnSync('dig', ['-v']).error === undefined
 
 function dig(...args: readonly string[]): readonly string[] {
-  const where = ['@127.0.0.1', '-p', String(server.dns), '+noall', '+time=60', '+tries=1']
+  const where = [...digTarget(server.dns), '+noall', '+time=60', '+tries=1']
   const { stdout, status } = spawnSync('dig', [...where, ...args], { encoding: 'utf8' })
   expect(status).toBe(0)
   return stdout.split('\n').filter((line) => line !== '' && !line.startsWith(';'))

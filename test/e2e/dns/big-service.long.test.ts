@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { GrpcClient } from '../../adapters/grpc/client.ts'
 import { of } from '../../adapters/grpc/requests.ts'
 import { queryOverTcp } from '../../support/dns-client.ts'
+import { digTarget } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
@@ -181,7 +182,7 @@ if (!hasDig) console.warn('dig is not installed: it does not ask for the big ser
 if (!hasKdig) console.warn('kdig is not installed: it does not ask for the big service')
 
 async function run(program: string, ...extraArgs: readonly string[]): Promise<string> {
-  const args = ['@127.0.0.1', '-p', String(server.dns), '+norec', ...extraArgs]
+  const args = [...digTarget(server.dns), '+norec', ...extraArgs]
   return (await promisify(execFile)(program, args, { maxBuffer: 1 << 24 })).stdout
 }
 

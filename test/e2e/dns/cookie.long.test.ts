@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { digTarget } from '../../support/dig.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
@@ -18,7 +19,7 @@ function has(program: string): boolean {
  * Runs `dig` with the given cookie, and returns the response cookie and dig's validation result.
  */
 async function dig(server: TestServer, cookie: string, ...more: readonly string[]) {
-  const args = ['@127.0.0.1', '-p', String(server.dns), `+cookie=${cookie}`, '+norec', ...more]
+  const args = [...digTarget(server.dns), `+cookie=${cookie}`, '+norec', ...more]
   const { stdout } = await run('dig', [...args, 'nacos', 'SOA'])
   const [, got = '', verdict = ''] = /COOKIE: ([0-9a-f]+)(?: \((\w+)\))?/.exec(stdout) ?? []
   const [, status = ''] = /status: (\w+)/.exec(stdout) ?? []
@@ -95,7 +96,7 @@ describe.skipIf(!has('dig'))('cookies (skipped without dig)', () => {
   })
 
   test.skipIf(!has('kdig'))('kdig +cookie also retries (skipped without kdig)', async () => {
-    const args = ['@127.0.0.1', '-p', String(strict.dns), '+cookie', '+badcookie', 'nacos', 'SOA']
+    const args = [...digTarget(strict.dns), '+cookie', '+badcookie', 'nacos', 'SOA']
     const { stdout } = await run('kdig', args)
     expect(stdout).toMatch(/COOKIE: [0-9A-F]{48}/)
     expect(stdout).toContain('status: NOERROR')

@@ -1,7 +1,14 @@
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { dataOf, dig as askOnce, HAS_DIG, hasCommand, type DigResult } from '../../support/dig.ts'
+import {
+  dataOf,
+  dig as askOnce,
+  digTarget,
+  HAS_DIG,
+  hasCommand,
+  type DigResult,
+} from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
@@ -215,7 +222,7 @@ function answersOf(program: 'dig' | 'kdig' | 'drill', name: string, type: string
   const args =
     program === 'drill'
       ? ['-a', '-p', port, '@127.0.0.1', name, type]
-      : ['@127.0.0.1', '-p', port, name, type]
+      : [...digTarget(server.dns), name, type]
   const text = execFileSync(program, args, { encoding: 'utf8' })
   const lines = text
     .slice(text.search(/;; ANSWER SECTION:/))

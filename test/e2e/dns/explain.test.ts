@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { digTarget } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
@@ -48,7 +49,7 @@ async function explain(query = 'name=orders.nacos'): Promise<Explained> {
 }
 
 function dig(...question: readonly string[]): readonly string[] {
-  const args = ['@127.0.0.1', '-p', String(server.dns), '+short', ...question]
+  const args = [...digTarget(server.dns), '+short', ...question]
   const { stdout } = spawnSync('dig', args, { encoding: 'utf8' })
   return stdout.split('\n').filter((line) => line !== '' && !line.startsWith(';;'))
 }
@@ -75,7 +76,7 @@ test.skipIf(!has('dig'))(
   () => {
     const [head = '', ...rows] = dig('_why.orders.nacos', 'TXT')
     expect(head).toContain('"svc=DEFAULT_GROUP@@orders" "ns=public" "healthy=3/4" "threshold=0"')
-    expect(head).toContain('"client=127.0.0.1" "A=2/2 setting" "AAAA=0/0" "ttl=0"')
+    expect(head).toContain('"client=127.0.0.2" "A=2/2 setting" "AAAA=0/0" "ttl=0"')
     const reasons = rows.map((row) => {
       const [way = '', host = ''] = row.split(' ')
       const [, why = ''] = /"why=(\w+)"/.exec(row) ?? []
@@ -127,7 +128,7 @@ test.skipIf(!has('dig'))(`a sample of the answers is in the log ${NO_DIG}`, asyn
   expect(line).toMatchObject({
     event: 'dns_query',
     level: 'info',
-    client: '127.0.0.1',
+    client: '127.0.0.2',
     proto: 'udp',
     name: 'we\\000ird.nacos.',
     type: 'AAAA',

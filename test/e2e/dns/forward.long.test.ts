@@ -9,6 +9,7 @@ import {
 } from '../../adapters/dns/forward/fake-upstream.ts'
 import { answerTo } from '../../core/dns/forward/upstream-message.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { digTarget } from '../../support/dig.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
@@ -28,7 +29,7 @@ out CNAME www.example.
 function dig(server: TestServer, ...args: readonly string[]): string {
   const { stdout } = spawnSync(
     'dig',
-    ['@127.0.0.1', '-p', String(server.dns), '+nocookie', '+tries=1', ...args],
+    [...digTarget(server.dns), '+nocookie', '+tries=1', ...args],
     { encoding: 'utf8' },
   )
   return stdout

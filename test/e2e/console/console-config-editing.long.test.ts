@@ -51,6 +51,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('link', { name: 'Edit' }).click()
       await write(page, 'pool: 40\n')
       await page.getByRole('button', { name: 'Review 1 change' }).click()
+      await page.locator('.diff').waitFor()
       expect(await page.locator('.diff ins').allTextContents()).toEqual(['40'])
       await publishFromReview(page, 2)
 

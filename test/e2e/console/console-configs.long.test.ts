@@ -128,6 +128,8 @@ describe.skipIf(!HAS_CHROMIUM)('configs in the console (skipped without Chromium
       await page.getByText('Cloned 1 config').waitFor()
       await other.publish('a: 2\n')
       await page.goto(`${server.url}/#/configs/compare?from=prod&config=shop/orders.yaml`)
+      // Remove the first clone's toast, which has the same text and its own Undo.
+      await page.reload()
       await page.getByRole('button', { name: 'Clone to public' }).waitFor()
       await page.getByRole('button', { name: 'Clone to prod' }).click()
       await eventually(async () => {

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { pressPageShortcut } from './page-shortcut.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
 
@@ -23,8 +24,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await api.register('orders', '10.0.0.2', 80, '&enabled=false')
     await browser.visit(server.url, async (page) => {
       await page.getByRole('heading', { level: 1 }).waitFor()
-      await page.keyboard.press('g')
-      await page.keyboard.press('d')
+      await pressPageShortcut(page, 'd')
       await page.getByText('corp.example.zone:3:12').waitFor()
       await page.keyboard.press('/')
       await page.keyboard.type('ordres.nacos')

@@ -1,6 +1,7 @@
 import type { Page } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { pressPageShortcut } from './page-shortcut.ts'
 import { startSecured } from './secured-server.ts'
 
 const browser = new TestBrowser()
@@ -63,7 +64,7 @@ async function heal(page: Page): Promise<void> {
 }
 
 async function publish(page: Page): Promise<void> {
-  await type(page, 'g', 'c')
+  await pressPageShortcut(page, 'c')
   await page.getByRole('link', { name: 'orders.yaml' }).waitFor()
   await type(page, 'j', 'Enter')
   await page.getByRole('button', { name: 'Review' }).waitFor()
@@ -104,7 +105,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await heal(page)
       await publish(page)
       // Closing a dialog restores the focus.
-      await type(page, 'g', 's')
+      await pressPageShortcut(page, 's')
       await page.getByRole('link', { name: 'orders' }).waitFor()
       await type(page, 'j', '?')
       await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()

@@ -19,6 +19,8 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByLabel('Service or config').fill('ORD')
       await page.getByRole('link', { name: 'app.yaml' }).waitFor({ state: 'detached' })
       expect(await names.first().textContent()).toBe('orders')
+      // The filter copies its text from the URL after the next frame, which would undo the input.
+      await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
       await page.getByLabel('Service or config').fill('')
       await page.getByRole('link', { name: 'app.yaml' }).waitFor()
       await page.getByRole('button', { name: 'Configs' }).press('Enter')

@@ -119,6 +119,8 @@ test.skipIf(!HAS_CHROMIUM)(
       expect(await page.evaluate('scrollY')).toBe(position)
 
       await page.getByRole('link', { name: 'Changes', exact: true }).click()
+      // The filter copies its text from the URL after its first frame, which would erase the input.
+      await page.getByRole('button', { name: 'Load older changes' }).waitFor()
       await page.getByLabel('Service or config').fill('s1000')
       await page.getByText('No matching changes.').waitFor()
       await page.getByRole('button', { name: 'Load older changes' }).click()

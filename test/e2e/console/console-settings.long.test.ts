@@ -100,6 +100,8 @@ test.skipIf(!HAS_CHROMIUM)(
         const password = await dialog.getByLabel('Password').inputValue()
         await page.keyboard.press('Enter')
         await page.getByRole('link', { name }).waitFor()
+        // The dialog cannot be opened again until its `close` event has removed it.
+        await page.locator('dialog').waitFor({ state: 'detached' })
         return password
       }
       const password = await create('ops', 'admin')

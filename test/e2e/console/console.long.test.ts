@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { pressPageShortcut } from './page-shortcut.ts'
 import { OtherUser } from './config-page.ts'
 import { dig, HAS_DIG } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
@@ -161,8 +162,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     await new NacosApi(server().url).register('keys', '10.0.1.1', 80)
     await browser.visit(server().url, async (page) => {
       await page.getByRole('heading', { level: 1 }).waitFor()
-      await page.keyboard.press('g')
-      await page.keyboard.press('s')
+      await pressPageShortcut(page, 's')
       await page.getByRole('link', { name: 'keys' }).waitFor()
       await page.keyboard.press('/')
       await page.keyboard.type('keys')
@@ -204,7 +204,8 @@ test.skipIf(!HAS_CHROMIUM)(
       // After a sign-out in another window, the page stays and a dialog prompts for login.
       await page.context().clearCookies()
       await page.context().addCookies([{ name: 'cairn', value: 'old', url: server.url }])
-      await drain.click()
+      // A background request may already have opened the dialog, which covers the button.
+      await drain.dispatchEvent('click')
       await signIn(page, 'reader', reader)
       await page.getByRole('button', { name: 'reader: account' }).waitFor()
       await page.getByText('You have read-only access.').waitFor()

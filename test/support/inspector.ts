@@ -29,11 +29,13 @@ export class Inspector implements Disposable {
   /** Evaluates an expression in every DNS worker and returns the number of workers. */
   async inWorkers(expression: string): Promise<number> {
     await this.#call('NodeWorker.enable', { waitForDebuggerOnStart: false })
-    for (const sessionId of this.#workers) {
+    // If the expression ends a worker, its replacement may attach before the loop is over.
+    const workers = [...this.#workers]
+    for (const sessionId of workers) {
       const message = JSON.stringify({ id: 1, method: 'Runtime.evaluate', params: { expression } })
       await this.#call('NodeWorker.sendMessageToWorker', { sessionId, message })
     }
-    return this.#workers.length
+    return workers.length
   }
 
   async #call(method: string, params: object): Promise<unknown> {

@@ -196,10 +196,12 @@ describe('the zones of a directory', () => {
     await zones.watch()
     put('EXAMPLE.test.zone', `${HEAD}a A 192.0.2.2\n`)
     await eventually(() => expect(fixture.lookup('a.example.test')).toBe('192.0.2.2'))
-    expect([...zones.states].map(({ zone }) => zone)).toContain('example.test.zone')
+    // A load yields after each file, so the other file's state changes after the answer.
+    const listZones = () => [...zones.states].map(({ zone }) => zone)
+    await expect.poll(listZones).toContain('example.test.zone')
     rmSync(join(directory, 'EXAMPLE.test.zone'))
     await eventually(() => expect(fixture.lookup('a.example.test')).toBe('192.0.2.3'))
-    expect([...zones.states].map(({ zone }) => zone)).toEqual(['example.test.'])
+    await expect.poll(listZones).toEqual(['example.test.'])
   })
 
   test('a file that collides with a registry zone is rejected', async () => {

@@ -51,18 +51,19 @@ async function start(
   })
 }
 
-const TRIES = 5
 const SENTINEL = query('www.example.test', 'AAAA', { id: 0x7777 })
 const GOOD = (id: number): Uint8Array => query('www.example.test', 'A', { id })
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const packetOf = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))
 
-/** Returns the response to the packet, or undefined if a later sentinel query is answered first. */
-async function overUdp(port: number, packet: Uint8Array): Promise<Uint8Array | undefined> {
+/** Returns the first response to the packets, or undefined if that response is the sentinel's. */
+async function overUdp(
+  port: number,
+  packets: readonly Uint8Array[],
+): Promise<Uint8Array | undefined> {
   const socket = createSocket('udp4')
   try {
-    socket.send(packet, port, '127.0.0.1')
-    socket.send(SENTINEL, port, '127.0.0.1')
+    for (const packet of packets) socket.send(packet, port, '127.0.0.1')
     const [answer] = (await once(socket, 'message', { signal: AbortSignal.timeout(HANG_MS) })) as [
       Uint8Array,
     ]
@@ -73,15 +74,12 @@ async function overUdp(port: number, packet: Uint8Array): Promise<Uint8Array | u
 }
 
 describe.each(ENGINES)('over UDP, by %s', (engine) => {
-  const send = async (packet: Uint8Array): Promise<Uint8Array | undefined> =>
-    await overUdp((engine === 'auto' ? server : other).dns, packet)
+  const send = async (...packets: readonly Uint8Array[]): Promise<Uint8Array | undefined> =>
+    await overUdp((engine === 'auto' ? server : other).dns, packets)
 
   test.each(rows.map((row) => [row.name, row] as const))('%s', async (_, row) => {
-    // A server that stalls for a second drops queued queries, so retry as clients do.
-    let answer = await send(packetOf(row.packet))
-    for (let i = 0; i < TRIES && answer === undefined && row.answer !== ''; i++) {
-      answer = await send(packetOf(row.packet))
-    }
+    // Only silence needs the sentinel. After a stall, a server answers the newest query first.
+    const answer = await send(packetOf(row.packet), ...(row.answer === '' ? [SENTINEL] : []))
     expect(answer === undefined ? '' : hexOf(answer)).toBe(row.answer)
   })
 

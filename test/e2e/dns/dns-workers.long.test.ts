@@ -103,14 +103,18 @@ test('a restarted worker whose port is in use retries until it can bind', async 
   const { server, inspector } = await startInspected(1)
   await using _server = server
   using _inspector = inspector
-  await inspector.inWorkers('setImmediate(() => { throw new Error("planted") })')
-  // Bind the port exclusively while it is briefly free.
+  // The port stays free for as long as the blocked main thread cannot replace the worker.
+  await inspector.inWorkers(`setInterval(() => {
+    if (process.getBuiltinModule('node:fs').existsSync('blocked')) throw new Error('planted')
+  }, 10)`)
+  inspector.start(BLOCK)
   const thief = await eventually(async () => {
     const blocker = createServer()
     blocker.listen({ port: server.dns, host: '127.0.0.1', exclusive: true })
     await once(blocker, 'listening')
     return blocker
   })
+  writeFileSync(join(server.folder, 'free'), '')
   const died = (): number => server.log.filter(({ event }) => event === 'dns_worker_died').length
   await eventually(() => expect(died()).toBeGreaterThan(1))
   const closed = once(thief, 'close')

@@ -82,6 +82,7 @@ test('the status names a rejected secondary and a forgotten serial', async () =>
     expect(text).toContain('without a higher serial')
     expect(text).toContain('when it asks for a.test. (no TSIG key)')
   })
+  await server.logged('secondary_rejected')
   expect(server.log.filter(({ event }) => event === 'secondary_rejected')).toHaveLength(1)
 })
 
@@ -95,5 +96,7 @@ test('a refused NOTIFY is logged, counted and not retried', async () => {
   await using server = await TestServer.start({ flags }, folder)
   const line = await server.logged('notify_refused')
   expect(line).toMatchObject({ zone: 'a.test.', secondary: '127.0.0.1', level: 'warn' })
+  // The transfer thread reports its counters after the event.
+  await eventually(async () => expect((await counted(server))['refused']).toBe(1))
   expect(await counted(server)).toMatchObject({ sent: 1, refused: 1, acknowledged: 0 })
 })

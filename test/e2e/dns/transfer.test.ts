@@ -175,7 +175,8 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
   })
 
   test('metrics count transfers and TSIG failures', async () => {
-    const text = await (await sendRequest(`${server.url}/metrics`)).text()
+    const url = `${server.url}/metrics`
+    // The transfer thread reports its counters after the client has got the last message.
     for (const pattern of [
       /cairn_dns_transfers_total\{kind="axfr",result="full"\} [1-9]/,
       /cairn_dns_transfers_total\{kind="ixfr",result="full"\} [1-9]/,
@@ -185,7 +186,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
       /cairn_dns_tsig_failures_total\{error="badkey"\} [1-9]/,
       /cairn_dns_transfers_running 0\n/,
     ]) {
-      expect(text).toMatch(pattern)
+      await expect.poll(async () => (await sendRequest(url)).text()).toMatch(pattern)
     }
   })
 })

@@ -16,14 +16,16 @@ test.runIf(process.platform === 'linux')(
   async () => {
     await using server = await TestServer.start({ flags: ['--dns.fail-open=false'] })
     using dns = new DnsClient(server.dns)
-    const register = async (query: string): Promise<void> => {
-      const url = `${server.url}/nacos/v1/ns/instance?serviceName=shop&port=80&${query}`
+    const register = async (ip: string): Promise<void> => {
+      const url = `${server.url}/nacos/v1/ns/instance?serviceName=shop&port=80&ip=${ip}`
       expect((await sendRequest(url, { method: 'POST' })).status).toBe(200)
+      // The server responds before it updates the DNS table.
+      await expect.poll(() => dns.addresses('_all.shop.nacos')).toContain(ip)
     }
     const limitDescriptors = (count: number): void => {
       execFileSync('prlimit', [`--pid=${server.pid}`, `--nofile=${count}:`])
     }
-    await register('ip=127.0.0.3')
+    await register('127.0.0.3')
     expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
     // `poll` rejects more descriptors than the limit, so the limit must cover those that DNS polls.
     for (let fd = 0; fd < LIMIT; fd++)
@@ -43,7 +45,7 @@ test.runIf(process.platform === 'linux')(
     expect(server.log.filter(({ event }) => /^process_failed$|_died$/.test(event))).toEqual([])
     limitDescriptors(1_024)
     await closed
-    await register('ip=127.0.0.4')
+    await register('127.0.0.4')
     expect(await dns.addresses('_all.shop.nacos')).toEqual(['127.0.0.4'])
   },
 )

@@ -196,7 +196,7 @@ describe.skipIf(!HAS_DIG)('upstream selection', () => {
   test('uses the longest suffix, and never forwards names in a local zone', async () => {
     await start()
     for (const name of ['a.corp.example', 'a.lab.corp.example', 'notcorp.example', 'nope.nacos']) {
-      await dig(name)
+      await others.corp.withoutRetries(() => others['lab.corp'].withoutRetries(() => dig(name)))
     }
     expect((await dig('a.b.ours.example')).status).toBe('NXDOMAIN')
     const broken = await dig('a.broken.example')

@@ -10,6 +10,7 @@ import {
 import { answerTo } from '../../core/dns/forward/upstream-message.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { digTarget } from '../../support/dig.ts'
+import { freePort } from '../../support/free-port.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
@@ -112,9 +113,7 @@ test('a rule for a suffix, and the name servers of a resolv.conf that changes', 
 })
 
 test('direct and indirect forwarding loops are detected and stopped', async () => {
-  await using spare = await FakeUpstream.start()
-  const port = spare.port
-  await spare[Symbol.asyncDispose]()
+  const port = await freePort()
   await using first = await TestServer.start({ flags: [`--dns.forward=127.0.0.1:${port}`] })
   const upstreams = `127.0.0.1:${port},127.0.0.1:${first.dns}`
   const flags = [`--dns.port=${port}`, `--dns.forward=${upstreams}`]

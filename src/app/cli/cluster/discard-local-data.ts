@@ -21,9 +21,17 @@ export async function backUpLocalData(
 ): Promise<void> {
   const { dataDir } = settings.server
   const backupPath = join(dataDir, `replaced-${formatFileTimestamp(new Date())}.backup`)
-  const entries = existsSync(dataDir) ? await backUpAndCount(settings, backupPath) : 0
-  if (entries === 0 || !discard) rmSync(backupPath, { force: true })
   const isMember = existsSync(paths.etcd)
+  let entries = 0
+  try {
+    if (existsSync(dataDir)) entries = await backUpAndCount(settings, backupPath)
+  } catch (error) {
+    // A member that lost its quorum while it was copying the configs can never finish a backup.
+    if (!isMember || !(error instanceof CairnError) || error.code !== 'unavailable') throw error
+    const outcome = `the previous data is not backed up, but its files stay in ${dataDir}`
+    if (discard) print(`warning: ${outcome}: ${error.message}`)
+  }
+  if (entries === 0 || !discard) rmSync(backupPath, { force: true })
   if (!discard && (entries > 0 || isMember)) {
     const reason = isMember
       ? 'this host belongs to another cluster'

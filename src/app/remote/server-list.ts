@@ -274,7 +274,7 @@ function isServerFailure(error: unknown): error is CairnError {
 
 /** The status 503 alone proves nothing, because a proxy also sends it after losing the server. */
 function mayBeApplied({ cause, code, reason }: CairnError): boolean {
-  if (code === 'unavailable' && reason === 'write_refused') return false
+  if (code === 'unavailable' && (reason === 'write_refused' || reason === 'late')) return false
   const isConnect = cause instanceof Error && 'syscall' in cause && cause.syscall === 'connect'
   return !isConnect && !UNSENT_CODES.has(systemErrorCode(cause))
 }

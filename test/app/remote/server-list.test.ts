@@ -126,9 +126,11 @@ test('a write that was never sent goes to the next member, and the command stays
   expect(await send('GET', 'users')).toBe(b.url)
 })
 
-test('a write that a member refuses for lack of a quorum goes to the next member', async () => {
+test.each([
+  ['for lack of a quorum', 'the cluster cannot accept changes now (etcd: no leader)'],
+  ['as late', 'the request was queued for too long: nothing was changed, send it again'],
+])('a write that a member refuses %s goes to the next member', async (_, message) => {
   const [a, b] = [await startMember(), await startMember()]
-  const message = 'the cluster cannot accept changes now (etcd: no leader)'
   a.respond = (response) => response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
   expect(await connect([a, b])('POST', 'users/keys')).toBe(b.url)
   expect(a.requests).toHaveLength(1)

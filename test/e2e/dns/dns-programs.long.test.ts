@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { hasOpenssl, makeCertificate, tlsFlags } from '../../support/certificate.ts'
-import { hasCommand } from '../../support/dig.ts'
+import { digTarget, hasCommand } from '../../support/dig.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
 
 /** Runs the tools other than dig and kdig that check Cairn's TCP, TLS, HTTPS and signatures. */
@@ -155,7 +155,7 @@ describe.skipIf(!needs('delv', 'dnssec-keygen', 'dnssec-signzone'))('signatures'
 
   test('dig gets signatures only with DO, and never AD, directly and forwarded', async () => {
     for (const { dns } of [server, forwarder]) {
-      const at = ['@127.0.0.1', '-p', String(dns), 'www.example.com']
+      const at = [...digTarget(dns), 'www.example.com']
       const signed = (await run('dig', [...at, '+dnssec'])).stdout
       const plain = (await run('dig', at)).stdout
       expect(signed).toMatch(/\sRRSIG\s+A 13 3 60 /)

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { TYPE_CASES } from '../../core/dns/records/type-cases.ts'
 import { hasProgram, KEY, KEY_NAME, KEY_SECRET, recordsIn, serialOf, tool } from './knot.ts'
+import { digTarget } from '../../support/dig.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { HAS_IPV6 } from '../../support/sockets.ts'
@@ -58,6 +59,11 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
     return await tool('kdig', ['@127.0.0.1', '-p', String(server.dns), ...args])
   }
 
+  /** Sends an ordinary query, from an address that may not transfer. */
+  async function ask(...args: readonly string[]): Promise<string> {
+    return await tool('dig', [...digTarget(server.dns), ...args])
+  }
+
   async function dig(...args: readonly string[]): Promise<string> {
     return await tool('dig', ['@127.0.0.1', '-p', String(server.dns), ...args])
   }
@@ -77,7 +83,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
     expect(recordsIn(await dig('+onesoa', 'AXFR', 'types.test', '-y', KEY))).toEqual(written)
     // A query returns the same record as the transfer.
     const at = EVERY_TYPE.findIndex(([type]) => type === 'NAPTR')
-    expect(written).toContain(recordsIn(await dig(`n${at}.types.test`, 'NAPTR'))[0])
+    expect(written).toContain(recordsIn(await ask(`n${at}.types.test`, 'NAPTR'))[0])
   })
 
   test('dig and kdig, AXFR and IXFR, agree', async () => {
@@ -119,11 +125,11 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
 
   test('signed ordinary queries get signed responses over UDP and TCP', async () => {
     for (const transport of ['+notcp', '+tcp']) {
-      const output = await dig(transport, 'SOA', 'example.test', '-y', KEY)
+      const output = await ask(transport, 'SOA', 'example.test', '-y', KEY)
       expect(output).toContain('status: NOERROR')
       expect(output).toContain('TSIG PSEUDOSECTION')
       expect(output).not.toContain("Couldn't verify signature")
-      expect(await dig(transport, 'SOA', 'example.test', '-y', WRONG)).toContain('NOTAUTH')
+      expect(await ask(transport, 'SOA', 'example.test', '-y', WRONG)).toContain('NOTAUTH')
     }
   })
 

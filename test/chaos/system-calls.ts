@@ -27,7 +27,7 @@ export const SYSTEM_CALLS: Readonly<Record<string, SystemCall>> = {
   sendto: { errors: ['ENOBUFS'], neededBy: ['forwarding'] },
   sendmsg: { errors: ['ENOBUFS', 'EPERM'], neededBy: ['forwarding'] },
   sendmmsg: { errors: ['ENOBUFS', 'EPERM'], neededBy: ['dns', 'forwarding'] },
-  recvfrom: { errors: ['ENOMEM'], neededBy: [] },
+  recvfrom: { errors: ['ENOMEM'], neededBy: ['forwarding'] },
   recvmsg: { errors: ['ENOMEM'], neededBy: ['forwarding'] },
   recvmmsg: { errors: ['ENOMEM'], neededBy: ['dns', 'forwarding'] },
   writev: { errors: ['EPIPE'], neededBy: ['http'] },

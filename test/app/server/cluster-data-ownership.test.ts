@@ -41,9 +41,11 @@ test('an unfinished backup stops the join of a standalone server, but not of a f
   await once(server.listen(host.settings.http.port, '127.0.0.1'), 'listening')
   await expect(backUpLocalData(host, true)).rejects.toThrow('stopped sending the backup')
   mkdirSync(join(dataDir, 'etcd'))
-  await expect(backUpLocalData(host, false)).rejects.toThrow('this host belongs to another cluster')
-  expect(printed).toEqual([])
+  await expect(backUpLocalData(host, false)).rejects.toThrow(
+    'this host belongs to another cluster; add --discard to replace its data',
+  )
   await backUpLocalData(host, true)
-  expect(printed).toEqual([expect.stringMatching(/^warning: .* not backed up.*stopped sending/)])
+  expect(printed).toHaveLength(2)
+  for (const line of printed) expect(line).toMatch(/^warning: .* not backed up.*stopped sending/)
   expect(readdirSync(dataDir)).toEqual(['etcd'])
 })

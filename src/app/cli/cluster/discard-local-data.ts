@@ -29,14 +29,15 @@ export async function backUpLocalData(
     // A member that lost its quorum while it was copying the configs can never finish a backup.
     if (!isMember || !(error instanceof CairnError) || error.code !== 'unavailable') throw error
     const outcome = `the previous data is not backed up, but its files stay in ${dataDir}`
-    if (discard) print(`warning: ${outcome}: ${error.message}`)
+    print(`warning: ${outcome}: ${error.message}`)
   }
   if (entries === 0 || !discard) rmSync(backupPath, { force: true })
   if (!discard && (entries > 0 || isMember)) {
     const reason = isMember
       ? 'this host belongs to another cluster'
       : `this host already has data (${entries} entries)`
-    const message = `${reason}; add --discard to back up and replace its data`
+    const action = entries > 0 ? 'back up and replace' : 'replace'
+    const message = `${reason}; add --discard to ${action} its data`
     throw new CairnError('conflict', message)
   }
   if (entries > 0) print(`The previous data of this host is backed up in ${backupPath}`)

@@ -15,6 +15,7 @@ import {
   decodeStoredWebhook,
   encodeStoredWebhook,
 } from '../../src/core/notify/webhook-definition.ts'
+import { readHostRule } from '../../src/core/registry/host-rules.ts'
 import { parseInstanceKey, parseNamespaceId } from '../../src/core/registry/ids.ts'
 import { encodeNamespace, readNamespace } from '../../src/core/registry/namespaces.ts'
 import * as registry from '../../src/core/registry/records.ts'
@@ -30,6 +31,7 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
   service: (value) => registry.encodeServiceSettings(registry.readServiceSettings(value)),
   instance: (value) =>
     registry.encodeInstanceRecord(registry.readInstanceRecord(INSTANCE_KEY, value)),
+  'host-rule': (value) => JSON.stringify(readHostRule(value)),
   primary: (value) => JSON.stringify(readPrimaryRecord(value)),
   namespace: (value) => encodeNamespace(readNamespace(parseNamespaceId('prod'), value)),
   config: (value) => {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import {
   closeSync,
   existsSync,
@@ -66,15 +67,20 @@ export function stageFile(file: string, content: string): StagedFile | undefined
     }
     // Some programs take the syntax from the file's name, so only its directory is hidden.
     const hidden = join(dirname(target), `${STAGING_PREFIX}${process.pid}`)
-    const isSibling = succeeds(() =>
-      writeInNewDirectory(join(hidden, basename(file)), bytes, existing),
-    )
+    // The real path is repeated below it, so that `..` can lead to links too. The random name keeps
+    // a program that serves the target's directory from following those links.
+    const directory = realpathSync.native(dirname(target))
+    const inner = join(randomUUID(), directory, basename(file))
+    const isSibling = succeeds(() => writeInNewDirectory(hidden, inner, bytes, existing))
     const temporary = isSibling ? hidden : mkdtempSync(join(tmpdir(), 'cairn-'))
-    const path = join(temporary, basename(file))
-    if (!isSibling) writeFileSync(path, bytes)
+    const path = join(temporary, inner)
+    if (!isSibling) {
+      mkdirSync(dirname(path), { recursive: true })
+      writeFileSync(path, bytes)
+    }
     return {
       prepareCheck() {
-        linkNeighbours(target, path)
+        linkNeighbours(directory, path)
         return path
       },
       commit: () =>
@@ -94,26 +100,35 @@ function followLinks(path: string): string {
   return followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path)))
 }
 
-/** Links the other entries of the target's directory into the directory of `staged`. */
-function linkNeighbours(target: string, staged: string): void {
+/** Links the other entries of `directory` beside `staged`, and repeats that for their parents. */
+function linkNeighbours(directory: string, staged: string): void {
   const isOther = (name: string): boolean =>
     name !== basename(staged) && !name.startsWith(STAGING_PREFIX)
   try {
-    for (const name of readdirSync(dirname(target)).filter(isOther).slice(0, NEIGHBOURS_MAX)) {
-      symlinkSync(resolve(dirname(target), name), join(dirname(staged), name))
+    for (const name of readdirSync(directory).filter(isOther).slice(0, NEIGHBOURS_MAX)) {
+      symlinkSync(join(directory, name), join(dirname(staged), name))
     }
   } catch {
-    // Some file systems have no links. A check that needs one then reports the missing file.
+    // A directory may be unreadable, and some file systems have no links. A check that needs a link
+    // then reports the missing file.
   }
+  if (directory !== dirname(directory)) linkNeighbours(dirname(directory), dirname(staged))
 }
 
-function writeInNewDirectory(path: string, bytes: Uint8Array, model: Stats | undefined): void {
-  const remove = (): void => rmSync(dirname(path), { force: true, recursive: true })
+/** Creates `root`, which other users may enter but not list, and the file `inner` below it. */
+function writeInNewDirectory(
+  root: string,
+  inner: string,
+  bytes: Uint8Array,
+  model: Stats | undefined,
+): void {
+  const remove = (): void => rmSync(root, { force: true, recursive: true })
   // In a container, a killed predecessor had the same process ID.
   remove()
-  mkdirSync(dirname(path), 0o755)
+  mkdirSync(root, 0o711)
   try {
-    writeLike(path, bytes, model)
+    mkdirSync(join(root, dirname(inner)), { mode: 0o755, recursive: true })
+    writeLike(join(root, inner), bytes, model)
   } catch (error) {
     remove()
     throw error

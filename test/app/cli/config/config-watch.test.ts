@@ -3,6 +3,7 @@ import {
   chmodSync,
   existsSync,
   lstatSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -251,6 +252,23 @@ test("the check sees the file's name and its neighbours", async () => {
     check: `cd "$(dirname "$NEW_FILE")" && cat app.conf included >${dir}/seen`,
   })
   expect([await running, read('seen'), read('included')]).toEqual([0, 'newother', 'other'])
+})
+
+test.each(['etc/site', 'link'])('one run of the check sees the parents of %s', async (path) => {
+  await publish('new')
+  mkdirSync(join(dir, 'etc/site'), { recursive: true })
+  mkdirSync(join(dir, 'shared'))
+  symlinkSync('etc/site', join(dir, 'link'))
+  writeFileSync(join(dir, 'etc/near'), '1')
+  writeFileSync(join(dir, 'shared/far'), '2')
+  const includes = '../near ../../shared/far ../site/app.conf'
+  watch({
+    to: join(dir, path, 'app.conf'),
+    once: 'true',
+    check: `cd "$(dirname "$NEW_FILE")" && cat ${includes} >>${dir}/seen; false`,
+  })
+  expect([await running, read('seen'), read('shared/far')]).toEqual([1, '12new', '2'])
+  expect(readdirSync(join(dir, 'etc/site'))).toEqual([])
 })
 
 test('--wait names a host that rejects a version, and confirms the correction', async () => {

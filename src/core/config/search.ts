@@ -13,8 +13,8 @@ export interface ConfigCriteria {
    * match, ignoring case.
    */
   readonly keyword?: Glob | undefined
-  /** Matches configs that have any of these labels. */
-  readonly labels: readonly string[]
+  /** Matches configs that have a label that matches any of these globs. */
+  readonly labels: readonly (Glob | undefined)[]
   /** Matches configs that have any of these content types. */
   readonly types: readonly string[]
   /**
@@ -43,7 +43,8 @@ export function matchesCriteria(config: Config, criteria: ConfigCriteria): boole
     matchesGlob(ref.group, group) &&
     matchesGlob(config.app, app) &&
     (types.length === 0 || types.includes(formal.type)) &&
-    (labels.length === 0 || labels.some((label) => config.labels.includes(label))) &&
+    (labels.length === 0 ||
+      labels.some((glob) => config.labels.some((label) => matchesGlob(label, glob)))) &&
     (keyword === undefined || matchesKeyword(config, keyword))
   )
 }

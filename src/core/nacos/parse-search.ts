@@ -31,7 +31,7 @@ export function parseConfigSearch(
       dataId: parse(optionalParam(params, 'dataId')),
       group: parse(optionalParam(params, names.group)),
       app: parse(optionalParam(params, 'appName')),
-      labels: parseLabels(optionalParam(params, names.labels)),
+      labels: parseLabels(optionalParam(params, names.labels)).map(parse),
       types: optionalParam(params, 'types').split(',').filter(Boolean),
       content: parse(optionalParam(params, names.content)),
     },

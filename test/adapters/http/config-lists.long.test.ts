@@ -51,6 +51,9 @@ test('a search matches exact names and wildcards, and returns contents', async (
   expect(await search('search=blur&dataId=&group=&types=json,xml')).toBe('app.json=2 web.json=3')
   expect(await search('search=blur&dataId=&group=&appName=shop')).toBe('app.yaml=1 web.json=3')
   expect(await search('search=blur&dataId=&group=&config_tags=blue')).toBe('app.yaml=1')
+  expect(await search('search=blur&dataId=&group=&config_tags=x,bl*')).toBe('app.yaml=1')
+  expect(await search('search=blur&dataId=&group=&config_tags=*')).toBe('app.yaml=1')
+  expect(await search('search=accurate&dataId=&group=&config_tags=bl*')).toBe('')
   expect(await search('search=blur&dataId=&group=&tenant=dev')).toBe('other=4')
 })
 

@@ -82,7 +82,7 @@ function listConfigs({ configs, clock }: HttpDeps): AnyEndpoint {
         dataId: parseFilter(optionalParam(params, 'search')),
         keyword: parseFilter(optionalParam(params, 'keyword').toLowerCase()),
         app: parseGlob(optionalParam(params, 'appName')),
-        labels: parseLabels(optionalParam(params, 'configTags')),
+        labels: parseLabels(optionalParam(params, 'configTags')).map(parseGlob),
         group: parseGlob(optionalParam(params, 'groupName')),
         content: containsPattern(optionalParam(params, 'text')),
       },

@@ -1,4 +1,4 @@
-import { parseIpAddress } from '../../kernel/address.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { BridgeName, GroupName, NamespaceId } from '../registry/ids.ts'
 import { versionId, type DataId, type VersionId } from './ids.ts'
@@ -169,10 +169,14 @@ export function channelToRemove(config: Config, channel: ReleaseChannel): Releas
   return { kind: 'tag', tag: channel.tag.replace(/^tag_/, '') }
 }
 
-/** Returns true if `addresses` lists the client's address as reported or in its canonical form. */
+/** The canonical spellings of each beta release's addresses, which are stored as published. */
+const betaHosts = new WeakMap<readonly string[], ReadonlySet<string>>()
+
+/** Returns true if `addresses` lists the client's address in any spelling. */
 export function isBetaClient(addresses: readonly string[], client: string): boolean {
-  if (addresses.includes(client)) return true
-  return client.includes(':') && addresses.includes(parseIpAddress(client) ?? client)
+  const hosts = betaHosts.get(addresses) ?? new Set(addresses.map(canonicalHost))
+  betaHosts.set(addresses, hosts)
+  return hosts.has(canonicalHost(client))
 }
 
 /** Selects the release for a client: beta, then tag, then formal, as in Nacos. */

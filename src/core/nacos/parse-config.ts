@@ -29,7 +29,7 @@ export const CONTENT_TYPES: readonly string[] = [
 const LABELS_MAX = 5
 const LABEL_LENGTH = 64
 const TAG_LENGTH = 16
-/** Maximum number of beta addresses. Every read of a config with a beta release scans them. */
+/** Maximum number of beta addresses. */
 const BETA_ADDRESSES_MAX = 1_000
 /** Maximum total length of the beta addresses, which must fit in a header. */
 const BETA_LENGTH_MAX = 16_384

@@ -33,9 +33,10 @@ export function parseSetup(body: JsonBody): ConnectionSetup {
 
 /**
  * The server's ability table. Java 3.2 tries the MCP and agent registries unless they are listed as
- * false, and then retries a failed registration for as long as it runs.
+ * false, and then retries a failed registration for as long as it runs. Java 3.3 treats an
+ * absent `rad` ability (agent discovery) as unknown, and fails with error 500.
  */
 export const SETUP_ACK: string =
   '{"headers":{},"module":"internal",' +
   '"abilityTable":{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true,' +
-  '"mcp":false,"agent":false}}'
+  '"mcp":false,"agent":false,"radV1":false,"radWatchV1":false}}'

@@ -376,6 +376,8 @@ export interface ServiceClientsResponse {
   readonly clients: readonly {
     readonly ip: string
     readonly port: number
+    /** The address that a gRPC client reports as its own, if that is not `ip`. Since 0.8.0. */
+    readonly reportedIp?: string | undefined
     readonly app: string
     readonly agent: string
     /**

@@ -65,7 +65,14 @@ function connected(): GrpcConnection {
   const ends = { close: observe, closeLater: observe, closeGracefully: observe, ping: observe }
   const peer = { address: '127.0.0.1', port: 1, isOpen: true, unreadBytes: 0, ...ends }
   const client = new GrpcConnection(peer, { unread: new UnsentBytes(), watches: 0 }, 0, 0)
-  client.setup = { version: '', app: '', module: 'naming', tag: '', hasAbilities: false }
+  client.setup = {
+    version: '',
+    app: '',
+    module: 'naming',
+    tag: '',
+    address: undefined,
+    hasAbilities: false,
+  }
   return client
 }
 

@@ -18,7 +18,7 @@ test('per-client memory does not grow with the size of its requests', () => {
   const text = 'x'.repeat(MIB)
   const before = heapBytes()
   const kept = Array.from({ length: 4 }, () => [
-    parseSetup(parse({ clientVersion: text, labels: { AppName: text, module: text } })),
+    parseSetup(parse({ clientVersion: text, labels: { AppName: text, module: text } }), ''),
     parseListen(parse({ configListenContexts: [{ dataId: 'a', group: 'G', md5: text }] })),
     parseReader(parse({ tag: text }), '10.0.0.1', ''),
     parseReader(parse({}), '10.0.0.1', text.slice(1)),

@@ -70,11 +70,11 @@ export class BidiStreamHandler {
     }
   }
 
-  #onMessage(connection: GrpcConnection, { type, body: text }: GrpcPayload): void {
+  #onMessage(connection: GrpcConnection, { type, body: text, clientIp }: GrpcPayload): void {
     this.#clients.recordActivity(connection, connection.sentAfter(Infinity))
     const body = JsonBody.parse(text)
     if (body === undefined) return
-    if (type === 'ConnectionSetupRequest') this.#setUp(connection, body)
+    if (type === 'ConnectionSetupRequest') this.#setUp(connection, body, clientIp)
     // Match acks by request ID only, because Go and Python use different types and flags than Java.
     else
       connection.pushes?.acknowledge(body.text('requestId'), body.integer('resultCode', OK) === OK)
@@ -84,9 +84,9 @@ export class BidiStreamHandler {
    * Handles a client's `ConnectionSetupRequest`: registers the connection, then acknowledges the
    * request if the client supports that. Repeated setup requests are ignored.
    */
-  #setUp(connection: GrpcConnection, body: JsonBody): void {
+  #setUp(connection: GrpcConnection, body: JsonBody, clientIp: string): void {
     if (connection.setup !== undefined) return
-    connection.setup = parseSetup(body)
+    connection.setup = parseSetup(body, clientIp)
     this.#deps.connections.open(connection.id, connection.clientInfo)
     const { hasAbilities } = connection.setup
     if (hasAbilities) connection.pushes?.write(ACK_FRAME, this.#deps.clock.now())

@@ -102,8 +102,15 @@ export class GrpcConnection {
 
   /** The client's identity as shown to operators. */
   get clientInfo(): NamingClient {
-    const { version: agent = '', app = '' } = this.setup ?? {}
-    this.#clientInfo ??= { id: this.id, ip: this.address, port: this.#port, agent, app }
+    const { version: agent = '', app = '', address } = this.setup ?? {}
+    this.#clientInfo ??= {
+      id: this.id,
+      ip: this.address,
+      port: this.#port,
+      agent,
+      app,
+      reportedIp: address === this.address ? undefined : address,
+    }
     return this.#clientInfo
   }
 

@@ -1,4 +1,5 @@
 import { grpcFailure, grpcErrorResponse, grpcSuccess } from '../../core/nacos/grpc/response.ts'
+import { parseReportedAddress } from '../../core/nacos/grpc/setup.ts'
 import { JsonBody } from '../../core/nacos/body.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { GrpcConnection } from './connection.ts'
@@ -25,9 +26,6 @@ export interface Response {
   readonly type: string
   readonly body: string
 }
-
-/** Maximum length of a reported client IP, enough for an IPv6 address with a zone. */
-const ADDRESS_LENGTH = 64
 
 /** Nacos request types that only cluster members may send, on a separate port. */
 const CLUSTER_REQUESTS = new Set([
@@ -106,8 +104,8 @@ export class GrpcDispatcher {
       const body = endpoint.hasBody ? JsonBody.parse(text) : JsonBody.EMPTY
       if (body === undefined)
         return errorResponse(502, 'errCode: 101, errMsg: Nacos deserialize failed.  ')
-      const isReported = clientIp !== '' && clientIp.length <= ADDRESS_LENGTH
-      const address = isReported ? clientIp : connection.address
+      const address =
+        parseReportedAddress(clientIp) ?? connection.setup?.address ?? connection.address
       const connectionTag = connection.setup?.tag ?? ''
       const request = { body, headers, address, connectionTag, sentAfter, isAbandoned }
       const result = endpoint.serve(request, this.#deps.access, connection)

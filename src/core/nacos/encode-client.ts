@@ -38,10 +38,10 @@ export function subscriptionJson({ ref, client }: ClientSubscription): string {
 }
 
 /** Encodes a client that subscribes to a service. */
-export function subscriberJson({ id, ip, port, agent, app }: NamingClient): string {
+export function subscriberJson({ id, ip, port, agent, app, reportedIp }: NamingClient): string {
   const address = `${ip}:${port}`
   const fields = { clientId: id, ip, port, app, appName: app, agent, addr: address, address }
-  return JSON.stringify(fields)
+  return JSON.stringify({ ...fields, reportedIp })
 }
 
 /**
@@ -51,9 +51,9 @@ export function subscriberJson({ id, ip, port, agent, app }: NamingClient): stri
 export function subscriberEncoder(ref: ServiceRef): (client: NamingClient) => string {
   const { namespace: namespaceId, group: groupName } = ref
   const service = { namespaceId, groupName, serviceName: groupedName(ref) }
-  return ({ ip, port, agent, app }) => {
+  return ({ ip, port, agent, app, reportedIp }) => {
     const addrStr = `${ip}:${port}`
-    return JSON.stringify({ addrStr, agent, app, appName: app, ip, port, ...service })
+    return JSON.stringify({ addrStr, agent, app, appName: app, ip, port, ...service, reportedIp })
   }
 }
 

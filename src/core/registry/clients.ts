@@ -14,6 +14,8 @@ export interface NamingClient {
   /** The client's user agent, such as `Nacos-Java-Client:v2.5.1`. */
   readonly agent: string
   readonly app: string
+  /** The address that a gRPC client reports as its own, if that is not `ip`. */
+  readonly reportedIp?: string | undefined
 }
 
 /** Returns true for the entry that lists the consumers of a Dubbo interface. Nothing calls it. */

@@ -123,7 +123,8 @@ export class ConfigClientsView {
    */
   #appsByAddress(): ReadonlyMap<string, string | undefined> {
     const programs = new Map<string, string | undefined>()
-    for (const { ip, agent: program } of this.#deps.connections.clients.values()) {
+    for (const client of this.#deps.connections.clients.values()) {
+      const [ip, program] = [client.reportedIp ?? client.ip, client.agent]
       const isAmbiguous = programs.has(ip) && programs.get(ip) !== program
       programs.set(ip, isAmbiguous || program === '' ? undefined : program)
     }

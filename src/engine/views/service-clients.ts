@@ -14,6 +14,8 @@ const TEXT_LENGTH_MAX = 60
 export interface ServiceClient {
   readonly ip: string
   readonly port: number
+  /** The address that a gRPC client reports as its own, if that is not `ip`. Since 0.8.0. */
+  readonly reportedIp?: string | undefined
   /** The application name that the client reported. */
   readonly app: string
   readonly agent: string
@@ -55,8 +57,8 @@ export class ServiceClientsView {
 
   #localClients(ref: ServiceRef): readonly ServiceClient[] {
     const subscribers = this.#deps.subscriptions.subscribersOf(ref).slice(0, LISTED_MAX)
-    return subscribers.map(({ client: { ip, port, app, agent }, since }) => {
-      return { ip, port, app: shorten(app), agent: shorten(agent), since }
+    return subscribers.map(({ client: { ip, port, reportedIp, app, agent }, since }) => {
+      return { ip, port, reportedIp, app: shorten(app), agent: shorten(agent), since }
     })
   }
 }
@@ -77,9 +79,10 @@ function parseRef(query: string): ServiceRef {
 
 /** Parses the client list in a peer's reply. */
 function parseClients(text: string): readonly ServiceClient[] {
-  return objectsIn(JSON.parse(text)).map(({ ip, port, app, agent, since }) => ({
+  return objectsIn(JSON.parse(text)).map(({ ip, port, reportedIp, app, agent, since }) => ({
     ip: String(ip),
     port: Number(port),
+    reportedIp: typeof reportedIp === 'string' ? reportedIp : undefined,
     app: String(app),
     agent: String(agent),
     since: typeof since === 'number' ? since : undefined,

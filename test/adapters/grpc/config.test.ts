@@ -4,6 +4,7 @@ import { parseGroupName } from '../../../src/core/registry/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { ref } from '../../core/registry/build.ts'
 import type { GrpcClient } from './client.ts'
+import { subscribe } from './requests.ts'
 import { withToken } from './with-token.ts'
 import { GrpcFixture } from './fixture.ts'
 import { decodePayload, encodePayloadFrame } from '../../../src/core/nacos/grpc/payload.ts'
@@ -191,4 +192,26 @@ test('a request for an unsupported feature fails under its own response type', a
     const json = { errorCode: 501, message: `Cairn does not support ${feature}` }
     expect(await client.request(request, {})).toMatchObject({ type, json })
   }
+})
+
+test("the address in a client's setup selects its beta release and identifies it", async () => {
+  await using fixture = await GrpcFixture.start()
+  const [other, client] = [await fixture.connect(), fixture.client()]
+  client.clientIp = '10.0.0.7'
+  client.setUp({ abilityTable: {} })
+  await client.next()
+  client.clientIp = ''
+  await publish(other, 'formal')
+  await publish(other, 'beta', { additionMap: { betaIps: '10.0.0.7' } })
+  const contents: unknown[] = []
+  for (const reader of [client, other]) {
+    contents.push((await reader.request('ConfigQueryRequest', of('a.txt'))).json['content'])
+    await reader.request('SubscribeServiceRequest', subscribe('a'))
+  }
+  expect(contents).toEqual(['beta', 'formal'])
+  const grant = internalGrant({ action: 'read', service: ref('a') })
+  expect((await fixture.built.member.serviceClients.list(grant)).clients).toMatchObject([
+    { ip: '127.0.0.1', reportedIp: '10.0.0.7' },
+    { ip: '127.0.0.1', reportedIp: undefined },
+  ])
 })

@@ -191,9 +191,9 @@ export function serviceClientsEndpoint({ serviceClients }: HttpDeps): AnyEndpoin
     access: readsService,
     async handle(_input, grant) {
       const { clients, isWhole } = await serviceClients.list(grant)
-      const rows = clients.map(({ ip, port, app, agent, since }) => {
+      const rows = clients.map(({ ip, port, reportedIp, app, agent, since }) => {
         const at = since === undefined ? null : new Date(since * 1_000).toISOString()
-        return { ip, port, app, agent, since: at }
+        return { ip, port, reportedIp, app, agent, since: at }
       })
       return jsonReply({ isWhole, clients: rows } satisfies ServiceClientsResponse)
     },

@@ -24,10 +24,11 @@ export function SubscribersTab({ service }: ServiceTabProps) {
           ]}
           items={clients}
           keyOf={formatInstanceEndpoint}
-          row={({ app, agent, since, ...client }) => (
+          row={({ app, agent, since, reportedIp, ...client }) => (
             <tr>
               <td>
                 <Copyable text={formatInstanceEndpoint(client)} />
+                {reportedIp !== undefined && <span class="quiet"> ({reportedIp})</span>}
               </td>
               <td>{app}</td>
               <td class="quiet">{agent}</td>

@@ -1,10 +1,15 @@
 import type { JsonBody } from '../body.ts'
 
+/** Maximum length of a reported client IP, enough for an IPv6 address with a zone. */
+const ADDRESS_LENGTH = 64
+
 /** The client information in a `ConnectionSetupRequest`. */
 export interface ConnectionSetup {
   /** The client's version, such as `Nacos-Java-Client:v2.5.1`. */
   readonly version: string
   readonly app: string
+  /** The client's own address, which NAT and proxies do not change. Undefined if not reported. */
+  readonly address: string | undefined
   /** The client's module, such as `naming` or `config`. Empty if not reported. */
   readonly module: string
   /**
@@ -19,12 +24,18 @@ export interface ConnectionSetup {
   readonly hasAbilities: boolean
 }
 
-export function parseSetup(body: JsonBody): ConnectionSetup {
+/** Returns the `clientIp` of a message, or undefined if it is empty or too long. */
+export function parseReportedAddress(clientIp: string): string | undefined {
+  return clientIp !== '' && clientIp.length <= ADDRESS_LENGTH ? clientIp : undefined
+}
+
+export function parseSetup(body: JsonBody, clientIp: string): ConnectionSetup {
   const labels = body.object('labels')
   const label = (name: string): string => labels?.shortText(name) ?? ''
   return {
     version: body.shortText('clientVersion'),
     app: label('AppName'),
+    address: parseReportedAddress(clientIp),
     module: label('module'),
     tag: label('app_Vipserver-Tag'),
     hasAbilities: body.object('abilityTable') !== undefined,

@@ -1,25 +1,26 @@
 import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
+import { findBreaks, type Correction } from './compare-listings.ts'
 import { replayListings } from './listings.ts'
 
-/** Returns the lines of each command, followed by those of its output. */
-function splitCommands(transcript: string) {
-  return transcript.split(/^(?=\$ )/m).map((block) => block.split('\n'))
-}
-
-/** A row may grow only if the header has grown. */
-function cutNewColumns(lines: readonly string[], released: readonly string[]) {
-  const hasGrown = (i: number) => lines[i]?.startsWith(`${released[i]}  `)
-  return lines.map((line, i) => (hasGrown(1) && hasGrown(i) ? released[i] : line))
+/** The wrong results of each release that have been corrected since. */
+const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
+  '0.7.0': [
+    {
+      wrongResult: 'a check did not find an include that begins with `..`',
+      command: `cairn config watch app.yaml --to etc/site/b.yaml --once --check 'test -f "\${NEW_FILE%/*}/../common"'`,
+      before: '[exit 1]\n',
+      after: '',
+    },
+  ],
 }
 
 test.each(globSync('*/listings.txt', { cwd: import.meta.dirname }))(
-  'piped commands print the lines of %s, with new columns only at the end',
+  'commands keep the exit codes and the piped output of %s',
   async (path) => {
-    const transcript = readFileSync(join(import.meta.dirname, path), 'utf8')
-    const released = splitCommands(transcript)
-    const current = splitCommands(await replayListings(transcript))
-    expect(current.map((lines, i) => cutNewColumns(lines, released[i] ?? []))).toEqual(released)
+    const released = readFileSync(join(import.meta.dirname, path), 'utf8')
+    const current = await replayListings(released)
+    expect(findBreaks(released, current, CORRECTIONS[dirname(path)])).toEqual([])
   },
 )

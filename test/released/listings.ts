@@ -2,29 +2,44 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runCairn, TestServer } from '../support/server.ts'
+import { parseJsonOutput } from './compare-listings.ts'
 
-/** Masks what differs between runs: times, IDs, the user and the widths of columns. */
-function normalize(output: string): string {
+/** Masks what differs between runs, hosts and builds, including the widths of columns. */
+function maskText(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME')
     .replaceAll(/(?<= {2})\d+ (?:s|min)(?= {2})/g, 'AGE')
     .replaceAll(/\b(?:\d{15,}|[\da-f]{12})\b/g, 'ID')
-    .replaceAll(/(?<=formal +)\S+/g, 'USER')
+    .replaceAll(/(?<=formal +|^By +)\S+/gm, 'USER')
+    .replaceAll(/(?<=127\.0\.0\.1:)\d+/g, 'PORT')
+    .replaceAll(/(?<=password of \S+ )\S+|cairn_[\da-f]{12}_[\w-]+/g, 'SECRET')
+    .replaceAll(/^\S+(?= +flushed| +- +UP )/gm, 'HOST')
+    .replaceAll(/(?<= UP ).*(?= {2}leader)/g, 'BUILD')
+    .replaceAll(/\d+(?= bytes| entries)/g, 'N')
     .replaceAll(/ {2,}/g, '  ')
 }
 
+/** Masks a command's output, and puts JSON on one line. */
+function normalize(output: string): string {
+  const json = parseJsonOutput(output)
+  const text = maskText(json === undefined ? output : `${JSON.stringify(json)}\n`)
+  return text === '' || text.endsWith('\n') ? text : `${text}[no line end]\n`
+}
+
 /**
- * Runs the commands of a transcript on an empty server, and returns the new transcript. The output
- * of a command after `+` is not recorded.
+ * Runs the shell commands of a transcript on an empty server, and returns the new transcript. The
+ * output of a command after `+` is not recorded.
  */
 export async function replayListings(transcript: string, command?: string): Promise<string> {
   await using server = await TestServer.start({ command })
   writeFileSync(join(server.folder, 'app.yaml'), 'port: 80\n')
-  const options = { command, folder: server.folder, env: { CAIRN_SERVER: server.url } }
+  const env = { CAIRN_SERVER: server.url, CAIRN_CONFIG: '/dev/null' }
   let replayed = ''
-  for (const [line, prompt, words = ''] of transcript.matchAll(/^([$+]) cairn (.*)\n/gm)) {
-    const { code, stdout } = await runCairn(words.split(' '), options)
-    replayed += line + (prompt === '$' ? normalize(stdout) : '') + (code ? `[exit ${code}]\n` : '')
+  for (const [line, prompt, script] of transcript.matchAll(/^([$+]) (.*)\n/gm)) {
+    const wrapper = ['sh', '-c', `alias cairn='"$@"'; exec </dev/null\n${script}`, 'sh']
+    const { code, stdout } = await runCairn([], { command, folder: server.folder, env, wrapper })
+    replayed += line + (prompt === '$' ? normalize(stdout) : '')
+    if (code !== 0) replayed += `[exit ${code}]\n`
   }
   return replayed
 }

@@ -752,6 +752,14 @@ groups:
           summary: >-
             Plain text has replaced an encrypted config.
           runbook_url: docs/operations/alerts.md#cairnconfigunencrypted
+      - alert: CairnInstancesMerged
+        expr: max by (job, instance) (cairn_server_problems{problem="instances_merged"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A client of {{ $labels.instance }} registers one address with different metadata.
+          runbook_url: docs/operations/alerts.md#cairninstancesmerged
       - alert: CairnUpstreamDown
         expr: max by (job, subject) (cairn_server_problems{problem="upstream_down"}) > 0
         for: 5m

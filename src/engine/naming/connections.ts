@@ -22,6 +22,7 @@ import type { NamingCluster } from './cluster-port.ts'
 import type { EngineClock, Telemetry } from '../ports.ts'
 import { stalledRequestError, type StallDetector } from '../time/stall-detector.ts'
 import type { MaybePromise } from '../store/store-client.ts'
+import { MergedBatches } from './merged-batches.ts'
 import type { NamingLimits } from './quota.ts'
 import { Registrations, type InstanceLocation } from './registrations.ts'
 import { Succession, type HolderStatus } from './succession.ts'
@@ -85,6 +86,7 @@ const DEPARTED_SERVICES_MAX = 2_000
  */
 export class ClientConnections implements HolderStatus {
   readonly succession: Succession
+  readonly mergedBatches: MergedBatches = new MergedBatches()
   readonly #deps: ConnectionsDeps
   readonly #registry: Registry
   readonly #clock: ConnectionsDeps['clock']
@@ -225,9 +227,13 @@ export class ClientConnections implements HolderStatus {
       const spec = requested.get(key)
       return spec === undefined || !isUsable(spec)
     })
-    if (!this.needsHandover(ref, ending)) return this.#register(grant, connection, requested)
+    const register = (): void => {
+      this.#register(grant, connection, requested)
+      this.mergedBatches.record(connection, ref, specs, requested)
+    }
+    if (!this.needsHandover(ref, ending)) return register()
     return this.handOver(grant, ending).then(() => {
-      if (this.isActive(connection)) this.#register(grant, connection, requested)
+      if (this.isActive(connection)) register()
       return undefined
     })
   }
@@ -394,6 +400,7 @@ export class ClientConnections implements HolderStatus {
     trustsPeer: boolean,
   ): void {
     const ref = this.#ownRef(service)
+    this.mergedBatches.end(connection, ref)
     const registrations = this.#registrations
     const ended = new Set(registrations.listedKeysIn(connection, ref))
     for (const own of [...ended, ...registrations.waitingKeysIn(connection, ref)]) {
@@ -415,6 +422,7 @@ export class ClientConnections implements HolderStatus {
       const isFinal = this.#hasClientEnded(connection, reason)
       this.#open.delete(connection)
       this.#departed.delete(connection)
+      this.mergedBatches.endAll(connection)
       return this.#registrations
         .take(connection)
         .map((location) => ({ location, connection, reason, ageMs, isFinal }))

@@ -45,6 +45,8 @@ export function* readLocalFaults(
   if (scraper !== undefined) yield serverFault('metrics_key_refused', '', scraper)
   for (const config of [...engine.unencryptedConfigs].toSorted().slice(0, CONFIGS_MAX))
     yield serverFault('config_unencrypted', config)
+  for (const service of engine.connections.mergedBatches.listServices())
+    yield serverFault('instances_merged', service)
   if (isBackupOverdue(storage.backups(), clock.wall())) yield serverFault('backup_overdue')
   const joinKey = cluster.store() === undefined ? storage.findJoinKey() : undefined
   if (joinKey !== undefined) yield serverFault('join_unfinished', joinKey)

@@ -127,6 +127,7 @@ export interface EngineFacts {
   readonly logins: { readonly expiredClients: ReadonlyMap<string, string> }
   readonly credentialClients: { listOutdated(): ReadonlyMap<string, ReadonlySet<string>> }
   readonly plainClients: { readonly refused: readonly string[] }
+  readonly connections: { readonly mergedBatches: { listServices(): readonly string[] } }
   readonly unencryptedConfigs: ReadonlySet<string>
   readonly bridges: { read(): Iterable<BridgeFacts> }
   readonly notifier: { readonly stats: readonly WebhookFacts[] } | undefined

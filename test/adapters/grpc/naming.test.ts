@@ -192,3 +192,23 @@ test('closed connections with many instances are cleaned up in separate commits'
   await fixture.until(() => connections.clients.size === 0)
   expect(sizes).toEqual([500, 500])
 })
+
+test('a batch that loses an entry is reported until its registration changes or ends', async () => {
+  await using fixture = await GrpcFixture.start()
+  const client = await fixture.connect()
+  const { mergedBatches } = fixture.built.member.connections
+  const send = async (service: string, ...protocols: string[]): Promise<readonly string[]> => {
+    const instances = protocols.map((protocol) => host(1, { metadata: { protocol } }))
+    const batch = of(service, { type: 'batchRegisterInstance', instances })
+    await client.request('BatchInstanceRequest', batch)
+    return mergedBatches.listServices()
+  }
+  expect(await send('consumers:a', 'dubbo', 'tri')).toEqual([])
+  expect(await send('a', 'dubbo', 'tri')).toEqual(['public/DEFAULT_GROUP/a'])
+  expect(await send('a', 'tri', 'tri')).toEqual([])
+  await send('a', 'dubbo', 'tri')
+  await client.request('InstanceRequest', deregister('a', 1))
+  expect(await send('b', 'dubbo', 'tri')).toEqual(['public/DEFAULT_GROUP/b'])
+  client[Symbol.dispose]()
+  await fixture.until(() => mergedBatches.listServices().length === 0)
+})

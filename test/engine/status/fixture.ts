@@ -97,6 +97,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       logins: { expiredClients: new Map() },
       credentialClients: { listOutdated: () => new Map() },
       plainClients: { refused: [] },
+      connections: { mergedBatches: { listServices: () => [] } },
       unencryptedConfigs: new Set(),
       bridges: { read: () => [] },
       notifier: undefined,

@@ -106,3 +106,9 @@ test('only the first ten unencrypted configs are reported', async () => {
     names.slice(0, 10).map((name) => `config_unencrypted ${name}`),
   )
 })
+
+test('a service with a merged batch registration is reported', async () => {
+  const mergedBatches = { listServices: () => ['prod/G/a'] }
+  const server = new StatusFixture({ engine: { connections: { mergedBatches } } })
+  expect(await server.problems()).toEqual(['instances_merged prod/G/a'])
+})

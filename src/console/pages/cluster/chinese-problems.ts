@@ -200,6 +200,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '其中的机密在磁盘、备份和 HTTP 响应中均可直接读取。',
     '请用带加密插件的客户端重新发布，或回滚。查看历史版本：',
   ],
+  instances_merged: [
+    '有客户端以不同的元数据多次注册 {subjects} 的同一地址。',
+    'Nacos 客户端只会得到最后一条，部分调用方可能找不到提供者。',
+    '请为每个协议使用单独的端口。查看已列出的实例：',
+  ],
   crash_loop: [
     '{members} 上的 Cairn 最近崩溃了 {detail} 次。',
     '每次重启期间，发往该服务器的查询和请求都会失败。',

@@ -23,6 +23,7 @@ export type ServerProblemCode =
   | 'start_blocked'
   | 'zones_unreadable'
   | 'config_unencrypted'
+  | 'instances_merged'
   | 'crash_loop'
   | 'forwarding_failing'
   | 'forwarding_down'
@@ -267,6 +268,28 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
         advice:
           'Publish it from a client with the encryption plugin, or roll it back. Its versions',
         command: formatCommand('config history', [dataId], { namespace, group }),
+      }
+    },
+  },
+  instances_merged: {
+    label: 'Instances share an address',
+    severity: 'warning',
+    meaning:
+      'One batch registration has an address several times with different metadata, as from ' +
+      'Dubbo 3.2 with two protocols on one port. Up to ten services are listed.',
+    effect: 'Nacos clients get only the last entry, so some callers may find no provider.',
+    alert: {
+      name: 'CairnInstancesMerged',
+      for: '15m',
+      severity: 'warning',
+      summary: 'A client of {instance} registers one address with different metadata.',
+    },
+    describe: ({ subject }) => {
+      const [namespace, group, ...name] = subject.split('/')
+      return {
+        message: `A client registers one address of ${subject} with different metadata.`,
+        advice: 'Give each protocol its own port. To see the listed entries',
+        command: formatCommand('instance list', [name.join('/')], { namespace, group }),
       }
     },
   },

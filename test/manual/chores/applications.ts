@@ -1,10 +1,9 @@
 // Starts, drains and replaces the providers of `orders`, and restarts the clients of Cairn.
-import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HOSTS } from '../cluster/set-up.ts'
 import { buildSpringArguments, SPRING, SPRING_CACHE_MS } from '../nacos/applications/spring.ts'
+import { fetchPackages } from '../nacos/client.ts'
 import { java } from '../nacos/clients/list.ts'
 import {
   OPERATOR,
@@ -27,10 +26,7 @@ const WATCH_MS = 2_000
 const JAVA_START_SECONDS = 240
 
 export function prepareJava(): void {
-  for (const { prepare, needs } of [SPRING, NACOS_1]) {
-    const [command = '', ...args] = prepare
-    if (!existsSync(needs)) execFileSync(command, args, { cwd: join(NACOS, 'clients') })
-  }
+  for (const packages of [SPRING, NACOS_1]) fetchPackages(packages)
 }
 
 function listServers(site: ChoreSite, client: Client): string {

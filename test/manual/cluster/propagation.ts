@@ -49,6 +49,8 @@ function print(what: string, delays: readonly number[]): void {
   const sorted = delays.toSorted((a, b) => a - b)
   const at = (share: number) => sorted[Math.floor(share * (sorted.length - 1))]?.toFixed(0)
   console.log(`${what}: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, maximum ${at(1)} ms`)
+  // A change that never arrived has an infinite delay.
+  if (!delays.every(Number.isFinite)) process.exitCode = 1
 }
 
 console.log(describeMachine())

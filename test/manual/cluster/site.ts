@@ -1,10 +1,11 @@
 // The hosts of `availability.ts`, set up as the manual describes, and their traffic.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { guideAccount } from '../../support/databases/guide-account.ts'
+import { fetchPackages } from '../nacos/client.ts'
 import { java } from '../nacos/clients/list.ts'
 import { LoggedHosts } from './logged-hosts.ts'
 import { readBlocks, readRecipe } from './page-blocks.ts'
@@ -137,8 +138,7 @@ export class Site extends LoggedHosts {
 
   /** Starts the Nacos clients, and the queries that the operator host sends to each member. */
   async startApplications(): Promise<void> {
-    const [command = '', ...args] = JAVA.prepare
-    if (!existsSync(JAVA.needs)) execFileSync(command, args, { cwd: DRIVERS })
+    fetchPackages(JAVA)
     const inside = this.machines.inside()
     const home = ['env', `JAVA_TOOL_OPTIONS=-Duser.home=${this.logs} -XX:TieredStopAtLevel=1`]
     const login = [NACOS_SERVERS, '', 'apps', this.#keys.apps]

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { encode } from 'dns-packet'
 import { createSocket, type Socket } from 'node:dgram'
 import { Agent, request } from 'node:http'
@@ -24,6 +25,8 @@ const IN_FLIGHT = 64
  */
 const LONG = '&metadata=preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000'
 
+/** The number of heartbeats for which the server had no instance. */
+let forgotten = 0
 const http = await freeHttpPort()
 const dns = await freePort()
 const agent = new Agent({ keepAlive: true, maxSockets: IN_FLIGHT })
@@ -61,14 +64,14 @@ async function register(query: string): Promise<void> {
  * of them.
  */
 function startHeartbeats(): Disposable {
-  let [i, unknown] = [0, 0]
+  let i = 0
   const timer = setInterval(
     () => {
       const client = liveOf(i++ % clients)
       call('PUT', `/nacos/v1/ns/instance/beat?${client}`).then(
         (reply) => {
           if (!reply.includes('20404')) return
-          console.log('forgotten', ++unknown, client)
+          console.log('forgotten', ++forgotten, client)
           void register(client).catch(() => undefined)
         },
         () => undefined,
@@ -160,9 +163,13 @@ const ready = eventually(async () => {
 })
 await using second = await TestServer.start({ flags }, first.folder)
 const readyMs = Math.round(await ready)
+const wholeBefore = questions.counts.whole
 await sleep(AFTER_MS)
 const dnsMs = Math.round(questions.longestGapMs)
 console.log('after', JSON.stringify(questions.counts))
 console.log(JSON.stringify({ signal, instances, clients, readyMs, withoutDnsMs: dnsMs }))
 console.log(second.banner.split('\n')[0])
 agent.destroy()
+const { whole, empty, nxdomain } = questions.counts
+assert.deepEqual({ forgotten, empty, nxdomain }, { forgotten: 0, empty: 0, nxdomain: 0 })
+assert.ok(whole > wholeBefore, 'DNS did not answer after the restart')

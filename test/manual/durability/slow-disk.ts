@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -64,6 +65,7 @@ async function measure(server: TestServer): Promise<Round> {
     await sleep(QUERY_EVERY_MS)
   }
   const written = await writing
+  assert.notDeepEqual(await client.addresses('orders.nacos'), [])
   return {
     p50: quantile(own, 0.5),
     p99: quantile(own, 0.99),

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -73,6 +74,7 @@ async function load(store: SqliteStore): Promise<unknown> {
   using mirror = new StoreMirror(again)
   await mirror.until(() => mirror.position !== undefined)
   const allMs = Math.round(performance.now() - begin)
+  assert.equal(mirror.entries.size, INSTANCES)
   return { entries: mirror.entries.size, openMs, allMs, cpuMs: cpuMsSince(cpu) }
 }
 
@@ -93,6 +95,7 @@ async function copies(): Promise<unknown> {
   })
   const loadMs = performance.now() - begin
   const loadCpuMs = cpuMsSince(loadCpu)
+  assert.equal(loaded.size, INSTANCES)
   const cpu = process.threadCpuUsage()
   for (let i = 0; i < seconds * 100; i++) {
     for (let j = 0; j < 10; j++) copy.put(keyOf((i * 7919 + j) % INSTANCES), () => textOf(i))

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -112,6 +113,15 @@ function memoryOf(pid: number, field: string): number {
   return Math.round(Number(new RegExp(`${field}:\\s+(\\d+)`).exec(status)?.[1]) / 1024)
 }
 
+/** Throws unless the server has the last stored entry. */
+async function assertLoaded({ url }: TestServer): Promise<void> {
+  const read = async (path: string) => (await fetch(`${url}/nacos/v1/${path}`)).text()
+  const last = count - 1
+  if (kind === 'configs') assert.match(await read(`cs/configs?group=G&dataId=c-${last}`), /^key=/)
+  if (kind === 'instances')
+    assert.match(await read(`ns/instance/list?serviceName=service-${last % SERVICES}`), /"ip"/)
+}
+
 async function round(): Promise<number> {
   const began = performance.now()
   const flags = ['--grpc.port=off', '--log.level=warn']
@@ -122,6 +132,7 @@ async function round(): Promise<number> {
   const cpuMs = Object.values(threads).reduce((sum, ms) => sum + ms, 0)
   const memoryMiB = memoryOf(server.pid, 'VmRSS')
   console.log(JSON.stringify({ readyMs, cpuMs, memoryMiB, threads }))
+  await assertLoaded(server)
   await setTimeout(WRITING_MS)
   await server.stop('SIGKILL')
   return readyMs

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -89,6 +90,8 @@ async function watch(what: string, work: () => Promise<void>): Promise<void> {
   const { lackedMs, twiceMs, answers, wrong } = seen
   const ours = `exports were missing for ${secondsOf(lackedMs)}, duplicated for ${secondsOf(twiceMs)}`
   logStep(`${what}: ${ours}; ${wrong} of ${answers} local answers were wrong`)
+  assert.ok(answers > 0 && wrong === 0, 'imported instances must stay in DNS')
+  assert.deepEqual(await countsThere(), [2, 2], 'the exports must be complete again')
 }
 
 function secondsOf(ms: number): string {

@@ -1,13 +1,13 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { existsSync, rmSync } from 'node:fs'
+import assert from 'node:assert/strict'
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { crc32 } from 'node:zlib'
 import { makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
 import { eventually, makeDirectory } from '../../support/server.ts'
-import type { ClientProgram, Packages } from './clients/list.ts'
+import { CACHE, type ClientProgram, type Packages } from './clients/list.ts'
 
-/** Command-line filters. Only clients whose name contains one are run, or all if there are none. */
-const FILTERS = process.argv.slice(2)
 const HERE = fileURLToPath(new URL('clients', import.meta.url))
 export const NAMESPACE: string = 'dev'
 
@@ -17,6 +17,8 @@ export const TLS_FLAGS: readonly string[] =
   TLS === undefined ? [] : [`--grpc.tls_cert=${TLS.cert}`, `--grpc.tls_key=${TLS.key}`]
 const JAVA_TLS =
   '-Dnacos.remote.client.rpc.tls.enable=true -Dnacos.remote.client.rpc.tls.trustAll=true'
+/** Without the optimizing compiler, a JVM starts with less CPU time. */
+const JAVA_OPTIONS = '-XX:TieredStopAtLevel=1'
 
 function ownCertificate(): CertificateFiles {
   const folder = makeDirectory()
@@ -49,12 +51,14 @@ export class ClientProcess implements Disposable {
       env: {
         ...process.env,
         HOME: this.folder,
-        JAVA_TOOL_OPTIONS: `-Duser.home=${this.folder} ${tls === undefined ? '' : JAVA_TLS}`,
+        JAVA_TOOL_OPTIONS: `${JAVA_OPTIONS} -Duser.home=${this.folder} ${tls === undefined ? '' : JAVA_TLS}`,
         CLIENT_CERT: tls?.cert,
         CLIENT_KEY: tls?.key,
       },
       stdio: ['pipe', 'pipe', 'ignore'],
     })
+    // A write to a client that has exited fails as a missing response.
+    this.#child.stdin?.on('error', () => undefined)
     const { stdout } = this.#child
     if (stdout !== null) createInterface({ input: stdout }).on('line', (line) => this.#onLine(line))
   }
@@ -82,6 +86,12 @@ export class ClientProcess implements Disposable {
     return this.answer()
   }
 
+  /** Sends a command, and throws unless the client reports success. */
+  async run(...args: readonly string[]): Promise<void> {
+    const answer = await this.request(...args)
+    assert.ok(answer === 'true', `${args.join(' ')}: ${answer}`)
+  }
+
   #onLine(line: string): void {
     const [, what] = /^received (.*)/.exec(line) ?? []
     if (what === undefined) this.#answers.push(line)
@@ -97,13 +107,39 @@ export class ClientProcess implements Disposable {
   }
 }
 
-export function fetchPackages({ prepare: [file = '', ...args], needs }: Packages): void {
-  if (existsSync(needs)) return
-  spawnSync(file, args, { cwd: HERE, stdio: ['ignore', 'ignore', 'inherit'] })
+/** Fetches packages unless an earlier call has completed. Throws if the download fails. */
+export function fetchPackages({ prepare, needs }: Packages): void {
+  const [file, ...args] = prepare
+  // A failed download can leave part of `needs` behind.
+  const marker = `${CACHE}fetched-${crc32(prepare.join(' '))}`
+  if (file === undefined || (existsSync(needs) && existsSync(marker))) return
+  mkdirSync(CACHE, { recursive: true })
+  rmSync(marker, { force: true })
+  // Maven prints its errors to standard output, where the tables go.
+  execFileSync(file, args, { cwd: HERE, stdio: ['ignore', process.stderr, 'inherit'] })
+  writeFileSync(marker, '')
 }
 
-export function matchesFilter({ name }: { readonly name: string }): boolean {
-  return FILTERS.length === 0 || FILTERS.some((word) => name.includes(word))
+/**
+ * Returns the programs whose name contains one of the words, or all if there are no words. Throws
+ * if a word selects nothing.
+ */
+export function selectByName<Program extends { readonly name: string }>(
+  programs: readonly Program[],
+  words: readonly string[] = process.argv.slice(2),
+): readonly Program[] {
+  const unknown = words.find((word) => !programs.some(({ name }) => name.includes(word)))
+  if (unknown !== undefined) throw new Error(`no client's name contains ${unknown}`)
+  return programs.filter(
+    ({ name }) => words.length === 0 || words.some((word) => name.includes(word)),
+  )
+}
+
+/** Sets the exit code to 1, prints the error's stack, and returns the text for a table cell. */
+export function recordFailure(error: unknown): string {
+  process.exitCode = 1
+  console.error(error)
+  return `FAILED: ${String(error).replaceAll(/\s+/g, ' ')}`
 }
 
 export function printRow(cells: readonly string[]): void {

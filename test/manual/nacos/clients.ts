@@ -1,22 +1,40 @@
+// `clients.ts [--ci] [--fetch] [--changes N] [WORD…]` runs unmodified clients and applications
+// against a server, and fails unless all work. See README.md.
+import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DnsClient } from '../../support/dns-client.ts'
+import { parseArgs } from 'node:util'
+import { freeHttpPort } from '../../support/free-port.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { LOGIN, Operator, ROLE, startSecured } from './operator.ts'
 import { APPLICATIONS } from './applications/list.ts'
+import { inDns } from './applications/times.ts'
 import {
   ClientProcess,
   fetchPackages,
-  matchesFilter,
   NAMESPACE,
   printRow,
+  recordFailure,
+  selectByName,
   TLS_FLAGS,
 } from './client.ts'
 import { CLIENTS, type ClientProgram } from './clients/list.ts'
 
-const CHANGES = 100
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    ci: { type: 'boolean', default: false },
+    fetch: { type: 'boolean', default: false },
+    changes: { type: 'string', default: '4' },
+  },
+})
+const CHANGES = Number(values.changes)
+assert.ok(CHANGES > 0 && CHANGES % 2 === 0, '--changes must be a positive even number')
+const SERVICE = { namespaceId: NAMESPACE, groupName: 'G', serviceName: 'shop' }
+const LONG_LEASE = 'preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000'
+const DNS_NAME = `shop.g.${NAMESPACE}`
 /** Pause between reads. The Java and Go clients fetch a config at most five times a second. */
 const PAUSE_MS = 250
 /** Pause between service changes. Changes in quicker succession are merged into one push. */
@@ -50,7 +68,8 @@ async function tryContents(client: ClientProcess, operator: Operator): Promise<s
     writeFileSync(file, '')
     const got = await client.request('get', 'odd', file)
     const isSame = readFileSync(file, 'utf8') === content
-    if (!isThere || !isSame) failed.push(`${name} (publish ${published}, get ${got})`)
+    if (published !== 'true' || !isThere || !isSame)
+      failed.push(`${name} (publish ${published}, get ${got})`)
     // Without a pause, the Go client would return the previous content from its cache.
     await sleep(PAUSE_MS)
   }
@@ -58,17 +77,16 @@ async function tryContents(client: ClientProcess, operator: Operator): Promise<s
   // Some clients do not support removal.
   if (removed === 'cannot') return failed
   const gone = await client.request('get', 'odd', file)
-  if ((await read()).status !== 404) failed.push(`remove ${removed}, get ${gone}`)
+  if ((await read()).status !== 404 || gone === 'true')
+    failed.push(`remove ${removed}, get ${gone}`)
   return failed
 }
 
-/** Waits until a client is polling. Some pause between polls, which would delay a notification. */
-async function untilWaiting(operator: Operator, content: string): Promise<void> {
+/** Throws unless a client that has the content listens for changes. */
+async function assertListening(operator: Operator, content: string): Promise<void> {
   const config = { tenant: NAMESPACE, group: 'G', dataId: 'live' }
-  await eventually(async () => {
-    const clients = await operator.do('GET', '/nacos/v1/cs/configs/listener', config)
-    if (!(await clients.text()).includes(md5(content))) throw new Error('no client is listening')
-  }, 60_000)
+  const clients = await operator.do('GET', '/nacos/v1/cs/configs/listener', config)
+  assert.ok((await clients.text()).includes(md5(content)), 'no client is listening')
 }
 
 async function publish(operator: Operator, content: string): Promise<void> {
@@ -93,80 +111,99 @@ function spread(times: readonly number[]): string {
   return `${half} ms, p99 ${most} ms`
 }
 
+/**
+ * Adds or removes a second instance, and returns the milliseconds until the client lists the
+ * change.
+ */
+async function changeService(
+  client: ClientProcess,
+  server: TestServer,
+  count: 1 | 2,
+): Promise<number> {
+  const other = { ...SERVICE, ip: '10.0.0.2', port: '80', metadata: LONG_LEASE }
+  await sleep(MERGED_MS)
+  client.events.delete(`shop ${count}`)
+  await new Operator(server).do(count === 2 ? 'POST' : 'DELETE', '/nacos/v1/ns/instance', other)
+  const changed = performance.now()
+  return Math.max((await client.waitForEvent(`shop ${count}`)) - changed, 0)
+}
+
 /** Measures the delay from a registration until DNS has it, and the client's push latency. */
-async function tryNaming(client: ClientProcess, server: TestServer): Promise<string> {
-  using dns = new DnsClient(server.dns)
-  await client.request('subscribe', 'shop')
-  await client.request('register', 'shop', '10.0.0.1', '80')
+async function tryNaming(client: ClientProcess, server: TestServer): Promise<string[]> {
+  await client.run('subscribe', 'shop')
+  await client.run('register', 'shop', '10.0.0.1', '80')
   const registered = performance.now()
-  const found = await eventually(async () => {
-    const addresses = await dns.addresses('shop.g.dev.nacos')
-    if (addresses.length !== 1) throw new Error('DNS has no instance')
-    return performance.now()
-  })
+  const found = await inDns(server, DNS_NAME, 1)
   // Wait for the initial push first.
   await client.waitForEvent('shop 1')
   const times: number[] = []
-  const service = { namespaceId: NAMESPACE, groupName: 'G', serviceName: 'shop' }
-  const other = { ...service, ip: '10.0.0.2', port: '80' }
-  for (let i = 0; i < CHANGES; i++) {
-    const [method, count] = i % 2 === 0 ? ['POST', 2] : ['DELETE', 1]
-    await sleep(MERGED_MS)
-    client.events.delete(`shop ${count}`)
-    await new Operator(server).do(method, '/nacos/v1/ns/instance', other)
-    const changed = performance.now()
-    const notifiedAt = await client.waitForEvent(`shop ${count}`)
-    times.push(Math.max(notifiedAt - changed, 0))
-  }
-  return `${(found - registered).toFixed(0)} ms; ${spread(times)}`
+  for (let i = 0; i < CHANGES; i++)
+    times.push(await changeService(client, server, i % 2 === 0 ? 2 : 1))
+  return [`in DNS ${(found.at - registered).toFixed(0)} ms`, `instance change ${spread(times)}`]
+}
+
+/** Checks that the client registers and subscribes again by itself, and can then deregister. */
+async function tryNamingAfterRestart(client: ClientProcess, server: TestServer): Promise<void> {
+  await inDns(server, DNS_NAME, 1)
+  await changeService(client, server, 2)
+  await inDns(server, DNS_NAME, 2)
+  await client.run('deregister', 'shop', '10.0.0.1', '80')
+  await inDns(server, DNS_NAME, 1)
 }
 
 async function tryClient(program: ClientProgram): Promise<readonly string[]> {
-  const first = await startSecured({ flags: TLS_FLAGS }, ROLE)
+  const flags = [`--http.port=${await freeHttpPort()}`, ...TLS_FLAGS]
+  await using first = await startSecured({ flags }, ROLE)
+  const anonymous = await fetch(`${first.url}/nacos/v1/cs/configs?dataId=live&group=G`)
+  assert.equal(anonymous.status, 403, 'the server must require a login')
   const operator = new Operator(first)
   const login = [LOGIN.username, LOGIN.password]
   using client = new ClientProcess(program, `127.0.0.1:${first.http}`, login)
-  await client.answer()
-  const failed = await tryContents(client, operator)
+  assert.equal(await client.answer(), 'ready')
+  assert.deepEqual(await tryContents(client, operator), [])
   await publish(operator, 'change 0')
-  await client.request('listen', 'live')
+  await client.run('listen', 'live')
   // Not all clients report the initial content as a change. Over gRPC, some report it without
   // informing the server.
-  const notified = client.waitForEvent(`live ${md5('change 0')}`)
-  await Promise.any([notified, untilWaiting(operator, 'change 0')])
+  await eventually(async () => {
+    if (!client.events.has(`live ${md5('change 0')}`)) await assertListening(operator, 'change 0')
+  })
   const times: number[] = []
   for (let i = 1; i <= CHANGES; i++) {
-    if (program.isConnected !== true) await untilWaiting(operator, `change ${i - 1}`)
+    // Some clients pause between polls, which would delay a notification.
+    if (program.isConnected !== true)
+      await eventually(() => assertListening(operator, `change ${i - 1}`))
     await sleep(PAUSE_MS)
     times.push(await change(client, operator, `change ${i}`))
   }
-  const naming = program.hasNaming === true ? await tryNaming(client, first) : '–'
-  const port = first.http
+  const naming = program.hasNaming === true ? await tryNaming(client, first) : []
   await first.stop('SIGKILL')
-  const flags = [`--http.port=${port}`, ...TLS_FLAGS]
+  // Without the stored copy, only the client can bring its instance back.
+  for (const suffix of ['', '-wal', '-shm'])
+    rmSync(join(first.folder, `data/copy.db${suffix}`), { force: true })
   await using again = await TestServer.start({ flags }, first.folder)
   const back = await change(client, new Operator(again), 'after the server was killed')
-  const contents = failed.length === 0 ? 'all exact' : `mismatches: ${failed.join('; ')}`
-  return [program.name, contents, spread(times), `${(back / 1_000).toFixed(1)} s`, naming]
+  if (program.hasNaming === true) await tryNamingAfterRestart(client, again)
+  return [
+    'contents are exact',
+    `config change ${spread(times)}`,
+    `after a kill ${(back / 1_000).toFixed(1)} s`,
+    ...naming,
+  ]
 }
 
-printRow([
-  'client',
-  'publish, get, remove',
-  'change notification',
-  'and after the server was killed',
-  'registration to DNS; instance push',
-])
-printRow(['---', '---', '---', '---', '---'])
-for (const program of CLIENTS.filter(matchesFilter)) {
-  fetchPackages(program)
-  printRow(await tryClient(program).catch((error: unknown) => [program.name, String(error)]))
+const programs = selectByName(
+  values.ci ? CLIENTS.filter(({ isInCi }) => isInCi) : [...CLIENTS, ...APPLICATIONS],
+  positionals,
+)
+for (const program of programs) {
+  try {
+    fetchPackages(program)
+    if (values.fetch) continue
+    const results = await ('check' in program ? program.check() : tryClient(program))
+    printRow([program.name, `passed: ${results.join('; ')}`])
+  } catch (error) {
+    printRow([program.name, recordFailure(error)])
+  }
 }
-printRow(['application', 'result'])
-printRow(['---', '---'])
-for (const application of APPLICATIONS.filter(matchesFilter)) {
-  fetchPackages(application)
-  const results = await application.run().catch((error: unknown) => [String(error)])
-  printRow([application.name, results.join('; ')])
-}
-process.exit(0)
+process.exit()

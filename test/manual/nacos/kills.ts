@@ -9,7 +9,7 @@ import { freeHttpPort } from '../../support/free-port.ts'
 import {
   ClientProcess,
   fetchPackages,
-  matchesFilter,
+  selectByName,
   NAMESPACE,
   printRow,
   TLS_FLAGS,
@@ -231,8 +231,8 @@ function eventsOf({ log }: TestServer): string {
   return events.map(([event, lines]) => `${event} ${lines?.length}`).join(', ')
 }
 
-const kinds = CLIENTS.filter(({ isConnected }) => isConnected === true)
-  .filter(matchesFilter)
+const kinds = selectByName(CLIENTS)
+  .filter(({ isConnected }) => isConnected === true)
   .flatMap((program): readonly Kind[] => {
     fetchPackages(program)
     const plain = { name: program.name, program, speaksTls: false }

@@ -1,8 +1,16 @@
+import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient } from '../../support/dns-client.ts'
 import { eventually, type TestServer } from '../../support/server.ts'
-import { ClientProcess, fetchPackages, matchesFilter, NAMESPACE, printRow } from './client.ts'
+import {
+  ClientProcess,
+  fetchPackages,
+  NAMESPACE,
+  printRow,
+  recordFailure,
+  selectByName,
+} from './client.ts'
 import { CLIENTS, type ClientProgram } from './clients/list.ts'
 import { LOGIN, Operator, startSecured } from './operator.ts'
 
@@ -18,6 +26,8 @@ interface AuthScenario {
   readonly name: string
   /** The password that the client is started with. */
   readonly password: string
+  /** Matches the names of the clients that are known to need a restart. See README.md. */
+  readonly needsRestart: RegExp
   /** Sets up the initial working state. */
   readonly begins?: (operator: Operator) => Promise<void>
   readonly troubles: (operator: Operator) => Promise<void>
@@ -27,18 +37,21 @@ interface AuthScenario {
 const SCENARIOS: readonly AuthScenario[] = [
   {
     name: 'wrong password, then accepted',
+    needsRestart: /Java.* 3\.0|Python.* 2\.0|Rust/,
     password: 'token secret changed',
     troubles: (operator) => operator.giveRole(),
     mends: (operator) => operator.setPassword('token secret changed'),
   },
   {
     name: 'no permission, then granted',
+    needsRestart: /Python.* 2\.0|Rust/,
     password: LOGIN.password,
     troubles: () => Promise.resolve(),
     mends: (operator) => operator.giveRole(),
   },
   {
     name: 'password changed, then changed back',
+    needsRestart: /Java.* 3\.0/,
     password: LOGIN.password,
     begins: (operator) => operator.giveRole(),
     troubles: (operator) => operator.setPassword('token secret changed'),
@@ -135,11 +148,18 @@ async function runScenario(program: ClientProgram, scenario: AuthScenario): Prom
   return `${rate}; ${await untilBack(client, program, server, performance.now())}`
 }
 
+/** Runs a scenario, and throws if a client that should recover by itself does not. */
+async function checkScenario(program: ClientProgram, scenario: AuthScenario): Promise<string> {
+  const result = await runScenario(program, scenario)
+  assert.ok(scenario.needsRestart.test(program.name) || !/never|exits/.test(result), result)
+  return result
+}
+
 printRow(['client', ...SCENARIOS.map(({ name }) => name)])
 printRow(['---', ...SCENARIOS.map(() => '---')])
-for (const program of CLIENTS.filter(matchesFilter)) {
+for (const program of selectByName(CLIENTS)) {
   fetchPackages(program)
-  const cells = SCENARIOS.map((trouble) => runScenario(program, trouble).catch(String))
+  const cells = SCENARIOS.map((trouble) => checkScenario(program, trouble).catch(recordFailure))
   printRow([program.name, ...(await Promise.all(cells))])
 }
-process.exit(0)
+process.exit()

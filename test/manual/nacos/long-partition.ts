@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -48,15 +49,18 @@ await local.register('mine', { ip: '10.2.0.1', port: 80 })
 
 let shown = ''
 await watch(MINUTE / 4)
+assert.equal(shown, 'connected; DNS returns .1 .2 .3 of .1 .2 .3; 1 instances are exported')
 cut.silence()
 dies.server.close()
 await Promise.all([dies.registered.remove(), leaves.registered.remove()])
 const fresh = await start('127.0.0.4')
 logStep('partitioned. Meanwhile .2 exits, .3 deregisters but keeps running, and .4 starts')
 await watch(MINUTES * MINUTE)
+assert.match(shown, /^cut;/)
 cut.isCut = false
 logStep('the partition is healed')
 await watch(1.5 * MINUTE)
+assert.equal(shown, 'connected; DNS returns .1 .4 of .1 .4; 1 instances are exported')
 await Promise.all([local.close(), remote.close()])
 for (const started of [stays, leaves, fresh]) started.server.close()
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +18,8 @@ import { bridgeTo, endpointAt } from './remote.ts'
  * registry that COMMAND starts on PORT of 127.0.0.1.
  */
 const [port, command = '', word = ''] = [Number(process.argv[2]), process.argv[3], process.argv[4]]
-if (!(port > 0) || command === '') throw new Error('usage: move.ts PORT COMMAND [Spring | Dubbo]')
+if (!(port > 0) || command === '' || ![SPRING, DUBBO].some(({ name }) => name.includes(word)))
+  throw new Error('usage: move.ts PORT COMMAND [Spring | Dubbo]')
 const SECOND = 1_000
 const SETTLE_MS = 20 * SECOND
 
@@ -90,6 +92,7 @@ async function moveSpring(): Promise<void> {
   await findAll(1)
   logStep('the local provider has left: both callers find the remote one')
   for (const caller of [atOther, atCairn]) logStep(caller.shown)
+  assert.ok(!atOther.hasFailed && !atCairn.hasFailed, 'calls have failed')
   logStep((await runCairn(['bridge', 'status', '--server', sides.cairn.url])).stdout)
 }
 
@@ -130,7 +133,8 @@ async function moveDubbo(
   old.stop('SIGTERM')
   await sleep(SETTLE_MS)
   const lost = callers.filter((caller) => (caller.lastPrintedAt('no provider') ?? 0) > found)
-  logStep(`the provider has moved: ${lost.length} of 2 callers had a failed call`)
+  assert.equal(lost.length, 0, 'calls have failed')
+  logStep('the provider has moved without a failed call')
   using fresh = startDubbo('consumer', sides[from], makeDirectory(), calls)
   await fresh.waitForLine(HELLO)
   logStep(`a new ${from} caller also finds it`)

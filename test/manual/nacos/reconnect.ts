@@ -1,12 +1,14 @@
+import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient } from '../../support/dns-client.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import {
   ClientProcess,
   fetchPackages,
-  matchesFilter,
   NAMESPACE,
   printRow,
+  recordFailure,
+  selectByName,
   TLS_FLAGS,
 } from './client.ts'
 import { CLIENTS, type ClientProgram } from './clients/list.ts'
@@ -49,7 +51,7 @@ function seconds(from: number, to: number): string {
  */
 async function tryRestart(client: ClientProcess, server: TestServer): Promise<TestServer> {
   await register(server, 'far', '10.0.0.1')
-  await client.request('subscribe', 'far')
+  await client.run('subscribe', 'far')
   await client.waitForEvent('far 1')
   await sleep(QUIET_MS)
   const { http, folder } = server
@@ -74,25 +76,23 @@ async function tryLeaving(client: ClientProcess, server: TestServer): Promise<st
     }, GIVEN_UP_MS)
   }
   await register(server, 'near', '10.0.0.3')
-  await client.request('register', 'near', '10.0.0.4', '80')
+  await client.run('register', 'near', '10.0.0.4', '80')
   await count(2)
   const leftAt = performance.now()
   const left = client.request('leave', 'near')
   const gone = await count(1)
-  const answer = await left
-  return answer === 'true' ? seconds(leftAt, gone) : answer
+  assert.equal(await left, 'true')
+  return seconds(leftAt, gone)
 }
 
 async function tryClient(program: ClientProgram): Promise<readonly string[]> {
-  const first = await TestServer.start({ flags: TLS_FLAGS })
+  await using first = await TestServer.start({ flags: TLS_FLAGS })
   using client = new ClientProcess(program, `127.0.0.1:${first.http}`)
   await client.answer()
   await using server = await tryRestart(client, first)
   const started = performance.now()
-  const pushed = client.waitForEvent('far 2', GIVEN_UP_MS).catch(() => undefined)
   const back = await untilBack(server)
-  const at = await pushed
-  const list = at === undefined ? 'never' : seconds(back, at)
+  const list = seconds(back, await client.waitForEvent('far 2', GIVEN_UP_MS))
   const leaving = program.canLeave === true ? await tryLeaving(client, server) : '–'
   return [program.name, seconds(started, back), list, leaving]
 }
@@ -104,8 +104,8 @@ printRow([
   'after shutdown, removed from DNS after',
 ])
 printRow(['---', '---', '---', '---'])
-for (const program of CLIENTS.filter(({ hasNaming }) => hasNaming).filter(matchesFilter)) {
+for (const program of selectByName(CLIENTS.filter(({ hasNaming }) => hasNaming))) {
   fetchPackages(program)
-  printRow(await tryClient(program).catch((error: unknown) => [program.name, String(error)]))
+  printRow(await tryClient(program).catch((error: unknown) => [program.name, recordFailure(error)]))
 }
-process.exit(0)
+process.exit()

@@ -99,7 +99,6 @@ export const TRIALS: readonly Trial[] = [
   })),
   {
     name: 'availability',
-    needs: ['mvn'],
     command: ({ next, old, tree }) => [
       'cluster/availability.ts',
       next.deb,
@@ -111,7 +110,7 @@ export const TRIALS: readonly Trial[] = [
   ...['chores', 'chores-slips'].map((name): Trial => ({
     name,
     debian: '13',
-    needs: ['mvn', COREDNS],
+    needs: [COREDNS],
     command: ({ next, tree }) => [
       'chores/run.ts',
       next.deb,
@@ -148,5 +147,10 @@ export const TRIALS: readonly Trial[] = [
     name,
     isOnHost: true,
     command: ({ next }) => [`${next.clone}/test/manual/cluster/${name}.ts`],
+  })),
+  ...['clients', 'gray', 'maintainer'].map((name): Trial => ({
+    name: `nacos-${name}`,
+    isOnHost: true,
+    command: ({ next }) => [`${next.clone}/test/manual/nacos/${name}.ts`],
   })),
 ]

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +18,7 @@ export const CLI: ApplicationCheck = {
     `npm install --silent --ignore-scripts --prefix '${PACKAGES}' @nacos-group/cli@1.1.4`,
   ),
   needs: PACKAGES,
-  run: tryCli,
+  check: tryCli,
 }
 
 async function tryCli(): Promise<readonly string[]> {
@@ -44,9 +45,8 @@ async function tryCli(): Promise<readonly string[]> {
   const { data } = (await (await fetch(config)).json()) as { data: { content: string } }
   const got = await run('config-get', 'shop.yaml', 'G')
   const list = await run('config-list')
-  return [
-    `writes a config ${data.content === CONTENT ? 'unchanged' : `as ${data.content}`}`,
-    `${got.includes(CONTENT) ? 'reads' : 'does not read'} it`,
-    `${/shop\.yaml +G /.test(list) ? 'lists' : 'does not list'} it`,
-  ]
+  assert.equal(data.content, CONTENT)
+  assert.ok(got.includes(CONTENT), got)
+  assert.match(list, /shop\.yaml +G /)
+  return ['writes, reads and lists a config']
 }

@@ -21,14 +21,14 @@ export const DUBBO: ApplicationCheck = {
     javac -proc:none -d '${JARS}/classes' -cp '${JARS}/*' Greeter.java`,
   ),
   needs: `${JARS}/classes`,
-  run: () => tryDubbo([]),
+  check: () => tryDubbo([]),
 }
 
 /** Registers no interfaces, so the consumer depends on the mapping that the provider publishes. */
 export const DUBBO_BY_INSTANCE: ApplicationCheck = {
   ...DUBBO,
   name: `${DUBBO.name}, register-mode=instance`,
-  run: () => tryDubbo(['application.register-mode=instance']),
+  check: () => tryDubbo(['application.register-mode=instance']),
 }
 
 /**
@@ -59,7 +59,7 @@ async function startServer(flags: readonly string[]): Promise<TestServer> {
 }
 
 async function tryDubbo(settings: readonly string[]): Promise<readonly string[]> {
-  const first = await startServer([])
+  await using first = await startServer([])
   const folder = makeDirectory()
   const start = (name: string, { http }: TestServer): Application =>
     startDubbo(name, { address: `127.0.0.1:${http}`, login: LOGIN }, folder, settings)

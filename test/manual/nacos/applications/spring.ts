@@ -21,7 +21,7 @@ export const SPRING: ApplicationCheck = {
     javac -parameters -proc:none -d '${CLASSES}' -cp '${JARS}/*' Shop.java`,
   ),
   needs: `${CLASSES}/shop`,
-  run: trySpring,
+  check: trySpring,
 }
 
 /** Returns the arguments of `java` for a standard Spring application, with further settings. */
@@ -79,7 +79,7 @@ async function publish(server: TestServer, greeting: string): Promise<number> {
 
 /** Two providers and a consumer, which finds them by their name. */
 async function trySpring(): Promise<readonly string[]> {
-  const first = await startSecured({}, ROLE)
+  await using first = await startSecured({}, ROLE)
   const folder = makeDirectory()
   using provider = start('provider', first, folder)
   const found = await inDns(first, 'provider', 1)

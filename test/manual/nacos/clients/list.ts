@@ -1,10 +1,12 @@
+import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { crc32 } from 'node:zlib'
 
 /** Cache directory for downloaded client packages. */
 export const CACHE: string = fileURLToPath(new URL('../../../../.cache/clients/', import.meta.url))
 
 export interface Packages {
-  /** Command that fetches the packages if `needs` is missing. Runs in this file's directory. */
+  /** Command that fetches the packages and creates `needs`. Runs in this file's directory. */
   readonly prepare: readonly string[]
   readonly needs: string
 }
@@ -21,12 +23,19 @@ export interface ClientProgram extends Packages {
   /** Whether the client uses gRPC and so receives pushed changes. */
   readonly isConnected?: boolean
   readonly lacksTls?: boolean
+  /** Whether `.ci/run clients` runs the client. */
+  readonly isInCi?: boolean
 }
 
 const PYTHON = `${CACHE}python-2.0`
-const GO = `${CACHE}go-2.3`
-const PYTHON_3 = `${CACHE}python-3.2`
+const GO = `${CACHE}go-${checksum('go/main.go', 'go/go.mod')}`
+const PYTHON_3 = `${CACHE}python-${checksum('python-3.txt')}`
 const RUST = `${CACHE}rust-0.8`
+
+/** Returns a checksum of files in this directory, so that changed sources get a new cache entry. */
+function checksum(...files: readonly string[]): number {
+  return crc32(Buffer.concat(files.map((file) => readFileSync(new URL(file, import.meta.url)))))
+}
 
 export function shell(script: string): readonly string[] {
   return ['sh', '-ec', script]
@@ -58,9 +67,10 @@ export const CLIENTS: readonly ClientProgram[] = [
     // Its login would use TLS too, but the test server enables TLS only for gRPC.
     lacksTls: true,
   },
-  java('1.4.8'),
+  { ...java('1.4.8'), isInCi: true },
   java('2.5.1'),
   java('3.0.3'),
+  { ...java('3.2.1'), isInCi: true },
   {
     name: 'Python nacos-sdk-python 2.0.11',
     prepare: shell(
@@ -72,22 +82,21 @@ export const CLIENTS: readonly ClientProgram[] = [
   {
     name: 'Python nacos-sdk-python 3.2.0',
     prepare: shell(
-      `python3 -m venv '${PYTHON_3}'; '${PYTHON_3}/bin/pip' install -q nacos-sdk-python==3.2.0`,
+      `python3 -m venv '${PYTHON_3}'; '${PYTHON_3}/bin/pip' install -q -r python-3.txt`,
     ),
     needs: PYTHON_3,
     run: (folder) => [`${PYTHON_3}/bin/python3`, `${folder}/python-3.py`],
+    isInCi: true,
     hasNaming: true,
     canLeave: true,
     isConnected: true,
   },
   {
     name: 'Go nacos-sdk-go 2.3.5',
-    prepare: shell(
-      `mkdir -p '${GO}'; cp go.go '${GO}/main.go'; cd '${GO}'; go mod init client
-      go get github.com/nacos-group/nacos-sdk-go/v2@v2.3.5; go mod tidy; go build -o client .`,
-    ),
+    prepare: shell(`cd go; CGO_ENABLED=0 go build -buildvcs=false -o '${GO}/client' .`),
     needs: `${GO}/client`,
     run: () => [`${GO}/client`],
+    isInCi: true,
     hasNaming: true,
     canLeave: true,
     isConnected: true,

@@ -1,4 +1,4 @@
-// See ../README.md. Unmodified nacos-sdk-go v2.
+// See ../../README.md. Unmodified nacos-sdk-go v2.
 package main
 
 import (

@@ -22,6 +22,8 @@ const TLS = 'src/adapters/tls/'
 const PROXY = 'src/adapters/proxy/'
 /** The server's side of HTTP/2 for gRPC. */
 const HTTP2 = 'src/adapters/http2/'
+/** Response bytes that many clients share. */
+const RESPONSES = 'src/adapters/responses/'
 /** File access with the identity of the server's user. */
 const FILES = 'src/adapters/files/'
 /** Threads for slow work. */
@@ -35,7 +37,7 @@ const RESOLVER = 'src/adapters/resolver/'
 /** Protocol servers may import the engine's types but not its implementation, which is injected. */
 const PROTOCOL_SERVER: Layer = {
   ...ADAPTER,
-  imports: [...ADAPTER.imports, TLS, PROXY],
+  imports: [...ADAPTER.imports, TLS, PROXY, RESPONSES],
   types: ['src/engine/', API],
 }
 
@@ -182,6 +184,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   [SYSTEMD]: { imports: [...ADAPTER.imports, LIBC] },
   'src/adapters/tls/': ADAPTER,
   [PROXY]: ADAPTER,
+  [RESPONSES]: ADAPTER,
   'src/adapters/config-archive/': ADAPTER,
   'src/adapters/certificates/': ADAPTER,
   'src/adapters/clock/': ADAPTER,
@@ -216,7 +219,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/http/operations/': http(...HTTP_BASE),
   'src/adapters/http/cairn/': http(...HTTP_BASE),
   'src/adapters/http/server.ts': http(''),
-  'src/adapters/http2/': { imports: [...ADAPTER.imports, TLS] },
+  'src/adapters/http2/': { imports: [...ADAPTER.imports, TLS, RESPONSES] },
   'src/adapters/grpc/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, HTTP2] },
   'src/client/': { imports: [KERNEL, 'src/core/nacos/'] },
   'src/adapters/bridge/': { imports: [...ADAPTER.imports, 'src/client/'] },

@@ -3,7 +3,7 @@ import { decodePayload } from '../../src/core/nacos/grpc/payload.ts'
 import { encodeGrpcFrame } from '../../src/adapters/grpc/frame.ts'
 import { GRPC_FRAME_HEADER_BYTES } from '../../src/kernel/grpc-framing.ts'
 import { GrpcDispatcher } from '../../src/adapters/grpc/dispatcher.ts'
-import { UnsentBytes } from '../../src/adapters/http2/unsent-bytes.ts'
+import { UnsentBytes } from '../../src/adapters/responses/unsent-bytes.ts'
 import { CairnError } from '../../src/kernel/errors.ts'
 import type { Rng } from '../../src/kernel/rng.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
@@ -50,7 +50,7 @@ export async function fuzz(count: number, seed: number): Promise<GrpcFuzzResult>
     now = bytes.toString('base64')
     try {
       const { body } = await requests.dispatch({ ...decodePayload(bytes), sentAfter: 0 }, client)
-      JSON.parse(body)
+      JSON.parse(body.toString())
       answers++
     } catch (error) {
       if (!(error instanceof CairnError)) fault(error)

@@ -6,7 +6,7 @@ import type { StreamHandler, Http2Stream } from '../http2/transport.ts'
 import type { GrpcDeps } from './dependencies.ts'
 import { decodePayload, type GrpcPayload } from '../../core/nacos/grpc/payload.ts'
 import { REQUEST_HEADERS } from './endpoint.ts'
-import { encodeGrpcFrame } from './frame.ts'
+import { encodeGrpcFrame, encodeSharedFrame } from './frame.ts'
 import { GrpcDispatcher, type UnaryRequest, type Response } from './dispatcher.ts'
 
 /** The gRPC status code INVALID_ARGUMENT. */
@@ -30,6 +30,8 @@ export class UnaryCallHandler {
   /** Deadlines of the calls whose request is still being received. */
   readonly #arriving: Deadlines<Http2Stream>
   readonly #unread: Deadlines<Http2Stream>
+  /** The connections of the calls in `#unread`. */
+  readonly #readers = new WeakMap<Http2Stream, GrpcConnection>()
 
   constructor(deps: GrpcDeps, clients: GrpcClients) {
     this.#deps = deps
@@ -77,20 +79,21 @@ export class UnaryCallHandler {
     }
   }
 
-  /** Cancels calls that are past their deadline. Called every second. */
+  /** Cancels incomplete requests, and disconnects clients that do not read. Called every second. */
   tick(): void {
     const now = this.#deps.clock.now()
-    for (const stream of this.#arriving.takeExpired(now)) this.#cancel(stream, 'arriving')
-    for (const stream of this.#unread.takeExpired(now)) this.#cancel(stream, 'stuck')
+    for (const stream of this.#arriving.takeExpired(now)) {
+      this.#clients.count('arriving')
+      stream.cancel()
+    }
+    for (const stream of this.#unread.takeExpired(now)) {
+      const connection = this.#readers.get(stream)
+      if (connection !== undefined) this.#clients.close(connection, 'stuck')
+    }
   }
 
   #watch(request: UnaryRequest, stream: Http2Stream): UnaryRequest {
     return { ...request, isAbandoned: this.#deps.stalls.watchRequest(() => stream.isClosed) }
-  }
-
-  #cancel(stream: Http2Stream, cause: 'arriving' | 'stuck'): void {
-    this.#clients.count(cause)
-    stream.cancel()
   }
 
   /**
@@ -171,7 +174,7 @@ export class UnaryCallHandler {
     this.#clients.recordActivity(connection, message.sentAfter)
     const result = this.#requests.dispatch(message, connection)
     const send = (response: Response): void => {
-      this.#send(stream, response)
+      this.#send(connection, stream, response)
       const seconds = (this.#deps.clock.now() - startedAt) / 1_000
       this.#deps.observe(this.#requests.labelOf(message.type), codeOf(response), seconds)
     }
@@ -179,10 +182,14 @@ export class UnaryCallHandler {
     else send(result)
   }
 
-  #send(stream: Http2Stream, { type, body }: Response): void {
+  #send(connection: GrpcConnection, stream: Http2Stream, { type, body }: Response): void {
     if (stream.isClosed) return
-    stream.respond(encodeGrpcFrame(type, body))
-    if (!stream.isClosed) this.#unread.add(stream, this.#deps.clock.now())
+    if (typeof body === 'string') stream.respond(encodeGrpcFrame(type, body))
+    else stream.respond(...encodeSharedFrame(type, body))
+    if (!stream.isClosed) {
+      this.#unread.add(stream, this.#deps.clock.now())
+      this.#readers.set(stream, connection)
+    }
     this.#clients.enforceLimits()
   }
 }
@@ -202,7 +209,7 @@ const SUCCESS_PREFIX = '{"resultCode":200,"errorCode":0'
  * `errorCode` first, so the JSON need not be parsed.
  */
 function codeOf({ body }: Response): number {
-  if (body.startsWith(SUCCESS_PREFIX)) return 0
+  if (typeof body !== 'string' || body.startsWith(SUCCESS_PREFIX)) return 0
   return Number(/^\{"resultCode":\d+,"errorCode":(\d+)/.exec(body)?.[1] ?? 0)
 }
 

@@ -8,7 +8,7 @@ import { BanList } from './ban-list.ts'
 import { GrpcConnection, type GrpcUsage } from './connection.ts'
 import type { ReceiveBudget } from '../../kernel/grpc-framing.ts'
 import type { Http2Peer } from '../http2/transport.ts'
-import { UnsentBytes } from '../http2/unsent-bytes.ts'
+import { UnsentBytes } from '../responses/unsent-bytes.ts'
 import type { GrpcDeps } from './dependencies.ts'
 import { encodeGrpcFrame } from './frame.ts'
 import { nextPushId } from './push.ts'
@@ -172,6 +172,8 @@ export class GrpcClients {
   close(connection: GrpcConnection, cause: Cause): void {
     if (!connection.isOpen) return
     this.count(cause)
+    if (cause === 'unread' || cause === 'stuck')
+      this.#deps.onUnread?.(connection.address, cause === 'unread' ? 'memory' : 'timeout')
     connection.close()
   }
 
@@ -211,7 +213,8 @@ export class GrpcClients {
     const now = this.#deps.clock.now()
     let deniedCount = 0
     for (const connection of this.#open) {
-      connection.resets = 0
+      // A client may give up a whole burst of calls that have waited.
+      connection.resets = -connection.extraCalls
       connection.pushes?.tick(now)
       let cause = this.#closeCauseOf(connection, now)
       if (cause === undefined && isLongDenied(connection, now) && deniedCount < DENIED_CLOSES_MAX) {

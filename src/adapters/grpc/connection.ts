@@ -10,7 +10,7 @@ import type { Grant } from '../../engine/auth/authorizer.ts'
 import type { Action } from '../../engine/auth/actions.ts'
 import type { PushCallback } from '../../engine/push-delivery.ts'
 import type { Http2Peer, Http2Stream } from '../http2/transport.ts'
-import type { UnsentBytes } from '../http2/unsent-bytes.ts'
+import type { UnsentBytes } from '../responses/unsent-bytes.ts'
 import { PushStream, type Push } from './push.ts'
 
 const GRANTS_MAX = 10
@@ -78,8 +78,11 @@ export class GrpcConnection {
    */
   #confirmed = { after: 0, request: 0 }
   #isPinging = false
-  /** Number of streams that the client has reset in the current second. */
+  /** Number of streams that the client has reset in the current second, less its allowance. */
   resets = 0
+  /** Numbers of open calls that are exempt from `grpc.arriving_max`, and that count against it. */
+  exemptCalls = 0
+  extraCalls = 0
   readonly #peer: Http2Peer
   readonly #shared: GrpcUsage
   #pushes: PushStream | undefined

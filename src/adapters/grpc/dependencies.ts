@@ -83,6 +83,8 @@ export interface GrpcDeps extends Pick<Engine, UseCase> {
   observe(type: string, code: number, seconds: number): void
   /** Reports an internal error. An `InvariantError` must end the process. */
   onError(error: unknown, type: string): void
+  /** Reports a client that is disconnected because it has not read its responses. */
+  onUnread?(client: string, limit: 'memory' | 'timeout'): void
   /** Reports an expected error, whether the client or the server has caused it. */
   onRefusal?(error: CairnError, type: string): void
 }

@@ -2,6 +2,7 @@ import { grpcFailure, grpcErrorResponse, grpcSuccess } from '../../core/nacos/gr
 import { parseReportedAddress } from '../../core/nacos/grpc/setup.ts'
 import { JsonBody } from '../../core/nacos/body.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
+import type { SharedBody } from '../responses/shared-body.ts'
 import type { GrpcConnection } from './connection.ts'
 import type { AnyGrpcEndpoint } from './endpoint.ts'
 import { grpcConfigEndpoints } from './endpoints/config.ts'
@@ -24,7 +25,7 @@ export interface UnaryRequest extends GrpcPayload {
 
 export interface Response {
   readonly type: string
-  readonly body: string
+  readonly body: string | SharedBody
 }
 
 /** Nacos request types that only cluster members may send, on a separate port. */
@@ -94,7 +95,7 @@ export class GrpcDispatcher {
     { body: text, headers, clientIp, sentAfter, isAbandoned, isGarbled }: UnaryRequest,
     connection: GrpcConnection,
   ): Response | Promise<Response> {
-    const respond = (body: string): Response => ({ type: endpoint.response, body })
+    const respond = (body: Response['body']): Response => ({ type: endpoint.response, body })
     const fail = (thrown: unknown): Response =>
       isStale(thrown)
         ? errorResponse(503, thrown.message)

@@ -2,6 +2,7 @@ import type { JsonBody } from '../../core/nacos/body.ts'
 import type { Authorizer, Grant } from '../../engine/auth/authorizer.ts'
 import type { Action } from '../../engine/auth/actions.ts'
 import type { Credentials } from '../../engine/auth/authenticator.ts'
+import type { SharedBody } from '../responses/shared-body.ts'
 import type { GrpcConnection } from './connection.ts'
 
 const HEADER_NAMES = [
@@ -21,7 +22,7 @@ interface RequestHeaders {
 }
 
 /** The JSON body of a gRPC response, available immediately or later. */
-export type GrpcResult = string | Promise<string>
+export type GrpcResult = string | SharedBody | Promise<string | SharedBody>
 
 /** A gRPC request before its endpoint has parsed it. */
 export interface GrpcRequest {
@@ -95,7 +96,7 @@ export function grpcEndpoint<Input, W extends Action>(
  */
 export function formatResult<Outcome>(
   outcome: Outcome | Promise<Outcome>,
-  format: (outcome: Outcome) => string,
+  format: (outcome: Outcome) => string | SharedBody,
 ): GrpcResult {
   return outcome instanceof Promise ? outcome.then(format) : format(outcome)
 }

@@ -11,6 +11,7 @@ import type {
   Http2Peer,
   Http2Stream,
 } from '../http2/transport.ts'
+import { admitCall } from './call-budget.ts'
 import { UnaryCallHandler } from './calls.ts'
 import { GrpcClients } from './clients.ts'
 import type { GrpcConnection } from './connection.ts'
@@ -144,7 +145,8 @@ export class GrpcServer {
     const connection = this.#clients.add(peer)
     if (connection === undefined) return undefined
     return {
-      onStream: (stream, path) => this.#serve(connection, stream, path),
+      onStream: (stream, path) =>
+        admitCall(this.#clients, connection, stream, () => this.#serve(connection, stream, path)),
       onCancel: () => this.#clients.onStreamReset(connection),
       end: () => this.#clients.remove(connection),
     }

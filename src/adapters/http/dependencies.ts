@@ -307,6 +307,8 @@ export interface HttpDeps
    * process.
    */
   onError(error: unknown, route: string): void
+  /** Reports a client that is disconnected because it has not read its responses. */
+  readonly onUnread?: (client: string, limit: 'memory' | 'timeout') => void
   /** Reports an expected error, whether the client or the server has caused it. */
   onRefusal?(error: CairnError, route: string): void
 }

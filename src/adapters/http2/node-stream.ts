@@ -12,12 +12,12 @@ const HEADERS: http2.OutgoingHttpHeaders = { ':status': 200, 'content-type': 'ap
 export class NodeStream implements Http2Stream {
   readonly id: number
   readonly #stream: http2.ServerHttp2Stream
-  readonly #peer: { unreadBytes: number }
+  readonly #peer: { readonly unreadFrames: Buffer[] }
   readonly #options: Pick<Http2Options, 'unread' | 'messageBytesMax'>
 
   constructor(
     stream: http2.ServerHttp2Stream,
-    peer: { unreadBytes: number },
+    peer: { readonly unreadFrames: Buffer[] },
     options: Pick<Http2Options, 'unread' | 'messageBytesMax'>,
   ) {
     this.id = stream.id ?? 0
@@ -62,13 +62,16 @@ export class NodeStream implements Http2Stream {
     this.#stream.end()
   }
 
-  respond(frame: Buffer): void {
+  respond(...pieces: readonly Buffer[]): void {
     const stream = this.#stream
-    this.#hold(frame)
     stream.respond(HEADERS, { waitForTrailers: true })
     stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 }))
-    stream.once('close', () => this.#release(frame))
-    stream.end(frame)
+    for (const piece of pieces) {
+      this.#hold(piece)
+      stream.once('close', () => this.#release(piece))
+      stream.write(piece)
+    }
+    stream.end()
   }
 
   sendError(status: number, message: string): void {
@@ -103,11 +106,12 @@ export class NodeStream implements Http2Stream {
 
   #hold(frame: Buffer): void {
     this.#options.unread.hold(frame)
-    this.#peer.unreadBytes += frame.length
+    this.#peer.unreadFrames.push(frame)
   }
 
   #release(frame: Buffer): void {
     this.#options.unread.release(frame)
-    this.#peer.unreadBytes -= frame.length
+    const { unreadFrames } = this.#peer
+    unreadFrames.splice(unreadFrames.indexOf(frame), 1)
   }
 }

@@ -64,7 +64,7 @@ export class NodeHttp2 implements Http2Transport {
 
   #onSession(session: ServerHttp2Session): void {
     session.on('error', () => session.destroy())
-    const peer = new NodePeer(session, this.#closeQueue)
+    const peer = new NodePeer(session, this.#closeQueue, this.#options.unread)
     const handler = this.#options.onConnection(peer)
     if (handler === undefined) return
     this.#closeQueue.watch(session, () => handler.end())
@@ -82,16 +82,22 @@ export class NodeHttp2 implements Http2Transport {
 class NodePeer implements Http2Peer {
   readonly address: string
   readonly port: number
-  unreadBytes = 0
+  readonly unreadFrames: Buffer[] = []
+  readonly #unsent: Http2Options['unread']
   readonly #session: ServerHttp2Session
   readonly #closeQueue: CloseQueue
 
-  constructor(session: ServerHttp2Session, closeQueue: CloseQueue) {
+  constructor(session: ServerHttp2Session, closeQueue: CloseQueue, unsent: Http2Options['unread']) {
     const { remoteAddress = '', remotePort = 0 } = session.socket
     this.address = remoteAddress
     this.port = remotePort
     this.#session = session
     this.#closeQueue = closeQueue
+    this.#unsent = unsent
+  }
+
+  get unreadBytes(): number {
+    return this.unreadFrames.reduce((sum, frame) => sum + this.#unsent.shareOf(frame), 0)
   }
 
   get isOpen(): boolean {

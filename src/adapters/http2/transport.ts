@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { EngineClock } from '../../engine/ports.ts'
 import type { Certificate } from './certificate.ts'
-import type { UnsentBytes } from './unsent-bytes.ts'
+import type { UnsentBytes } from '../responses/unsent-bytes.ts'
 
 /** An HTTP/2 stream that a client has opened, carrying one gRPC call. */
 export interface Http2Stream {
@@ -18,8 +18,8 @@ export interface Http2Stream {
   write(frame: Buffer): boolean
   /** Ends the server's half of the stream. */
   end(): void
-  /** Sends the only response message of a unary call and ends the stream. */
-  respond(frame: Buffer): void
+  /** Sends the only response message of a unary call, in pieces, and ends the stream. */
+  respond(...pieces: readonly Buffer[]): void
   /**
    * Fails the call with a gRPC status code and error text, without a response body. Further request
    * data is discarded. If that data exceeds `Http2Options.messageBytesMax`, the stream is
@@ -58,7 +58,7 @@ export interface Http2Peer {
   readonly address: string
   readonly port: number
   readonly isOpen: boolean
-  /** Bytes written to the connection that the client has not read yet. */
+  /** Bytes that the client has not read yet. A shared buffer is divided among its holders. */
   readonly unreadBytes: number
   /**
    * Sends a PING and calls `onAck` when the client acknowledges it. `onAck` receives the ID of the

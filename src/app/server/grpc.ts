@@ -19,6 +19,7 @@ import type { ConditionReader } from '../../engine/status/condition.ts'
 import type { RequestErrors } from '../../engine/status/request-errors.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
+import { createSlowReaderLogger } from './slow-readers.ts'
 
 export interface GrpcSubsystemOptions {
   readonly settings: Settings
@@ -72,6 +73,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
       },
       observe: metrics.observeGrpc,
       onError: (error, type) => requestErrors.record(error, type),
+      onUnread: createSlowReaderLogger('grpc', log, clock),
       onRefusal: (error, type) => requestErrors.recordRefusal(error, type),
     })
     this.#tls = this.#openTls(log)

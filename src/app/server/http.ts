@@ -60,6 +60,7 @@ import { formatAddress } from '../../kernel/address.ts'
 import { BACKLOG } from '../../adapters/http/admission/accept-backlog.ts'
 import { createRefusedHostLogger } from './refused-hosts.ts'
 import { createSingleSignOn } from './single-sign-on.ts'
+import { createSlowReaderLogger } from './slow-readers.ts'
 
 const ARCHIVES = {
   pack: packConfigs,
@@ -328,6 +329,7 @@ export class HttpListeners {
       observe: metrics.observeHttp,
       onHostRefused: createRefusedHostLogger(this.#options.log),
       onError: (error, route) => this.#options.requestErrors.record(error, route),
+      onUnread: createSlowReaderLogger('http', this.#options.log, this.#options.clock),
       onRefusal: (error, route) => this.#options.requestErrors.recordRefusal(error, route),
     }
   }

@@ -3,7 +3,7 @@ import { inClusters } from '../registry/select.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { hostJson } from './encode-instance.ts'
 import { metadataJson, jsonString } from './json.ts'
-import { memoizeList, type EncodedList } from './list-cache.ts'
+import { memoizeList, type EncodedList, type ListParts } from './list-cache.ts'
 import type { InstanceListQuery } from './parse-service.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
 import { encodeClientHosts } from './client-list.ts'
@@ -19,7 +19,8 @@ export function encodeInstanceList(
   at: Millis,
   cacheMs: Millis,
 ): string {
-  return encodeInstanceListParts(service, query, at, cacheMs, true).join('')
+  const [before, list, after] = encodeInstanceListParts(service, query, at, cacheMs, true)
+  return before + list.head + after
 }
 
 /** Returns the text of `encodeInstanceList` in parts, so that the cached hosts are not copied. */
@@ -29,29 +30,34 @@ export function encodeInstanceListParts(
   at: Millis,
   cacheMs: Millis,
   isV1: boolean,
-): readonly string[] {
-  const { head: hosts, tail } =
+): ListParts {
+  const list =
     service === undefined ? encode([], '{}', query, false) : cachedList(service, query, isV1)
-  return ['{"hosts":', hosts, `,"cacheMillis":${cacheMs},"lastRefTime":${at}${tail}`]
+  return ['{"hosts":', list, `,"cacheMillis":${cacheMs},"lastRefTime":${at}${list.tail}`]
 }
 
 /** Encodes only the hosts array of an instance list, as v3 returns it to clients. */
 export function encodeHosts(
   service: RegistryService | undefined,
   query: InstanceListQuery,
-): string {
-  return service === undefined ? '[]' : cachedList(service, query, false).head
+): ListParts {
+  return [
+    '',
+    service === undefined ? { head: '[]', tail: '' } : cachedList(service, query, false),
+    '',
+  ]
 }
 
 /** Encodes the hosts array for operators, with disabled instances and with the actual health. */
-export function encodeOperatorHosts(service: RegistryService, query: InstanceListQuery): string {
-  return memoizeList(service, `operator ${query.healthyOnly} ${query.clustersText}`, () => {
+export function encodeOperatorHosts(service: RegistryService, query: InstanceListQuery): ListParts {
+  const list = memoizeList(service, `operator ${query.healthyOnly} ${query.clustersText}`, () => {
     const all = inClusters(listedInstances(service), query.clusters)
     const listed = query.healthyOnly ? all.filter(({ healthy }) => healthy) : all
     const grouped = groupedName(service.ref)
     const hosts = listed.map((instance) => hostJson(instance, grouped, instance.healthy))
     return { head: `[${hosts.join(',')}]`, tail: '' }
-  }).head
+  })
+  return ['', list, '']
 }
 
 function cachedList(

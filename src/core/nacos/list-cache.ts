@@ -7,6 +7,9 @@ export interface EncodedList {
   readonly tail: string
 }
 
+/** A text that consists of `before`, the `head` of a cached list, and `after`. */
+export type ListParts = readonly [before: string, list: EncodedList, after: string]
+
 /**
  * Maximum number of encoded lists cached per service, one for each combination of query options.
  * Lists for further combinations are encoded on every request.
@@ -15,6 +18,8 @@ const VARIANTS_MAX = 6
 
 /** `memoizeList` does not cache lists with at most this many instances, to save memory. */
 const UNCACHED_MAX = 16
+/** A list with more characters is cached even with few instances, so that responses share it. */
+const UNCACHED_LENGTH_MAX = 16 * 1_024
 
 const CACHE_LENGTH_MAX: number = 128 * 1_024 * 1_024
 /** The whole cache is dropped after this many characters have been added. */
@@ -41,11 +46,12 @@ export function memoizeList(
   variant: string,
   encode: () => EncodedList,
 ): EncodedList {
-  if (service.instances.size <= UNCACHED_MAX) return encode()
   const cached = cache.get(service)
   const hit = cached?.get(variant)
   if (hit !== undefined) return hit
   const fresh = encode()
+  if (service.instances.size <= UNCACHED_MAX && fresh.head.length <= UNCACHED_LENGTH_MAX)
+    return fresh
   if (cached !== undefined && cached.size >= VARIANTS_MAX) return fresh
   cacheLength += fresh.head.length
   if (cacheLength > lengthMax) {

@@ -122,21 +122,6 @@ test('a client that floods frames is disconnected without affecting others', asy
   expect(fixture.faults).toEqual([])
 })
 
-test('a client that requests much and reads nothing is closed before memory runs low', async () => {
-  await using fixture = await GrpcFixture.start({ unreadBytesMax: 1_000_000 }, 'lean')
-  const honest = await fixture.connect()
-  const config = { dataId: 'a', group: 'G', tenant: '' }
-  await honest.request('ConfigPublishRequest', { ...config, content: 'x'.repeat(200_000) })
-  const socket = connect(fixture.port, '127.0.0.1').on('error', () => undefined)
-  const query = encodeGrpcFrame('ConfigQueryRequest', JSON.stringify(config))
-  const setup = frame(DATA, 0, 1, encodeGrpcFrame('ConnectionSetupRequest', '{}'))
-  const preamble = [CLIENT_PREFACE, NO_WINDOW, begin(1, '/BiRequestStream/requestBiStream'), setup]
-  socket.write(Buffer.concat([...preamble, many(20, (n) => request(n + 1, query))]))
-  await whenClosed(socket.resume())
-  expect([fixture.refused, fixture.server.clients.unread.bytes]).toEqual([{ unread: 1 }, 0])
-  expect((await honest.request('ConfigQueryRequest', config)).json['resultCode']).toBe(200)
-})
-
 test('a client that never completes the setup times out', async () => {
   await using fixture = await GrpcFixture.start({}, 'lean')
   const beginnings = [

@@ -32,6 +32,8 @@ export class GrpcFixture implements AsyncDisposable {
   readonly built: EngineFixture = build()
   readonly observed: string[] = []
   readonly faults: unknown[] = []
+  /** The limits for which clients were reported as not reading. */
+  readonly slowReaders: string[] = []
   readonly turns: FairScheduler
   readonly server: GrpcServer
   readonly #clients: GrpcClient[] = []
@@ -47,6 +49,7 @@ export class GrpcFixture implements AsyncDisposable {
       limits: { ...DEFAULT_GRPC_LIMITS, ...limits },
       engine,
       observe: (type, code) => this.observed.push(`${type} ${code}`),
+      onUnread: (_client, limit) => this.slowReaders.push(limit),
       onError: (error) => this.faults.push(error),
     })
   }

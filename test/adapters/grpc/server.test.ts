@@ -267,7 +267,7 @@ test('a client that does not read its pushes is closed', async () => {
   expect((await busy.request('HealthCheckRequest')).json['resultCode']).toBe(200)
 })
 
-test('an unread response is reset, and the connection stays open', async () => {
+test('a client that leaves a response unread is disconnected and reported', async () => {
   await using fixture = await GrpcFixture.start({
     stuckMs: millis(10_000),
     silentMs: millis(90_000),
@@ -276,16 +276,16 @@ test('an unread response is reset, and the connection stays open', async () => {
   const config = { dataId: 'a', group: 'G', tenant: '' }
   await client.request('ConfigPublishRequest', { ...config, content: 'x'.repeat(200_000) })
   const stream = client.session.request({ ':method': 'POST', ':path': '/Request/request' })
-  const closed = new Promise((done) => void stream.on('error', done).on('close', done))
+  stream.on('error', () => undefined)
   stream.end(encodeGrpcFrame('ConfigQueryRequest', JSON.stringify(config)))
   await fixture.until(() => fixture.server.clients.unread.bytes > 0)
   fixture.built.clock.pass(9_000)
   expect(fixture.refused).toEqual({})
   fixture.built.clock.pass(3_000)
-  await closed
+  await fixture.until(() => fixture.server.clients.size === 0)
   expect(fixture.refused).toEqual({ stuck: 1 })
-  expect(fixture.server.clients.unread.bytes).toBe(0)
-  expect((await client.request('HealthCheckRequest')).json['resultCode']).toBe(200)
+  expect(fixture.slowReaders).toEqual(['timeout'])
+  await expect.poll(() => fixture.server.clients.unread.bytes).toBe(0)
 })
 
 test('over the global watch limit, the client with the most watches is closed', async () => {

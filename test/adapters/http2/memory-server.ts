@@ -12,7 +12,7 @@ import {
   type LeanContext,
 } from '../../../src/adapters/http2/lean/connection.ts'
 import { Http2WriteBuffer } from '../../../src/adapters/http2/lean/write-buffer.ts'
-import { UnsentBytes } from '../../../src/adapters/http2/unsent-bytes.ts'
+import { UnsentBytes } from '../../../src/adapters/responses/unsent-bytes.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { framesOf, type Frame } from './frames.ts'
 
@@ -107,9 +107,8 @@ export class MemoryTransport implements ConnectionSocket {
       .join(', ')
   }
 
-  write(bytes: Buffer): boolean {
+  write(bytes: Buffer): void {
     this.#sent.push(Buffer.from(bytes))
-    return true
   }
 
   end(): void {

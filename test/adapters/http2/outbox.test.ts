@@ -5,14 +5,11 @@ import {
 } from '../../../src/adapters/http2/lean/write-buffer.ts'
 import { DATA, FRAME_HEADER_SIZE } from '../../../src/adapters/http2/lean/protocol-constants.ts'
 
-/** Fake connection. If it is not reading, it retains the written buffer without copying it. */
 class FakeSink implements WriteTarget {
   readonly writes: Buffer[] = []
-  isReading = true
 
-  write(bytes: Buffer): boolean {
-    this.writes.push(this.isReading ? Buffer.from(bytes) : bytes)
-    return this.isReading
+  write(bytes: Buffer): void {
+    this.writes.push(Buffer.from(bytes))
   }
 
   /** The payloads of each write. Every frame carries one letter. */
@@ -52,16 +49,4 @@ test('at most 32 writes are queued', () => {
   const lines = Array.from({ length: 40 }, () => new FakeSink())
   for (const line of lines) say(line, 'a')
   expect(lines.filter(({ writes }) => writes.length > 0)).toEqual(lines.slice(0, 32))
-})
-
-test('unread bytes of one client are not overwritten by those of another', () => {
-  const { say, endTurn } = build()
-  const [slow, quick] = [new FakeSink(), new FakeSink()]
-  slow.isReading = false
-  say(slow, 'a')
-  say(quick, 'x')
-  endTurn()
-  say(quick, 'y')
-  endTurn()
-  expect([slow.letters, quick.letters]).toEqual([['a'], ['x', 'y']])
 })

@@ -1,9 +1,14 @@
 import { once } from 'node:events'
 import { readSync } from 'node:fs'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import { Writable } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
+import { FloodGuard } from '../../../src/adapters/http2/lean/flood-guard.ts'
+import { Http2Sender } from '../../../src/adapters/http2/lean/sender.ts'
+import { LeanStream } from '../../../src/adapters/http2/lean/stream.ts'
+import { Http2WriteBuffer } from '../../../src/adapters/http2/lean/write-buffer.ts'
 import { SocketWriter } from '../../../src/adapters/http2/lean/socket-writer.ts'
-import type { UnsentBytes } from '../../../src/adapters/http2/unsent-bytes.ts'
+import { UnsentBytes } from '../../../src/adapters/responses/unsent-bytes.ts'
 
 /** More than the kernel buffers for a connection. */
 const LARGE = 8 * 2 ** 20
@@ -28,7 +33,7 @@ test('bytes for a slow client never overtake those that the socket has queued', 
     }
     return length
   }
-  const unsent = { hold: () => undefined, release: () => undefined } as unknown as UnsentBytes
+  const unsent = new UnsentBytes()
   let written = 0
   let markAt: number | undefined
   const writer = new SocketWriter(socket, false, unsent, () => {
@@ -52,4 +57,25 @@ test('bytes for a slow client never overtake those that the socket has queued', 
   writeLarge()
   await readBeyond(3 * LARGE)
   expect(received.indexOf('!')).toBe(markAt)
+})
+
+test('unread bytes of one client are not overwritten by those of another', () => {
+  const chunks: Buffer[] = []
+  const socket = new Writable({ write: (chunk: Buffer) => void chunks.push(chunk) })
+  const bytes = Buffer.from('a')
+  new SocketWriter(socket as Socket, false, new UnsentBytes(), () => undefined).write(bytes)
+  bytes.write('x')
+  expect(chunks.join()).toBe('a')
+})
+
+test.each([false, true])('one frame in a full socket is not counted (TLS: %s)', (isTls) => {
+  const socket = new Writable({ write: () => undefined })
+  const unsent = new UnsentBytes()
+  const writer = new SocketWriter(socket as Socket, isTls, unsent, () => undefined)
+  const outbox = new Http2WriteBuffer((flush) => flush())
+  const sender = new Http2Sender(writer, outbox, new FloodGuard(() => 0), unsent)
+  new LeanStream(sender, 1, -1).respond(Buffer.alloc(LARGE))
+  expect([writer.isBlocked, unsent.bytes]).toEqual([true, LARGE])
+  writer.write(Buffer.alloc(5_000))
+  expect(unsent.bytes).toBeGreaterThan(LARGE)
 })

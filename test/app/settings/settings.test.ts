@@ -60,7 +60,7 @@ test('the defaults are valid and unchanged', () => {
       watchesMax: 500_000,
       connectionsMax: 20_000,
       connectionsPerClientMax: 5_000,
-      requestsMax: 100,
+      requestsMax: 2_000,
     },
     peer: { port: 7848 },
     dns: { port: 5300, zone: ['nacos.'], workers: 2, ttlSeconds: 0, negativeTtlSeconds: 5 },

@@ -17,6 +17,7 @@ import {
 import type { ListenedConfig } from '../../../core/nacos/config-listeners.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ListenConfigs, ReadConfig, WriteConfig } from '../../../engine/auth/actions.ts'
+import { SharedBodies } from '../../responses/shared-body.ts'
 import type { GrpcConnection } from '../connection.ts'
 import { grpcEndpoint, formatResult, type AnyGrpcEndpoint, type GrpcRequest } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
@@ -45,6 +46,7 @@ function readerOf({ body, headers, address, connectionTag }: GrpcRequest): Confi
 }
 
 function query({ configs }: GrpcDeps): AnyGrpcEndpoint {
+  const bodies = new SharedBodies()
   return grpcEndpoint({
     type: 'ConfigQueryRequest',
     response: 'ConfigQueryResponse',
@@ -53,7 +55,8 @@ function query({ configs }: GrpcDeps): AnyGrpcEndpoint {
     handle: ({ reader }, grant) =>
       formatResult(configs.read(grant, reader), (result) => {
         if (result === undefined) return CONFIG_MISSING
-        return configQueryResponse(result.release, result.channel, result.content)
+        const { release, channel, content } = result
+        return bodies.get(release, () => configQueryResponse(release, channel, content))
       }),
   })
 }

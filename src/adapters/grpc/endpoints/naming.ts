@@ -1,8 +1,8 @@
-import { grpcSuccess } from '../../../core/nacos/grpc/response.ts'
+import { GRPC_SUCCESS_START, grpcSuccess } from '../../../core/nacos/grpc/response.ts'
 import {
   adaptServiceInfo,
   encodeQueriedServiceInfo,
-  encodeServiceInfo,
+  encodeServiceInfoParts,
   servicePageFields,
 } from '../../../core/nacos/grpc/encode-naming.ts'
 import {
@@ -14,7 +14,9 @@ import {
 } from '../../../core/nacos/grpc/parse-naming.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
-import { grpcEndpoint, formatResult, type AnyGrpcEndpoint } from '../endpoint.ts'
+import type { ListParts } from '../../../core/nacos/list-cache.ts'
+import { shareList } from '../../responses/shared-body.ts'
+import { grpcEndpoint, formatResult, type AnyGrpcEndpoint, type GrpcResult } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
 import { isBridge, ListPushes } from '../instance-list-pushes.ts'
 import { registeredKey } from '../../../core/nacos/find-instance.ts'
@@ -104,6 +106,16 @@ function persistent({ naming, limits }: GrpcDeps): AnyGrpcEndpoint {
   })
 }
 
+/** Builds a success response with `fields` and an instance list. */
+function listResponse(
+  fields: string,
+  [before, hosts, after]: ListParts,
+  agent: string,
+): GrpcResult {
+  const start = `${GRPC_SUCCESS_START}${fields},"serviceInfo":${before}`
+  return shareList([start, hosts, `${adaptServiceInfo(after, agent)}}`])
+}
+
 function query({ naming, listClock }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'ServiceQueryRequest',
@@ -112,7 +124,7 @@ function query({ naming, listClock }: GrpcDeps): AnyGrpcEndpoint {
     access: reads,
     handle(request, grant, { clientInfo }) {
       const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
-      return grpcSuccess(`,"serviceInfo":${adaptServiceInfo(info, clientInfo.agent)}`)
+      return listResponse('', info, clientInfo.agent)
     },
   })
 }
@@ -137,9 +149,8 @@ function subscribe(
       )
       if (isSubscribe) connection.retainGrant(grant)
       const variant = { ...request, isForBridge: isBridge(connection) }
-      const full = encodeServiceInfo(naming.find(grant), variant, listClock.now())
-      const info = adaptServiceInfo(full, connection.clientInfo.agent)
-      return grpcSuccess(`,"message":"success","serviceInfo":${info}`)
+      const info = encodeServiceInfoParts(naming.find(grant), variant, listClock.now())
+      return listResponse(',"message":"success"', info, connection.clientInfo.agent)
     },
   })
 }

@@ -4,6 +4,7 @@ import type { StallDetector } from '../../../engine/time/stall-detector.ts'
 import type { FairScheduler } from '../../../kernel/fair-scheduler.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
 import { type RequestAge, NEVER_STALE } from '../messages/request.ts'
+import type { SharedBody } from '../../responses/shared-body.ts'
 import { ResponseBudget } from './response-budget.ts'
 import { HttpConnections, type HttpConnection, type HttpConnectionLimits } from './connections.ts'
 import { hasBody } from '../messages/forms.ts'
@@ -83,9 +84,7 @@ export class HttpAdmission {
     this.#onHeartbeatLoss = onHeartbeatLoss
     this.#connections = new HttpConnections(limits)
     this.#pipeline = new Pipeline(limits.pipelinedMax)
-    this.#responses = new ResponseBudget(limits.answersBytesMax, () =>
-      this.recordRejection('answers'),
-    )
+    this.#responses = new ResponseBudget(limits.answersBytesMax)
   }
 
   /**
@@ -193,10 +192,20 @@ export class HttpAdmission {
    * Adds the size of a response to the total of unread response bytes until the client has read it.
    * Call before sending. Short responses are not counted.
    */
-  trackResponse({ socket }: IncomingMessage, response: ServerResponse, bytes: number): void {
-    if (bytes <= SHORT_RESPONSE_BYTES) return
+  trackResponse(
+    { socket }: IncomingMessage,
+    response: ServerResponse,
+    body: string | SharedBody,
+    onAbort?: (client: string, limit: 'memory' | 'timeout') => void,
+  ): void {
+    const counted = typeof body === 'string' ? body : body.bytes
+    if (counted.length <= SHORT_RESPONSE_BYTES) return
     const connection = this.#connections.find(socket)
-    if (connection !== undefined) this.#responses.track(connection.client, response, bytes)
+    if (connection === undefined) return
+    this.#responses.track(connection.client, response, counted, (limit) => {
+      if (limit === 'memory') this.recordRejection('answers')
+      onAbort?.(connection.client, limit)
+    })
   }
 
   recordRejection(cause: RejectionCause): void {

@@ -1,73 +1,75 @@
 import type { ServerResponse } from 'node:http'
+import { UnsentBytes, type SizedData } from '../../responses/unsent-bytes.ts'
 
 interface UnreadResponse {
+  readonly client: string
   readonly response: ServerResponse
-  readonly bytes: number
-}
-
-interface ClientUsage {
-  bytes: number
-  /** The client's unread responses, oldest first. */
-  readonly responses: Set<UnreadResponse>
+  readonly data: SizedData
+  readonly onAbort: (limit: 'memory' | 'timeout') => void
 }
 
 /**
  * Limits the total size of responses that clients have not read yet. Each connection has at most
- * one such response.
+ * one such response. A buffer that several responses share counts once.
  */
 export class ResponseBudget {
   readonly #bytesMax: number
-  readonly #onAbort: () => void
-  readonly #byClient = new Map<string, ClientUsage>()
-  #bytes = 0
+  readonly #unsent = new UnsentBytes()
+  /** Oldest first. */
+  readonly #responses = new Set<UnreadResponse>()
 
-  constructor(bytesMax: number, onAbort: () => void) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
-    this.#onAbort = onAbort
   }
 
   get bytes(): number {
-    return this.#bytes
+    return this.#unsent.bytes
   }
 
   /**
    * Counts a response's size until the client has read it. If the limit would be exceeded, first
-   * aborts older responses, starting with the client that has the most unread bytes. A response
-   * larger than the limit is allowed if it is the only one.
+   * aborts older responses, starting with the client that has the most unread bytes. A body larger
+   * than the limit is allowed if it is the only one.
    */
-  track(client: string, response: ServerResponse, bytes: number): void {
-    while (this.#bytes > 0 && this.#bytes + bytes > this.#bytesMax) this.#abortOldest()
-    const usage = this.#byClient.get(client) ?? { bytes: 0, responses: new Set() }
-    const unread = { response, bytes }
-    this.#byClient.set(client, usage)
-    usage.responses.add(unread)
-    this.#count(usage, bytes)
-    response.once('close', () => this.#drop(client, usage, unread))
+  track(
+    client: string,
+    response: ServerResponse,
+    body: string | Buffer,
+    onAbort: UnreadResponse['onAbort'],
+  ): void {
+    const data = typeof body === 'string' ? { length: body.length } : body
+    this.#unsent.hold(data)
+    this.#shrinkTo(Math.max(this.#bytesMax, data.length))
+    const unread = { client, response, data, onAbort }
+    this.#responses.add(unread)
+    response.once('close', () => this.#drop(unread))
+    response.once('timeout', () => this.#abort(unread, 'timeout'))
   }
 
-  #abortOldest(): void {
-    let largest: readonly [string, ClientUsage] | undefined
-    for (const entry of this.#byClient) {
-      if (entry[1].bytes > (largest?.[1].bytes ?? 0)) largest = entry
+  #shrinkTo(bytes: number): void {
+    if (this.bytes <= bytes) return
+    const clients = Array.from(
+      Map.groupBy(this.#responses, ({ client }) => client).values(),
+      (responses) => ({
+        responses,
+        share: responses.reduce((sum, { data }) => sum + this.#unsent.shareOf(data), 0),
+      }),
+    )
+    for (const { responses } of clients.toSorted((a, b) => b.share - a.share)) {
+      for (const unread of responses) {
+        this.#abort(unread, 'memory')
+        if (this.bytes <= bytes) return
+      }
     }
-    if (largest === undefined) return
-    const [client, usage] = largest
-    for (const unread of usage.responses) {
-      this.#drop(client, usage, unread)
-      unread.response.destroy()
-      this.#onAbort()
-      return
-    }
   }
 
-  #drop(client: string, usage: ClientUsage, unread: UnreadResponse): void {
-    if (!usage.responses.delete(unread)) return
-    this.#count(usage, -unread.bytes)
-    if (usage.responses.size === 0) this.#byClient.delete(client)
+  #abort(unread: UnreadResponse, limit: 'memory' | 'timeout'): void {
+    this.#drop(unread)
+    unread.response.destroy()
+    unread.onAbort(limit)
   }
 
-  #count(usage: ClientUsage, bytes: number): void {
-    usage.bytes += bytes
-    this.#bytes += bytes
+  #drop(unread: UnreadResponse): void {
+    if (this.#responses.delete(unread)) this.#unsent.release(unread.data)
   }
 }

@@ -14,9 +14,16 @@ import {
   ENVELOPE_ERRORS,
   CAIRN_ERRORS,
 } from '../errors.ts'
+import { SharedBodies } from '../../responses/shared-body.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { logLevelEndpoint } from '../log-level.ts'
-import { rawJsonReply, errorResultReply, resultReply, textReply } from '../messages/send.ts'
+import {
+  rawJsonReply,
+  errorResultReply,
+  resultReply,
+  sharedReply,
+  textReply,
+} from '../messages/send.ts'
 import type { HttpRouter } from '../routes.ts'
 import { archiveEndpoints } from './archives.ts'
 import { capacityEndpoints } from './capacity.ts'
@@ -80,13 +87,15 @@ function endpointsV1(deps: HttpDeps): readonly AnyEndpoint[] {
  */
 const SEARCH_DIALECT = { ...CONFIG_V2.dialect, namespace: 'tenant', labels: 'config_tags' } as const
 
+const BODIES_V2 = new SharedBodies()
 const MISSING_V2 = errorResultReply(404, 20004, 'config data not exist')
 
 function endpointsV2({ configs, limits }: HttpDeps): readonly AnyEndpoint[] {
   return [
     readConfigEndpoint(configs, '/config', CONFIG_V2, (served) => {
       if (served === undefined) return MISSING_V2
-      return { ...resultReply(jsonString(served.content)), headers: contentHeaders(served) }
+      const data = BODIES_V2.get(served.release, () => jsonString(served.content))
+      return { ...sharedReply(resultReply, data), headers: contentHeaders(served) }
     }),
     publishConfigEndpoint(configs, '/config', CONFIG_V2, limits.bodyBytesMax),
     removeConfigEndpoint(configs, '/config', CONFIG_V2),
@@ -101,12 +110,14 @@ function endpointsV2({ configs, limits }: HttpDeps): readonly AnyEndpoint[] {
 
 /** Returns the v3 endpoint that reads a config, for clients without gRPC. */
 function readV3(configs: ConfigStore): AnyEndpoint {
+  const bodies = new SharedBodies()
   return readConfigEndpoint(configs, '/config', CONFIG_V3, (served) => {
     // Status 200, because clients check only the result code.
     if (served === undefined) return rawJsonReply(resultJson(20004, 'null'))
     const { release, channel, content } = served
     const tag = channel.kind === 'tag' ? channel.tag : null
-    return resultReply(configQueryJson(release, content, tag, channel.kind === 'beta'))
+    const encode = (): string => configQueryJson(release, content, tag, channel.kind === 'beta')
+    return sharedReply(resultReply, bodies.get(release, encode))
   })
 }
 

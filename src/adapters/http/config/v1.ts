@@ -3,9 +3,10 @@ import { betaJson, catalogJson, configJson } from '../../../core/nacos/encode-co
 import { optionalParam, parseFlag, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseChannel, parseConfigRef } from '../../../core/nacos/parse-config.ts'
 import type { ConfigStore } from '../../../engine/config/store.ts'
+import { SharedBodies } from '../../responses/shared-body.ts'
 import { dispatchByParams, endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { rawJsonReply, textReply } from '../messages/send.ts'
+import { rawJsonReply, sharedReply, textReply } from '../messages/send.ts'
 import { readsConfig } from '../auth-actions.ts'
 import {
   cloneConfigsEndpoint,
@@ -46,10 +47,12 @@ function hasFlag(
 
 function getEndpoint(deps: HttpDeps): AnyEndpoint {
   const { configs } = deps
+  const bodies = new SharedBodies()
   // Always served as plain text, so that a browser never renders a config as a page of this origin.
   const content = readConfigEndpoint(configs, PATH, CONFIG_V1, (served) => {
     if (served === undefined) return MISSING
-    return { ...textReply(served.content), headers: contentHeaders(served) }
+    const body = bodies.get(served.release, () => served.content)
+    return { ...sharedReply(textReply, body), headers: contentHeaders(served) }
   })
   const all = readReleaseEndpoint(configs, PATH, CONFIG_V1, parseChannel, (served) => {
     return rawJsonReply(

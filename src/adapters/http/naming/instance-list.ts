@@ -9,6 +9,7 @@ import * as texts from '../../../core/nacos/error-messages.ts'
 import type { NamingClient } from '../../../core/registry/clients.ts'
 import { DEFAULT_CLUSTER } from '../../../core/registry/ids.ts'
 import { groupedName } from '../../../core/registry/state.ts'
+import { shareList } from '../../responses/shared-body.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -40,7 +41,9 @@ export function instanceListEndpoint(
       const cacheMs = isPushed ? PUSHED_CACHE_MS : deps.switches.current.defaultCacheMillis
       return sharedReply(
         api.wrap,
-        encodeInstanceListParts(service, query, deps.listClock.now(), cacheMs, api === NAMING_V1),
+        shareList(
+          encodeInstanceListParts(service, query, deps.listClock.now(), cacheMs, api === NAMING_V1),
+        ),
       )
     },
   })
@@ -73,10 +76,10 @@ export function instanceListEndpointV3(
     access: readsService,
     handle(query, grant) {
       if (caller === 'client')
-        return sharedReply(resultReply, [encodeHosts(naming.discover(grant), query)])
+        return sharedReply(resultReply, shareList(encodeHosts(naming.discover(grant), query)))
       const service = naming.find(grant)
       if (service !== undefined)
-        return sharedReply(resultReply, [encodeOperatorHosts(service, query)])
+        return sharedReply(resultReply, shareList(encodeOperatorHosts(service, query)))
       return errorResultReply(404, 30000, texts.serviceIsNotFound(groupedName(query.ref)))
     },
   })

@@ -1,6 +1,6 @@
 import type { Http2ConnectionHandler } from '../transport.ts'
 import { evictOldest } from '../../../kernel/evict-oldest.ts'
-import type { UnsentBytes } from '../unsent-bytes.ts'
+import type { UnsentBytes } from '../../responses/unsent-bytes.ts'
 import type { FloodGuard } from './flood-guard.ts'
 import { RESPONSE_HEADERS } from './response-headers.ts'
 import type { Http2WriteBuffer, WriteTarget } from './write-buffer.ts'
@@ -50,8 +50,6 @@ export class Http2Sender {
    */
   window: number = INITIAL_WINDOW
   streamWindow: number = INITIAL_WINDOW
-  /** Total size of the queued messages that the client has not accepted yet. */
-  unreadBytes = 0
   /** While true, flushing is deferred so that frames are sent together. */
   isCorked = false
   /** Called whenever a stream closes. */
@@ -73,6 +71,15 @@ export class Http2Sender {
     this.#outbox = outbox
     this.#floodGuard = floodGuard
     this.#unsent = unsent
+  }
+
+  /** The connection's share of the queued messages that clients have not accepted yet. */
+  get unreadBytes(): number {
+    let bytes = 0
+    for (const { waiting = [] } of this.streams.values()) {
+      for (const frame of waiting) bytes += this.#unsent.shareOf(frame)
+    }
+    return bytes
   }
 
   put(type: number, flags: number, id: number, payload: Buffer): void {
@@ -103,7 +110,6 @@ export class Http2Sender {
     this.open(stream)
     if (stream.waiting === undefined && this.#sendParts(stream, frame)) return true
     this.#unsent.hold(frame)
-    this.unreadBytes += frame.length
     ;(stream.waiting ??= []).push(frame)
     return false
   }
@@ -158,7 +164,7 @@ export class Http2Sender {
         const [frame = EMPTY_BUFFER] = waiting
         if (!this.#sendParts(stream, frame)) return
         waiting.shift()
-        this.#release(frame)
+        this.#unsent.release(frame)
       }
       stream.waiting = undefined
       if (stream.last === undefined) stream.call?.drain?.()
@@ -170,7 +176,7 @@ export class Http2Sender {
     if (stream.isClosed) return
     stream.isClosed = true
     this.streams.delete(stream.id)
-    for (const frame of stream.waiting ?? []) this.#release(frame)
+    for (const frame of stream.waiting ?? []) this.#unsent.release(frame)
     stream.waiting = undefined
     stream.call?.close()
     this.onClose?.()
@@ -196,14 +202,10 @@ export class Http2Sender {
       stream.sent += length
       stream.window -= length
       this.window -= length
+      this.#outbox.flushIfLong()
     }
     stream.sent = 0
     return true
-  }
-
-  #release(frame: Buffer): void {
-    this.unreadBytes -= frame.length
-    this.#unsent.release(frame)
   }
 
   #recordReset(id: number): void {

@@ -1,8 +1,15 @@
 import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import type { UnsentBytes } from '../unsent-bytes.ts'
+import type { UnsentBytes } from '../../responses/unsent-bytes.ts'
 import type { ConnectionSocket } from './connection.ts'
-import { EMPTY_BUFFER } from './protocol-constants.ts'
+import { FRAME_MAX } from './protocol-constants.ts'
+
+const SHORT_BYTES = 1_024
+/**
+ * Queued bytes per socket that do not count as unread: one full frame and some short ones. Any
+ * client of a long response has that much queued if its network is slower than the server.
+ */
+const EXEMPT_BYTES = FRAME_MAX + SHORT_BYTES
 
 /** A socket with Node's internal `_handle`, which the public types omit. */
 interface SocketInternals extends Pick<Socket, 'writable'> {
@@ -18,6 +25,7 @@ export class SocketWriter implements ConnectionSocket {
   readonly port: number
   unreadBytes = 0
   isBlocked = false
+  #queuedBytes = 0
   readonly #socket: Socket
   /** Valid only while the socket is writable. Negative if Node does not reveal it. */
   readonly #fd: number
@@ -37,26 +45,10 @@ export class SocketWriter implements ConnectionSocket {
     this.#onDrain = onDrain
   }
 
-  write(bytes: Buffer): boolean {
-    const socket = this.#socket
-    if (!socket.writable) return true
-    if (this.#isTls || this.isBlocked) {
-      // Copy, because TLS retains the bytes and a small queued write should not pin a whole buffer.
-      this.#writeCopy(Buffer.from(bytes))
-      return true
-    }
-    const sent = this.#writeDirectly(bytes)
-    if (sent === bytes.length) return true
-    socket.write(bytes.subarray(sent))
-    if (socket.writableLength === 0) return true
-    this.isBlocked = true
-    this.#hold(bytes)
-    // Node emits `drain` only after exceeding the high-water mark, so use a write callback.
-    socket.write(EMPTY_BUFFER, () => {
-      this.#release(bytes)
-      this.#unblock()
-    })
-    return false
+  write(bytes: Buffer): void {
+    if (!this.#socket.writable) return
+    const sent = this.#isTls ? 0 : this.#writeDirectly(bytes)
+    if (sent < bytes.length) this.#queue(bytes.subarray(sent))
   }
 
   end(): void {
@@ -82,26 +74,30 @@ export class SocketWriter implements ConnectionSocket {
     }
   }
 
-  #writeCopy(bytes: Buffer): void {
-    this.#hold(bytes)
-    const hasCapacity = this.#socket.write(bytes, () => this.#release(bytes))
-    if (hasCapacity || this.isBlocked) return
-    this.isBlocked = true
-    this.#socket.once('drain', () => this.#unblock())
-  }
-
-  #unblock(): void {
-    this.isBlocked = false
-    this.#onDrain()
-  }
-
-  #hold(bytes: Buffer): void {
-    this.#unsent.hold(bytes)
-    this.unreadBytes += bytes.length
-  }
-
-  #release(bytes: Buffer): void {
-    this.#unsent.release(bytes)
-    this.unreadBytes -= bytes.length
+  /** Hands a copy of the bytes to Node's stream. */
+  #queue(bytes: Buffer): void {
+    // A long pooled copy would pin those of other clients for as long as this one does not read.
+    const copy =
+      bytes.length <= SHORT_BYTES
+        ? Buffer.allocUnsafe(bytes.length)
+        : Buffer.allocUnsafeSlow(bytes.length)
+    copy.set(bytes)
+    const counted = copy.subarray(Math.max(EXEMPT_BYTES - this.#queuedBytes, 0))
+    this.#queuedBytes += copy.length
+    this.unreadBytes += counted.length
+    this.#unsent.hold(counted)
+    // Node emits `drain` only after exceeding the high-water mark, so use a write callback.
+    this.#socket.write(copy, () => {
+      this.#queuedBytes -= copy.length
+      this.unreadBytes -= counted.length
+      this.#unsent.release(counted)
+      if (!this.isBlocked || this.#queuedBytes > 0) return
+      this.isBlocked = false
+      this.#onDrain()
+    })
+    // With TLS, even a write that the kernel takes completes later.
+    this.isBlocked ||= this.#isTls
+      ? this.#queuedBytes >= FRAME_MAX
+      : this.#socket.writableLength > 0
   }
 }

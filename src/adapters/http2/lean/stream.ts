@@ -80,9 +80,9 @@ export class LeanStream implements Http2Stream {
     this.#finish(TRAILERS)
   }
 
-  respond(frame: Buffer): void {
+  respond(...pieces: readonly Buffer[]): void {
     if (this.isClosed || this.last !== undefined) return
-    this.#sender.send(this, frame)
+    for (const piece of pieces) this.#sender.send(this, piece)
     this.#finish(TRAILERS)
   }
 

@@ -2,11 +2,8 @@ import { FRAME_MAX, FRAME_HEADER_SIZE } from './protocol-constants.ts'
 
 /** The destination of one connection's outgoing bytes. */
 export interface WriteTarget {
-  /**
-   * Writes bytes. Returns true if the caller may reuse the buffer, or false if the socket still
-   * references it.
-   */
-  write(bytes: Buffer): boolean
+  /** Writes bytes. The caller reuses the buffer afterwards. */
+  write(bytes: Buffer): void
 }
 
 /** Size of the shared write buffer, enough for two full frames and some short ones. */
@@ -21,7 +18,7 @@ const WRITES_MAX = 32
  * iteration, which is cheaper in the kernel.
  */
 export class Http2WriteBuffer {
-  #bytes: Buffer = Buffer.allocUnsafeSlow(SIZE)
+  readonly #bytes: Buffer = Buffer.allocUnsafeSlow(SIZE)
   #used = 0
   /** The pending writes, each with its target and its start offset in the buffer. */
   #writes: { readonly way: WriteTarget; readonly from: number }[] = []
@@ -61,16 +58,22 @@ export class Http2WriteBuffer {
     })
   }
 
+  /**
+   * Flushes once the last write has the size of a full frame. A sender thus learns that its socket
+   * is full before it copies more of a message.
+   */
+  flushIfLong(): void {
+    if (this.#used - (this.#writes.at(-1)?.from ?? 0) >= FRAME_MAX) this.flush()
+  }
+
   /** Writes all buffered frames now. */
   flush(): void {
     const [bytes, used, writes] = [this.#bytes, this.#used, this.#writes]
     this.#used = 0
     this.#writes = []
-    let isReusable = true
     for (const [i, { way: target, from }] of writes.entries()) {
-      if (!target.write(bytes.subarray(from, writes[i + 1]?.from ?? used))) isReusable = false
+      target.write(bytes.subarray(from, writes[i + 1]?.from ?? used))
     }
-    if (!isReusable) this.#bytes = Buffer.allocUnsafeSlow(SIZE)
   }
 
   /** Writes a frame header and returns the offset of its payload. */

@@ -59,8 +59,8 @@ export function describeGrpc(
         doc: 'Maximum gRPC connections from one IPv4 address or IPv6 /64.',
       },
     ),
-    requestsMax: define('grpc.requests_max', integer(1, 10_000), 100, {
-      doc: 'Maximum concurrent requests per connection. Clients queue further requests.',
+    requestsMax: define('grpc.requests_max', integer(1, 10_000), 2_000, {
+      doc: 'Maximum concurrent requests per connection. Beyond it, clients wait, but C# fails.',
     }),
   }
 }

@@ -3,7 +3,7 @@ import { pageOfNames } from '../../registry/select.ts'
 import type { Namespace, RegistryService } from '../../registry/state.ts'
 import { encodeClientHosts } from '../client-list.ts'
 import { jsonString } from '../json.ts'
-import { memoizeList, memoizeShortList, type EncodedList } from '../list-cache.ts'
+import { memoizeList, memoizeShortList, type EncodedList, type ListParts } from '../list-cache.ts'
 import type { InstanceListQuery, ServicePageQuery } from '../parse-service.ts'
 import { rejectsNacos3Fields } from '../user-agent.ts'
 import { encodeRows } from '../encode-rows.ts'
@@ -27,21 +27,38 @@ export function encodeServiceInfo(
   query: InstanceListQuery,
   at: Millis,
 ): string {
-  const { head, tail } =
-    service === undefined ? encode([], query, false) : cachedList(service, query)
-  return `${head}${Math.trunc(at)}${tail}`
+  const [, list, after] = encodeServiceInfoParts(service, query, at)
+  return list.head + after
 }
 
-/** Like `encodeServiceInfo`, for a query, which clients repeat while the service is unchanged. */
+/** Returns the text of `encodeServiceInfo` in parts, so that the cached hosts are not copied. */
+export function encodeServiceInfoParts(
+  service: RegistryService | undefined,
+  query: InstanceListQuery,
+  at: Millis,
+): ListParts {
+  return stampList(
+    service === undefined ? encode([], query, false) : cachedList(service, query),
+    at,
+  )
+}
+
+function stampList(list: EncodedList, at: Millis): ListParts {
+  return ['', list, `${Math.trunc(at)}${list.tail}`]
+}
+
+/** Like `encodeServiceInfoParts`, for a query, which clients repeat for an unchanged service. */
 export function encodeQueriedServiceInfo(
   service: RegistryService | undefined,
   query: InstanceListQuery,
   at: Millis,
-): string {
+): ListParts {
   const isFiltered = query.healthyOnly || query.clustersText !== '' || query.isForBridge === true
-  if (service === undefined || isFiltered) return encodeServiceInfo(service, query, at)
-  const { head, tail } = memoizeShortList(service, () => cachedList(service, query))
-  return `${head}${Math.trunc(at)}${tail}`
+  if (service === undefined || isFiltered) return encodeServiceInfoParts(service, query, at)
+  return stampList(
+    memoizeShortList(service, () => cachedList(service, query)),
+    at,
+  )
 }
 
 function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {
@@ -53,7 +70,7 @@ function cachedList(service: RegistryService, query: InstanceListQuery): Encoded
   })
 }
 
-/** Removes from an encoded list the field that the client is known to reject, if there is one. */
+/** Removes from an encoded list, or its last part, a field that the client is known to reject. */
 export function adaptServiceInfo(info: string, agent: string): string {
   if (!rejectsNacos3Fields(agent)) return info
   const at = info.lastIndexOf(NACOS_3_FIELD)

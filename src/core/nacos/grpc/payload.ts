@@ -37,6 +37,8 @@ interface PayloadMetadata {
   readonly headers?: Readonly<Record<string, string>>
   /** The client's self-reported address, which Nacos shows to operators. */
   readonly clientIp?: string
+  /** The size of the rest of the body, which the caller sends after the returned bytes. */
+  readonly followingBytes?: number
 }
 
 /** A header, with the size of its encoded key and value. */
@@ -64,19 +66,19 @@ export function encodePayloadFrame<Frame extends Writable>(
   allocator: FrameAllocator<Frame>,
   type: string,
   body: string,
-  { headers, clientIp = '' }: PayloadMetadata = NO_METADATA,
+  { headers, clientIp = '', followingBytes = 0 }: PayloadMetadata = NO_METADATA,
 ): Frame {
   const entries = headers === undefined ? NO_ENTRIES : measureHeaders(headers)
   let headersLength = 0
   for (const { length } of entries) headersLength += fieldLength(length)
   const typeLength = utf8Length(type)
-  const bodyLength = allocator.byteLength(body)
+  const bodyLength = allocator.byteLength(body) + followingBytes
   const ipLength = utf8Length(clientIp)
   const metadataLength =
     fieldLength(typeLength) + headersLength + (ipLength === 0 ? 0 : fieldLength(ipLength))
   const anyLength = fieldLength(bodyLength)
   const length = fieldLength(metadataLength) + fieldLength(anyLength)
-  const frame = allocator.allocUnsafe(GRPC_FRAME_HEADER_BYTES + length)
+  const frame = allocator.allocUnsafe(GRPC_FRAME_HEADER_BYTES + length - followingBytes)
   writeHead(frame, length)
   let at = writeTag(frame, GRPC_FRAME_HEADER_BYTES, 2, metadataLength)
   at = writeTag(frame, at, 3, typeLength)

@@ -1,13 +1,16 @@
 import type { CairnError, ErrorCode } from '../../../kernel/errors.ts'
 import { jsonString } from '../json.ts'
 
+/** A success response without further fields and the closing brace. */
+export const GRPC_SUCCESS_START = '{"resultCode":200,"errorCode":0,"success":true'
+
 /**
  * Encodes a success response for all clients: Java reads `resultCode`, Python `errorCode` and Go
  * `success`. `fields` is extra JSON, each field preceded by a comma. Values must not be null, which
  * Python rejects.
  */
 export function grpcSuccess(fields: string = ''): string {
-  return `{"resultCode":200,"errorCode":0,"success":true${fields}}`
+  return `${GRPC_SUCCESS_START}${fields}}`
 }
 
 export function grpcFailure(errorCode: number, message: string, fields: string = ''): string {

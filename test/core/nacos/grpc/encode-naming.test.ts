@@ -25,7 +25,8 @@ test('a repeated query gets the list of the current state, with its own filter a
     const service = findService(snapshot, orders)
     for (const query of [...queries, ...queries]) {
       const expected = encodeServiceInfo(service, query, millis(++at))
-      expect(encodeQueriedServiceInfo(service, query, millis(at))).toBe(expected)
+      const [before, list, after] = encodeQueriedServiceInfo(service, query, millis(at))
+      expect(before + list.head + after).toBe(expected)
     }
   }
 })

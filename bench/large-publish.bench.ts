@@ -18,6 +18,8 @@ type Listener = (known: string) => Promise<unknown>
 const folder = makeDirectory()
 const { cert, key } = makeCertificate(folder)
 const flags = [
+  // All listeners have one address.
+  '--http.connections_per_client_max=10000',
   `--server.memory=${MEMORY_MIB}MiB`,
   `--grpc.tls_cert=${cert}`,
   `--grpc.tls_key=${key}`,
@@ -30,6 +32,8 @@ async function connectListener(): Promise<Listener> {
   const client = clients.use(new GrpcClient(server.grpc, transport === 'tls' ? 'https' : 'http'))
   client.setUp({ abilityTable: {} })
   await client.next()
+  // Real clients send this request every 5 s, and a silent one would be disconnected.
+  clients.use(setInterval(() => void client.request('HealthCheckRequest').catch(String), 5_000))
   // The windows of the Java client, with which the socket fills before flow control applies.
   client.session.settings({ initialWindowSize: MIB })
   client.session.setLocalWindowSize(MIB)
@@ -68,6 +72,8 @@ for (const version of ['1', '2', '3']) {
   const status = readFileSync(`/proc/${server.pid}/status`, 'utf8')
   const peakMib = Math.round(Number(/VmHWM:\s+(\d+)/.exec(status)?.[1]) / 1_024)
   console.log(`${transport}: ${served} of ${count} listeners in ${seconds} s, peak ${peakMib} MiB`)
+  const metrics = await (await fetch(`${server.url}/metrics`)).text()
+  for (const [line] of metrics.matchAll(/^cairn_\w+\{cause=.* [1-9]\d*$/gm)) console.log(line)
   assert.ok(served === listeners.length && peakMib < MEMORY_MIB)
   previous = md5(content)
 }

@@ -63,7 +63,14 @@ export async function fuzz(count: number, seed: number): Promise<GrpcFuzzResult>
 
 function connected(): GrpcConnection {
   const ends = { close: observe, closeLater: observe, closeGracefully: observe, ping: observe }
-  const peer = { address: '127.0.0.1', port: 1, isOpen: true, unreadBytes: 0, ...ends }
+  const peer = {
+    address: '127.0.0.1',
+    port: 1,
+    isOpen: true,
+    unreadBytes: 0,
+    sentBytes: 0,
+    ...ends,
+  }
   const client = new GrpcConnection(peer, { unread: new UnsentBytes(), watches: 0 }, 0, 0)
   client.setup = {
     version: '',

@@ -30,8 +30,8 @@ export class UnaryCallHandler {
   /** Deadlines of the calls whose request is still being received. */
   readonly #arriving: Deadlines<Http2Stream>
   readonly #unread: Deadlines<Http2Stream>
-  /** The connections of the calls in `#unread`. */
-  readonly #readers = new WeakMap<Http2Stream, GrpcConnection>()
+  /** The connections of the calls in `#unread`, with their `sentBytes` at the response. */
+  readonly #readers = new WeakMap<Http2Stream, readonly [GrpcConnection, number]>()
 
   constructor(deps: GrpcDeps, clients: GrpcClients) {
     this.#deps = deps
@@ -79,21 +79,28 @@ export class UnaryCallHandler {
     }
   }
 
-  /** Cancels incomplete requests, and disconnects clients that do not read. Called every second. */
+  /** Cancels calls that are past their deadline. Called every second. */
   tick(): void {
     const now = this.#deps.clock.now()
-    for (const stream of this.#arriving.takeExpired(now)) {
-      this.#clients.count('arriving')
-      stream.cancel()
-    }
-    for (const stream of this.#unread.takeExpired(now)) {
-      const connection = this.#readers.get(stream)
-      if (connection !== undefined) this.#clients.close(connection, 'stuck')
-    }
+    for (const stream of this.#arriving.takeExpired(now)) this.#cancel(stream, 'arriving')
+    for (const stream of this.#unread.takeExpired(now)) this.#expireUnread(stream)
   }
 
   #watch(request: UnaryRequest, stream: Http2Stream): UnaryRequest {
     return { ...request, isAbandoned: this.#deps.stalls.watchRequest(() => stream.isClosed) }
+  }
+
+  #cancel(stream: Http2Stream, cause: 'arriving' | 'stuck'): void {
+    this.#clients.count(cause)
+    stream.cancel()
+  }
+
+  /** Disconnects a client that has read nothing since the response. A slow one loses the call. */
+  #expireUnread(stream: Http2Stream): void {
+    const [connection, sentBytes] = this.#readers.get(stream) ?? []
+    if (connection === undefined || connection.sentBytes !== sentBytes)
+      this.#cancel(stream, 'stuck')
+    else this.#clients.close(connection, 'stuck')
   }
 
   /**
@@ -188,7 +195,7 @@ export class UnaryCallHandler {
     else stream.respond(...encodeSharedFrame(type, body))
     if (!stream.isClosed) {
       this.#unread.add(stream, this.#deps.clock.now())
-      this.#readers.set(stream, connection)
+      this.#readers.set(stream, [connection, connection.sentBytes])
     }
     this.#clients.enforceLimits()
   }

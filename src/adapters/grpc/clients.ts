@@ -172,7 +172,8 @@ export class GrpcClients {
   close(connection: GrpcConnection, cause: Cause): void {
     if (!connection.isOpen) return
     this.count(cause)
-    if (cause === 'unread' || cause === 'stuck')
+    const isStuck = cause === 'stuck' || (cause === 'silent' && connection.unreadBytes > 0)
+    if (cause === 'unread' || isStuck)
       this.#deps.onUnread?.(connection.address, cause === 'unread' ? 'memory' : 'timeout')
     connection.close()
   }

@@ -121,6 +121,10 @@ export class GrpcConnection {
     return this.#peer.isOpen
   }
 
+  get sentBytes(): number {
+    return this.#peer.sentBytes
+  }
+
   get unreadBytes(): number {
     return this.#peer.unreadBytes
   }

@@ -96,6 +96,10 @@ class NodePeer implements Http2Peer {
     this.#unsent = unsent
   }
 
+  get sentBytes(): number {
+    return this.isOpen ? this.#session.socket.bytesWritten : 0
+  }
+
   get unreadBytes(): number {
     return this.unreadFrames.reduce((sum, frame) => sum + this.#unsent.shareOf(frame), 0)
   }

@@ -60,6 +60,8 @@ export interface Http2Peer {
   readonly isOpen: boolean
   /** Bytes that the client has not read yet. A shared buffer is divided among its holders. */
   readonly unreadBytes: number
+  /** A byte count that grows while the client reads. */
+  readonly sentBytes: number
   /**
    * Sends a PING and calls `onAck` when the client acknowledges it. `onAck` receives the ID of the
    * last stream that the client had opened by then.

@@ -8,6 +8,7 @@ import {
   HEADERS,
   SETTINGS,
 } from '../../../src/adapters/http2/lean/protocol-constants.ts'
+import { millis } from '../../../src/kernel/brand.ts'
 import { whenClosed } from '../../support/sockets.ts'
 import { block, CLIENT_PREFACE, frame } from '../http2/frames.ts'
 import { GrpcFixture } from './fixture.ts'
@@ -86,6 +87,18 @@ describe.each(['lean', 'node'] as const)('with the %s engine', (engine) => {
     await fixture.until(() => [...clients].every(({ extraCalls }) => extraCalls === 0))
     expect(() => clients.arriving.reserve(arrivingBytesMax)).not.toThrow()
   })
+})
+
+test.each([
+  ['stuck', 5_000],
+  ['silent', 60_000],
+])('a client that reads nothing is disconnected as %s, and reported', async (cause, stuckMs) => {
+  await using fixture = await GrpcFixture.start({ stuckMs: millis(stuckMs) }, 'lean')
+  const socket = connectStalled(fixture, encodeCalls('HealthCheckRequest', [{}]))
+  await fixture.until(() => fixture.observed.length === 1)
+  fixture.built.clock.pass(30_000)
+  await whenClosed(socket)
+  expect([fixture.refused, fixture.slowReaders]).toEqual([{ [cause]: 1 }, ['timeout']])
 })
 
 test('the client that fills the memory is disconnected, not one with shared responses', async () => {

@@ -267,7 +267,7 @@ test('a client that does not read its pushes is closed', async () => {
   expect((await busy.request('HealthCheckRequest')).json['resultCode']).toBe(200)
 })
 
-test('a client that leaves a response unread is disconnected and reported', async () => {
+test('an unread response is reset, and a client that reads others stays', async () => {
   await using fixture = await GrpcFixture.start({
     stuckMs: millis(10_000),
     silentMs: millis(90_000),
@@ -276,16 +276,17 @@ test('a client that leaves a response unread is disconnected and reported', asyn
   const config = { dataId: 'a', group: 'G', tenant: '' }
   await client.request('ConfigPublishRequest', { ...config, content: 'x'.repeat(200_000) })
   const stream = client.session.request({ ':method': 'POST', ':path': '/Request/request' })
-  stream.on('error', () => undefined)
+  const closed = new Promise((done) => void stream.on('error', done).on('close', done))
   stream.end(encodeGrpcFrame('ConfigQueryRequest', JSON.stringify(config)))
   await fixture.until(() => fixture.server.clients.unread.bytes > 0)
+  await client.request('HealthCheckRequest')
   fixture.built.clock.pass(9_000)
   expect(fixture.refused).toEqual({})
   fixture.built.clock.pass(3_000)
-  await fixture.until(() => fixture.server.clients.size === 0)
+  await closed
   expect(fixture.refused).toEqual({ stuck: 1 })
-  expect(fixture.slowReaders).toEqual(['timeout'])
-  await expect.poll(() => fixture.server.clients.unread.bytes).toBe(0)
+  expect(fixture.server.clients.unread.bytes).toBe(0)
+  expect((await client.request('HealthCheckRequest')).json['resultCode']).toBe(200)
 })
 
 test('over the global watch limit, the client with the most watches is closed', async () => {

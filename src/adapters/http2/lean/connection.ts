@@ -79,6 +79,10 @@ export class LeanConnection implements Http2Peer, Http2FrameListener {
     return this.#socket.port
   }
 
+  get sentBytes(): number {
+    return this.#sender.sentBytes
+  }
+
   get unreadBytes(): number {
     return this.#sender.unreadBytes + this.#socket.unreadBytes
   }

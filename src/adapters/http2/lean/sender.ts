@@ -50,6 +50,8 @@ export class Http2Sender {
    */
   window: number = INITIAL_WINDOW
   streamWindow: number = INITIAL_WINDOW
+  /** Total size of the DATA payloads that were sent. */
+  sentBytes = 0
   /** While true, flushing is deferred so that frames are sent together. */
   isCorked = false
   /** Called whenever a stream closes. */
@@ -202,6 +204,7 @@ export class Http2Sender {
       stream.sent += length
       stream.window -= length
       this.window -= length
+      this.sentBytes += length
       this.#outbox.flushIfLong()
     }
     stream.sent = 0

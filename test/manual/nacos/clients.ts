@@ -2,13 +2,14 @@
 // against a server, and fails unless all work. See README.md.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { freeHttpPort } from '../../support/free-port.ts'
-import { eventually, TestServer } from '../../support/server.ts'
+import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { LOGIN, Operator, ROLE, startSecured } from './operator.ts'
+import { PartitionProxy } from './partition-proxy.ts'
 import { APPLICATIONS } from './applications/list.ts'
 import { inDns } from './applications/times.ts'
 import {
@@ -151,6 +152,34 @@ async function tryNamingAfterRestart(client: ClientProcess, server: TestServer):
   await inDns(server, DNS_NAME, 1)
 }
 
+/**
+ * Starts a server on a copy of another server's data. The copy lacks the ephemeral instances, so
+ * that only their clients can bring them back.
+ */
+function startSuccessor(server: TestServer, port: number): Promise<TestServer> {
+  const folder = makeDirectory()
+  cpSync(server.folder, folder, { recursive: true, filter: (path) => !path.includes('/copy.db') })
+  return TestServer.start({ flags: [`--http.port=${port}`, ...TLS_FLAGS] }, folder)
+}
+
+/** Kills and restarts a server. Behind a proxy, the successor is ready before the kill. */
+async function restart(
+  server: TestServer,
+  client: ClientProcess,
+  proxy: PartitionProxy | undefined,
+): Promise<TestServer> {
+  if (proxy === undefined) {
+    await server.stop('SIGKILL')
+    return startSuccessor(server, server.http)
+  }
+  const successor = await startSuccessor(server, await freeHttpPort())
+  // A request postpones the client's health check, which would start a second reconnection.
+  await client.run('get', 'live', join(client.folder, 'content'))
+  proxy.target = successor.http
+  await server.stop('SIGKILL')
+  return successor
+}
+
 async function tryClient(program: ClientProgram): Promise<readonly string[]> {
   const flags = [`--http.port=${await freeHttpPort()}`, ...TLS_FLAGS]
   await using first = await startSecured({ flags }, ROLE)
@@ -158,7 +187,9 @@ async function tryClient(program: ClientProgram): Promise<readonly string[]> {
   assert.equal(anonymous.status, 403, 'the server must require a login')
   const operator = new Operator(first)
   const login = [LOGIN.username, LOGIN.password]
-  using client = new ClientProcess(program, `127.0.0.1:${first.http}`, login)
+  const port = program.needsQuickRestart === true ? await freeHttpPort() : first.http
+  using proxy = port === first.http ? undefined : await PartitionProxy.open(port, first.http)
+  using client = new ClientProcess(program, `127.0.0.1:${port}`, login)
   assert.equal(await client.answer(), 'ready')
   assert.deepEqual(await tryContents(client, operator), [])
   await publish(operator, 'change 0')
@@ -177,11 +208,7 @@ async function tryClient(program: ClientProgram): Promise<readonly string[]> {
     times.push(await change(client, operator, `change ${i}`))
   }
   const naming = program.hasNaming === true ? await tryNaming(client, first) : []
-  await first.stop('SIGKILL')
-  // Without the stored copy, only the client can bring its instance back.
-  for (const suffix of ['', '-wal', '-shm'])
-    rmSync(join(first.folder, `data/copy.db${suffix}`), { force: true })
-  await using again = await TestServer.start({ flags }, first.folder)
+  await using again = await restart(first, client, proxy)
   const back = await change(client, new Operator(again), 'after the server was killed')
   if (program.hasNaming === true) await tryNamingAfterRestart(client, again)
   return [

@@ -5,13 +5,16 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 export class PartitionProxy implements Disposable {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
+  /** The HTTP port of the server to which new connections go. */
+  target = 0
   #isCut = false
   #isSilent = false
 
   /** Forwards port `from` to `to`, and likewise the gRPC ports 1,000 above them. */
   static async open(from: number, to: number): Promise<PartitionProxy> {
     const cut = new PartitionProxy()
-    for (const offset of [0, 1_000]) await cut.#listen(from + offset, to + offset)
+    cut.target = to
+    for (const offset of [0, 1_000]) await cut.#listen(from, offset)
     return cut
   }
 
@@ -33,13 +36,13 @@ export class PartitionProxy implements Disposable {
     for (const server of this.#servers) server.close()
   }
 
-  async #listen(from: number, to: number): Promise<void> {
+  async #listen(from: number, offset: number): Promise<void> {
     const server = createServer((socket) => {
       if (this.#isCut) {
         socket.destroy()
         return
       }
-      const other = connect(to, '127.0.0.1')
+      const other = connect(this.target + offset, '127.0.0.1')
       for (const [source, next] of [
         [socket, other],
         [other, socket],
@@ -55,7 +58,7 @@ export class PartitionProxy implements Disposable {
       }
     })
     this.#servers.push(server)
-    server.listen(from, '127.0.0.1')
+    server.listen(from + offset, '127.0.0.1')
     await once(server, 'listening')
   }
 }

@@ -23,6 +23,8 @@ export interface ClientProgram extends Packages {
   /** Whether the client uses gRPC and so receives pushed changes. */
   readonly isConnected?: boolean
   readonly lacksTls?: boolean
+  /** Whether an outage of several seconds can break the client. See the README's known limits. */
+  readonly needsQuickRestart?: boolean
   /** Whether `.ci/run clients` runs the client. */
   readonly isInCi?: boolean
 }
@@ -86,6 +88,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     ),
     needs: PYTHON_3,
     run: (folder) => [`${PYTHON_3}/bin/python3`, `${folder}/python-3.py`],
+    needsQuickRestart: true,
     isInCi: true,
     hasNaming: true,
     canLeave: true,

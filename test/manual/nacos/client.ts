@@ -2,12 +2,16 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
 import { eventually, makeDirectory } from '../../support/server.ts'
 import { CACHE, type ClientProgram, type Packages } from './clients/list.ts'
 
+const ATTEMPTS_MAX = 4
+/** The interval at which clients repeat a login that has timed out. */
+const RETRY_MS = 5_000
 const HERE = fileURLToPath(new URL('clients', import.meta.url))
 export const NAMESPACE: string = 'dev'
 
@@ -86,9 +90,19 @@ export class ClientProcess implements Disposable {
     return this.answer()
   }
 
+  /** Like `request`, but repeats a command that fails, because clients allow only 3 s for one. */
+  async requestWithRetries(...args: readonly string[]): Promise<string> {
+    for (let attempt = 1; ; attempt++) {
+      const answer = await this.request(...args)
+      if (answer === 'true' || attempt === ATTEMPTS_MAX) return answer
+      console.error(`repeating ${args.join(' ')} after: ${answer}`)
+      await sleep(RETRY_MS)
+    }
+  }
+
   /** Sends a command, and throws unless the client reports success. */
   async run(...args: readonly string[]): Promise<void> {
-    const answer = await this.request(...args)
+    const answer = await this.requestWithRetries(...args)
     assert.ok(answer === 'true', `${args.join(' ')}: ${answer}`)
   }
 

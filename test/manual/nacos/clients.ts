@@ -62,12 +62,12 @@ async function tryContents(client: ClientProcess, operator: Operator): Promise<s
   const read = (): Promise<Response> => operator.do('GET', '/nacos/v1/cs/configs', config)
   for (const [name, content] of Object.entries(ODD)) {
     writeFileSync(file, content)
-    const published = await client.request('publish', 'odd', file)
+    const published = await client.requestWithRetries('publish', 'odd', file)
     const answer = await read()
     const sum = answer.headers.get('content-md5')
     const isThere = (await answer.text()) === content && sum === md5(content)
     writeFileSync(file, '')
-    const got = await client.request('get', 'odd', file)
+    const got = await client.requestWithRetries('get', 'odd', file)
     const isSame = readFileSync(file, 'utf8') === content
     if (published !== 'true' || !isThere || !isSame)
       failed.push(`${name} (publish ${published}, get ${got})`)

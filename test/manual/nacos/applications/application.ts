@@ -19,7 +19,7 @@ export class Application implements Disposable {
 
   constructor([file = '', ...args]: readonly string[], folder: string) {
     // With two cores, Java's client for configs logs in only once.
-    const options = `-XX:ActiveProcessorCount=4 -Duser.home=${folder}`
+    const options = `-XX:ActiveProcessorCount=4 -XX:TieredStopAtLevel=1 -Duser.home=${folder}`
     const env = { ...process.env, HOME: folder, JAVA_TOOL_OPTIONS: options }
     this.#child = spawn(file, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'ignore'] })
     const { stdout } = this.#child

@@ -1,7 +1,7 @@
 import { eventually, makeDirectory, type TestServer } from '../../../support/server.ts'
 import { LOGIN, Operator, startSecured } from '../operator.ts'
 import { CACHE, shell } from '../clients/list.ts'
-import { Application, type RegistryEndpoint } from './application.ts'
+import { Application, APPLICATION_TIMEOUT_MS, type RegistryEndpoint } from './application.ts'
 import type { ApplicationCheck } from './list.ts'
 import { inDns, ms } from './times.ts'
 
@@ -64,7 +64,7 @@ async function tryDubbo(settings: readonly string[]): Promise<readonly string[]>
   const start = (name: string, { http }: TestServer): Application =>
     startDubbo(name, { address: `127.0.0.1:${http}`, login: LOGIN }, folder, settings)
   using provider = start('greeter', first)
-  const found = await inDns(first, 'greeter', 1)
+  const found = await inDns(first, 'greeter', 1, APPLICATION_TIMEOUT_MS)
   const registered = await provider.waitForLine('registered')
   using consumer = start('consumer', first)
   await consumer.waitForLine(HELLO)

@@ -82,7 +82,7 @@ async function trySpring(): Promise<readonly string[]> {
   await using first = await startSecured({}, ROLE)
   const folder = makeDirectory()
   using provider = start('provider', first, folder)
-  const found = await inDns(first, 'provider', 1)
+  const found = await inDns(first, 'provider', 1, APPLICATION_TIMEOUT_MS)
   const registered = await provider.waitForLine('registered')
   using consumer = start('consumer', first, folder)
   await consumer.waitForLine('registered')

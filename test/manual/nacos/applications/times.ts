@@ -9,14 +9,19 @@ interface InDns {
 }
 
 /** Waits until DNS returns `count` instances of a service, and returns their ports and the time. */
-export async function inDns(server: TestServer, service: string, count: number): Promise<InDns> {
+export async function inDns(
+  server: TestServer,
+  service: string,
+  count: number,
+  withinMs: number = MAX_MS,
+): Promise<InDns> {
   using dns = new DnsClient(server.dns)
   return await eventually(async () => {
     const { answers = [] } = await dns.query(`${service}.nacos`, 'SRV')
     const ports = answers.flatMap((record) => (record.type === 'SRV' ? [record.data.port] : []))
     if (ports.length !== count) throw new Error(`${service} has ${ports.length} instances in DNS`)
     return { ports, at: performance.now() }
-  }, MAX_MS)
+  }, withinMs)
 }
 
 export function ms(from: number, to: number): string {

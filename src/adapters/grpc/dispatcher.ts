@@ -105,10 +105,19 @@ export class GrpcDispatcher {
       const body = endpoint.hasBody ? JsonBody.parse(text) : JsonBody.EMPTY
       if (body === undefined)
         return errorResponse(502, 'errCode: 101, errMsg: Nacos deserialize failed.  ')
-      const address =
-        parseReportedAddress(clientIp) ?? connection.setup?.address ?? connection.address
+      const reportedAddress = parseReportedAddress(clientIp)
+      const address = reportedAddress ?? connection.setup?.address ?? connection.address
+      const socketAddress = reportedAddress === undefined ? connection.address : undefined
       const connectionTag = connection.setup?.tag ?? ''
-      const request = { body, headers, address, connectionTag, sentAfter, isAbandoned }
+      const request = {
+        body,
+        headers,
+        address,
+        socketAddress,
+        connectionTag,
+        sentAfter,
+        isAbandoned,
+      }
       const result = endpoint.serve(request, this.#deps.access, connection)
       return result instanceof Promise ? result.then(respond, fail) : respond(result)
     } catch (thrown) {

@@ -33,6 +33,8 @@ export interface GrpcRequest {
    * the client gets the beta release of a config.
    */
   readonly address: string
+  /** The socket address, or undefined if the request itself reports an address. */
+  readonly socketAddress: string | undefined
   /** The tag in the labels of the client's connection, or '' if they have none. */
   readonly connectionTag: string
   /**

@@ -120,6 +120,11 @@ export interface ConfigHistoryEntry {
 /** The client that reads a config. Determines which release it receives. */
 export interface ConfigReader {
   readonly address: string
+  /**
+   * A second address that selects the beta release. Releases up to 0.7.0 knew a gRPC client only by
+   * this address unless each request reported one, so stored beta releases and scripts name it.
+   */
+  readonly socketAddress?: string
   /** The requested tag, or '' for none. */
   readonly tag: string
   /**
@@ -182,10 +187,14 @@ export function isBetaClient(addresses: readonly string[], client: string): bool
 /** Selects the release for a client: beta, then tag, then formal, as in Nacos. */
 export function channelFor(
   config: Config,
-  { address, tag, isTagRequired, seenMd5 }: ConfigReader,
+  { address, socketAddress, tag, isTagRequired, seenMd5 }: ConfigReader,
 ): ReleaseChannel {
   if (seenMd5 !== undefined) return FORMAL
-  if (config.beta !== undefined && isBetaClient(config.beta.addresses, address)) return BETA
+  if (config.beta !== undefined) {
+    const { addresses } = config.beta
+    if (isBetaClient(addresses, address)) return BETA
+    if (socketAddress !== undefined && isBetaClient(addresses, socketAddress)) return BETA
+  }
   return tag !== '' && (isTagRequired || config.tagged.has(tag)) ? { kind: 'tag', tag } : FORMAL
 }
 

@@ -215,3 +215,26 @@ test("the address in a client's setup selects its beta release and identifies it
     { ip: '127.0.0.1', reportedIp: undefined },
   ])
 })
+
+test.each([
+  ['only in its setup', 'beta', ''],
+  ['in each request', 'formal', '10.0.0.7'],
+])(
+  'with a beta for its gateway, a client that reports its address %s gets %s',
+  async (_where, content, clientIp) => {
+    await using fixture = await GrpcFixture.start()
+    const client = fixture.client()
+    client.clientIp = '10.0.0.7'
+    client.setUp({ abilityTable: {} })
+    await client.next()
+    client.clientIp = clientIp
+    await publish(client, 'formal')
+    await publish(client, 'beta', { additionMap: { betaIps: '127.0.0.1' } })
+    const { json } = await client.request('ConfigQueryRequest', of('a.txt'))
+    expect(json['content']).toBe(content)
+    const configListenContexts = [{ ...of('a.txt'), md5: json['md5'] }]
+    const listen = { listen: true, configListenContexts }
+    const response = await client.request('ConfigBatchListenRequest', listen)
+    expect(response.json['changedConfigs']).toEqual([])
+  },
+)

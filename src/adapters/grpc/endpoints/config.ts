@@ -41,8 +41,10 @@ export function grpcConfigEndpoints(deps: GrpcDeps): readonly AnyGrpcEndpoint[] 
  * Extracts the client attributes, such as IP address and tag, that decide whether the client gets
  * the formal, beta or a tagged release of a config. A header overrides the connection's label.
  */
-function readerOf({ body, headers, address, connectionTag }: GrpcRequest): ConfigReader {
-  return parseReader(body, address, headers.get('vipserver-tag') || connectionTag)
+function readerOf(request: GrpcRequest): ConfigReader {
+  const { body, headers, address, socketAddress = address, connectionTag } = request
+  const reader = parseReader(body, address, headers.get('vipserver-tag') || connectionTag)
+  return socketAddress === address ? reader : { ...reader, socketAddress }
 }
 
 function query({ configs }: GrpcDeps): AnyGrpcEndpoint {

@@ -69,7 +69,7 @@ function parseSelector(
   }
   const addresses: string[] = []
   for (const text of ips?.split(',') ?? []) {
-    // The server compares addresses as text, and knows an IPv4 client by its IPv4 address.
+    // Servers up to 0.7.0 compare addresses as text, and know an IPv4 client by its IPv4 address.
     const address = parseIpAddress(text.trim())?.replace(/^::ffff:(?=.*\.)/, '')
     if (address === undefined) return `--ips must list IP addresses, but has "${text.trim()}"`
     addresses.push(address)

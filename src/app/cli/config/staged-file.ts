@@ -68,7 +68,7 @@ export function stageFile(file: string, content: string): StagedFile | undefined
     // Some programs take the syntax from the file's name, so only its directory is hidden.
     const hidden = join(dirname(target), `${STAGING_PREFIX}${process.pid}`)
     // The real path is repeated below it, so that `..` can lead to links too. The random name keeps
-    // a program that serves the target's directory from following those links.
+    // other users, such as a web server for the target's directory, from following those links.
     const directory = realpathSync.native(dirname(target))
     const inner = join(randomUUID(), directory, basename(file))
     const isSibling = succeeds(() => writeInNewDirectory(hidden, inner, bytes, existing))

@@ -58,8 +58,12 @@ async function publish(content: string): Promise<void> {
 }
 
 const listeners: Listener[] = []
-while (listeners.length < Number(count))
-  listeners.push(transport === 'http' ? longPoll : await connectListener())
+while (listeners.length < Number(count)) {
+  const length = Math.min(100, Number(count) - listeners.length)
+  const connect = async (): Promise<Listener> =>
+    transport === 'http' ? longPoll : connectListener()
+  listeners.push(...(await Promise.all(Array.from({ length }, connect))))
+}
 let previous = ''
 for (const version of ['1', '2', '3']) {
   const content = version.padEnd(MIB, 'key=value\n')

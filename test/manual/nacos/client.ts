@@ -21,8 +21,11 @@ export const TLS_FLAGS: readonly string[] =
   TLS === undefined ? [] : [`--grpc.tls_cert=${TLS.cert}`, `--grpc.tls_key=${TLS.key}`]
 const JAVA_TLS =
   '-Dnacos.remote.client.rpc.tls.enable=true -Dnacos.remote.client.rpc.tls.trustAll=true'
-/** Without the optimizing compiler, a JVM starts with less CPU time. */
-const JAVA_OPTIONS = '-XX:TieredStopAtLevel=1'
+/**
+ * Without the optimizing compiler, a JVM starts with less CPU time. With two cores, Java 3.0's
+ * config client would not repeat a login that has timed out.
+ */
+const JAVA_OPTIONS = '-XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount=4'
 
 function ownCertificate(): CertificateFiles {
   const folder = makeDirectory()

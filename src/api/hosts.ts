@@ -33,7 +33,9 @@ export interface WholeHostDrainResponse extends HostDrainResponse {
   readonly instances: readonly HostDrainResultJson[]
   /** True if the request has stored or ended a rule for later instances. */
   readonly isRuleChanged: boolean
-  /** Present if a member may run 0.6.0. `keep` then covers only the present ephemeral ports. */
+  /** With `keep`, the end of the rule. A repeated request renews it, which counts as no change. */
+  readonly keptUntil?: string | undefined
+  /** Sent only by 0.7.0, if a member may run 0.6.0. `keep` then covers only the present ports. */
   readonly isMixed?: true | undefined
 }
 export interface HostDrainResultJson extends HostAddressJson {

@@ -265,7 +265,6 @@ export function createEngine(
     builder,
     health,
     stalls,
-    featureGate,
     cluster: distroOf,
     limits: settings.limits,
   })
@@ -310,7 +309,8 @@ export function createEngine(
   const ruleDeps = { registry, durable, clock, expiryClock, naming }
   const addressRules = new AddressRules({ ...ruleDeps, builder, collisions, ruleExpiry })
   const overrides = new InstanceOverrides({ ...ruleDeps, drains, addressRules })
-  const lateHostRules = cluster && new LateHostRules({ ...ruleDeps, hostRules, drains, builder })
+  const lateHostRules =
+    cluster && new LateHostRules({ ...ruleDeps, hostRules, drains, builder, cluster: distro })
   const roles: RoleDriver = new RoleDriver(
     {
       ...ports,
@@ -318,7 +318,6 @@ export function createEngine(
       durable,
       health,
       records: primaries,
-      featureGate,
       probes,
       stalls,
       cluster,
@@ -431,7 +430,7 @@ export function createEngine(
     bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
     bridgeSubscribers: new BridgeSubscribers({ bridges, queries: cluster?.queries }),
     overrides,
-    hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, featureGate }),
+    hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, cluster: distro }),
     metadataEdits,
     definitions: new Definitions({ registry, durable, audit, builder, collisions, primaries }),
     catalog,

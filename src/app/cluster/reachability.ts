@@ -51,12 +51,5 @@ export async function askForClosedPorts(
   })
   const [best] = results.toSorted((a, b) => a.length - b.length)
   if (best !== undefined) return best
-  // Servers of 0.4.0 cannot probe, and their cluster must still be able to grow.
-  if (replies.some(isUnknownRequest)) return []
   throw new CairnError('unavailable', 'no other server responds on its peer port')
-}
-
-function isUnknownRequest(reply: PromiseSettledResult<unknown>): boolean {
-  const error: unknown = reply.status === 'rejected' ? reply.reason : undefined
-  return error instanceof CairnError && error.code === 'invalid_argument'
 }

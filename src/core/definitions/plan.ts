@@ -4,7 +4,13 @@ import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { findSelectorWarnings, rejectNewNegation } from '../routing/selector-warnings.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
-import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
+import {
+  DRAIN_KEY,
+  NO_METADATA,
+  type Instance,
+  type Metadata,
+  type OwnInstance,
+} from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
 import { DEFAULT_ROUTING, routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
@@ -424,7 +430,7 @@ function describe(instance: InstanceFields): unknown {
 }
 
 /** Ignores the order of metadata keys, which a TOML table does not have. */
-function hasFields(instance: Instance, { weight, enabled, metadata }: InstanceFields): boolean {
+function hasFields(instance: OwnInstance, { weight, enabled, metadata }: InstanceFields): boolean {
   if (instance.weight !== weight || instance.enabled !== enabled) return false
   if (instance.metadata.size !== metadata.size) return false
   return metadata.entries().every(([key, value]) => instance.metadata.get(key) === value)

@@ -1,6 +1,8 @@
 import { withCheckResult } from '../health/health-precedence.ts'
 import type { MemberProcess } from '../cluster/ids.ts'
 import type { RegistryChange } from '../registry/changes.ts'
+import { finishedDrain } from '../registry/decisions.ts'
+import { withDrains, withoutDrains } from '../registry/drain-marks.ts'
 import { isRepeatedRegistration, isSameMetadata, type Instance } from '../registry/instance.ts'
 import { keepOverride } from '../registry/override.ts'
 import { registrationOf } from '../registry/registration.ts'
@@ -67,11 +69,12 @@ export function mergeRecord(
   context: MergeContext,
 ): MergeResult {
   const { name, ref, key, record: last, instance: before } = local
-  const { at, by, stage, holder, ageMs } = sent
+  const { at, by, stage, holder, ageMs, decisions } = sent
   if (!isNewerVersion(sent, last)) {
     return { isHeartbeat: stage !== GONE && last?.stage === stage && sharesLiveness(sent, last) }
   }
-  const record = { name, ref, key, at, by, stage, holder, lastSeenAt: context.now - ageMs }
+  const lastSeenAt = context.now - ageMs
+  const record = { name, ref, key, at, by, stage, holder, lastSeenAt, decisions }
   const fromPeer = { ref, origin: 'member' } as const
   const isElsewhere = before !== undefined && hasClientMoved(last, holder)
   if (stage === GONE) {
@@ -79,7 +82,7 @@ export function mergeRecord(
     if (isElsewhere) return { send: 'version' }
     if (context.isLive && ageMs > TOMBSTONE_TTL_MS - EXPIRY_MARGIN_MS) return {}
     const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
-    return { record: { ...record, ended: Number(sent.value) }, change: { ...change, ageMs } }
+    return { record, change: { ...change, ageMs } }
   }
   const after = readInstanceRecord(key, sent.value)
   const isOld = context.isLive && ageMs > heartbeatTimeoutMs(after, true) - EXPIRY_MARGIN_MS
@@ -118,9 +121,11 @@ function withLocalConnection(before: Instance, after: Instance, isConnected: boo
   const { connection, closedConnection, healthy, down } = before
   const isAlive = healthy || down !== undefined || isConnected
   // The peer's registration may be another client's, so only the operator's values carry over.
-  const values = keepOverride(after, { ...registrationOf(before), override: undefined })
+  const own = withoutDrains(after)
+  const values = keepOverride(own, { ...registrationOf(before), override: undefined })
   const health = { healthy: isAlive && after.down === undefined }
-  return { ...after, ...values, ...health, connection, closedConnection }
+  const combined = { ...own, ...values, ...health, connection, closedConnection }
+  return withDrains(combined, () => before.drain ?? finishedDrain(after.since))
 }
 
 /**

@@ -5,6 +5,7 @@ import { readFailure } from '../registry/check-failures.ts'
 import { INSTANCE_RECORD_BYTES_MAX } from '../registry/records.ts'
 import { asRecordId, type RecordId } from './ids.ts'
 import { ByteReader, ByteWriter } from './byte-codec.ts'
+import { encodeVersions, readVersions, type DecisionVersions } from './decision-versions.ts'
 import { parseStage, type ConnectionOwner, type RecordVersion } from './record.ts'
 import { BUCKETS } from './replicas.ts'
 
@@ -57,16 +58,15 @@ export interface WireRecord extends RecordVersion {
   readonly holder: ConnectionOwner | undefined
   /** Time since the last heartbeat, or the age of the tombstone. */
   readonly ageMs: number
-  /**
-   * The serialized instance. If the instance was deregistered, holds the timestamp of its last
-   * version instead.
-   */
+  /** The serialized instance. A tombstone's value is not read. */
   readonly value: string
+  /** Members of 0.7.0 neither send nor read it. */
+  readonly decisions?: DecisionVersions | undefined
 }
 
 /** Estimates a record's length in a message. */
-export function wireRecordLength({ path, value }: WireRecord): number {
-  return 40 + path.length + value.length
+export function wireRecordLength({ path, value, decisions }: WireRecord): number {
+  return 40 + path.length + value.length + encodeVersions(decisions).length
 }
 
 export interface NamedVersion extends RecordVersion {
@@ -186,6 +186,7 @@ export function encodeDistroMessage(message: DistroMessage): Uint8Array {
       break
     case 'records':
       writeList(writer, message.records, writeRecord)
+      writeDecisions(writer, message.records)
       break
     case 'digest':
       writer.uint(message.digest)
@@ -241,7 +242,13 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
     case CODES.report:
       return readReport(reader)
     case CODES.records:
-      return { kind: 'records', records: reader.list(() => readRecord(reader)) }
+      return {
+        kind: 'records',
+        records: withDecisions(
+          reader,
+          reader.list(() => readRecord(reader)),
+        ),
+      }
     case CODES.digest:
       return { kind: 'digest', digest: reader.uint() }
     case CODES.buckets:
@@ -263,17 +270,7 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
     case CODES.load:
       return { kind: 'load', id: reader.uint(), from: reader.uint(), known: readKnown(reader) }
     case CODES.page:
-      return {
-        kind: 'page',
-        id: reader.uint(),
-        from: reader.uint(),
-        next: reader.uint(),
-        start: reader.uint(),
-        isSynced: reader.byte() === 1,
-        hasHeartbeats: reader.byte() === 1,
-        records: reader.list(() => readRecord(reader)),
-        unchanged: reader.isAtEnd ? undefined : reader.list(() => readUnchanged(reader)),
-      }
+      return readPage(reader)
     default:
       return undefined
   }
@@ -289,6 +286,33 @@ function writePage(writer: ByteWriter, page: Extract<DistroMessage, { kind: 'pag
     writeNamed(to, record)
     to.uint(Math.round(record.ageMs))
   })
+  writeDecisions(writer, page.records)
+}
+
+function readPage(reader: ByteReader): DistroMessage {
+  const page = {
+    id: reader.uint(),
+    from: reader.uint(),
+    next: reader.uint(),
+    start: reader.uint(),
+    isSynced: reader.byte() === 1,
+    hasHeartbeats: reader.byte() === 1,
+    records: reader.list(() => readRecord(reader)),
+    unchanged: reader.isAtEnd ? undefined : reader.list(() => readUnchanged(reader)),
+  }
+  return { kind: 'page', ...page, records: withDecisions(reader, page.records) }
+}
+
+/** Writes the versions of the records' decisions as a trailing list, which 0.7.0 ignores. */
+function writeDecisions(writer: ByteWriter, records: readonly WireRecord[]): void {
+  if (records.every(({ decisions }) => decisions === undefined)) return
+  writeList(writer, records, (to, { decisions }) => to.text(encodeVersions(decisions)))
+}
+
+function withDecisions(reader: ByteReader, records: readonly WireRecord[]): readonly WireRecord[] {
+  if (reader.isAtEnd) return records
+  const versions = reader.list(() => readVersions(reader.text()))
+  return records.map((record, i) => ({ ...record, decisions: versions[i] }))
 }
 
 function readKnown(reader: ByteReader): KnownVersions | undefined {

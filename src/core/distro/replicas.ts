@@ -1,6 +1,7 @@
 import type { MemberName, MemberProcess } from '../cluster/ids.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
+import type { DecisionVersions } from './decision-versions.ts'
 import type { RecordId } from './ids.ts'
 import { GONE, OPEN, type ConnectionOwner, type RecordVersion } from './record.ts'
 
@@ -16,8 +17,8 @@ export interface ReplicaRecord extends RecordVersion {
    * stored.
    */
   readonly lastSeenAt: number
-  /** Set only if the instance was deregistered: the timestamp of its last version before that. */
-  readonly ended?: number | undefined
+  /** Absent if no operator has changed the instance, and no earlier life of it is known. */
+  readonly decisions?: DecisionVersions | undefined
   /**
    * The peer whose connection this member last saw displaced as the holder. That connection may
    * still hold the address. Neither stored nor replicated.

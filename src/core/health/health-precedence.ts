@@ -24,7 +24,10 @@ export function preservedHealth(before: Instance | undefined): Health {
  * Returns the health fields after an operator sets an instance's health. For an ephemeral instance,
  * the next heartbeat overrides them.
  */
-export function operatorHealth({ kind, healthSaid = 0 }: Instance, healthy: boolean): Health {
+export function operatorHealth(
+  { kind, healthSaid = 0 }: Pick<Instance, 'kind' | 'healthSaid'>,
+  healthy: boolean,
+): Health {
   if (kind === 'ephemeral')
     return { healthy, down: undefined, failure: undefined, pending: undefined }
   return {

@@ -9,7 +9,7 @@ import {
 import { parseLeaseTimes } from '../registry/lease-times.ts'
 import {
   NO_METADATA,
-  type Instance,
+  type Registration,
   type InstancePatch,
   type Metadata,
 } from '../registry/instance.ts'
@@ -96,7 +96,7 @@ export function removeMetadataKeys(keys: Metadata): InstanceUpdater {
 }
 
 /** Computes the patch for an instance from its current state. */
-export type InstanceUpdater = (before: Instance) => InstancePatch
+export type InstanceUpdater = (before: Registration) => InstancePatch
 
 function withMetadata(metadata: Metadata): InstancePatch {
   return { metadata, times: parseLeaseTimes(metadata) }

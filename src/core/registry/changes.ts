@@ -51,6 +51,11 @@ export interface InstancePut {
   readonly after: Instance
   readonly reason: PutReason
   readonly origin?: Origin
+  /**
+   * Present if the change begins or ends drains or overrides. Lists the decisions (`decisions.ts`)
+   * that also replace those that this member has not received yet.
+   */
+  readonly decided?: readonly string[] | undefined
   /** Time in ms since the instance's last heartbeat. Defaults to 0. */
   readonly ageMs?: number
 }

@@ -1,7 +1,7 @@
 /**
  * Derives an instance's `enabled`, metadata, override and drain label from its own values and its
- * drains. Readers see only the derived fields, which 0.6.0 also stores and obeys. A write changes
- * the result of `withoutDrains`, and `withDrains` derives the fields again.
+ * drains. Readers see only the derived fields, which older releases also store and obey. A write
+ * changes the result of `withoutDrains`, and `withDrains` derives the fields again.
  */
 import {
   DRAIN_KEY,
@@ -11,6 +11,7 @@ import {
   type Instance,
   type Metadata,
   type Override,
+  type OwnInstance,
 } from './instance.ts'
 import { pickOverride } from './override.ts'
 
@@ -50,15 +51,15 @@ function inferDrains(instance: Instance): ReturnType<typeof drainsOf> {
   }
 }
 
-function stampOf({ enabled, metadata, drain }: Instance): string {
+function stampOf({ enabled, metadata, drain }: Omit<Instance, 'drains'>): string {
   const marks = DRAIN_MARKS.map((mark) => metadata.get(mark)?.slice(0, LABEL_LENGTH_MAX))
   return [enabled, ...marks, drain?.by, drain?.owner, drain?.isClusterOnly, drain?.outAt].join()
 }
 
 /** Returns an instance with the `enabled`, metadata and override that it has after its drains. */
-export function withoutDrains(instance: Instance): Instance {
-  const drains = drainsOf(instance)
-  if (drains?.hasDisabled !== true) return instance
+export function withoutDrains(instance: Instance): OwnInstance {
+  const drains = drainsOf(instance) ?? null
+  if (drains?.hasDisabled !== true) return { ...instance, drains }
   const { hiddenEnds } = drains
   const isForced = hiddenEnds !== undefined
   const isOwn = (field: string): boolean =>
@@ -66,6 +67,7 @@ export function withoutDrains(instance: Instance): Instance {
   const override = instance.override && pickOverride(instance.override, isOwn)
   return {
     ...instance,
+    drains,
     enabled: isForced || (instance.override?.said.enabled ?? true),
     metadata: withoutMarks(instance.metadata),
     override: override && { ...override, ends: [...override.ends, ...(hiddenEnds ?? [])] },
@@ -76,12 +78,9 @@ export function withoutDrains(instance: Instance): Instance {
  * Returns the instance that readers see. `own` has the instance's own values, and its schedule so
  * far. `plan` returns the schedule of a drain that begins now.
  */
-export function withDrains(
-  own: Instance,
-  reasons: DrainReasons | undefined,
-  plan: () => Drain,
-): Instance {
-  const label = chooseLabel(own, reasons)
+export function withDrains(own: OwnInstance, plan: () => Drain): Instance {
+  const reasons = own.drains
+  const label = chooseLabel(own)
   const schedule = label && (own.drain ?? plan())
   const isSame =
     schedule?.by === label?.by &&
@@ -90,11 +89,7 @@ export function withDrains(
   const drain = isSame
     ? schedule
     : schedule && { ...schedule, owner: undefined, isClusterOnly: undefined, ...label }
-  if (reasons === undefined) {
-    return drain === own.drain && own.drains === undefined
-      ? own
-      : { ...own, drain, drains: undefined }
-  }
+  if (reasons === null) return { ...own, drain, drains: undefined }
   const marks: (readonly [string, string])[] = []
   if (reasons.host) marks.push([HOST_MARK, NO_LABEL])
   if (reasons.nacos) marks.push([INSTANCE_MARK, reasons.nacos.owner ?? NO_LABEL])
@@ -106,10 +101,11 @@ export function withDrains(
   return { ...after, drains: { ...reasons, hasDisabled, hiddenEnds, stamp: stampOf(after) } }
 }
 
-function chooseLabel(
-  { enabled, metadata }: Instance,
-  reasons: DrainReasons | undefined,
-): Pick<Drain, 'by' | 'owner' | 'isClusterOnly'> | undefined {
+function chooseLabel({
+  enabled,
+  metadata,
+  drains: reasons,
+}: OwnInstance): Pick<Drain, 'by' | 'owner' | 'isClusterOnly'> | undefined {
   const own = reasons?.dns ?? reasons?.nacos
   if (own !== undefined) return { by: 'operator', ...own }
   if (requestsDrain(metadata)) return { by: 'metadata' }
@@ -118,10 +114,10 @@ function chooseLabel(
 }
 
 function hideFromNacos(
-  own: Instance,
+  own: OwnInstance,
   { by, at }: DrainReasons,
   marks: readonly (readonly [string, string])[],
-): Partial<Instance> {
+): Partial<OwnInstance> {
   // A client that edits the metadata which it has read sends the marks back.
   const metadata = withoutMarks(own.metadata)
   const rest =

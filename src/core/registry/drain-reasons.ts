@@ -13,7 +13,7 @@ export interface DrainRequest extends DrainOptions {
  * another drain of the instance, and one without a label replaces any other.
  */
 export function addDrain(
-  before: DrainReasons | undefined,
+  before: DrainReasons | null,
   request: DrainRequest,
   origin: Pick<DrainReasons, 'by' | 'at'>,
 ): DrainReasons {
@@ -26,7 +26,7 @@ export function addDrain(
   const dns = keepsDrain(before?.dns, request) ? before?.dns : { owner, isClusterOnly }
   const nacos =
     coversNacos !== true || keepsDrain(before?.nacos, { owner }) ? before?.nacos : { owner }
-  const isSame = before !== undefined && dns === before.dns && nacos === before.nacos
+  const isSame = before !== null && dns === before.dns && nacos === before.nacos
   return isSame ? before : { ...before, ...origin, dns, nacos }
 }
 
@@ -40,26 +40,23 @@ function keepsDrain(drain: DrainOptions | undefined, request: DrainOptions): boo
 
 /**
  * Removes the drains with a label, or else all but that of the host. Returns `before` if that
- * changes nothing, and undefined if no drain remains.
+ * changes nothing, and null if no drain remains.
  */
 export function removeDrain(
-  before: DrainReasons | undefined,
+  before: DrainReasons | null,
   owner: string | undefined,
-): DrainReasons | undefined {
-  if (before === undefined) return undefined
+): DrainReasons | null {
+  if (before === null) return null
   const host = owner === HOST_MARK ? undefined : before.host
   const [dns, nacos] = [before.dns, before.nacos].map((drain) =>
     owner === undefined || drain?.owner === owner ? undefined : drain,
   )
   if (host === before.host && dns === before.dns && nacos === before.nacos) return before
-  return (host ?? dns ?? nacos) && { ...before, host, dns, nacos }
+  return (host ?? dns ?? nacos) ? { ...before, host, dns, nacos } : null
 }
 
 /** Removes the drain that a host's rule has begun, if the rule has expired. */
-export function withoutExpiredDrain(
-  drains: DrainReasons | undefined,
-  now: Millis,
-): DrainReasons | undefined {
+export function withoutExpiredDrain(drains: DrainReasons | null, now: Millis): DrainReasons | null {
   return (drains?.host?.until ?? Infinity) <= now ? removeDrain(drains, HOST_MARK) : drains
 }
 

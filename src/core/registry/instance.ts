@@ -126,6 +126,7 @@ export interface OverrideTerms extends Pick<Override, 'by' | 'at'> {
   readonly fields?: readonly string[]
 }
 
+/** An instance as readers see it, with its drains applied. */
 export interface Instance {
   readonly key: InstanceKey
   readonly kind: InstanceKind
@@ -198,6 +199,17 @@ export interface Instance {
   readonly home?: 'remote' | 'local' | undefined
 }
 
+/**
+ * An instance with its own `enabled`, metadata and override, to which its drains are not applied.
+ * Writes change this form. `drains` keeps either type from being assigned to the other.
+ */
+export interface OwnInstance extends Omit<Instance, 'drains'> {
+  readonly drains: DrainReasons | null
+}
+
+/** An instance in either form, for code that is right for both. */
+export type AnyInstance = Instance | OwnInstance
+
 /** The values with which one client has registered an address. */
 export type Registration = Pick<Instance, 'weight' | 'enabled' | 'healthy' | 'metadata' | 'times'>
 
@@ -224,7 +236,7 @@ export function leaseKindOf({ kind, connection, copiedFrom }: Instance): LeaseKi
  * Returns true if the last holder of an instance has closed its connection or crashed. Nacos' API
  * and the protect threshold treat such an instance as removed.
  */
-export function isClosed({ connection, closedConnection, healthy }: Instance): boolean {
+export function isClosed({ connection, closedConnection, healthy }: AnyInstance): boolean {
   return !healthy && connection !== undefined && connection === closedConnection
 }
 

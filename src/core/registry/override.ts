@@ -4,7 +4,9 @@ import { canonicalKey, parseWeight, type InstanceKey } from './ids.ts'
 import {
   isSameMetadata,
   type OverrideExpiries,
+  type AnyInstance,
   type Instance,
+  type OwnInstance,
   type Metadata,
   type Override,
   type OverrideTerms,
@@ -49,13 +51,13 @@ const RULES_LENGTH_MAX = 100_000
 const PRESERVED_KEY = /^preserved\./
 
 /** Returns the instance as its client reported it, without overrides. */
-export function withoutOverride(instance: Instance): Instance {
+export function withoutOverride<Form extends AnyInstance>(instance: Form): Form {
   if (instance.override === undefined) return instance
   return { ...withFields(instance, instance.override.said), override: undefined }
 }
 
 /** Returns the instance with its expired override fields reverted. */
-export function withoutExpiredOverrides(instance: Instance, wall: Millis): Instance {
+export function withoutExpiredOverrides(instance: OwnInstance, wall: Millis): OwnInstance {
   const { override } = instance
   if (override === undefined) return instance
   const expired = new Set(override.ends.filter(([, at]) => at <= wall).map(([field]) => field))
@@ -87,7 +89,7 @@ export function nextOverrideExpiry(override: Override | undefined): Millis | und
  * undefined if all values equal the client's.
  */
 export function overrideOf(
-  before: Instance,
+  before: OwnInstance,
   after: ClientFields,
   terms: OverrideTerms,
 ): Override | undefined {
@@ -121,7 +123,7 @@ export function overrideOf(
  * `until`, or never if it is undefined. Other fields keep their current expiry.
  */
 function expiriesOf(
-  before: Instance,
+  before: OwnInstance,
   set: OverridableFields,
   { until, fields }: OverrideTerms,
 ): OverrideExpiries {
@@ -184,7 +186,7 @@ function matchingFields(set: OverridableFields, current: ClientFields): Readonly
 
 /** Reapplies an instance's existing override to a new registration. */
 export function keepOverride<Fields extends ClientFields>(
-  before: Instance,
+  before: OwnInstance,
   reported: Fields,
 ): Fields {
   const { override } = before
@@ -193,11 +195,32 @@ export function keepOverride<Fields extends ClientFields>(
     : applyOverride(reported, override, overriddenValues(before))
 }
 
+/** Returns `own` with the selected fields overridden, or not overridden, as they are in `donor`. */
+export function combineOverrides(
+  own: OwnInstance,
+  donor: OwnInstance,
+  isAdopted: (field: string) => boolean,
+): OwnInstance {
+  const kept = own.override && pickOverride(own.override, (field) => !isAdopted(field))
+  const adopted = donor.override && pickOverride(donor.override, isAdopted)
+  const terms = adopted ?? kept
+  if (terms === undefined) return withoutOverride(own)
+  const ours = projectFields(own, kept?.said ?? {})
+  const theirs = projectFields(donor, adopted?.said ?? {})
+  const ends = [...(kept?.ends ?? []), ...(adopted?.ends ?? [])]
+  const set = {
+    weight: ours.weight ?? theirs.weight,
+    enabled: ours.enabled ?? theirs.enabled,
+    metadata: ours.metadata?.concat(theirs.metadata ?? []) ?? theirs.metadata,
+  }
+  return applyOverride(withoutOverride(own), { ...terms, ends }, set)
+}
+
 /**
  * Converts an instance's override into one that applies to any instance at the same address.
  * Includes only fields with an expiry time, and returns undefined if there are none.
  */
-export function toAddressOverride(instance: Instance): AddressOverride | undefined {
+export function toAddressOverride(instance: OwnInstance): AddressOverride | undefined {
   if (instance.override === undefined) return undefined
   const { by, at, ends } = instance.override
   if (ends.length === 0) return undefined
@@ -284,7 +307,7 @@ export function applyAddressOverride<Fields extends ClientFields>(
 }
 
 /** Returns the values that an operator has set on an instance. */
-export function overriddenValues(instance: Instance): OverridableFields {
+export function overriddenValues(instance: AnyInstance): OverridableFields {
   return projectFields(instance, instance.override?.said ?? {})
 }
 

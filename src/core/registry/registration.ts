@@ -1,7 +1,7 @@
 // Several clients can register one address. Each has a registration, and the registry holds one
 // instance with the values of the listed registration. The other registrations wait.
 
-import type { Instance, Registration } from './instance.ts'
+import { hasSameHolders, isSameRegistration, type Instance, type Registration } from './instance.ts'
 import { metadataCharCount } from './instances.ts'
 import { withoutOverride } from './override.ts'
 
@@ -25,6 +25,16 @@ export function hasUsableRegistration(instance: Instance): boolean {
 /** Returns the values of an instance's listed registration, before checks and overrides. */
 export function registrationOf(instance: Instance): Registration {
   return toRegistration({ ...withoutOverride(instance), healthy: isHealthyAsRegistered(instance) })
+}
+
+/** Returns true if two states of an instance differ at most in their drains and overrides. */
+export function hasSameClientState(a: Instance, b: Instance): boolean {
+  const hasSameHealth = a.healthy === b.healthy && a.down === b.down
+  return (
+    hasSameHealth &&
+    hasSameHolders(a, b) &&
+    isSameRegistration(registrationOf(a), registrationOf(b))
+  )
 }
 
 /** Copies only the fields of a registration, so that keeping it retains nothing else. */

@@ -12,8 +12,6 @@ export interface MarkInput {
   readonly candidates: readonly Candidate[]
   /** When this member applied the record. Earlier results must not change the record. */
   readonly recordSince: number
-  /** False while a member may run 0.5.0, which would clear the mark of a failed trial again. */
-  readonly isUpgraded: boolean
 }
 
 /** Returns true if a check since the record was applied found a replica, and none a primary. */
@@ -58,7 +56,7 @@ export function findObstacle(
 export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): PrimaryRecord {
   const { primary, superseded, onTrial = [] } = record
   if (superseded.length + onTrial.length === 0) return record
-  const { candidates, recordSince, isUpgraded } = input
+  const { candidates, recordSince } = input
   const [marks, trials] = [new Set(superseded), new Set(onTrial)]
   for (const replica of candidates) {
     const { address, seen } = replica
@@ -70,7 +68,7 @@ export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): Prima
       if (following === 'level' || isFirstSign) trials.add(address)
       else if (following === 'follows') trials.delete(address)
       if (!isObstacle(following)) marks.delete(address)
-      else if (isUpgraded && findObstacle(replica, record, candidates)) marks.add(address)
+      else if (findObstacle(replica, record, candidates)) marks.add(address)
     }
     const origin = findOrigin(replica, candidates)
     if (origin?.seen?.role !== 'primary' || !superseded.includes(origin.address)) continue

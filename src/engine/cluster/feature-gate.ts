@@ -1,4 +1,4 @@
-import type { FeatureLevel } from '../../core/registry/features.ts'
+import { PREVIOUS_LEVEL, type FeatureLevel } from '../../core/registry/features.ts'
 import { newFeaturesOf } from '../../core/registry/new-features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
@@ -84,6 +84,8 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
 
   #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {
     const { features } = this.#deps
+    // A member that is down can return only with the previous release or a later one.
+    if (needed <= PREVIOUS_LEVEL && !features.isConnected(name)) return undefined
     const stored = features.isConnected(name) ? undefined : this.#stored.get(this.prefix + name)
     const levels = [features.featureLevelOf(name), stored].filter((level) => level !== undefined)
     if (levels.length === 0) {

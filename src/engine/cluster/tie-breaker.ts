@@ -1,16 +1,13 @@
 import type { MemberName, MemberProcess } from '../../core/cluster/ids.ts'
 import { DEAD_MS, REPORT_INTERVAL_MS } from '../../core/cluster/timing.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock } from '../ports.ts'
 import { INTERNAL_WRITE, type EntryConsumer, type StoreClient } from '../store/store-client.ts'
-import type { FeatureGate } from './feature-gate.ts'
 
 interface TieBreakerDeps {
   readonly clock: Pick<EngineClock, 'now'>
   readonly durable: Pick<StoreClient, 'write' | 'size'>
-  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly self: MemberProcess
 }
 
@@ -64,15 +61,14 @@ export class TieBreaker implements EntryConsumer<Presence | undefined> {
 
   /** Rewrites this member's entry if that is due. */
   update(isTied: boolean): void {
-    const { clock, durable, featureGate, self } = this.#deps
+    const { clock, durable, self } = this.#deps
     // Authentication writes first. It takes a store with any entry for an old one that may be open.
     if (durable.size === 0) return
     const isAsked = this.#seen
       .keys()
       .some((member) => member !== self.member && this.presenceOf(member)?.isTied === true)
     if (!(isTied || isAsked) || clock.now() < this.#nextWriteAt) return
-    // An older member would not show its presence.
-    if (featureGate?.supports(LEVELS.V0_6) !== false) void this.#write(isTied)
+    void this.#write(isTied)
   }
 
   async #write(isTied: boolean): Promise<void> {

@@ -1,5 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
+import { hasDecision } from '../../core/distro/decision-versions.ts'
 import { asRecordId, recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import {
   decodeDistroMessage,
@@ -15,7 +16,6 @@ import { DISCONNECTED_TIMES, type InstanceLease } from '../../core/health/lease.
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { SyncBatcher } from './sync-batcher.ts'
@@ -170,6 +170,17 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#batcher.sendIfDue()
   }
 
+  repeatDecisions(ref: ServiceRef, key: InstanceKey, decided: readonly string[]): void {
+    const before = this.records.instanceOf({ ref, key })
+    if (before?.kind !== 'ephemeral' || decided.length === 0) return
+    this.records.write(ref, key, before, { before, decided })
+    this.#batcher.sendIfDue()
+  }
+
+  decidedAt(ref: ServiceRef, key: InstanceKey, decision: string): number {
+    return this.records.find(ref, key)?.decisions?.[decision] ?? 0
+  }
+
   isRecentlyRemoved(ref: ServiceRef, key: InstanceKey): boolean {
     const replica = this.records.find(ref, key)
     return replica?.stage === GONE && this.records.ages.ageOf(replica) < DEREGISTER_GRACE_MS
@@ -181,8 +192,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   askHolders(locations: readonly InstanceLocation[]): Promise<boolean> {
-    // An older member would not answer.
-    if (this.#deps.featureGate?.supports(LEVELS.V0_5) === false) return Promise.resolve(false)
     // The peers must know the registration that ends.
     this.#flush()
     return this.#holders.ask(locations)
@@ -271,6 +280,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #onRemoval({
     ref,
     key,
+    before,
     reason,
     origin,
   }: AppliedChange & { readonly kind: 'instance_removed' }): void {
@@ -280,12 +290,14 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     }
     const replica = this.records.find(ref, key)
     if (origin !== 'member') this.#recordExpiry(replica, true)
-    this.records.evict(ref, key)
+    const isCertain = origin === 'member' || this.#deps.state.may('speak_for_cluster')
+    this.records.expire(ref, before, isCertain)
   }
 
-  #onPut({ ref, before, after, reason }: AppliedChange & { readonly kind: 'instance_put' }): void {
+  #onPut(change: AppliedChange & { readonly kind: 'instance_put' }): void {
+    const { ref, before, after, reason } = change
     const isMoved = reason === 'recovered' && before?.connection !== after.connection
-    if (REQUESTED_REASONS.has(reason) || isMoved) this.records.write(ref, after.key, after, before)
+    if (REQUESTED_REASONS.has(reason) || isMoved) this.records.write(ref, after.key, after, change)
     else if (reason === 'disconnected' || reason === 'unheard') this.records.close(ref, after.key)
     else if (reason === 'silent') this.#recordExpiry(this.records.find(ref, after.key), false)
   }
@@ -346,6 +358,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (!state.may('trust_owners')) this.#sendCheckReport()
     this.#deps.connections.closeDeparted()
     this.records.pruneTombstones()
+    this.records.reviewLevel()
     if (state.may('vouch_for_records')) this.records.stale.recordAlive()
     this.#decisions.promoteLocal((replica) => this.#isAuthority(replica))
   }
@@ -410,8 +423,9 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   #accept(records: readonly WireRecord[]): void {
-    // The first record has waited longest. Only registrations carry their own timestamp.
-    const first = records.find(({ stage }) => stage === OPEN)
+    // The first record has waited longest. Only registrations carry their own timestamp:
+    // an operator's write keeps that of the registration before it.
+    const first = records.find(({ stage, decisions }) => stage === OPEN && !hasDecision(decisions))
     const lateMs = first === undefined ? 0 : this.#deps.clock.wall() - first.at
     this.#lateMs = Math.max(this.#lateMs, lateMs)
     this.records.accept(records, 'news')

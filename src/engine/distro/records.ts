@@ -1,3 +1,13 @@
+import {
+  advanceVersions,
+  hasDecision,
+  hasNewerDecision,
+  highestVersion,
+  type DecisionVersions,
+} from '../../core/distro/decision-versions.ts'
+import { mergeDecisions, type DecidedInstance } from '../../core/distro/merge-decisions.ts'
+import { changedDecisions } from '../../core/registry/decisions.ts'
+import { hasSameClientState } from '../../core/registry/registration.ts'
 import { recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import {
   wireRecordLength,
@@ -8,6 +18,7 @@ import {
 import {
   CLOSED,
   GONE,
+  isNewerVersion,
   isSameVersion,
   OPEN,
   type ConnectionOwner,
@@ -21,16 +32,23 @@ import {
   encodeInstanceRecord,
   instanceRecordKey,
   readInstanceKey,
+  readInstanceRecord,
   type ParsedInstanceKey,
 } from '../../core/registry/records.ts'
 import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
-import { mergeRecord, type MergeContext } from '../../core/distro/merge-record.ts'
+import {
+  mergeRecord,
+  type LocalRecordState,
+  type MergeContext,
+  type MergeResult,
+} from '../../core/distro/merge-record.ts'
 import { heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
 import { RecordAges, type DistroDeps } from './record-ages.ts'
 import { StaleRecords, type ReplicationSource } from './stale-records.ts'
 import { recordVersionKey, readReplicas, encodeRecordVersion } from './stored-versions.ts'
+import { ExpiredInstances } from './expired-instances.ts'
 import { ClusterQuota } from './cluster-quota.ts'
 import { TOMBSTONE_TTL_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 
@@ -38,6 +56,13 @@ import { TOMBSTONE_TTL_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.t
 const TOMBSTONES_MAX = 100_000
 /** Maximum tolerated clock skew. A timestamp further in the future is treated as corrupt. */
 const CENTURY_MS = 100 * 365 * 86_400_000
+
+/** What a request has done to an instance. */
+interface InstanceWrite {
+  readonly before: Instance | undefined
+  /** See `InstancePut.decided`. */
+  readonly decided?: readonly string[] | undefined
+}
 
 /**
  * Maintains the versioned Distro record of each ephemeral instance, and merges records received
@@ -49,6 +74,7 @@ export class DistroRecords {
   readonly stale: StaleRecords
   readonly quota: ClusterQuota
   readonly #deps: DistroDeps
+  readonly #expired = new ExpiredInstances()
   /** Called when a record must be sent to peers. */
   readonly #onChanged: (name: RecordId) => void
   /** Called when a peer sends a record that is rejected because it has already expired. */
@@ -58,6 +84,11 @@ export class DistroRecords {
    * timestamps based on wall-clock milliseconds.
    */
   #highest = 0
+  /**
+   * Up to this timestamp, this member may have received decisions without their versions, because
+   * it or a peer ran 0.7.0. Undefined until the member has loaded its peers' records.
+   */
+  #unversionedUntil: number | undefined
 
   constructor(
     deps: DistroDeps,
@@ -80,21 +111,25 @@ export class DistroRecords {
     return this.#deps.registry.find(ref, key)
   }
 
-  /** Creates a new record version for a client request, even if the instance is unchanged. */
+  /** Creates a new record version for a request, even if the instance is unchanged. */
   write(
     ref: ServiceRef,
     key: InstanceKey,
     after: Instance | undefined,
-    before: Instance | undefined = after,
+    { before, decided }: InstanceWrite = { before: after },
   ): void {
     const { clock, self } = this.#deps
-    const at = this.makeVersion()
+    const now = this.makeVersion()
     const name = recordIdOf(ref, key)
     const existing = this.replicas.get(name)
-    const holder = this.#holderOf(before, after, existing, at)
+    const decisions = after && this.#decisionsAfter(name, after, { before, decided }, now)
+    // This member may be behind, so an operator's write must not outrank the client's latest.
+    const isDecisionOnly =
+      decided && before && after && hasSameClientState(before, after) && this.#mergesDecisions
+    const at = isDecisionOnly && existing ? existing.at + 1 : now
+    const holder = this.#holderOf(before, after, existing, now)
     const stage = this.#stageOf(after, existing)
     const version = { at, by: self.member, stage }
-    const ended = stage === GONE ? existing?.at : undefined
     const replica: ReplicaRecord = {
       name,
       ref,
@@ -102,12 +137,49 @@ export class DistroRecords {
       ...version,
       holder,
       lastSeenAt: clock.now(),
-      ended,
+      decisions,
       displaced: this.#displacedBy(holder, existing),
     }
     this.ages.onReplace(existing, replica)
     this.#put(replica)
     this.#onChanged(name)
+  }
+
+  /** False while a member may run 0.7.0, whose undrains have no version. */
+  get #mergesDecisions(): boolean {
+    return this.#deps.featureGate?.supports(LEVELS.V0_8) ?? true
+  }
+
+  /** Notes whether versions of decisions can still get lost. Call it regularly while serving. */
+  reviewLevel(): void {
+    if (this.#unversionedUntil === undefined || !this.#mergesDecisions)
+      this.#unversionedUntil = this.latest
+  }
+
+  /**
+   * Returns the versions of an instance's decisions after a write. Those that only follow from a
+   * rule or a script advance as little as possible, so they yield to any that this member lacks.
+   */
+  #decisionsAfter(
+    name: RecordId,
+    after: Instance,
+    { before, decided }: InstanceWrite,
+    now: number,
+  ): DecisionVersions | undefined {
+    const versions = before ? this.replicas.get(name)?.decisions : this.#endOfLastLife(name)
+    if (before !== undefined && decided === undefined) return versions
+    const least = (this.#unversionedUntil ?? now) + 1
+    const changed = advanceVersions(versions, changedDecisions(before, after), least)
+    const decisions = advanceVersions(changed, decided ?? [], now)
+    this.catchUp(highestVersion(decisions))
+    return decisions
+  }
+
+  /** Returns the versions with which a new instance outranks the decisions on its predecessor. */
+  #endOfLastLife(name: RecordId): DecisionVersions | undefined {
+    const expired = this.#expired.get(name)
+    const last = this.replicas.get(name) ?? (expired?.isCertain === true ? expired : undefined)
+    return last && { all: Math.max(last.at, highestVersion(last.decisions) + 1) }
   }
 
   /** Returns a version higher than any that this member has created or seen. */
@@ -140,8 +212,21 @@ export class DistroRecords {
     if (existing?.stage === OPEN) this.#advance(existing, CLOSED)
   }
 
-  /** Drops an expired instance's record without creating a version or a tombstone. */
-  evict(ref: ServiceRef, key: InstanceKey): void {
+  /**
+   * Drops an expired instance's record without creating a version or a tombstone. `isCertain` is
+   * false if this member may have missed the instance's heartbeats.
+   */
+  expire(ref: ServiceRef, instance: Instance, isCertain: boolean): void {
+    const existing = this.find(ref, instance.key)
+    if (existing !== undefined && hasDecision(existing.decisions)) {
+      const { name, decisions } = existing
+      const expiredAt = this.#deps.clock.now()
+      this.#expired.add(name, { instance, decisions, at: this.latest, isCertain, expiredAt })
+    }
+    this.#evict(ref, instance.key)
+  }
+
+  #evict(ref: ServiceRef, key: InstanceKey): void {
     const existing = this.find(ref, key)
     if (existing === undefined || existing.stage === GONE) return
     this.replicas.delete(existing.name)
@@ -155,13 +240,14 @@ export class DistroRecords {
   evictIncomplete(): void {
     for (const replica of this.replicas.all()) {
       if (replica.stage === GONE || this.instanceOf(replica) !== undefined) continue
-      this.evict(replica.ref, replica.key)
+      this.#evict(replica.ref, replica.key)
     }
   }
 
   /** Removes tombstones that have passed their retention time. */
   pruneTombstones(): void {
     const { clock, copy } = this.#deps
+    this.#expired.prune(clock.now())
     for (const tombstone of this.replicas.expireTombstones(clock.now() - TOMBSTONE_TTL_MS)) {
       copy.put(recordVersionKey(tombstone), undefined)
     }
@@ -242,12 +328,12 @@ export class DistroRecords {
   }
 
   recordOf(replica: ReplicaRecord): WireRecord | undefined {
-    const { ref, key, at, by, stage, holder } = replica
+    const { ref, key, at, by, stage, holder, decisions } = replica
     const instance = stage === GONE ? undefined : this.instanceOf(replica)
     if (stage !== GONE && instance === undefined) return undefined
-    const value = instance === undefined ? `${replica.ended ?? 0}` : encodeInstanceRecord(instance)
+    const value = instance === undefined ? '' : encodeInstanceRecord(instance)
     const path = instanceRecordKey(ref, key)
-    return { path, at, by, stage, holder, ageMs: this.ages.ageOf(replica), value }
+    return { path, at, by, stage, holder, ageMs: this.ages.ageOf(replica), value, decisions }
   }
 
   /** Like `recordOf`, for a peer that has this version. */
@@ -282,8 +368,9 @@ export class DistroRecords {
   /** Restores the versions of records from a page of entries on disk. */
   restoreVersions(page: ReadonlyMap<string, string>): void {
     for (const replica of readReplicas(page, this.#deps.clock)) {
-      if (this.#isFarFuture(replica.at)) continue
-      this.catchUp(replica.at)
+      const highest = Math.max(replica.at, highestVersion(replica.decisions))
+      if (this.#isFarFuture(highest)) continue
+      this.catchUp(highest)
       this.replicas.put(replica)
     }
   }
@@ -328,26 +415,82 @@ export class DistroRecords {
     source: ReplicationSource,
     context: MergeContext,
   ): RegistryChange | undefined {
-    if (this.#isFarFuture(sent.at) || sent.ageMs > CENTURY_MS) {
+    const highest = Math.max(sent.at, highestVersion(sent.decisions))
+    if (this.#isFarFuture(highest) || sent.ageMs > CENTURY_MS) {
       throw new CairnError('invalid_argument', `${sent.path} has a timestamp too far in the future`)
     }
-    this.catchUp(sent.at)
+    this.catchUp(highest)
     const instance = this.instanceOf({ ref, key: sentKey })
     const key = instance?.key ?? sentKey
     const name = recordIdOf(ref, key)
     const previous = this.replicas.get(name)
-    this.stale.onRecord(name, sent, source, previous === undefined)
     const local = { name, ref, key, record: previous, instance }
-    const { record, change, send, rejected, isHeartbeat } = mergeRecord(sent, local, context)
+    const incoming = this.#withLocalDecisions(sent, local)
+    this.stale.onRecord(name, sent, source, previous === undefined)
+    const result = mergeRecord(incoming, local, context)
+    const isDiscarded = result.record === undefined && result.change === undefined
+    const { record, change, send } =
+      (isDiscarded && this.#adoptDecisions(sent, local, context)) || result
+    const { rejected, isHeartbeat } = result
     if (change?.kind === 'instance_put') this.quota.check(ref, instance, change.after)
     if (record !== undefined && context.isLive) this.ages.onReplace(previous, record)
     if (record !== undefined) this.#putReceived(record, previous)
-    if (send === 'record') this.#onChanged(name)
+    else if (change !== undefined && previous !== undefined) {
+      // The commit makes the next version, which has the incoming decisions.
+      this.replicas.put({ ...previous, decisions: incoming.decisions })
+    }
+    if (send === 'record' || (record !== undefined && incoming.at !== sent.at))
+      this.#onChanged(name)
     if (send === 'version') this.write(ref, key, instance)
     if (rejected !== undefined) this.#onExpired(rejected)
     if (isHeartbeat === true && instance !== undefined)
       this.applyHeartbeat(ref, instance, sent.ageMs)
     return change
+  }
+
+  /** Adds to a peer's newer record the decisions of which this member has later versions. */
+  #withLocalDecisions(sent: WireRecord, local: LocalRecordState): WireRecord {
+    const own = this.#ownCopy(sent, local)
+    if (own === undefined || !hasNewerDecision(own.decisions, sent.decisions)) return sent
+    if (!isNewerVersion(sent, local.record)) return sent
+    // Another holder of the address may keep the instance alive.
+    if (sent.stage === GONE) return { ...sent, decisions: own.decisions }
+    if (this.stale.isOld(local.name)) return sent
+    if (this.#mergesDecisions) return mergeDecisions(sent, own, this.#deps.self.member)
+    // The whole record wins, also over the copy of a member that returns after the upgrade.
+    return { ...sent, decisions: { ...sent.decisions, all: highestVersion(own.decisions) + 1 } }
+  }
+
+  /** Returns this member's copy of a record's instance, even if that copy has expired since. */
+  #ownCopy(
+    sent: WireRecord,
+    { name, record, instance }: LocalRecordState,
+  ): DecidedInstance | undefined {
+    if (instance !== undefined)
+      return record?.decisions && { instance, decisions: record.decisions }
+    const expired = this.#expired.get(name)
+    return expired !== undefined && sent.at <= expired.at ? expired : undefined
+  }
+
+  /**
+   * Takes the later decisions from a live update that is otherwise discarded. A snapshot may be
+   * arbitrarily old, so its sender does the merging when it receives this member's record.
+   */
+  #adoptDecisions(
+    sent: WireRecord,
+    local: LocalRecordState,
+    context: MergeContext,
+  ): MergeResult | undefined {
+    const { record, key } = local
+    if (!context.isLive || sent.stage === GONE || record === undefined || record.stage === GONE)
+      return undefined
+    if (!hasNewerDecision(sent.decisions, record.decisions) || !this.#mergesDecisions)
+      return undefined
+    const own = this.recordOf(record)
+    if (own === undefined) return undefined
+    const donor = { instance: readInstanceRecord(key, sent.value), decisions: sent.decisions }
+    const merged = mergeDecisions(own, donor, context.self.member)
+    return { ...mergeRecord(merged, local, { ...context, isLive: false }), send: 'record' }
   }
 
   /**
@@ -367,14 +510,8 @@ export class DistroRecords {
   }
 
   #putReceived(record: ReplicaRecord, previous: ReplicaRecord | undefined): void {
-    const { connections, featureGate } = this.#deps
     const displaced = this.#displacedBy(record.holder, previous)
     this.#put(displaced === undefined ? record : { ...record, displaced })
-    // Until every member runs 0.5.0, a deregistration ends all registrations that its member knew.
-    const isInformed = record.ended !== undefined && record.ended >= (previous?.at ?? Infinity)
-    if (isInformed && featureGate?.supports(LEVELS.V0_5) === false) {
-      connections.endRegistrationsOf(record.ref, record.key)
-    }
   }
 
   #advance(replica: ReplicaRecord, stage: RecordStage): void {
@@ -384,6 +521,7 @@ export class DistroRecords {
 
   #put(replica: ReplicaRecord): void {
     const { clock, copy } = this.#deps
+    this.#expired.delete(replica.name)
     const dropped = this.replicas.put(replica)
     if (dropped !== undefined) copy.put(recordVersionKey(dropped), undefined)
     const lastSeenAt = clock.wall() - (clock.now() - replica.lastSeenAt)

@@ -68,6 +68,11 @@ export class StaleRecords {
     }
   }
 
+  /** Returns true if the record may belong to an instance whose removal no member remembers. */
+  isOld(name: RecordId): boolean {
+    return this.#local.has(name) || this.#received.has(name)
+  }
+
   /** Returns true if the record came only from peers that may have been down. */
   isUnconfirmed(name: RecordId): boolean {
     return this.#received.has(name)

@@ -1,3 +1,8 @@
+import {
+  encodeVersions,
+  readVersions,
+  type DecisionVersions,
+} from '../../core/distro/decision-versions.ts'
 import { recordIdOf } from '../../core/distro/ids.ts'
 import { parseStage, type ConnectionOwner, type RecordVersion } from '../../core/distro/record.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
@@ -33,14 +38,16 @@ interface StoredVersion extends RecordVersion {
    * disk.
    */
   readonly lastSeenAt: number
+  readonly decisions: DecisionVersions | undefined
 }
 
 export function encodeRecordVersion(
-  { at, by, stage, holder }: ReplicaRecord,
+  { at, by, stage, holder, decisions }: ReplicaRecord,
   lastSeenAt: number,
 ): string {
   const { member = by, start = 0, since = 0 } = holder ?? {}
-  return JSON.stringify([at, by, stage, member, start, lastSeenAt, since])
+  const fields = [at, by, stage, member, start, lastSeenAt, since]
+  return JSON.stringify(decisions === undefined ? fields : [...fields, encodeVersions(decisions)])
 }
 
 /**
@@ -59,9 +66,10 @@ export function readReplicas(
     try {
       location = readInstanceKey(entry.slice(RECORD_VERSION_PREFIX.length), location)
       const { ref, key } = location
-      const { at, by, stage, holder, lastSeenAt: seenAtWall } = readVersion(value)
+      const { at, by, stage, holder, lastSeenAt: seenAtWall, decisions } = readVersion(value)
       const lastSeenAt = now - Math.max(0, wall - seenAtWall)
-      replicas.push({ name: recordIdOf(ref, key), ref, key, at, by, stage, holder, lastSeenAt })
+      const name = recordIdOf(ref, key)
+      replicas.push({ name, ref, key, at, by, stage, holder, lastSeenAt, decisions })
     } catch {
       continue
     }
@@ -72,7 +80,7 @@ export function readReplicas(
 function readVersion(value: string): StoredVersion {
   const json: unknown = JSON.parse(value)
   const fields: readonly unknown[] = Array.isArray(json) ? json : []
-  const [at, by, stage, member, start, lastSeenAt, since = 0] = fields
+  const [at, by, stage, member, start, lastSeenAt, since = 0, decisions] = fields
   const holder = { member: readMember(member), start: Number(start), since: Number(since) }
   return {
     at: Number(at),
@@ -80,6 +88,7 @@ function readVersion(value: string): StoredVersion {
     stage: parseStage(Number(stage)),
     holder: holder.start === 0 ? undefined : holder,
     lastSeenAt: Number(lastSeenAt),
+    decisions: readVersions(asString(decisions)),
   }
 }
 

@@ -2,7 +2,6 @@ import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import { IDLE_MS, type HeartbeatSource } from '../../core/health/heartbeat-sources.ts'
 import { removal, type RegistryChange, type AppliedChange } from '../../core/registry/changes.ts'
 import type { NamingClient } from '../../core/registry/clients.ts'
-import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
 import {
   withInstanceFields,
@@ -34,7 +33,6 @@ interface ConnectionsDeps {
   readonly registry: Registry
   readonly builder: InstanceBuilder
   readonly health: Pick<LeaseExpiry, 'waitingAgeOf'>
-  readonly featureGate: { supports(level: FeatureLevel): boolean } | undefined
   readonly stalls: Pick<StallDetector, 'detect' | 'onStall'>
   readonly limits: Pick<NamingLimits, 'memoryMax'>
   readonly clock: Pick<EngineClock, 'now' | 'wall'>
@@ -300,13 +298,6 @@ export class ClientConnections implements HolderStatus {
     this.#registry.commit(resolved)
   }
 
-  /** Ends the registrations that this server's connections have of an address. */
-  endRegistrationsOf(ref: ServiceRef, key: InstanceKey): void {
-    const connection = this.#registry.find(ref, key)?.connection
-    if (connection !== undefined) this.#registrations.end(connection, this.#ownRef(ref), key)
-    this.#registrations.endQueue(ref, key)
-  }
-
   close(connection: ConnectionId, reason: DisconnectReason = 'disconnected'): void {
     this.closeAll([[connection, reason]])
   }
@@ -435,11 +426,6 @@ export class ClientConnections implements HolderStatus {
     }
     disconnect(now)
     if (later.length === 0) return
-    // A member of 0.4.0 cannot be asked, and lists its registration only at its client's next
-    // request. Until then, the protect threshold must be able to return the instance.
-    if (this.#deps.featureGate?.supports(LEVELS.V0_5) === false) {
-      return disconnect(later.map((end) => ({ ...end, isFinal: false })))
-    }
     void this.#cluster
       ?.askHolders(later.map(({ location }) => location))
       .then(() => disconnect(later))

@@ -173,13 +173,14 @@ export class Definitions {
     if (before !== undefined) {
       const own = withoutDrains(before)
       const override = remainingOverride(own.override, overriddenValues(own), to)
-      const after = builder.build(ref, before, { ...before, ...fields, override })
+      const after = builder.build(ref, before, { ...own, ...fields, override })
       return { kind: 'instance_put', ref, after, reason: 'updated' }
     }
     const spec = { ...fields, kind: 'persistent', healthy: true, pending: true } as const
     const service = findService(registry.snapshot, ref)
     const added = builder.register(grant, { service, before }, spec)
-    const after = previous === undefined ? added : builder.inheritDrains(ref, added, previous)
+    const after =
+      previous === undefined ? added : builder.inheritDrains(ref, withoutDrains(added), previous)
     return { kind: 'instance_put', ref, after, reason: 'registered' }
   }
 }

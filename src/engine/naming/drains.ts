@@ -8,7 +8,7 @@ import {
   type Drain,
   type Instance,
   hasSameStatus,
-  type DrainReasons,
+  type OwnInstance,
 } from '../../core/registry/instance.ts'
 import {
   serviceId,
@@ -19,12 +19,7 @@ import {
 import type { Registry } from '../registry/registry.ts'
 import type { EnginePorts } from '../ports.ts'
 import { InstanceTimers } from './instance-timers.ts'
-import {
-  withDrains,
-  withoutDrains,
-  drainsOf,
-  requestsDrain,
-} from '../../core/registry/drain-marks.ts'
+import { withDrains, withoutDrains, requestsDrain } from '../../core/registry/drain-marks.ts'
 import { addDrain, removeDrain, type DrainRequest } from '../../core/registry/drain-reasons.ts'
 
 /**
@@ -74,19 +69,24 @@ export class Drains implements Disposable {
     return this.#timers.size
   }
 
-  /** Returns the instance that readers see, given its own values and its drains. */
-  derive(ref: ServiceRef, own: Instance, reasons: DrainReasons | undefined): Instance {
-    return withDrains(own, reasons, () => this.plan(ref, 'operator'))
+  /** Returns the instance that readers see. DNS never returns a new instance that is drained. */
+  derive(ref: ServiceRef, own: OwnInstance): Instance {
+    return withDrains(own, () => {
+      const drain = this.plan(ref, 'operator')
+      if (this.#registry.find(ref, own.key) !== undefined) return drain
+      // `clearAt` stays, because caches may still have an earlier instance at the address.
+      return { ...drain, phase: 'drained', outAt: this.#ports.clock.wall() }
+    })
   }
 
   /** Returns the instance after the operator `by` has drained it, or `before` without a change. */
   begin(ref: ServiceRef, before: Instance, request: DrainRequest, by: string): Instance {
     const at = this.#ports.clock.wall()
-    const old = drainsOf(before)
-    const reasons = addDrain(old, request, { by, at })
-    const after = this.derive(ref, withoutDrains(before), reasons)
+    const own = withoutDrains(before)
+    const drains = addDrain(own.drains, request, { by, at })
+    const after = this.derive(ref, { ...own, drains })
     // An older release may have left half of the drain.
-    if (reasons === old && hasSameStatus(before, after)) return before
+    if (drains === own.drains && hasSameStatus(before, after)) return before
     return withInstanceFields(before, after, at)
   }
 
@@ -95,12 +95,12 @@ export class Drains implements Disposable {
    * one, it also removes the metadata with which a client has drained the instance.
    */
   end(ref: ServiceRef, before: Instance, owner: string | undefined): Instance {
-    const [own, old] = [withoutDrains(before), drainsOf(before)]
-    const reasons = removeDrain(old, owner)
+    const own = withoutDrains(before)
+    const drains = removeDrain(own.drains, owner)
     const metadata = new Map(own.metadata)
     if (owner === undefined && requestsDrain(metadata)) metadata.delete(DRAIN_KEY)
-    else if (reasons === old) return before
-    const after = this.derive(ref, { ...own, metadata }, reasons)
+    else if (drains === own.drains) return before
+    const after = this.derive(ref, { ...own, metadata, drains })
     return withInstanceFields(before, after, this.#ports.clock.wall())
   }
 

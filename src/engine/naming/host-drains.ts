@@ -1,6 +1,5 @@
 import { HOST_MARK, withoutDrains } from '../../core/registry/drain-marks.ts'
 import { isHostDrained, hasSameDrains } from '../../core/registry/drain-reasons.ts'
-import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { keptUntil } from '../../core/registry/kept-address.ts'
@@ -22,16 +21,10 @@ const BATCH = 64
 /** As many instances as the list of a host shows. */
 const INSTANCES_MAX = 10_000
 
-interface MemberLevels {
-  supports(level: FeatureLevel): boolean
-  checkOperation(operation: string, level: FeatureLevel): void
-}
-
-interface Deps extends Pick<NamingDeps, 'registry' | 'durable'> {
+interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'cluster'> {
   readonly naming: Naming
   readonly hostRules: HostRules
   readonly addressRules: AddressRules
-  readonly featureGate: MemberLevels | undefined
   readonly clock: Pick<EngineClock, 'after' | 'wall'>
 }
 
@@ -56,8 +49,8 @@ interface TargetOutcome extends Target {
 export interface HostDrainOutcome {
   readonly instances: readonly TargetOutcome[]
   readonly isRuleChanged: boolean
-  /** Set if a member may run a release whose writes can undo parts of a drain. */
-  readonly isMixed?: true | undefined
+  /** The end of the rule that the request has stored or renewed. */
+  readonly keptUntil?: number | undefined
   /** Set if the store could not be read or written, so that a rule may remain. */
   readonly mayBeKept?: true | undefined
 }
@@ -74,32 +67,28 @@ export class HostDrains {
 
   /** Drains a host. An instance that fails does not stop the others. */
   async begin(grant: Grant<DrainHosts>, request: HostDrainRequest): Promise<HostDrainOutcome> {
-    const { hostRules, featureGate } = this.#deps
+    const { hostRules } = this.#deps
     const { keeps, allowsEmpty } = request
     const host = canonicalHost(request.host)
-    const select = ({ ref, instances }: RegistryService): readonly InstanceKey[] => {
-      const keys = instances.list
-        .filter((one) => canonicalHostOf(one) === host)
-        .map(({ key }) => key)
-      return keys.length === 0 || keeps || mayRead(grant, ref) ? keys : []
+    const select = (service: RegistryService): readonly InstanceKey[] => {
+      const keys = keysAt(service, host)
+      return keys.length === 0 || keeps || mayRead(grant, service.ref) ? keys : []
     }
     let targets = await this.#scan(grant, select)
     const isKnown = targets.length > 0 || hostRules.list(grant, host).length > 0
-    if (!isKnown && (await this.#findDrained(grant, host)).length === 0) {
-      if (!allowsEmpty) throw new CairnError('not_found', `host ${request.host} has no instance`)
-      if (keeps) featureGate?.checkOperation('drain a host without instances', LEVELS.V0_7)
+    if (!isKnown && !allowsEmpty && (await this.#findDrained(grant, host)).length === 0) {
+      throw new CairnError('not_found', `host ${request.host} has no instance`)
     }
-    const isMixed = featureGate?.supports(LEVELS.V0_7) === false
     const present = targets
       .filter(({ ref }) => grant.toWrite(ref) !== undefined)
       .map(({ ref, key }) => instanceRecordKey(ref, key))
-    const isRuleChanged = keeps && !isMixed && (await hostRules.add(grant, host, present))
+    const rule = keeps ? await hostRules.add(grant, host, present) : undefined
     // An instance may have registered while the rule was being stored.
     if (keeps) targets = await this.#scan(grant, select)
     const instances = await this.#changeEach(grant, targets, (one, key) =>
-      this.beginAt(one, key, keeps && isMixed),
+      this.beginAt(one, key, false),
     )
-    return { instances, isRuleChanged, isMixed: isMixed || undefined }
+    return { instances, isRuleChanged: rule?.isChanged === true, keptUntil: rule?.until }
   }
 
   /** Ends a host's drain. Without a quorum, it still ends that of the ephemeral instances. */
@@ -110,6 +99,7 @@ export class HostDrains {
       await durable.afterSync(grant, () => undefined)
       return hostRules.remove(grant, host)
     })
+    await attempt(() => this.#endMissedDrains(grant, host))
     const targets = await this.#findDrained(grant, host)
     const instances = await this.#changeEach(grant, targets, (one, key) => this.endAt(one, key))
     return {
@@ -178,6 +168,16 @@ export class HostDrains {
     return Math.max(0, Math.ceil(Math.max(...times) - clock.wall()))
   }
 
+  /** Ends the drains of a host that other members have begun, and this member has not received. */
+  async #endMissedDrains(grant: Grant<DrainHosts>, host: string): Promise<void> {
+    const { cluster, registry } = this.#deps
+    if (cluster?.isReady !== true) return
+    for (const { ref, key } of await this.#scan(grant, (service) => keysAt(service, host))) {
+      const instance = grant.toWrite(ref) && registry.find(ref, key)
+      if (instance && !isHostDrained(instance)) cluster.repeatDecisions(ref, key, ['host'])
+    }
+  }
+
   /** Returns the instances that are drained with a host, and its kept addresses. */
   #findDrained(grant: Grant<DrainHosts>, host: string): Promise<readonly Target[]> {
     return this.#scan(grant, ({ instances, settings: { overrides = [] } }) => {
@@ -237,12 +237,16 @@ export class HostDrains {
   }
 }
 
+function keysAt({ instances }: RegistryService, host: string): readonly InstanceKey[] {
+  return instances.list.filter((one) => canonicalHostOf(one) === host).map(({ key }) => key)
+}
+
 function mayRead(grant: Grant<DrainHosts>, ref: ServiceRef): boolean {
   return grant.may({ verb: 'read', subject: 'naming', ...ref })
 }
 
 /** Returns a write's result, or the coded error that it has thrown. */
-async function attempt(write: () => Promise<boolean>): Promise<boolean | CairnError> {
+async function attempt<Result>(write: () => Promise<Result>): Promise<Result | CairnError> {
   try {
     return await write()
   } catch (error) {

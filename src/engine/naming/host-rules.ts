@@ -8,7 +8,7 @@ import {
 import type { Instance } from '../../core/registry/instance.ts'
 import { ADDRESS_RULE_MS } from '../../core/registry/override.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import { millis } from '../../kernel/brand.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Action, DrainHosts, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -75,8 +75,15 @@ export class HostRules {
     })
   }
 
-  /** Stores a rule for the services that the caller may write. Returns true if that is a change. */
-  add(grant: Grant<DrainHosts>, host: string, present: readonly string[]): MaybePromise<boolean> {
+  /**
+   * Stores or renews a rule for the services that the caller may write. Returns the rule's end, and
+   * whether it covers more than before.
+   */
+  add(
+    grant: Grant<DrainHosts>,
+    host: string,
+    present: readonly string[],
+  ): MaybePromise<{ readonly isChanged: boolean; readonly until: Millis }> {
     const { durable, clock, ruleExpiry } = this.#deps
     const by = grant.account
     const key = hostRuleKey({ host, by })
@@ -85,16 +92,17 @@ export class HostRules {
       const old = this.#byKey.get(key)?.rule
       const isCovered =
         old && ruleExpiry.isLive(old) && scopes.every((one) => containsScope(old.scopes, one))
+      // An account cannot prolong the drain of services that it may no longer write.
+      const isWider = isCovered && !old.scopes.every((one) => containsScope(scopes, one))
+      const term = isWider ? old : { at, until: millis(at + ADDRESS_RULE_MS) }
       const rule: HostRule = isCovered
-        ? old
-        : { host, by, at, until: millis(at + ADDRESS_RULE_MS), scopes, addresses: [] }
+        ? { ...old, ...term }
+        : { host, by, ...term, scopes, addresses: [] }
       const all = [...new Set([...rule.addresses, ...present])]
       const addresses = all.join().length > ADDRESSES_LENGTH_MAX ? [] : all
-      if (isCovered && addresses.length === old.addresses.length)
-        return { changes: [], outcome: false }
       const value = JSON.stringify({ ...rule, addresses })
-      this.#checkQuota(by, value.length)
-      return { changes: [{ key, value }], outcome: !isCovered }
+      this.#checkQuota(by, value.length, old)
+      return { changes: [{ key, value }], outcome: { isChanged: !isCovered, until: rule.until } }
     })
   }
 
@@ -141,11 +149,11 @@ export class HostRules {
     return isChanged
   }
 
-  #checkQuota(account: string, added: number): void {
+  #checkQuota(account: string, added: number, replaced: HostRule | undefined): void {
     if (added > RULE_LENGTH_MAX) {
       throw new CairnError('too_large', 'this account has too many permissions for --keep')
     }
-    const own = this.#byKey.values().filter(({ rule }) => rule.by === account)
+    const own = this.#byKey.values().filter(({ rule }) => rule.by === account && rule !== replaced)
     if (own.reduce((sum, { length }) => sum + length, added) > ACCOUNT_LENGTH_MAX) {
       throw new CairnError('too_large', 'this account keeps too many hosts drained: undrain some')
     }

@@ -6,7 +6,7 @@ import {
   isSameMetadata,
   type Instance,
   hasSameStatus,
-  type DrainReasons,
+  type OwnInstance,
 } from '../../core/registry/instance.ts'
 import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
@@ -68,8 +68,8 @@ interface BuilderPorts {
   readonly telemetry: Pick<Telemetry, 'count'>
 }
 
-/** An instance's new fields, excluding those that the server maintains. */
-type InstanceDraft = Omit<Instance, 'since' | 'drain' | 'drains'>
+/** An instance's own values and drains, without the fields that the server maintains. */
+type InstanceDraft = Omit<OwnInstance, 'since' | 'drain'>
 
 const CLEARED_FIELDS = {
   closedConnection: undefined,
@@ -180,7 +180,8 @@ export class InstanceBuilder {
     spec: InstanceSpec,
     connection: ConnectionId | undefined,
   ): Instance {
-    const overridden = before === undefined ? spec : keepOverride(withoutDrains(before), spec)
+    const own = before && withoutDrains(before)
+    const overridden = own === undefined ? spec : keepOverride(own, spec)
     const draft = {
       ...CLEARED_FIELDS,
       ...overridden,
@@ -188,6 +189,7 @@ export class InstanceBuilder {
       ...(before === undefined && startsPending(spec) ? PENDING_HEALTH : preservedHealth(before)),
       key: before?.key ?? keyOfSpec(spec),
       connection,
+      drains: own?.drains ?? null,
     }
     if (spec.kind === 'ephemeral' && !spec.healthy) draft.healthy = false
     // Indexes refer to the old strings, and a new equal map would make the old one garbage.
@@ -204,34 +206,37 @@ export class InstanceBuilder {
    */
   fromImport(ref: ServiceRef, before: Instance | undefined, spec: InstanceSpec): Instance {
     const yields = this.#collisions.hasOtherOwner(ref)
-    return this.build(ref, before, { ...CLEARED_FIELDS, ...spec, yields, key: keyOfSpec(spec) })
+    const drains = (before && drainsOf(before)) ?? null
+    return this.build(ref, before, {
+      ...CLEARED_FIELDS,
+      ...spec,
+      yields,
+      drains,
+      key: keyOfSpec(spec),
+    })
   }
 
-  /**
-   * Completes `draft`, which has the instance's own values (`withoutDrains`), with its drains and
-   * `since`. The draft's metadata may start or end a drain.
-   */
+  /** Applies the drains of `draft`, whose metadata may start or end one, and sets `since`. */
   build(ref: ServiceRef, before: Instance | undefined, draft: InstanceDraft): Instance {
     const wall = this.#clock.wall()
     if (before === undefined) {
       const added = { ...INSTANCE_SHAPE, ...draft, drain: undefined, since: wall }
       // A registration can replace an imported instance.
-      return this.inheritDrains(ref, added, this.#registry.find(ref, draft.key) ?? added)
+      return this.inheritDrains(ref, added, this.#registry.find(ref, draft.key))
     }
     const { drain, since } = before
-    const after = this.#drains.derive(ref, { ...before, ...draft, drain, since }, drainsOf(before))
+    const after = this.#drains.derive(ref, { ...before, ...draft, drain, since })
     return hasSameStatus(before, after) ? after : { ...after, since: wall }
   }
 
   /** Gives a new instance the drains of the one that it replaces, and that of its host's rule. */
-  inheritDrains(ref: ServiceRef, added: Instance, previous: Instance): Instance {
-    const [own, rule] = [withoutDrains(added), this.#hostRules.find(ref, added)]
-    let reasons: DrainReasons | undefined = drainsOf(previous) ?? drainsOf(added)
-    if (rule !== undefined && reasons?.host === undefined) {
-      reasons = { ...reasons, by: rule.by, at: rule.at, host: { until: rule.until } }
+  inheritDrains(ref: ServiceRef, added: OwnInstance, previous?: Instance): Instance {
+    const rule = this.#hostRules.find(ref, added)
+    let drains = (previous && drainsOf(previous)) ?? added.drains
+    if (rule !== undefined && drains?.host === undefined) {
+      drains = { ...drains, by: rule.by, at: rule.at, host: { until: rule.until } }
     }
-    const drain = previous.drain ?? own.drain
-    return this.#drains.derive(ref, drain === own.drain ? own : { ...own, drain }, reasons)
+    return this.#drains.derive(ref, { ...added, drain: previous?.drain ?? added.drain, drains })
   }
 
   /** Returns an instance whose overridden values have become its registered ones. */

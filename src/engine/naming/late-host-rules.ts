@@ -1,7 +1,7 @@
 import type { AppliedChange } from '../../core/registry/changes.ts'
-import { drainsOf, HOST_MARK } from '../../core/registry/drain-marks.ts'
+import { drainsOf, HOST_MARK, withoutDrains } from '../../core/registry/drain-marks.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { withInstanceFields } from '../../core/registry/instance.ts'
+import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -13,7 +13,7 @@ import type { NamingDeps } from './naming.ts'
 /** The registrations of this period share one read of the store. */
 const BATCH_MS = millis(1_000)
 
-interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'drains' | 'builder'> {
+interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'drains' | 'builder' | 'cluster'> {
   readonly hostRules: Pick<HostRules, 'find'>
   readonly clock: Pick<EngineClock, 'after' | 'wall'>
 }
@@ -28,7 +28,8 @@ interface NewInstance {
  * An ephemeral registration does not wait for the store, so a member that is cut off or behind
  * applies outdated host rules. This class judges each such instance again once the member has all
  * writes that preceded the registration. It also drains an older instance that a drain has missed,
- * because only a member that was cut off still had the instance.
+ * because only a member that was cut off still had the instance, and one whose drain a registration
+ * has erased beside a member of 0.7.0.
  */
 export class LateHostRules implements Disposable {
   readonly #deps: Deps
@@ -52,18 +53,31 @@ export class LateHostRules implements Disposable {
     if (change.kind !== 'instance_put' || change.after.kind !== 'ephemeral') return
     const { ref, after, before, reason, origin } = change
     const { key } = after
-    if (reason === 'registered') {
-      const rule = this.#deps.hostRules.find(ref, after)
-      // An instance that an operator has undrained has changed its status after the rule began.
-      const wasMissed = rule !== undefined && after.drain === undefined && after.since < rule.at
+    if (reason === 'registered' || reason === 'beat') {
+      const wasMissed = this.#wasMissed(ref, after)
       if (origin === 'member' && !wasMissed) return
-      const hadRule = rule !== undefined && !wasMissed
-      this.#unconfirmed.set(idOf({ ref, key }), { ref, key, hadRule })
-      this.#schedule()
+      const hadRule = !wasMissed && this.#deps.hostRules.find(ref, after) !== undefined
+      this.#add({ ref, key, hadRule })
     } else if (before && drainsOf(before)?.host && !drainsOf(after)?.host) {
-      // An operator has returned this instance to service.
-      this.#unconfirmed.delete(idOf({ ref, key }))
+      // The status of a disabled instance does not show whether an operator has undrained it.
+      const isErased = reason === 'updated' && after.enabled && this.#wasMissed(ref, after)
+      if (isErased) this.#add({ ref, key, hadRule: false })
+      else this.#unconfirmed.delete(idOf({ ref, key }))
     }
+  }
+
+  /** Returns true if a rule covers an instance that is neither drained nor undrained since. */
+  #wasMissed(ref: ServiceRef, instance: Instance): boolean {
+    const { hostRules, cluster } = this.#deps
+    const rule = hostRules.find(ref, instance)
+    if (rule === undefined || instance.drain !== undefined) return false
+    // An undrain through a member of 0.7.0 has no version, but it changes the status.
+    return Math.max(instance.since, cluster?.decidedAt(ref, instance.key, 'host') ?? 0) < rule.at
+  }
+
+  #add(instance: NewInstance): void {
+    this.#unconfirmed.set(idOf(instance), instance)
+    this.#schedule()
   }
 
   #schedule(): void {
@@ -95,11 +109,11 @@ export class LateHostRules implements Disposable {
     const host = drainsOf(before)?.host
     if (hadRule && host?.until !== undefined) {
       const after = drains.end(ref, before, HOST_MARK)
-      registry.commit([{ kind: 'instance_put', ref, after, reason: 'undrained' }])
+      registry.commit([{ kind: 'instance_put', ref, after, reason: 'undrained', decided: [] }])
     } else if (!hadRule && host === undefined) {
-      const drained = builder.inheritDrains(ref, before, before)
+      const drained = builder.inheritDrains(ref, withoutDrains(before))
       const after = withInstanceFields(before, drained, clock.wall())
-      registry.commit([{ kind: 'instance_put', ref, after, reason: 'draining' }])
+      registry.commit([{ kind: 'instance_put', ref, after, reason: 'draining', decided: [] }])
     }
   }
 }

@@ -23,6 +23,7 @@ import {
   type Drain,
   type Instance,
   type InstancePatch,
+  type OwnInstance,
 } from '../../core/registry/instance.ts'
 import {
   DEFAULT_SETTINGS,
@@ -66,6 +67,7 @@ import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import { instanceRecordKey } from '../../core/registry/records.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import { describeDrains, type DrainRequest } from '../../core/registry/drain-reasons.ts'
+import { drainDecisions, patchDecisions } from '../../core/registry/decisions.ts'
 import { writeAudited, type AuditedWriteDeps, type NamingDecision } from './audited-write.ts'
 
 /** The result of a heartbeat, as returned to the client. */
@@ -245,7 +247,7 @@ export class Naming {
    */
   setWeights(grant: Grant<WriteService>, changes: readonly WeightChange[]): MaybePromise<unknown> {
     const weights = new Map(changes.map(({ key, to }) => [key, to]))
-    const makePatch = ({ key, weight }: Instance): InstancePatch => ({
+    const makePatch = ({ key, weight }: OwnInstance): InstancePatch => ({
       weight: weights.get(key) ?? weight,
     })
     return this.patchMany(grant, [...weights.keys()], makePatch, () => {
@@ -262,7 +264,7 @@ export class Naming {
   patchMany(
     grant: Grant<WriteService>,
     keys: readonly InstanceKey[],
-    makePatch: (before: Instance) => InstancePatch,
+    makePatch: (before: OwnInstance) => InstancePatch,
     check?: () => void,
   ): MaybePromise<readonly Instance[]> {
     if (keys.length > CHANGES_PER_WRITE_MAX) throw tooManyChangesError(keys.length)
@@ -340,7 +342,10 @@ export class Naming {
       const before = this.#find(ref, key)
       if (before === undefined) return { outcome: undefined }
       const after = this.#deps.drains.begin(ref, before, request, authorOf(grant) ?? '')
-      return after === before ? { outcome: after.drain } : put(ref, after, 'draining', after.drain)
+      const decided = drainDecisions(request)
+      if (after !== before) return put(ref, after, 'draining', after.drain, decided)
+      this.#deps.cluster?.repeatDecisions(ref, key, decided)
+      return { outcome: after.drain }
     })
   }
 
@@ -358,8 +363,11 @@ export class Naming {
       const before = this.#find(ref, key)
       if (before === undefined) return { outcome: 'no_instance' }
       const after = this.#deps.drains.end(ref, before, owner)
-      if (after === before) return { outcome: describeDrains(before) ? 'kept' : 'not_draining' }
-      return put(ref, after, 'undrained', describeDrains(after) ? 'kept' : 'undrained')
+      const decided = drainDecisions({ owner, coversNacos: true })
+      const kept = describeDrains(after) ? 'kept' : undefined
+      if (after !== before) return put(ref, after, 'undrained', kept ?? 'undrained', decided)
+      this.#deps.cluster?.repeatDecisions(ref, key, decided)
+      return { outcome: kept ?? 'not_draining' }
     })
   }
 
@@ -477,7 +485,7 @@ export class Naming {
   #patchBatch<Outcome>(
     grant: Grant<WriteService>,
     keys: readonly InstanceKey[],
-    makePatch: (before: Instance) => InstancePatch,
+    makePatch: (before: OwnInstance) => InstancePatch,
     toOutcome: (existing: readonly Instance[]) => Outcome,
   ): MaybePromise<Outcome> {
     const ref = grant.action.service
@@ -488,14 +496,16 @@ export class Naming {
       const existing = keys.flatMap((key) => this.#find(ref, key) ?? [])
       const changes = existing.map((before): RegistryChange => {
         const own = withoutDrains(before)
-        const patched = applyInstancePatch(own, makePatch(own), setter)
+        const patch = makePatch(own)
+        const patched = applyInstancePatch(own, patch, setter)
         // Without its connection, the instance relies on heartbeats, and this update is one. In a
         // cluster, an unreachable peer may still hold the connection.
         const isHeld = this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)
         const detached = { connection: undefined, httpRegistration: undefined }
         const fields = isHeld || isClosed(patched) ? patched : { ...patched, ...detached }
         const after = this.#deps.builder.build(ref, before, fields)
-        return { kind: 'instance_put', ref, after, reason: 'updated' }
+        const decided = patchDecisions(patch, before, after)
+        return { kind: 'instance_put', ref, after, reason: 'updated', decided }
       })
       return { changes, outcome: toOutcome(existing) }
     })
@@ -564,8 +574,9 @@ function put<Outcome>(
   after: Instance,
   reason: PutReason,
   outcome: Outcome,
+  decided?: readonly string[],
 ): NamingDecision<Outcome> {
-  return { changes: [{ kind: 'instance_put', ref, after, reason }], outcome }
+  return { changes: [{ kind: 'instance_put', ref, after, reason, decided }], outcome }
 }
 
 function isEphemeral(instance: Pick<Instance, 'kind'>): boolean {

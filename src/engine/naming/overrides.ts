@@ -7,6 +7,7 @@ import {
   type Instance,
   type InstancePatch,
   type Override,
+  type OwnInstance,
   withInstanceFields,
 } from '../../core/registry/instance.ts'
 import {
@@ -27,14 +28,14 @@ import type { EngineClock, ExpiryClock } from '../ports.ts'
 import { InstanceTimers } from './instance-timers.ts'
 import type { Naming } from './naming.ts'
 import { applyInstancePatch } from './patches.ts'
-import { drainsOf, withoutDrains } from '../../core/registry/drain-marks.ts'
+import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import { withoutExpiredDrain } from '../../core/registry/drain-reasons.ts'
 import type { Drains } from './drains.ts'
 import type { AddressRules } from './address-rules.ts'
 
 /** An operator's request to override instance fields, with its scope and duration. */
 export interface InstanceOverrideRequest {
-  readonly makePatch: (before: Instance) => InstancePatch
+  readonly makePatch: (before: OwnInstance) => InstancePatch
   readonly scope: Override['scope']
   /**
    * The override's duration. If undefined, the default depends on `scope`: the lifetime of the
@@ -105,7 +106,7 @@ export class InstanceOverrides implements Disposable {
       ([field]) => field,
     )
     const terms = { scope, until, fields: words }
-    const change = (instance: Instance): InstancePatch => ({ ...makePatch(instance), terms })
+    const change = (instance: OwnInstance): InstancePatch => ({ ...makePatch(instance), terms })
     // The durable write can fail, so it goes first.
     if (scope === 'address') {
       const after = applyInstancePatch(before, change(before), {
@@ -176,7 +177,7 @@ export class InstanceOverrides implements Disposable {
     this.#timers[Symbol.dispose]()
   }
 
-  #findOwn(grant: Grant<WriteService>, key: InstanceKey): Instance | undefined {
+  #findOwn(grant: Grant<WriteService>, key: InstanceKey): OwnInstance | undefined {
     const instance = this.#naming.find(grant)?.instances.get(key)
     return instance && withoutDrains(instance)
   }
@@ -210,15 +211,18 @@ export class InstanceOverrides implements Disposable {
     const now = this.#nowFor(before)
     if (nextExpiry(before) > now) return this.#scheduleExpiry(ref, before)
     const own = withoutExpiredOverrides(withoutDrains(before), now)
-    const fields = this.#drains.derive(ref, own, withoutExpiredDrain(drainsOf(before), now))
+    const fields = this.#drains.derive(ref, {
+      ...own,
+      drains: withoutExpiredDrain(own.drains, now),
+    })
     const after = withInstanceFields(before, fields, this.#clock.wall())
     this.#registry.commit([{ kind: 'instance_put', ref, after, reason: 'override_ended' }])
   }
 }
 
 function nextExpiry(instance: Instance): number {
-  const ofOverride = nextOverrideExpiry(withoutDrains(instance).override)
-  return Math.min(ofOverride ?? Infinity, drainsOf(instance)?.host?.until ?? Infinity)
+  const { override, drains } = withoutDrains(instance)
+  return Math.min(nextOverrideExpiry(override) ?? Infinity, drains?.host?.until ?? Infinity)
 }
 
 function persistentError(): CairnError {

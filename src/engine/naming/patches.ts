@@ -1,6 +1,11 @@
 import { operatorHealth } from '../../core/health/health-precedence.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import type { Instance, InstancePatch, OverrideTerms } from '../../core/registry/instance.ts'
+import type {
+  Instance,
+  InstancePatch,
+  OverrideTerms,
+  OwnInstance,
+} from '../../core/registry/instance.ts'
 import { overriddenValues, overrideOf, remainingOverride } from '../../core/registry/override.ts'
 import { rejectImported } from './write-errors.ts'
 
@@ -12,14 +17,14 @@ export interface WeightChange {
 }
 
 /**
- * Applies a patch to an instance's own values (`withoutDrains`). `setter` identifies who made the
+ * Applies a patch to an instance's own values. `setter` identifies who made the
  * change and when. Throws `conflict` for an imported instance.
  */
 export function applyInstancePatch(
-  before: Instance,
+  before: OwnInstance,
   { terms, isCopied, ...patch }: InstancePatch,
   setter: Pick<OverrideTerms, 'by' | 'at'>,
-): Instance {
+): OwnInstance {
   rejectImported(before)
   const { healthy } = patch
   const health = healthy === undefined ? {} : operatorHealth(before, healthy)

@@ -146,14 +146,6 @@ export class Registrations {
     if (services?.size === 0) this.#listed.delete(connection)
   }
 
-  /** Ends all registrations that wait for an address. */
-  endQueue(ref: ServiceRef, key: InstanceKey): void {
-    const queue = this.#queueAt(ref, key)
-    for (let node; (node = queue?.usable ?? queue?.unusable) !== undefined;) {
-      this.#endWaiting(node.connection, ref, key)
-    }
-  }
-
   endAllWaiting(connection: ConnectionId): void {
     for (const [ref, key] of this.awaitedBy(connection)) this.#endWaiting(connection, ref, key)
   }

@@ -1,4 +1,5 @@
 import type { InstancePut, RegistryChange } from '../../core/registry/changes.ts'
+import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
 import { leaseKindOf, type Instance, type Registration } from '../../core/registry/instance.ts'
 import {
@@ -85,7 +86,7 @@ export class Succession {
     const removed = registrations.removedAt(ref, key)
     const change = removed && this.#replace(ref, withHttpRegistration(removed, undefined), 'ended')
     if (change === undefined) return undefined
-    const after = this.#deps.builder.inheritDrains(ref, change.after, change.after)
+    const after = this.#deps.builder.inheritDrains(ref, withoutDrains(change.after))
     return { ...change, after, reason: 'registered' }
   }
 

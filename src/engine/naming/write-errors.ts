@@ -1,6 +1,6 @@
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { splitInstanceKey, type BridgeName, type InstanceKey } from '../../core/registry/ids.ts'
-import type { Instance } from '../../core/registry/instance.ts'
+import type { AnyInstance, Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { formatAddress } from '../../kernel/address.ts'
@@ -31,7 +31,7 @@ export function unlessImported(instance: Instance | undefined): Instance | undef
  * Returns the instance, or throws `conflict` if it was imported, because the next sync would undo
  * any change.
  */
-export function rejectImported(instance: Instance | undefined): Instance | undefined {
+export function rejectImported(instance: AnyInstance | undefined): AnyInstance | undefined {
   if (instance?.copiedFrom !== undefined)
     throw new CairnError('conflict', importedMessage(instance))
   return instance
@@ -65,7 +65,7 @@ export interface ImportStatus {
   ownerOf(bridge: BridgeName): string | undefined
 }
 
-function importedMessage({ ip, port, copiedFrom }: Instance): string {
+function importedMessage({ ip, port, copiedFrom }: AnyInstance): string {
   const address = formatAddress(ip, port)
   return `${address} is imported by bridge.${copiedFrom}: change it in the remote registry`
 }

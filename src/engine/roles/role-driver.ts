@@ -11,7 +11,6 @@ import {
 } from '../../core/health/check.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { InstanceRole, RolesChange } from '../../core/registry/roles.ts'
 import { usesRoles } from '../../core/registry/routing.ts'
@@ -47,7 +46,6 @@ import {
 import type { ReceivedResult, SharedResult } from '../../core/roles/role-messages.ts'
 import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { CheckEvent, ProbeDriver } from '../health/probe-driver.ts'
 import type { EnginePorts } from '../ports.ts'
@@ -78,7 +76,6 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
   readonly durable: StoreClient
   readonly records: PrimaryRecords
   readonly health: Pick<LeaseExpiry, 'changeForCheck'>
-  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly probes: Pick<
     ProbeDriver,
     'onResult' | 'find' | 'checkNow' | 'recheck' | 'outcomeOnPeers'
@@ -512,7 +509,6 @@ export class RoleDriver implements Disposable {
       ...checked,
       recordSince,
       knownContest,
-      isUpgraded: this.#deps.featureGate?.supports(LEVELS.V0_6) ?? true,
     })
     state.contest = decision.contest
     return decision

@@ -32,7 +32,6 @@ const INPUT: RoleInput = {
   wall: 50_000,
   keepMs: 10_000,
   intervalMs: 1_000,
-  isUpgraded: true,
   knownContest: undefined,
 }
 
@@ -160,10 +159,10 @@ test('a contest that the store has not accepted yet outlasts a failed check', ()
   expect(decision.write).toMatchObject({ primary: 'db1', contest: { rivals: CONTEST.rivals } })
 })
 
-test('a stored contest counts beside an older member, unless that member has ended its term', () => {
+test('a stored contest counts, unless an older release has ended its term', () => {
   const candidates = [seen(1, undefined, 1_500), seen(2, 'primary', 1_500)]
   const record = { ...RECORD, contest: CONTEST }
-  const decision = decideRoles({ ...INPUT, record, candidates, isUpgraded: false })
+  const decision = decideRoles({ ...INPUT, record, candidates })
   expect(decision.write).toBeUndefined()
   const rewritten = JSON.stringify({ ...record, restored: { term: 4 }, term: 5 })
   expect(readPrimaryRecord(rewritten)).toEqual({ ...RECORD, term: 5 })
@@ -229,7 +228,7 @@ test('a stored lockout outlasts a first check that could not run, and a joining 
   expect(decide(record, { ...primary, seen: untried }).write).toBeUndefined()
   const denied = { outcome: 'failed', error: 'authentication', denial: 'login' } as const
   const candidates = [{ ...primary, seen: observe(untried, denied, at(1_500)) }]
-  const decision = decideRoles({ ...INPUT, record, candidates, isUpgraded: false })
+  const decision = decideRoles({ ...INPUT, record, candidates })
   expect(decision).toMatchObject({ isPrimaryKept: true, write: undefined })
   expect(decide(record, seen(1, undefined, 1_500)).write).toEqual(RECORD)
 })

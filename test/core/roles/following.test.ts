@@ -51,15 +51,14 @@ test('empty positions prove nothing, and neither does progress beside a second c
 })
 
 test('a level server is on trial until it applies or misses a change', () => {
-  const inputOf = (own: number, primary: Candidate, isUpgraded = true) => {
-    return { candidates: [server('a', moved(5, own)), primary], recordSince: 0, isUpgraded }
+  const inputOf = (own: number, primary: Candidate) => {
+    return { candidates: [server('a', moved(5, own)), primary], recordSince: 0 }
   }
   const marked = { primary: 'b', term: 2, superseded: ['a'] }
   const trial = withUpdatedMarks(marked, inputOf(5, primaryAt(5)))
   expect(trial).toEqual({ ...marked, superseded: [], onTrial: ['a'] })
   expect(withUpdatedMarks(trial, inputOf(6, primaryAt(6)))).toEqual({ ...marked, superseded: [] })
   expect(withUpdatedMarks(trial, inputOf(5, primaryAt(6)))).toEqual(marked)
-  expect(withUpdatedMarks(trial, inputOf(5, primaryAt(6), false))).toBe(trial)
   expect(withUpdatedMarks(trial, inputOf(5, server('b', { role: undefined })))).toBe(trial)
 })
 
@@ -67,7 +66,7 @@ test('an applier that runs for one check only does not clear a mark', () => {
   const primary = primaryAt(5)
   const inputOf = (isApplying: boolean) => {
     const replica = server('a', { isReplicating: true, isApplying })
-    return { candidates: [replica, primary], recordSince: 0, isUpgraded: true }
+    return { candidates: [replica, primary], recordSince: 0 }
   }
   const marked = { primary: 'b', term: 2, superseded: ['a'] }
   const trial = withUpdatedMarks(marked, inputOf(true))
@@ -81,7 +80,7 @@ test("a lost connection ends no trial, even if the primary's last check has pass
   const replica = server('a', { isReplicating: false, isApplying: false, position: { log: 5 } })
   const marksAt = (count: number) => {
     const candidates = [replica, primaryAt(count)]
-    return withUpdatedMarks(trial, { candidates, recordSince: 0, isUpgraded: true }).superseded
+    return withUpdatedMarks(trial, { candidates, recordSince: 0 }).superseded
   }
   expect([marksAt(5), marksAt(6)]).toEqual([[], ['a']])
 })
@@ -94,7 +93,7 @@ test('a server that stays detached with changes of its own fails its trial', () 
   const marks = [2, 3].map((now) => {
     seen = observe(seen, result, { intervalMs: 1_000, timeoutMs: 1_000, startedAt: now, now })
     const candidates = [server('a', seen), primaryAt(5)]
-    return withUpdatedMarks(trial, { candidates, recordSince: 0, isUpgraded: true }).superseded
+    return withUpdatedMarks(trial, { candidates, recordSince: 0 }).superseded
   })
   expect(marks).toEqual([[], ['a']])
 })

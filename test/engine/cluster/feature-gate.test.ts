@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import { FEATURE_LEVEL, LEVELS } from '../../../src/core/registry/features.ts'
+import { FEATURE_LEVEL, LEVELS, PREVIOUS_LEVEL } from '../../../src/core/registry/features.ts'
 import { DEFAULT_CLUSTER } from '../../../src/core/registry/ids.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
@@ -79,8 +79,8 @@ test('existing settings can be kept and removed while a member is older', async 
 test.each([
   [[], 'member b is unreachable and may run an older version'],
   [[0], OLDER],
-  [[FEATURE_LEVEL, 0], OLDER],
-  [[0, FEATURE_LEVEL], 'updated'],
+  [[FEATURE_LEVEL, PREVIOUS_LEVEL], OLDER],
+  [[0, FEATURE_LEVEL], undefined],
 ])('after a restart, a member that is down is judged by the last of %j', async (levels, text) => {
   const peer: Peer = { level: undefined, isUp: true }
   const first = await start(peer)
@@ -92,5 +92,9 @@ test.each([
   }
   first.member[Symbol.dispose]()
   const second = await start({ level: undefined, isUp: false }, first.store)
-  expect(await setMetadata(second, { 'dns.route': 'a=b' }).catch(String)).toContain(text)
+  const check = () => second.member.featureGate?.checkOperation('do this', FEATURE_LEVEL)
+  if (text === undefined) expect(check).not.toThrow()
+  else expect(check).toThrow(text)
+  // No older release than the previous one can return.
+  expect(await setMetadata(second, { 'dns.fail_open': 'true' })).toBe('updated')
 })

@@ -8,7 +8,7 @@ test('a tied member never writes the first entry of a store', () => {
   const durable = { size: 0, write: vi.fn<() => never>() }
   const self = { member: 'a' as MemberName, start: 1 }
   const clock = { now: () => millis(0) }
-  const ties = new TieBreaker({ clock, durable, self, featureGate: undefined })
+  const ties = new TieBreaker({ clock, durable, self })
   ties.update(true)
   expect(durable.write).not.toHaveBeenCalled()
   durable.size = 1
@@ -25,7 +25,7 @@ test.each([
   const durable = { size: 1, write: vi.fn<() => never>() }
   const self = { member: 'a' as MemberName, start: 1 }
   const clock = { now: () => millis(now) }
-  const ties = new TieBreaker({ clock, durable, self, featureGate: undefined })
+  const ties = new TieBreaker({ clock, durable, self })
   ties.apply(present.map((member) => ({ member, start: 1, isTied: true, at: 0 })))
   expect(ties.winsAgainst(['b' as MemberName])).toBe(wins)
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CLOSED, GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
-import { LEVELS } from '../../../src/core/registry/features.ts'
+import { withoutDrains } from '../../../src/core/registry/drain-marks.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord } from '../../../src/core/registry/records.ts'
 import { toRegistration } from '../../../src/core/registry/registration.ts'
@@ -58,7 +58,8 @@ test("a change via a member unaware of the client's new connection keeps it heal
   const there = encodeInstanceRecord({ ...one, connection: now })
   deliver({ kind: 'records', records: [{ ...record, at, by: OTHER, holder, value: there }] })
   const patch = { weight: parseWeight(7) }
-  const amended = encodeInstanceRecord(applyInstancePatch(one, patch, { by: '', at: clock.wall() }))
+  const own = applyInstancePatch(withoutDrains(one), patch, { by: '', at: clock.wall() })
+  const amended = encodeInstanceRecord(member.drains.derive(ORDERS, own))
   const late = { ...record, at: at + 50, by: parseMemberName('c'), value: amended }
   deliver({ kind: 'records', records: [late] })
   const stored = findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)
@@ -104,13 +105,9 @@ test("a removal caused by the client's earlier connection is ignored", async () 
   member[Symbol.dispose]()
 })
 
-test.each([
-  ['is unlisted if the peer denies holding it', LEVELS.V0_5, []],
-  ['stays listed as unhealthy if the peer is too old to ask', LEVELS.V0_4, [{ healthy: false }]],
-])('the shared address of a crashed client %s', async (_, level, expected) => {
+test('the shared address of a crashed client is unlisted if the peer denies it', async () => {
   const id = connectionId('c1')
-  const features = { others: [OTHER], isConnected: () => true, featureLevelOf: () => level }
-  const { member, deliver, answer, one, record } = await startWith(id, { features })
+  const { member, deliver, answer, one, record } = await startWith(id)
   answer('holders', 'false')
   const head = { kind: 'report', origin: OTHER, start: 1, sequence: 1, latest: 0 } as const
   deliver({ ...head, members: [], heartbeats: [], decisions: [] })
@@ -122,7 +119,7 @@ test.each([
   member.connections.close(id)
   await new Promise(setImmediate)
   const service = findService(member.registry.snapshot, ORDERS)
-  expect(service && listedInstances(service)).toMatchObject(expected)
+  expect(service && listedInstances(service)).toEqual([])
   member[Symbol.dispose]()
 })
 

@@ -81,7 +81,6 @@ test.each<[string, (sim: RoleSimulation) => unknown]>([
   ['the other reaches the store too', (sim) => sim.cut('a', 'b', 90_000)],
   ['the other still hears it', (sim) => sim.network.cut('b', 'a', 90_000)],
   ['it lacks the store', (sim) => [sim.hosts[1]?.kill(false), sim.cut('a', STORE, 90_000)]],
-  ['the other is older', (sim) => [sim.hosts[1]?.kill(false), sim.mixedUntil.set('a', Infinity)]],
 ])('one of two servers is no majority if %s', async (_, strike) => {
   const { sim } = await startCheckedCluster(2, '30s', 20_000)
   strike(sim)

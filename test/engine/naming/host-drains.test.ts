@@ -7,8 +7,6 @@ import type { Instance } from '../../../src/core/registry/instance.ts'
 import { keysUnder } from '../../../src/core/store/write.ts'
 import { containsScope, HOST_RULE_PREFIX } from '../../../src/core/registry/host-rules.ts'
 import { ADDRESS_RULE_MS } from '../../../src/core/registry/override.ts'
-import { LEVELS } from '../../../src/core/registry/features.ts'
-import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseBridgeName } from '../../../src/core/registry/ids.ts'
 
 const ADMIN = internalGrant({ action: 'drain_hosts' })
@@ -48,24 +46,41 @@ test('an expired rule is deleted, and undrains only the instances that came late
   expect(await read(restarted)).toEqual([false, true, 0])
 })
 
-test('beside a member of 0.6.0, --keep uses the overrides that it obeys', async () => {
-  let level: number = LEVELS.V0_6
-  const others = [parseMemberName('b')]
-  const built = build({
-    features: { others, isConnected: () => true, featureLevelOf: () => level },
-  })
+test('a repeated --keep renews the rule, and reports no change', async () => {
+  const built = build()
+  const { naming, hostDrains } = built.member
+  await naming.register(WEB, FIXED)
+  await hostDrains.begin(ADMIN, KEEP)
+  built.clock.stepWall(ADDRESS_RULE_MS - 10_000)
+  const keptUntil = built.clock.wall() + ADDRESS_RULE_MS
+  expect(await hostDrains.begin(ADMIN, KEEP)).toMatchObject({ isRuleChanged: false, keptUntil })
+  await pass(built, 61_000)
+  await naming.register(WEB, BEATING)
+  expect(isEnabled(built, 'web', BEATING)).toBe(false)
+})
+
+test('dns.drain takes a new instance out at once, and a known one after the TTL', async () => {
+  const { naming, registry } = build().member
+  await naming.register(WEB, FIXED)
+  await naming.updateService(WEB, { metadata: new Map([['dns.ttl', '10']]) })
+  const metadata = new Map([['dns.drain', 'true']])
+  for (const one of [BEATING, FIXED]) await naming.register(WEB, { ...one, metadata })
+  const phases = [BEATING, FIXED].map(({ key }) => registry.find(ref('web'), key)?.drain?.phase)
+  expect(phases).toEqual(['drained', 'leaving'])
+})
+
+test('an address that a command of 0.6.0 keeps is drained until host undrain', async () => {
+  const built = build()
   const { naming, hostDrains, overrides } = built.member
   const restart = async (): Promise<unknown> => {
     await naming.deregister(WEB, BEATING.key)
     await naming.register(WEB, BEATING)
     return isEnabled(built, 'web', BEATING)
   }
-  await expect(hostDrains.begin(ADMIN, { ...KEEP, allowsEmpty: true })).rejects.toThrow('member b')
   await restart()
-  expect(await hostDrains.begin(ADMIN, KEEP)).toMatchObject({ isMixed: true, isRuleChanged: false })
+  await hostDrains.beginAt(WEB, BEATING.key, true)
   await overrides.clear(WEB, BEATING.key)
   expect(await restart()).toBe(false)
-  level = LEVELS.V0_7
   await hostDrains.end(ADMIN, KEEP.host)
   expect([isEnabled(built, 'web', BEATING), await restart()]).toEqual([true, true])
 })

@@ -13,7 +13,7 @@ const SAMPLE_MS = 40
 const FAULTS: readonly Faults[] = [
   'none',
   'store',
-  'versions',
+  'all',
   'all',
   'all',
   'none',

@@ -14,8 +14,8 @@ import {
   type RoleSimulation,
 } from './simulation.ts'
 
-/** `single` faults strike one member at a time. `versions` adds older members to `all`. */
-export type Faults = 'none' | 'store' | 'single' | 'versions' | 'all'
+/** `single` faults strike one member at a time. */
+export type Faults = 'none' | 'store' | 'single' | 'all'
 type Action = () => void
 
 const FAILURES = ['stopped', 'unreachable', 'pooler_only', 'no_quorum'] as const
@@ -46,7 +46,7 @@ export class RoleScenario {
       this.#sim.setState(database, i === 0 || random.coin(0.15) ? 'primary' : 'replica')
     }
     // Lag and the login rule's limit show only in quiet periods.
-    const hasAllFaults = faults === 'all' || faults === 'versions'
+    const hasAllFaults = faults === 'all'
     const gapMaxMs = hasAllFaults || faults === 'single' ? 9_000 : 16_000
     this.#sim.hasSingleFaults = faults === 'single'
     for (let at = 4_000; at < endMs; at += random.between(4_000, gapMaxMs)) {
@@ -56,9 +56,6 @@ export class RoleScenario {
       }
       if (faults === 'single' && at > 8_000) {
         clock.at(at + random.between(-3_000, 1_500), () => this.#injectSingleFault())
-      }
-      if (faults === 'versions' && random.coin(0.5)) {
-        clock.at(at + random.between(-3_000, 1_500), () => this.#mixVersions())
       }
     }
   }
@@ -250,20 +247,6 @@ export class RoleScenario {
       () => this.#pause(host, forMs),
       cutOff,
     ])()
-  }
-
-  /** Makes the members see an older peer. Each notices its arrival and its upgrade separately. */
-  #mixVersions(): void {
-    const sim = this.#sim
-    const random = this.#random
-    const forMs = random.between(1_000, 12_000)
-    sim.trace(`mixed versions for ${forMs}`)
-    for (const { name } of sim.hosts.filter(() => random.coin(0.8))) {
-      const until = sim.clock.now() + forMs + random.between(0, 2_000)
-      this.#after(random.between(0, 900), () => sim.mixedUntil.set(name, until))
-      sim.faultUntil = Math.max(sim.faultUntil, until)
-      sim.memberFaultUntil = Math.max(sim.memberFaultUntil, until)
-    }
   }
 
   /**

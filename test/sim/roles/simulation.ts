@@ -3,7 +3,7 @@ import { CairnError } from '../../../src/kernel/errors.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { NO_QUORUM, PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import { FEATURE_LEVEL, LEVELS } from '../../../src/core/registry/features.ts'
+import { FEATURE_LEVEL, PREVIOUS_LEVEL } from '../../../src/core/registry/features.ts'
 import { parseHost } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import {
@@ -140,7 +140,9 @@ export class RoleSimulation {
         keepsHistory: false,
         keepPrimaryMs: KEEP_MS,
         peerLevelAt: (member) => {
-          return this.clock.now() < (this.mixedUntil.get(member) ?? 0) ? LEVELS.V0_3 : FEATURE_LEVEL
+          return this.clock.now() < (this.mixedUntil.get(member) ?? 0)
+            ? PREVIOUS_LEVEL
+            : FEATURE_LEVEL
         },
         onStart: (_host, { registry }) => {
           registry.onCommit((changes) => {

@@ -23,7 +23,8 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     verb: 'drained' | 'undrained',
     outcome: HostDrainOutcome,
   ): WholeHostDrainResponse => {
-    if (outcome.isRuleChanged) void audit.log(grant, `host_${verb}`, host, 'done')
+    if (outcome.isRuleChanged || outcome.keptUntil !== undefined)
+      void audit.log(grant, `host_${verb}`, host, 'done')
     const instances = outcome.instances.flatMap(({ ref, key, changed, error }) => {
       const { ip, port, cluster, kind } = splitInstanceKey(key)
       const subject = instanceAuditName(ref, { ip, port, cluster })
@@ -35,7 +36,9 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return { namespace, group, name, ip, port, cluster, isEphemeral, changed, error: failure }
     })
     const changed = outcome.isRuleChanged || outcome.instances.some((one) => one.changed)
-    return { ...outcome, instances, changed }
+    const keptUntil =
+      outcome.keptUntil === undefined ? undefined : new Date(outcome.keptUntil).toISOString()
+    return { ...outcome, instances, changed, keptUntil }
   }
   const begin = endpoint({
     route: 'POST /hosts/drain',

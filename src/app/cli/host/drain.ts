@@ -60,6 +60,10 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
     describe: (one) => `drained ${nameOf(one)}`,
     rule: isKept ? `instances that register on ${ip} are drained for the next 7 days` : undefined,
   })
+  if (typeof outcome.keptUntil === 'string') {
+    const until = sanitizeForTerminal(outcome.keptUntil)
+    writeStderr(`--keep lasts until ${until}; repeat this command to renew it\n`)
+  }
   for (const one of host.instances.filter(({ copiedFrom }) => copiedFrom !== undefined))
     warn(context, `${nameOf(one)} is imported, so Nacos clients keep using it`)
   if (outcome.isMixed === true) warn(context, MIXED_WARNING)

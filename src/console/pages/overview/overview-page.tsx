@@ -49,9 +49,7 @@ export function OverviewPage() {
   const list = changes.value?.changes ?? []
   return (
     <QueryResult query={query}>
-      {(response) => {
-        // Behind a load balancer, a member of 0.4.0 may respond.
-        const overview = { ...response, problems: response.problems ?? [] }
+      {(overview) => {
         const isEmpty = overview.services === 0
         return (
           <>

@@ -175,7 +175,6 @@ function decide(world: World, rules: Rules): void {
     wall: now,
     keepMs: Infinity,
     intervalMs: INTERVAL_MS,
-    isUpgraded: true,
   })
   world.roles = keys.map((key) => roles.get(key)?.role)
   world.knownContest = contest

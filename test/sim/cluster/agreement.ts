@@ -1,4 +1,5 @@
 import type { Instance } from '../../../src/core/registry/instance.ts'
+import { withoutOverride } from '../../../src/core/registry/override.ts'
 import type { ClusterClient } from './client.ts'
 import type { SimHost } from './host.ts'
 import { describe, instanceAt, seconds } from './view.ts'
@@ -72,8 +73,9 @@ export class ConvergenceChecker {
   ): readonly Mismatch[] {
     const ackedAt = seconds(client.ackedAt)
     if (!this.#isWallRight || !client.wants || ackedAt === undefined || isLost(ackedAt)) return []
-    if (seen?.weight === client.ackedWeight) return []
+    const weight = seen && withoutOverride(seen).weight
+    if (weight === client.ackedWeight) return []
     const text = `${describe(client)} has set weight ${client.ackedWeight}`
-    return [['lost change', `${text}, but the listed weight is ${seen?.weight}`]]
+    return [['lost change', `${text}, but the listed weight is ${weight}`]]
   }
 }

@@ -168,8 +168,9 @@ export class ClusterClient {
     if (!this.wants || isBusy || !isReady || member === undefined) return
     const service = findService(member.registry.snapshot, this.ref)
     if (service?.instances.get(this.key)?.weight !== this.ackedWeight) return
-    const metadata = new Map([['amended', `${now}`]])
-    void member.naming.patch(toWrite(this.ref), this.key, { metadata })
+    void member.naming.patchMany(toWrite(this.ref), [this.key], ({ metadata }) => ({
+      metadata: new Map(metadata).set('amended', `${now}`),
+    }))
     this.#setAt = now
   }
 

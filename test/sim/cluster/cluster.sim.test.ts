@@ -7,11 +7,12 @@ import { SimRandom } from '../random.ts'
 import { REFUSED, HEALTHY_TARGET } from '../prober.ts'
 import type { SimHost } from './host.ts'
 import { runSeed } from './run.ts'
-import { FIRST_FAULTS } from './scenario.ts'
+import { FIRST_DRAIN_SEED, FIRST_FAULTS } from './scenario.ts'
 import { ClusterSimulation, refOf, specOf } from './simulation.ts'
 
 /** Each seed takes about a second of CPU time; `run.ts` runs thousands. */
 const FIRST = Array.from({ length: seedCount(100, 15) }, (_, i) => i + 1)
+const WITH_DRAINS = Array.from({ length: seedCount(30, 6) }, (_, i) => FIRST_DRAIN_SEED + i)
 /** Seeds that once found a bug. */
 const FOUND = [
   // Health results did not reach a member partitioned from the owner.
@@ -48,7 +49,7 @@ const FOUND_LATER = [
 ]
 
 describe('a simulated cluster', () => {
-  test.each(sampleOf([...FIRST, ...FOUND_LATER], 1))(
+  test.each(sampleOf([...WITH_DRAINS, ...FIRST, ...FOUND_LATER], 1))(
     'upholds its invariants with seed %i',
     async (seed) => {
       expect((await runSeed(seed)).violation).toBeUndefined()

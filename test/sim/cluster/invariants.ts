@@ -8,6 +8,7 @@ import type { SimHost } from './host.ts'
 import { DiskRecoveryChecker } from './disk-recovery-checker.ts'
 import { IsolatedListChecker } from './isolated-list-checker.ts'
 import { recordHeartbeats, recordLinks, PROPAGATION_SECONDS } from './link-history.ts'
+import { SimOperator } from './operator.ts'
 import { watchExpiries } from './expiry-checker.ts'
 import {
   describe,
@@ -47,6 +48,7 @@ export interface CheckCounts {
 export class ClusterInvariants {
   readonly violations: Map<string, string> = new Map()
   readonly checked: Map<string, CheckCounts> = new Map()
+  readonly operator: SimOperator
   readonly #sim: ClusterSimulation
   readonly #isWallRight: boolean
   readonly #views = new Map<MemberName, MemberCheckState>()
@@ -70,6 +72,7 @@ export class ClusterInvariants {
 
   constructor(sim: ClusterSimulation, quietAt: number, isWallRight: boolean) {
     this.#sim = sim
+    this.operator = new SimOperator(sim, isWallRight)
     this.#kept = new IsolatedListChecker(sim)
     this.#agreement = new ConvergenceChecker(sim, quietAt, isWallRight)
     this.#isWallRight = isWallRight
@@ -118,9 +121,15 @@ export class ClusterInvariants {
   /** Records a kill, and a full outage if no member is left. */
   recordKill(host: SimHost, losesDisk: boolean): void {
     this.forget(host)
+    this.operator.recordKill(host, losesDisk)
     this.#disks.killed(host, losesDisk, this.#now())
     const isAnyUp = [...this.#sim.hosts.values()].some(({ member }) => member !== undefined)
     if (!isAnyUp) this.#outages.push(this.#now())
+  }
+
+  /** Checks the drains and overrides at the end of the quiet phase. */
+  finish(): void {
+    for (const result of this.operator.check()) this.#record('decision', result)
   }
 
   #round(): void {
@@ -139,6 +148,7 @@ export class ClusterInvariants {
     const isCut =
       hasCuts && hosts.some((one) => hosts.some((two) => this.#sim.isCut(one.name, two.name)))
     if (isCut) this.#cutAt = now
+    this.operator.update(!isCut && ready.length === hosts.length, this.#lag * 1_000)
     for (const host of hosts) {
       this.#updateView(host, ready)
       // A response may arrive after its sender has died.

@@ -32,6 +32,7 @@ export async function runSeed(
   while (sim.clock.now() < endsAt && promises.violations.size === 0) {
     await sim.runUntil(Math.min(sim.clock.now() + SLICE_MS, endsAt))
   }
+  if (promises.violations.size === 0) promises.finish()
   for (const host of sim.hosts.values()) host.kill(false)
   const { events, digest } = sim
   const { violations, checked } = promises
@@ -54,10 +55,12 @@ export function trace(sim: ClusterSimulation, ip: string): void {
         if (!key.startsWith(`${ip}#`)) continue
         const isUp = change.kind === 'instance_put' ? change.after.healthy : 'gone'
         const replica = member.cluster?.distro.records.find(change.ref, key)
-        const { at, by, stage, holder } = replica ?? {}
+        const { at, by, stage, holder, decisions } = replica ?? {}
         const weight = change.kind === 'instance_put' ? `, weight ${change.after.weight}` : ''
         const version = `${at} ${by} ${stage} owned by ${holder?.member}${weight}`
-        say(`   ${host.name} ${change.reason} ${change.origin ?? 'local'} up ${isUp}: ${version}`)
+        const decided = decisions === undefined ? '' : ` ${JSON.stringify(decisions)}`
+        const origin = change.origin ?? 'local'
+        say(`   ${host.name} ${change.reason} ${origin} up ${isUp}: ${version}${decided}`)
       }
     })
   })

@@ -26,6 +26,7 @@ export const FAULTS = [
   'short-alone',
   'operator',
   'hasty',
+  'drains',
 ] as const
 
 export type Fault = (typeof FAULTS)[number]
@@ -35,6 +36,8 @@ export const FIRST_FAULTS: readonly Fault[] = FAULTS.slice(0, FAULTS.indexOf('la
 
 /** Lower seeds are recorded in tests and mutants, so they keep their size and default checks. */
 const FIRST_SITE_SEED = 10_001
+/** For the same reason, only seeds from this one on have drains and overrides. */
+export const FIRST_DRAIN_SEED = 20_001
 
 export interface ClusterScenario {
   readonly sim: ClusterSimulation
@@ -124,7 +127,20 @@ export class FaultInjector {
         if (client?.wants === false) this.#passBy(client, random)
       })
     }
+    if (this.#seed >= FIRST_DRAIN_SEED && this.#only.includes('drains')) this.#startDrains()
     clock.at(this.#quietAt, () => this.#end())
+  }
+
+  /** Starts an operator, some of whose requests race with a repeated registration. */
+  #startDrains(): void {
+    const { clients } = this.#sim
+    this.#every('drains', 3_000, (random) => {
+      const client = clients[random.between(0, clients.length - 1)]
+      // An update counts as a heartbeat, so it would prolong a dead client's instance.
+      if (client?.wants !== true) return
+      if (random.coin(0.3)) client.setWeight(client.weight)
+      this.#invariants.operator.act(client, this.#drawHost(random), random)
+    })
   }
 
   #has(fault: Fault): boolean {

@@ -39,10 +39,11 @@ async function connectListener(): Promise<Listener> {
   client.session.setLocalWindowSize(MIB)
   const configListenContexts = [{ ...CONFIG, md5: '' }]
   await client.request('ConfigBatchListenRequest', { listen: true, configListenContexts })
-  return async () => {
+  const read = async (): Promise<unknown> => {
     while ((await client.next()).type !== 'ConfigChangeNotifyRequest');
     return (await client.request('ConfigQueryRequest', CONFIG)).json['content']
   }
+  return () => (client.session.destroyed ? Promise.resolve('disconnected') : read())
 }
 
 async function longPoll(known: string): Promise<string> {

@@ -53,6 +53,7 @@ export class FleetClient {
   #connection: RawGrpc | undefined
   #next: number
   #isSwitching = false
+  #isKilled = false
   #answeredAt = 0
 
   constructor(
@@ -82,19 +83,24 @@ export class FleetClient {
     }
   }
 
-  /** Ends the connection as a killed process does, and starts again after `downMs`. */
-  async restart(downMs: number): Promise<void> {
-    this.#isSwitching = true
+  /** Ends the connection as a killed process does. */
+  async kill(): Promise<void> {
+    this.#isKilled = true
     await this.#connection?.close()
+  }
+
+  /** Kills the client, and starts it again after `downMs`. */
+  async restart(downMs: number): Promise<void> {
+    await this.kill()
     await sleep(downMs)
-    this.#isSwitching = false
+    this.#isKilled = false
     await this.#switchServer(undefined)
   }
 
   async #redo(): Promise<void> {
     const unregistered = this.#unregistered
     for (const index of unregistered) {
-      if (this.#isSwitching || unregistered !== this.#unregistered) return
+      if (this.#isKilled || this.#isSwitching || unregistered !== this.#unregistered) return
       const startedAt = performance.now()
       const isAccepted = await this.#request(registration(index))
       this.#counts.slowestMs = Math.max(this.#counts.slowestMs, performance.now() - startedAt)
@@ -119,7 +125,7 @@ export class FleetClient {
   }
 
   async #switchServer(recommended: string | undefined): Promise<void> {
-    if (this.#isSwitching) return
+    if (this.#isSwitching || this.#isKilled) return
     this.#isSwitching = true
     let connection = await this.#connect(this.#hosts.find((host) => host === recommended))
     for (let tries = 0; connection === undefined; tries++) {

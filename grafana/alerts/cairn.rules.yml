@@ -712,6 +712,14 @@ groups:
           summary: >-
             {{ $labels.instance }} is running, but has not been ready for five minutes.
           runbook_url: docs/operations/alerts.md#cairnnotready
+      - alert: CairnOverloaded
+        expr: max by (job, instance) (cairn_server_problems{problem="overloaded"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is overloaded: requests time out, and dead instances may stay in DNS.
+          runbook_url: docs/operations/alerts.md#cairnoverloaded
       - alert: CairnCredentialsOutdated
         expr: max by (job, instance) (cairn_server_problems{problem="credentials_outdated"}) > 0
         for: 5m

@@ -45,6 +45,7 @@ import { Definitions } from './naming/definitions.ts'
 import { MetadataEdits } from './naming/metadata-edits.ts'
 import { Naming } from './naming/naming.ts'
 import { InstanceOverrides } from './naming/overrides.ts'
+import type { LoadMonitor } from './time/load-monitor.ts'
 import { ProbeDriver } from './health/probe-driver.ts'
 import { StallDetector } from './time/stall-detector.ts'
 import type { EnginePorts } from './ports.ts'
@@ -138,6 +139,7 @@ export interface Engine extends Disposable, Views {
   readonly history: ConfigHistory
   readonly switches: SwitchStore
   readonly health: LeaseExpiry
+  readonly load: LoadMonitor
   readonly probes: ProbeDriver
   readonly checkTests: CheckTests
   readonly roles: RoleDriver
@@ -211,7 +213,7 @@ export function createEngine(
   })
   const isOwnedByPeer = (ref: ServiceRef): boolean => cluster?.membership.isOwner(ref) === false
   const probes = new ProbeDriver(
-    { ...ports, registry, health, switches, isOwnedByPeer },
+    { ...ports, registry, health, load: health.time.load, switches, isOwnedByPeer },
     settings.health,
   )
   const drains = new Drains(ports, registry, settings.answers ?? DEFAULT_POLICY)
@@ -381,7 +383,7 @@ export function createEngine(
       views.notifier?.restore(page)
     }
     await restoreInstances({ ...ports, registry, distro, onPage })
-    health.pauseFor(registry.load.graceMs)
+    health.time.pauseFor(registry.load.graceMs)
     registry.load.finish(registry.snapshot)
     await distro?.start()
     roles.start()
@@ -394,6 +396,7 @@ export function createEngine(
     const components = [
       stallTimer,
       expiryTimer,
+      connections,
       bridges,
       denialAudit,
       audit,
@@ -421,6 +424,7 @@ export function createEngine(
     registry,
     durable,
     ...auth,
+    load: health.time.load,
     switches,
     namespaces,
     namespaceAccess,

@@ -396,6 +396,8 @@ export interface RemoteConnection extends Disposable {
 
 /** All of the engine's dependencies on the outside world. */
 export interface EnginePorts {
+  /** Absent if requests never wait. */
+  readonly queues?: RequestQueues
   readonly clock: EngineClock
   /** Defaults to the wall clock. */
   readonly expiryClock?: ExpiryClock
@@ -416,4 +418,23 @@ export interface EnginePorts {
   readonly peers?: Peers
   /** The versions of the other members. If absent, no write is rejected because of them. */
   readonly features?: PeerFeatures
+}
+
+/** The queues in which requests wait before the engine sees them. */
+export interface RequestQueues {
+  read(): QueueReading
+  /** Shortens the accept queues. Under overload, discards the connections that clients gave up. */
+  relieve(isOverloaded: boolean): void
+}
+
+/** The waits are Infinity while a full accept queue drops connections. */
+export interface QueueReading {
+  /** The age of the oldest HTTP heartbeat that may be unread. */
+  readonly heartbeatsMs: number
+  /** The same for a gRPC client that connects and registers. Open connections need no queue. */
+  readonly reconnectsMs: number
+  /** The share of a core that the main thread has lately used. */
+  readonly cpuShare: number
+  /** True if that share is so small that the host, not the number of requests, causes any wait. */
+  readonly isStarved: boolean
 }

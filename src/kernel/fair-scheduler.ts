@@ -1,25 +1,34 @@
 /** Time budget for queued work per event-loop tick, in ms. A single task may exceed it. */
 const TICK_BUDGET_MS = 5
 /**
+ * If the rest of the event loop has taken longer than this while tasks waited, the next tick may
+ * take as long, up to the maximum. A slow thread would otherwise read requests and answer none.
+ */
+const SLOW_LOOP_MS = 50
+const SLOW_BUDGET_MAX_MS = 500
+/**
  * Minimum time spent on tasks, in ms, before a callback is scheduled to reset the tick budget. Less
  * time is carried over to the next tick, which saves the cost of the callback.
  */
 const CARRY_OVER_MS = 1
 /** Half-life of a client's recorded CPU usage. */
 const HALF_LIFE_MS = 1_000
+const LEASE_SUFFIX = ' leases'
 
 /**
  * Returns the scheduler key for a client's heartbeats (lease renewals). A separate key keeps
  * heartbeats from queueing behind other requests from the same address.
  */
 export function leaseQueueKey(client: string): string {
-  return `${client} leases`
+  return client + LEASE_SUFFIX
 }
 
 interface ClientQueue {
   /** CPU time that the client used recently, with exponential decay. */
   usedMs: number
-  readonly waiting: Set<() => void>
+  readonly isForLeases: boolean
+  /** The waiting tasks, with the times at which they were queued. */
+  readonly waiting: Map<() => void, number>
   /** The priority level that holds this queue while it has waiting tasks. */
   level?: Set<ClientQueue> | undefined
 }
@@ -39,6 +48,8 @@ export class FairScheduler {
   readonly #levels: Set<ClientQueue>[] = [new Set()]
   #spentMs = 0
   #decayedAt = 0
+  /** When the last tick ended, if it left tasks waiting. */
+  #yieldedAt = Infinity
   #isScheduled = false
 
   /** `now` returns the time in ms. `defer` runs a callback in the next event-loop tick. */
@@ -62,15 +73,30 @@ export class FairScheduler {
   /** Queues `work` for a later tick, behind the client's other waiting tasks. */
   enqueue(client: string, work: () => void): void {
     const queue = this.#queueOf(client)
-    queue.waiting.add(work)
+    queue.waiting.getOrInsert(work, this.#now())
     if (queue.waiting.size === 1) this.#prioritize(queue)
     this.#schedule()
+  }
+
+  /** Returns the current waits of the two clients whose heartbeats have waited longest. */
+  readLeaseWaits(): { readonly longestMs: number; readonly secondMs: number } {
+    const now = this.#now()
+    let longestMs = 0
+    let secondMs = 0
+    for (const level of this.#levels) {
+      for (const { isForLeases, waiting } of level) {
+        const waitMs = isForLeases ? now - (waiting.values().next().value ?? now) : 0
+        secondMs = Math.max(secondMs, Math.min(longestMs, waitMs))
+        longestMs = Math.max(longestMs, waitMs)
+      }
+    }
+    return { longestMs, secondMs }
   }
 
   #queueOf(client: string): ClientQueue {
     let queue = this.#queues.get(client)
     if (queue === undefined) {
-      queue = { usedMs: 0, waiting: new Set() }
+      queue = { usedMs: 0, isForLeases: client.endsWith(LEASE_SUFFIX), waiting: new Map() }
       this.#queues.set(client, queue)
     }
     return queue
@@ -102,16 +128,19 @@ export class FairScheduler {
     this.#spentMs = 0
     const now = this.#now()
     if (now - this.#decayedAt >= HALF_LIFE_MS) this.#decay(now)
+    const awayMs = now - this.#yieldedAt
+    const budgetMs = awayMs > SLOW_LOOP_MS ? Math.min(awayMs, SLOW_BUDGET_MAX_MS) : TICK_BUDGET_MS
     let level = this.#next()
-    for (; level !== undefined && this.#spentMs < TICK_BUDGET_MS; level = this.#next()) {
+    for (; level !== undefined && this.#spentMs < budgetMs; level = this.#next()) {
       const [queue] = level
-      const [work] = queue?.waiting ?? []
+      const [work] = queue?.waiting.keys() ?? []
       if (queue === undefined || work === undefined) break
       level.delete(queue)
       queue.waiting.delete(work)
       this.#execute(queue, work)
       if (queue.waiting.size > 0) this.#prioritize(queue)
     }
+    this.#yieldedAt = level === undefined ? Infinity : this.#now()
     if (level !== undefined) this.#schedule()
   }
 

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
-import { FairScheduler } from '../../src/kernel/fair-scheduler.ts'
+import { FairScheduler, leaseQueueKey } from '../../src/kernel/fair-scheduler.ts'
 
 let now = 0
 let planned: (() => void)[] = []
@@ -101,4 +101,23 @@ test('work that schedules more work runs once', () => {
   })
   for (let i = 0; i < 5; i++) turn()
   expect([take(), planned.length]).toEqual(['other inner', 0])
+})
+
+test('reports the waits of heartbeats by client, and ignores other requests', () => {
+  for (const key of ['a', leaseQueueKey('a'), leaseQueueKey('a'), leaseQueueKey('b')]) {
+    turns.enqueue(key, () => undefined)
+    now += 100
+  }
+  expect(turns.readLeaseWaits()).toEqual({ longestMs: 300, secondMs: 100 })
+  turn()
+  expect(turns.readLeaseWaits()).toEqual({ longestMs: 0, secondMs: 0 })
+})
+
+test('waiting work gets as much time as a slow event loop has taken', () => {
+  for (let i = 0; i < 9; i++) run('a', `a${i}`, 50)
+  turn()
+  expect(take()).toBe('a0 a1')
+  now += 200
+  turn()
+  expect(take()).toBe('a2 a3 a4 a5')
 })

@@ -48,11 +48,19 @@ export class BidiStreamHandler {
     stream.sendHeaders()
     return {
       data: (bytes) => {
+        this.#clients.recordArrival(
+          connection,
+          connection.sentAfter(Infinity),
+          this.#deps.clock.now(),
+        )
         // Apply backpressure until this chunk has been handled.
         stream.pause()
-        let [isDone, chunk] = [false, bytes]
+        connection.isStreamPaused = true
+        let isDone = false
+        let chunk = bytes
         this.#deps.scheduler.run(connection.client, () => {
           isDone = true
+          connection.isStreamPaused = false
           if (stream.isClosed) return
           push(chunk)
           stream.resume()

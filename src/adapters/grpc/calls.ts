@@ -121,6 +121,13 @@ export class UnaryCallHandler {
    * runs, its size counts against `grpc.arriving_max`.
    */
   #queue(connection: GrpcConnection, stream: Http2Stream, message: UnaryRequest): void {
+    const queuedAt = this.#deps.clock.now()
+    const isFresh = this.#clients.recordArrival(connection, message.sentAfter, queuedAt)
+    connection.hasStaleRequest = !isFresh
+    if (isFresh) connection.freshRequestAt = queuedAt
+    if (message.type === 'HealthCheckRequest' && connection.maySkipQueue(queuedAt)) {
+      return this.#handle(connection, stream, message, queuedAt)
+    }
     const { client } = connection
     const { length } = message.body
     const bytes = chargedBytes(message.body)
@@ -135,7 +142,6 @@ export class UnaryCallHandler {
     let hasRun = false
     /** Stays false if the scheduler runs the request at once, as it usually does. */
     let isCounted = false
-    const queuedAt = this.#deps.clock.now()
     connection.enterQueue(queuedAt)
     this.#deps.scheduler.run(queueKey, () => {
       hasRun = true

@@ -67,6 +67,8 @@ export class GrpcClients {
   readonly #deps: GrpcDeps
   readonly #open = new Set<GrpcConnection>()
   readonly #byClient = new Map<string, number>()
+  /** When each client with an open connection last connected. */
+  readonly #connectedAt = new Map<string, number>()
   /** Closed connections awaiting cleanup, by client. */
   readonly #closed = new Map<string, GrpcConnection[]>()
   #closedCount = 0
@@ -149,6 +151,7 @@ export class GrpcClients {
     }
     this.#open.add(connection)
     this.#byClient.set(connection.client, clientCount + 1)
+    this.#connectedAt.set(connection.client, connection.since)
     // The connection may have been made while this process was stalled. A client answers the
     // ping before its first write, because it waits for the response to its server check.
     if (stalls.lastStall() > 0) connection.pingAfterStall(stalls.lastStall())
@@ -156,17 +159,26 @@ export class GrpcClients {
   }
 
   /**
-   * Records that a client is alive, unless its data may have been sent before the server's latest
-   * event-loop stall. Such data may be old, so the client is pinged instead. `sentAfter` identifies
-   * the latest stall that is known to have ended before the data was sent.
+   * Records that a client is alive, as soon as its data is read, however long that data then waits.
+   * `sentAfter` identifies the latest stall that is known to have ended before the data was sent.
+   * Returns false if the data may predate a later stall. The client is then pinged instead.
    */
-  recordActivity(connection: GrpcConnection, sentAfter: number): void {
-    const { clock, connections, stalls } = this.#deps
-    if (sentAfter < stalls.lastStall()) connection.pingAfterStall(stalls.lastStall())
-    else {
-      connection.recordActivity(clock.now())
-      connections.recordActivity(connection.id)
+  recordArrival(connection: GrpcConnection, sentAfter: number, now: number): boolean {
+    const { stalls } = this.#deps
+    // If old data ends a probe, the next tick starts another.
+    connection.isProbed = false
+    if (sentAfter < stalls.lastStall()) {
+      connection.pingAfterStall(stalls.lastStall())
+      return false
     }
+    connection.lastSeenAt = now
+    return true
+  }
+
+  /** Tells the engine of a client's data, which can take long enough to need the scheduler. */
+  recordActivity({ id }: GrpcConnection, sentAfter: number): void {
+    const { connections, stalls } = this.#deps
+    if (sentAfter >= stalls.lastStall()) connections.recordActivity(id)
   }
 
   close(connection: GrpcConnection, cause: Cause): void {
@@ -175,6 +187,7 @@ export class GrpcClients {
     const isStuck = cause === 'stuck' || (cause === 'silent' && connection.unreadBytes > 0)
     if (cause === 'unread' || isStuck)
       this.#deps.onUnread?.(connection.address, cause === 'unread' ? 'memory' : 'timeout')
+    connection.hasTimedOut = cause === 'silent'
     connection.close()
   }
 
@@ -188,8 +201,10 @@ export class GrpcClients {
   remove(connection: GrpcConnection): void {
     if (!this.#open.delete(connection)) return
     const left = (this.#byClient.get(connection.client) ?? 1) - 1
-    if (left === 0) this.#byClient.delete(connection.client)
-    else this.#byClient.set(connection.client, left)
+    if (left === 0) {
+      this.#byClient.delete(connection.client)
+      this.#connectedAt.delete(connection.client)
+    } else this.#byClient.set(connection.client, left)
     connection.closedAt = this.#deps.clock.now()
     this.#closedCount++
     const closed = this.#closed.get(connection.client) ?? []
@@ -296,7 +311,7 @@ export class GrpcClients {
     }
     if ((connection.pushes?.stuckFor(now) ?? 0) > stuckMs) return 'stuck'
     const isDead = connection.isProbed && now - connection.probedAt > detectionMs
-    return isDead ? 'silent' : undefined
+    return isDead && !connection.isStreamPaused ? 'silent' : undefined
   }
 
   #needsProbe({ setup, isProbed, lastSeenAt }: GrpcConnection, now: number): boolean {
@@ -364,9 +379,20 @@ export class GrpcClients {
 
   #lossOf(connection: GrpcConnection): readonly [ConnectionId, DisconnectReason] {
     const { id, closedAt, lastSeenAt, redirectedAt = -Infinity } = connection
+    const mayHaveWaited = connection.wasDelayed || this.#hasGivenUp(connection)
+    if (mayHaveWaited && !connection.hasTimedOut) return [id, 'moved']
     if (closedAt - lastSeenAt > this.#deps.limits.silentMs) return [id, 'unheard']
-    const hasMoved = connection.wasDelayed || closedAt - redirectedAt < MOVE_MS
-    return [id, hasMoved ? 'moved' : 'disconnected']
+    return [id, closedAt - redirectedAt < MOVE_MS ? 'moved' : 'disconnected']
+  }
+
+  /**
+   * Returns true if a client may have given its connection up during a stall, rather than ended.
+   * Such a client has a new connection, which may still be in the accept queue.
+   */
+  #hasGivenUp({ client, freshRequestAt, hasStaleRequest }: GrpcConnection): boolean {
+    if (!hasStaleRequest) return false
+    const hasReconnected = (this.#connectedAt.get(client) ?? -Infinity) > freshRequestAt
+    return hasReconnected || this.#deps.queues?.hasConnectingClients === true
   }
 }
 

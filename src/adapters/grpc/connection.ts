@@ -37,9 +37,17 @@ export class GrpcConnection {
   setup: ConnectionSetup | undefined
   /** Time of the last activity on the connection. */
   lastSeenAt: number
+  /** Time of the last request, except those that may have waited in a stall. */
+  freshRequestAt: number
+  /** True if the last request may have waited in a stall. */
+  hasStaleRequest = false
+  /** True if the server has closed the connection because a probe went unanswered. */
+  hasTimedOut = false
   /** True while a liveness probe to the client is unanswered. */
   isProbed = false
   probedAt = 0
+  /** True while the bidirectional stream, and any answer to a probe, waits for the scheduler. */
+  isStreamPaused = false
   /** Time at which the client was last asked for a sign of life. */
   pingedAt = 0
   /** Time at which either side closed the connection. */
@@ -52,6 +60,7 @@ export class GrpcConnection {
    */
   #delayedAt: number | undefined
   #queuedRequests = 0
+  #skippedQueueAt = -Infinity
   /** Time since which the queue has always held a request of this connection. */
   #queuedSince = 0
   /**
@@ -100,6 +109,7 @@ export class GrpcConnection {
     this.leaseQueue = intern(leaseQueueKey(this.client))
     this.id = connectionId(`${Math.trunc(wall)}_${this.address}_${port}`)
     this.since = now
+    this.freshRequestAt = now
     this.lastSeenAt = now
   }
 
@@ -140,15 +150,22 @@ export class GrpcConnection {
     return true
   }
 
-  recordActivity(now: number): void {
-    this.lastSeenAt = now
-    this.isProbed = false
-  }
-
   /** True if the client of this closed connection may have left because it waited too long. */
   get wasDelayed(): boolean {
     const isWaiting = this.#queuedRequests > 0 && this.closedAt - this.#queuedSince >= DELAYED_MS
     return isWaiting || this.#delayedAt !== undefined
+  }
+
+  /**
+   * Returns true if a health check may be answered at once. Its timeout would make an idle client
+   * reconnect and repeat all its requests, which adds to an overload. A client whose other requests
+   * are delayed gets no such answer, so that it can still move to another member.
+   */
+  maySkipQueue(now: number): boolean {
+    const isIdle = this.#queuedRequests === 0 && this.#delayedAt === undefined
+    if (!isIdle || now - this.#skippedQueueAt < DELAYED_MS) return false
+    this.#skippedQueueAt = now
+    return true
   }
 
   enterQueue(now: number): void {

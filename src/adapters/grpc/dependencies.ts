@@ -1,3 +1,4 @@
+import type { Server } from 'node:net'
 import type { CairnError } from '../../kernel/errors.ts'
 import type { MetadataLimits } from '../../core/nacos/parse-metadata.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -87,4 +88,9 @@ export interface GrpcDeps extends Pick<Engine, UseCase> {
   onUnread?(client: string, limit: 'memory' | 'timeout'): void
   /** Reports an expected error, whether the client or the server has caused it. */
   onRefusal?(error: CairnError, type: string): void
+  /** What the kernel knows about the accept queues. */
+  readonly queues?: {
+    watch(protocol: 'grpc', listener: Server): void
+    readonly hasConnectingClients: boolean
+  }
 }

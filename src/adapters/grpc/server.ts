@@ -29,7 +29,10 @@ const TICK_MS = millis(1_000)
 /** The Nacos gRPC server. Each TCP connection is one client. */
 export class GrpcServer {
   readonly #limits: GrpcLimits
-  readonly #deps: Pick<GrpcDeps, 'requireTls' | 'plainClients' | 'naming' | 'connections' | 'clock'>
+  readonly #deps: Pick<
+    GrpcDeps,
+    'requireTls' | 'plainClients' | 'naming' | 'connections' | 'clock' | 'queues'
+  >
   readonly #clients: GrpcClients
   readonly #calls: UnaryCallHandler
   readonly #bidi: BidiStreamHandler
@@ -85,6 +88,7 @@ export class GrpcServer {
     listener.listen({ host, port, ipv6Only: host.includes(':'), backlog: BACKLOG })
     await once(listener, 'listening')
     this.#listeners.push(listener)
+    this.#deps.queues?.watch('grpc', listener)
     const bound = listener.address()
     return typeof bound === 'object' && bound !== null ? bound.port : port
   }

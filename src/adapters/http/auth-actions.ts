@@ -69,14 +69,23 @@ export function readsService({ ref }: HasService): ReadService {
 }
 
 /**
- * Builds the permission-check input for an instance's heartbeat or registration: a write to the
- * service, together with the instance concerned.
+ * Builds the permission-check input for an instance's registration: a write to the service,
+ * together with the instance concerned.
  */
 export function keepsAlive(
   service: ServiceRef,
   instance: NonNullable<WriteService['alive']>[number],
 ): WriteService {
   return { action: 'write', service, alive: [instance] }
+}
+
+/** Like `keepsAlive`, for a heartbeat, which counts even if it is read late. */
+export function sendsHeartbeat(
+  service: ServiceRef,
+  instance: NonNullable<WriteService['alive']>[number],
+  heartbeatAt: number,
+): WriteService {
+  return { action: 'write', service, alive: [instance], heartbeatAt }
 }
 
 export function writesService({ ref }: HasService): WriteService {

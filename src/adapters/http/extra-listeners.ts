@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import type { Server } from 'node:http'
-import { createServer } from 'node:net'
+import { createServer, type Server as NetServer } from 'node:net'
 
 export interface ListenAddress {
   readonly host: string
@@ -10,6 +10,7 @@ export interface ListenAddress {
 }
 
 export interface ExtraListener {
+  readonly listener: NetServer
   /** Stops accepting connections. Resolves when all connections of this listener are closed. */
   close(): Promise<void>
 }
@@ -30,6 +31,7 @@ export async function addExtraListener(
   listener.listen(address)
   await once(listener, 'listening')
   return {
+    listener,
     close: () =>
       new Promise((resolve) => {
         listener.close(() => resolve())

@@ -1,5 +1,6 @@
 /** The hooks that every request passes, whether or not it has a route. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { HEARTBEAT_ROUTES } from './admission/http-admission.ts'
 import type { HttpDeps } from './dependencies.ts'
 import { routeOf } from './messages/exchange.ts'
 import { checkOrigin } from './messages/origin-check.ts'
@@ -12,13 +13,6 @@ declare module 'fastify' {
     admittedAt: number
   }
 }
-
-/** Routes that receive heartbeats. The v3 route also handles registrations. */
-const HEARTBEAT_ROUTES = new Set([
-  '/nacos/v1/ns/instance/beat',
-  '/nacos/v2/ns/instance/beat',
-  '/nacos/v3/client/ns/instance',
-])
 
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
 

@@ -16,6 +16,7 @@ import type * as Ffi from 'node:ffi'
 const SIGNATURES = {
   socket: { return: 'int32', arguments: ['int32', 'int32', 'int32'] },
   bind: { return: 'int32', arguments: ['int32', 'pointer', 'uint32'] },
+  accept4: { return: 'int32', arguments: ['int32', 'pointer', 'pointer', 'int32'] },
   getsockname: { return: 'int32', arguments: ['int32', 'pointer', 'pointer'] },
   setsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'uint32'] },
   getsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'pointer'] },
@@ -112,7 +113,14 @@ export const MMSGHDR = {
 } as const
 
 /** The offset of `tcpi_last_data_recv` in struct tcp_info, and the size up to that field's end. */
-export const TCP_INFO = { LAST_DATA_RECEIVED: 52, SIZE: 56 } as const
+export const TCP_INFO = {
+  STATE: 0,
+  /** A listener reports its accept queue in `tcpi_unacked` and `tcpi_sacked`. */
+  QUEUE_LENGTH: 24,
+  QUEUE_CAPACITY: 28,
+  LAST_DATA_RECEIVED: 52,
+  SIZE: 56,
+} as const
 
 /** Field offsets and size of struct iovec. */
 export const IOVEC = { BASE: 0, LENGTH: 8, SIZE: 16 } as const
@@ -174,6 +182,7 @@ export interface NativeBlock {
 interface LibcFunctions {
   readonly socket: (domain: number, type: number, protocol: number) => number
   readonly bind: (fd: number, address: bigint, length: number) => number
+  readonly accept4: (fd: number, address: bigint, length: bigint, flags: number) => number
   readonly getsockname: (fd: number, address: bigint, length: bigint) => number
   readonly setsockopt: SocketOptionCall<number>
   readonly getsockopt: SocketOptionCall<bigint>

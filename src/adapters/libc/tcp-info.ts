@@ -1,25 +1,57 @@
-import type { Socket } from 'node:net'
-import { openLibc, SYS, TCP_INFO, type Libc } from './libc.ts'
+import type { Server, Socket } from 'node:net'
+import { openLibc, SYS, TCP_INFO, type Libc, type NativeBlock } from './libc.ts'
 
-/**
- * Returns a function that asks the kernel how many ms ago a connection last received data. That
- * function returns 0 if the platform or the socket does not tell.
- */
-export function createDataAgeReader(): (socket: Socket) => number {
-  let libc: Libc
-  try {
-    libc = openLibc()
-  } catch {
-    return () => 0
+const TCP_ESTABLISHED = 1
+
+export interface TcpInfo {
+  /** False once the client has closed the connection, even if its data is still unread. */
+  readonly isEstablished: boolean
+  /** How many ms ago the connection last received data. */
+  readonly dataAgeMs: number
+  /** The number of connections in a listener's accept queue. */
+  readonly queueLength: number
+  readonly queueCapacity: number
+}
+
+/** Asks the kernel about TCP sockets. */
+export class TcpInfoReader {
+  readonly libc: Libc
+  readonly #info: NativeBlock
+  readonly #length: NativeBlock
+
+  private constructor(libc: Libc) {
+    this.libc = libc
+    this.#info = libc.allocate(TCP_INFO.SIZE)
+    this.#length = libc.allocate(4)
   }
-  const { getsockopt } = libc.functions
-  const [info, length] = [libc.allocate(TCP_INFO.SIZE), libc.allocate(4)]
-  return (socket) => {
-    // Node has no public API for the descriptor of a socket.
-    const fd: unknown = Reflect.get(Reflect.get(socket, '_handle') ?? {}, 'fd')
-    if (typeof fd !== 'number') return 0
-    length.view.setUint32(0, TCP_INFO.SIZE, true)
-    const result = getsockopt(fd, SYS.IPPROTO_TCP, SYS.TCP_INFO, info.address, length.address)
-    return result === 0 ? info.view.getUint32(TCP_INFO.LAST_DATA_RECEIVED, true) : 0
+
+  /** Returns undefined on a platform other than Linux. */
+  static open(): TcpInfoReader | undefined {
+    try {
+      return new TcpInfoReader(openLibc())
+    } catch {
+      return undefined
+    }
   }
+
+  /** Returns undefined if the descriptor is not that of an open TCP socket. */
+  read(fd: number): TcpInfo | undefined {
+    const { view, address } = this.#info
+    const { getsockopt } = this.libc.functions
+    this.#length.view.setUint32(0, TCP_INFO.SIZE, true)
+    if (getsockopt(fd, SYS.IPPROTO_TCP, SYS.TCP_INFO, address, this.#length.address) !== 0)
+      return undefined
+    return {
+      isEstablished: view.getUint8(TCP_INFO.STATE) === TCP_ESTABLISHED,
+      dataAgeMs: view.getUint32(TCP_INFO.LAST_DATA_RECEIVED, true),
+      queueLength: view.getUint32(TCP_INFO.QUEUE_LENGTH, true),
+      queueCapacity: view.getUint32(TCP_INFO.QUEUE_CAPACITY, true),
+    }
+  }
+}
+
+/** Returns a socket's descriptor, for which Node has no public API, or -1 if it has none. */
+export function descriptorOf(socket: Socket | Server): number {
+  const fd: unknown = Reflect.get(Reflect.get(socket, '_handle') ?? {}, 'fd')
+  return typeof fd === 'number' ? fd : -1
 }

@@ -18,6 +18,7 @@ import { PortError } from '../../kernel/port-error.ts'
 import type { ConditionReader } from '../../engine/status/condition.ts'
 import type { RequestErrors } from '../../engine/status/request-errors.ts'
 import type { Settings } from '../settings/settings.ts'
+import type { ServerQueues } from './request-queues.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { createSlowReaderLogger } from './slow-readers.ts'
 
@@ -26,6 +27,7 @@ export interface GrpcSubsystemOptions {
   readonly log: Pick<Log, 'event'>
   readonly engine: Engine
   readonly clock: EngineClock
+  readonly queues: ServerQueues
   readonly scheduler: FairScheduler
   readonly metrics: Pick<Metrics, 'observeGrpc'>
   readonly requestErrors: Pick<RequestErrors, 'record' | 'recordRefusal'>
@@ -51,6 +53,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     engine,
     clock,
     scheduler,
+    queues,
     metrics,
     requestErrors,
   }: GrpcSubsystemOptions) {
@@ -71,6 +74,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
         ...grpc,
         metadata: { keysMax: naming.metadataKeysMax, bytesMax: naming.metadataBytesMax },
       },
+      queues,
       observe: metrics.observeGrpc,
       onError: (error, type) => requestErrors.record(error, type),
       onUnread: createSlowReaderLogger('grpc', log, clock),

@@ -57,6 +57,7 @@ import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { formatAddress } from '../../kernel/address.ts'
+import type { ServerQueues } from './request-queues.ts'
 import { BACKLOG } from '../../adapters/http/admission/accept-backlog.ts'
 import { createRefusedHostLogger } from './refused-hosts.ts'
 import { createSingleSignOn } from './single-sign-on.ts'
@@ -86,6 +87,7 @@ export interface HttpListenersOptions {
   readonly engine: Engine
   readonly clock: EngineClock
   readonly metrics: Metrics
+  readonly queues: ServerQueues
   readonly admission: HttpAdmission
   readonly pushes: UdpPushes
   readonly dns: DnsWorkerPool
@@ -205,7 +207,9 @@ export class HttpListeners {
 
   async #open(target: ListenAddress): Promise<void> {
     if (this.#server !== undefined) {
-      this.#extraListeners.push(await addExtraListener(this.#server.server, target))
+      const extra = await addExtraListener(this.#server.server, target)
+      this.#extraListeners.push(extra)
+      this.#options.queues.watch('http', extra.listener)
       return
     }
     const { server } = createHttpServer(this.#createDeps())
@@ -218,6 +222,7 @@ export class HttpListeners {
       throw error
     }
     this.#server = server
+    this.#options.queues.watch('http', server.server)
     const bound = server.server.address()
     if (typeof bound === 'object' && bound !== null) this.#port = bound.port
   }

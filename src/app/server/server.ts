@@ -9,7 +9,7 @@ import { createEngine, type Engine, type EngineSettings } from '../../engine/eng
 import { createServerStatus, type ServerStatus } from '../../engine/status/server-status.ts'
 import { StallDetector } from '../../engine/time/stall-detector.ts'
 import { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
-import { createDataAgeReader } from '../../adapters/libc/tcp-info.ts'
+import { ServerQueues } from './request-queues.ts'
 import { UdpPushes } from '../../adapters/http/udp-push/pushes.ts'
 import { ContentChecker } from '../../adapters/config-syntax/content-checker.ts'
 import type { ProbeEgressSettings } from '../../adapters/probes/egress-policy.ts'
@@ -278,14 +278,8 @@ function createSubsystems(
   const clock = new SystemClock()
   const scheduler = new FairScheduler(() => performance.now(), setImmediate)
   const stallDetector = new StallDetector(clock)
-  const onHeartbeatLost = (): void => subsystems.engine?.health.recordDroppedHeartbeat()
-  const admission = new HttpAdmission(
-    settings.http,
-    scheduler,
-    stallDetector,
-    onHeartbeatLost,
-    createDataAgeReader(),
-  )
+  const queues = new ServerQueues(clock, scheduler)
+  const admission = new HttpAdmission(settings.http, scheduler, stallDetector, queues)
   const metrics = createServerMetrics(
     { settings, build, log, storage },
     backups,
@@ -312,6 +306,7 @@ function createSubsystems(
   const cluster = (subsystems.cluster = ClusterSubsystem.join(peering))
   const localPorts = {
     ...storage,
+    queues,
     clock,
     telemetry,
     zones: dns.publisher,
@@ -369,6 +364,7 @@ function createSubsystems(
     log,
     requestErrors,
     admission,
+    queues,
     pushes,
     engine,
     clock,
@@ -386,7 +382,7 @@ function createSubsystems(
     certificates,
     callers: () => subsystems.grpc,
   }))
-  const grpcOptions = { settings, log, requestErrors, engine, clock, scheduler, metrics }
+  const grpcOptions = { settings, log, requestErrors, engine, clock, scheduler, queues, metrics }
   const grpc = (subsystems.grpc = new GrpcSubsystem(grpcOptions))
   return {
     engine,

@@ -1,4 +1,4 @@
-import { NON_OWNER_DELAY_MS } from '../cluster/timing.ts'
+import { NON_OWNER_DELAY_MS, REQUEST_WAIT_MAX_MS } from '../cluster/timing.ts'
 import type { ExpiryRule } from '../health/expiry-rule.ts'
 import { isDisconnectedLease, type InstanceLease } from '../health/lease.ts'
 import { minGraceMs } from './heartbeat-grace.ts'
@@ -32,8 +32,8 @@ export interface Expiry {
 
 /**
  * Returns when an ephemeral instance is removed, and the rule that sets this deadline. Times are
- * those of the `LeaseClock`, which already excludes this server's stalls and overload. `cluster` is
- * undefined on a standalone server.
+ * those of the `LeaseClock`, which already excludes this server's stalls. `cluster` is undefined
+ * on a standalone server.
  */
 export function expiryOf(
   { times, renewedAt }: Pick<InstanceLease, 'times' | 'renewedAt'>,
@@ -65,4 +65,11 @@ export function expiryOf(
   const graceMs = Math.max(restartMs, now - renewedAt - countedMs)
   if (countedMs < silentMs) return after(graceMs, 'reconnect_wave')
   return after(graceMs, silentMs >= now - countsFrom ? 'count_restarted' : 'client_moving')
+}
+
+/** Postpones an expiry by the time for which a slow server may not have read its client. */
+export function withExcusedTime(expiry: Expiry, excusedMs: number): Expiry {
+  if (excusedMs === 0) return expiry
+  const rule = excusedMs < REQUEST_WAIT_MAX_MS ? expiry.rule : 'overloaded'
+  return { deadline: expiry.deadline + excusedMs, graceMs: expiry.graceMs + excusedMs, rule }
 }

@@ -1,6 +1,7 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { parseMemberName, type MemberName } from '../cluster/ids.ts'
 import type { Sighting } from '../cluster/members.ts'
+import type { LagReport } from './heartbeat-lags.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { INSTANCE_RECORD_BYTES_MAX } from '../registry/records.ts'
 import { asRecordId, type RecordId } from './ids.ts'
@@ -38,7 +39,7 @@ export interface ExpiryDecision extends NamedVersion {
 }
 
 /** A member's periodic liveness report, which also carries heartbeats and expiry decisions. */
-export interface MemberReport {
+export interface MemberReport extends LagReport {
   readonly kind: 'report'
   readonly origin: MemberName
   readonly start: number
@@ -358,6 +359,8 @@ function writeReport(writer: ByteWriter, report: MemberReport): void {
     writeNamed(to, decision)
     to.byte(decision.isGone ? 1 : 0)
   })
+  if (report.lagMs !== undefined) writer.uint(report.lagMs)
+  if (report.lossAgeMs !== undefined) writer.uint(report.lossAgeMs)
 }
 
 function readReport(reader: ByteReader): MemberReport {
@@ -376,6 +379,8 @@ function readReport(reader: ByteReader): MemberReport {
       ageMs: reader.byte() * HEARTBEAT_STEP_MS,
     })),
     decisions: reader.list(() => ({ ...readNamed(reader), isGone: reader.byte() === 1 })),
+    ...(!reader.isAtEnd && { lagMs: reader.uint() }),
+    ...(!reader.isAtEnd && { lossAgeMs: reader.uint() }),
   }
 }
 

@@ -3,6 +3,12 @@ import type { InstanceKey } from '../registry/ids.ts'
 import type { LeaseTimes } from '../registry/instance.ts'
 import type { ServiceRef } from '../registry/state.ts'
 
+/** A server that reads heartbeats. */
+export interface HeartbeatReader {
+  /** Returns how much of the time since `time` is no evidence of a client's silence. */
+  excusedMsSince(time: number): number
+}
+
 /**
  * Tracks the heartbeats of one ephemeral instance. Timestamps are in lease time (see `LeaseClock`).
  */
@@ -16,6 +22,10 @@ export interface InstanceLease {
   lastHeartbeatAt: Millis | undefined
   /** Source address of the last heartbeat. Undefined if this server received none directly. */
   from: string | undefined
+  /** The member that read the last heartbeat. Undefined if that member is unknown. */
+  reader: HeartbeatReader | undefined
+  /** Above 0 while the client's recent heartbeats have gone to several members. */
+  roamingCount: number
   /** False after the unhealthy timeout has passed, until the next heartbeat. */
   isActive: boolean
   /** True once the lease is removed from the table. The timer wheel discards it lazily. */

@@ -65,32 +65,38 @@ export class Leases {
   }
 
   /** Records a registration or heartbeat at lease time `now`, creating the lease if needed. */
-  renew(ref: ServiceRef, key: InstanceKey, times: LeaseTimes, now: Millis, from?: string): void {
+  renew(
+    ref: ServiceRef,
+    key: InstanceKey,
+    times: LeaseTimes,
+    now: Millis,
+    from?: string,
+  ): InstanceLease {
     const existing = this.find(ref, key)
     if (existing === undefined) {
-      this.#add({
+      return this.#add({
         ref,
         key,
         times,
         from,
         renewedAt: now,
         lastHeartbeatAt: undefined,
+        reader: undefined,
+        roamingCount: 0,
         isActive: true,
         isReleased: false,
         recordId: undefined,
       })
-      return
     }
     existing.from = from ?? existing.from
     if (now < existing.renewedAt) {
-      if (times !== existing.times) this.#replace(existing, times)
-      return
+      return times === existing.times ? existing : this.#replace(existing, times)
     }
     const hasSameDeadline =
       now === existing.renewedAt && times === existing.times && existing.isActive
     existing.renewedAt = now
     existing.lastHeartbeatAt = now
-    if (hasSameDeadline) return
+    if (hasSameDeadline) return existing
     // An earlier deadline needs rescheduling now, whereas a later one is rescheduled when its slot
     // comes up. A lease kept alive through another member was postponed for as long as that member
     // was reachable.
@@ -99,8 +105,9 @@ export class Leases {
       isDisconnectedLease(times) ||
       times.unhealthyMs < existing.times.unhealthyMs
     existing.isActive = true
-    if (isNearer || times.removeMs < existing.times.removeMs) this.#replace(existing, times)
-    else existing.times = times
+    if (isNearer || times.removeMs < existing.times.removeMs) return this.#replace(existing, times)
+    existing.times = times
+    return existing
   }
 
   /**
@@ -188,24 +195,26 @@ export class Leases {
     this.#arm(lease, next > now ? next : Math.min(next + graceMs, soon))
   }
 
-  #add(lease: InstanceLease, at?: number): void {
+  #add(lease: InstanceLease, at?: number): InstanceLease {
     const id = serviceId(lease.ref)
     const leases = this.#services.get(id) ?? new Map<InstanceKey, InstanceLease>()
     leases.set(lease.key, lease)
     this.#services.set(id, leases)
     this.#size++
     this.#arm(lease, at)
+    return lease
   }
 
   /**
    * Replaces a lease with a copy that has new timeouts. The timer wheel discards the old one
    * lazily.
    */
-  #replace(old: InstanceLease, times: LeaseTimes): void {
+  #replace(old: InstanceLease, times: LeaseTimes): InstanceLease {
     old.isReleased = true
     const lease: InstanceLease = { ...old, times, isReleased: false }
     this.#services.get(serviceId(old.ref))?.set(old.key, lease)
     this.#arm(lease)
+    return lease
   }
 
   /**

@@ -61,6 +61,11 @@ export interface WriteService {
   readonly service: ServiceRef
   /** The instances named in a heartbeat or registration request. Absent for other writes. */
   readonly alive?: readonly Pick<Instance, 'kind' | 'ip' | 'port'>[]
+  /**
+   * The monotonic time at which a heartbeat reached this host. Absent for other writes. Unlike
+   * those, a heartbeat gets its grant even if it is stale, and its use case must allow for that.
+   */
+  readonly heartbeatAt?: number
 }
 
 /** Permission to request a host's drain or its end. Each service is then checked separately. */

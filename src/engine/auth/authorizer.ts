@@ -214,6 +214,11 @@ class AccessGrant<W extends Action> {
     return stalls !== undefined && (sentAfter < stalls.lastStall() || isAbandoned?.() === true)
   }
 
+  /** Throws `late` if the request is stale. */
+  checkFresh(): void {
+    if (this.isStale) throw stalledRequestError()
+  }
+
   get #permissions(): EffectivePermissions {
     return this.#permissionsOf(this.account)
   }
@@ -250,7 +255,8 @@ export function internalGrant<W extends Action>(
 }
 
 function rejectStaleWrite<W extends Action>(grant: Grant<W>): Grant<W> {
-  if (WRITE_ACTIONS.has(grant.action.action) && grant.isStale) throw stalledRequestError()
+  const isFenced = WRITE_ACTIONS.has(grant.action.action) && !('heartbeatAt' in grant.action)
+  if (isFenced) grant.checkFresh()
   return grant
 }
 

@@ -201,8 +201,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     return mayHaveDrivenAway(this.#deps.state.current, lastSeenAt)
   }
 
-  recordHeartbeat(ref: ServiceRef, key: InstanceKey): void {
-    this.#reporter.recordHeartbeat(ref, key)
+  recordHeartbeat(ref: ServiceRef, key: InstanceKey, ageMs?: number): void {
+    this.#reporter.recordHeartbeat(ref, key, ageMs)
   }
 
   expiryFactsOf(lease: InstanceLease, now: number): ClusterExpiryFacts {
@@ -233,7 +233,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #onStall(stallMs: number): void {
     if (!needsReload(stallMs)) return
     // Peers got the heartbeats meanwhile. If none reports them, the timeouts restart.
-    this.#deps.health.countStall(stallMs)
+    this.#deps.health.time.countStall(stallMs)
     if (stallMs > STALE_RECORD_MS) this.records.stale.markOld(0)
     // A load that began before `start` could hear no peer, and would end as if none responded.
     if (this.#onLoaded !== undefined) this.#resync()
@@ -356,7 +356,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     state.apply({ kind: 'silence_measured', silentMs: membership.majoritySilentMs })
     // A member that has just returned has missed results, and may have found false failures.
     if (!state.may('trust_owners')) this.#sendCheckReport()
-    this.#deps.connections.closeDeparted()
     this.records.pruneTombstones()
     this.records.reviewLevel()
     if (state.may('vouch_for_records')) this.records.stale.recordAlive()
@@ -432,24 +431,25 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   #onReport(from: MemberName, report: MemberReport, bytes: Uint8Array): void {
-    const { membership, peers } = this.#deps
+    const { membership, peers, health } = this.#deps
     const { origin, start, sequence, heartbeats, decisions } = report
     // A report that was queued during a stall is older than it appears.
     const isStale = !this.#deps.state.may('trust_reports')
     if (origin === peers.self || isStale || !membership.acceptReport(origin, start, sequence))
       return
     this.records.catchUp(report.latest)
+    health.time.lags.recordReport(origin, report, health.now)
     if (!this.isReady) {
       if (!this.#loader.takesUpdatesFrom(from)) return
       this.#relay(from, origin, bytes)
       // The next pages reflect these heartbeats, but the earlier pages do not.
-      for (const heartbeat of heartbeats) this.#applyHeartbeat(heartbeat)
+      for (const heartbeat of heartbeats) this.#applyHeartbeat(heartbeat, origin)
       return
     }
     membership.mergeSightings(report.members)
     this.#relay(from, origin, bytes)
     const unknown = heartbeats
-      .filter((heartbeat) => !this.#applyHeartbeat(heartbeat))
+      .filter((heartbeat) => !this.#applyHeartbeat(heartbeat, origin))
       .map(({ name }) => name)
     if (unknown.length > 0) this.#send(from, { kind: 'want', names: unknown })
     this.antiEntropy.sendRecords(origin, this.#decisions.applyAll(decisions))
@@ -467,13 +467,14 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   /** Applies a heartbeat reported by a peer. Returns false if the instance is unknown locally. */
-  #applyHeartbeat({ name, ageMs }: ReportedHeartbeat): boolean {
+  #applyHeartbeat({ name, ageMs }: ReportedHeartbeat, reader: MemberName): boolean {
     const replica = this.records.replicas.get(name)
     if (replica === undefined) return false
     const { ref, key, holder } = replica
     const instance = this.records.instanceOf(replica)
     if (instance?.httpRegistration) this.#deps.health.recordWaitingHeartbeat(ref, key, ageMs)
-    else if (instance && holder === undefined) this.records.applyHeartbeat(ref, instance, ageMs)
+    else if (instance && holder === undefined)
+      this.records.applyHeartbeat(ref, instance, ageMs, reader)
     return true
   }
 

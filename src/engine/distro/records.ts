@@ -8,6 +8,7 @@ import {
 import { mergeDecisions, type DecidedInstance } from '../../core/distro/merge-decisions.ts'
 import { changedDecisions } from '../../core/registry/decisions.ts'
 import { hasSameClientState } from '../../core/registry/registration.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
 import { recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import {
   wireRecordLength,
@@ -497,9 +498,9 @@ export class DistroRecords {
    * Applies a heartbeat reported by a peer, and restores the instance's health if missed heartbeats
    * had made it unhealthy.
    */
-  applyHeartbeat(ref: ServiceRef, instance: Instance, ageMs: number): void {
+  applyHeartbeat(ref: ServiceRef, instance: Instance, ageMs: number, reader?: MemberName): void {
     const { health, registry, clock } = this.#deps
-    if (!health.recordRemoteHeartbeat(ref, instance.key, ageMs)) return
+    if (!health.recordRemoteHeartbeat(ref, instance.key, ageMs, reader)) return
     const { healthy, down, connection } = instance
     const canRecover = !healthy && down === undefined && connection === undefined
     if (!canRecover || ageMs > heartbeatTimeoutMs(instance, false) - HEARTBEAT_SKEW_MS) return

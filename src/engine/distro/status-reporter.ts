@@ -14,19 +14,24 @@ const [HEARTBEATS_MAX, DECISIONS_MAX] = [25_000, 8_000]
 
 /** Builds the status reports that this member broadcasts every two seconds. */
 export class StatusReporter {
-  readonly #deps: Pick<DistroDeps, 'clock' | 'membership' | 'self'>
+  readonly #deps: Pick<DistroDeps, 'clock' | 'health' | 'membership' | 'self'>
   readonly #records: DistroRecords
   /** When this member last received a heartbeat for each instance. */
   readonly #heartbeats = new Map<RecordId, number>()
   #sequence = 0
 
-  constructor(deps: Pick<DistroDeps, 'clock' | 'membership' | 'self'>, records: DistroRecords) {
+  constructor(
+    deps: Pick<DistroDeps, 'clock' | 'health' | 'membership' | 'self'>,
+    records: DistroRecords,
+  ) {
     this.#deps = deps
     this.#records = records
   }
 
-  recordHeartbeat(ref: ServiceRef, key: InstanceKey): void {
-    this.#heartbeats.set(recordIdOf(ref, key), this.#deps.clock.now())
+  recordHeartbeat(ref: ServiceRef, key: InstanceKey, ageMs = 0): void {
+    const id = recordIdOf(ref, key)
+    const at = this.#deps.clock.now() - ageMs
+    if (ageMs === 0 || at > (this.#heartbeats.get(id) ?? -Infinity)) this.#heartbeats.set(id, at)
   }
 
   clear(): void {
@@ -36,13 +41,14 @@ export class StatusReporter {
   /** Yields the next status report, split into several if it is too large. */
   *next(decisions: readonly ExpiryDecision[]): Iterable<MemberReport> {
     const heartbeats = this.#recentHeartbeats()
-    const { self, membership } = this.#deps
+    const { self, membership, health } = this.#deps
     const head = {
       kind: 'report',
       origin: self.member,
       start: self.start,
       latest: this.#records.latest,
       members: membership.sightings,
+      ...health.time.lags.report(health.now),
     } as const
     const count = Math.max(1, heartbeats.length / HEARTBEATS_MAX, decisions.length / DECISIONS_MAX)
     for (let i = 0; i < count; i++) {

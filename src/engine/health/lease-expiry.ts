@@ -1,5 +1,6 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
-import { LeaseClock } from '../../core/health/lease-clock.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
+import { HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 import {
   CLOSED_TIMES,
   isDisconnectedLease,
@@ -30,12 +31,14 @@ import {
 import { serviceId, findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
 import { IsolationDetector } from './isolation-detector.ts'
+import { LeaseTime } from './lease-time.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'
 import { WaitingHeartbeats } from './waiting-heartbeats.ts'
 import type { ProbeOptions } from './probe-driver.ts'
 import {
   expiryOf,
+  withExcusedTime,
   type ClusterExpiryFacts,
   type Expiry,
   type ConnectionSilence,
@@ -45,20 +48,10 @@ import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 /** How often leases are checked for expiry. */
 const TICK_MS = millis(100)
 /**
- * If a tick is later than this, the process is assumed to have stalled, and the delay does not
- * count toward heartbeat timeouts.
- */
-const STALL_MS = millis(500)
-/**
  * A heartbeat reported by a peer is ignored as a duplicate unless it is more than this much newer
  * than the last known heartbeat.
  */
 const DUPLICATE_MS = 1_000
-/**
- * Leases are extended after a process stall or overload. Extensions shorter than this are not
- * logged.
- */
-const WARN_MS = 1_000
 /**
  * Maximum leases examined per tick. Each costs about 50 ns, so a tick without changes takes at most
  * 1 ms.
@@ -119,7 +112,7 @@ export interface ClusterExpiryPolicy {
   /** False while this member lacks its peers' heartbeat information. */
   readonly isReady: boolean
   /** Records a heartbeat received by this member, to be reported to peers. */
-  recordHeartbeat(ref: ServiceRef, key: InstanceKey): void
+  recordHeartbeat(ref: ServiceRef, key: InstanceKey, ageMs?: number): void
   expiryFactsOf(lease: InstanceLease, now: Millis): ClusterExpiryFacts
   /** Returns true if the instance's connection is not one of this member's. */
   hasRemoteConnection(instance: Instance): boolean
@@ -156,30 +149,18 @@ interface ExpiryContext {
  * services. The rules are in `core/health`.
  */
 export class LeaseExpiry {
+  readonly time: LeaseTime
   readonly #ports: EnginePorts
   readonly #registry: Registry
   readonly #switches: SwitchStore
   readonly #options: HealthOptions
-  readonly #clock: LeaseClock
   readonly #leases: Leases
   readonly #waiting = new WaitingHeartbeats()
   readonly #isolation: IsolationDetector
   readonly #context: ExpiryContext
   /** Services that may be empty and since when, oldest first. */
   readonly #empty = new Map<string, { readonly ref: ServiceRef; readonly since: Millis }>()
-  /**
-   * The total lease extension, caused by stalls and overload, that has already been added to the
-   * `stalled_ms` metric.
-   */
-  #countedMs = 0
-  /**
-   * How much the current stall or overload has extended leases so far. Reset by the first tick
-   * without an extension.
-   */
-  #streakMs = 0
   #changesPerTick = CHANGES_PER_TICK
-  /** Monotonic time until which the lease clock stands still. */
-  #pausedUntil = Number.NEGATIVE_INFINITY
 
   constructor(
     ports: EnginePorts,
@@ -193,8 +174,11 @@ export class LeaseExpiry {
     this.#ports = ports
     this.#registry = registry
     this.#options = options
-    this.#clock = new LeaseClock(ports.clock.now(), STALL_MS)
-    this.#leases = new Leases(this.#now(), (lease, now) => this.#expiryOf(lease, now).graceMs)
+    this.time = new LeaseTime(
+      ports,
+      () => switches.current.healthCheckEnabled && !registry.load.isLoading,
+    )
+    this.#leases = new Leases(this.now, (lease, now) => this.#expiryOf(lease, now).graceMs)
     this.#isolation = new IsolationDetector({
       ...ports,
       mayProbe: options.checks.isEnabled,
@@ -226,8 +210,35 @@ export class LeaseExpiry {
 
   /** Renews an instance's lease for a heartbeat from the source address `from`. */
   recordHeartbeat(ref: ServiceRef, instance: Pick<Instance, 'key' | 'times'>, from: string): void {
-    this.#leases.renew(ref, instance.key, instance.times, this.#now(), from)
+    const lease = this.#leases.renew(ref, instance.key, instance.times, this.now, from)
+    this.time.lags.recordReader(lease, undefined)
     this.#context.cluster()?.recordHeartbeat(ref, instance.key)
+  }
+
+  /**
+   * Records a heartbeat that reached this host at the monotonic time `arrivedAt`, and was read
+   * late. It proves only that the client lived then, so it undoes nothing but a verdict of silence.
+   */
+  recordLateHeartbeat(ref: ServiceRef, instance: Instance, from: string, arrivedAt: number): void {
+    const { key, times } = instance
+    const at = this.time.at(arrivedAt)
+    const ageMs = this.now - at
+    const silentMs = Math.max(0, ageMs - this.time.lags.own.excusedMsSince(at))
+    if (instance.httpRegistration !== undefined) {
+      this.#waiting.record(ref, key, at)
+      return this.#context.cluster()?.recordHeartbeat(ref, key, silentMs)
+    }
+    const lease = this.#leases.find(ref, key)
+    if (leaseKindOf(instance) !== 'beating' || at <= (lease?.renewedAt ?? -Infinity)) return
+    // The service's owner may have marked the instance shortly before this member would have.
+    const wasSilent = !lease || this.now - lease.renewedAt > times.unhealthyMs - HEARTBEAT_SKEW_MS
+    this.time.lags.recordReader(this.#leases.renew(ref, key, times, at, from), undefined)
+    // The client has registered the instance as unhealthy, and a report would make it healthy.
+    if (!instance.healthy && !instance.down && !wasSilent) return
+    this.#context.cluster()?.recordHeartbeat(ref, key, silentMs)
+    if (instance.healthy || instance.down || silentMs > times.unhealthyMs) return
+    const after = withInstanceFields(instance, { healthy: true }, this.#ports.clock.wall())
+    this.#registry.commit([{ kind: 'instance_put', ref, after, reason: 'recovered', ageMs }])
   }
 
   /**
@@ -235,36 +246,45 @@ export class LeaseExpiry {
    * `remoteAgeMs` is the heartbeat's age if another member received it.
    */
   recordWaitingHeartbeat(ref: ServiceRef, key: InstanceKey, remoteAgeMs?: number): void {
-    this.#waiting.record(ref, key, this.#now() - (remoteAgeMs ?? 0))
+    this.#waiting.record(ref, key, this.now - (remoteAgeMs ?? 0))
     if (remoteAgeMs === undefined) this.#context.cluster()?.recordHeartbeat(ref, key)
   }
 
   /** Returns the milliseconds since the last heartbeat of a waiting HTTP registration. */
   waitingAgeOf(ref: ServiceRef, key: InstanceKey): number {
-    const now = this.#now()
-    return now - (this.#waiting.lastAt(ref, key) ?? now)
+    const now = this.now
+    const at = this.#waiting.lastAt(ref, key) ?? now
+    return Math.max(0, now - at - this.time.lags.excusedByAnyMs(at))
   }
 
   /**
    * Records a heartbeat that another member received `ageMs` ago. Returns false if the instance has
-   * no lease or the heartbeat is not newer than the last one.
+   * no lease or the heartbeat is not newer than the last one. `reader` is that member, if known.
    */
-  recordRemoteHeartbeat(ref: ServiceRef, key: InstanceKey, ageMs: number): boolean {
-    const at = millis(this.#now() - ageMs)
+  recordRemoteHeartbeat(
+    ref: ServiceRef,
+    key: InstanceKey,
+    ageMs: number,
+    reader?: MemberName,
+  ): boolean {
+    const at = millis(this.now - ageMs)
     const lease = this.#leases.find(ref, key)
-    if (lease === undefined || at <= lease.renewedAt + DUPLICATE_MS) return false
-    this.#leases.renew(ref, key, lease.times, at)
-    return true
+    if (lease === undefined) return false
+    const isNew = at > lease.renewedAt + DUPLICATE_MS
+    // The record of a registration arrives before the report that names its member.
+    if (reader && (isNew || !lease.reader)) this.time.lags.recordReader(lease, reader)
+    if (isNew) this.#leases.renew(ref, key, lease.times, at)
+    return isNew
   }
 
   /**
-   * Returns the milliseconds since the instance was last seen alive, excluding process stalls.
-   * Returns undefined if the instance has no lease, for example while its client is connected to
-   * this member.
+   * Returns the milliseconds since the instance was last seen alive, excluding stalls and
+   * overload. Returns undefined if the instance has no lease, for example while its client is
+   * connected to this member.
    */
   timeSinceHeartbeat(ref: ServiceRef, key: InstanceKey): number | undefined {
     const lease = this.#leases.find(ref, key)
-    return lease && this.#now() - (lease.lastHeartbeatAt ?? lease.renewedAt)
+    return lease && Math.max(0, this.now - lease.renewedAt - this.time.excusedMsOf(lease))
   }
 
   /**
@@ -272,7 +292,7 @@ export class LeaseExpiry {
    * or has a live connection to this member.
    */
   leaseStatusOf(ref: ServiceRef, instance: Instance): LeaseStatus | undefined {
-    const now = this.#now()
+    const now = this.now
     const lease = this.#leases.find(ref, instance.key)
     if (lease === undefined) return this.#departureStatusOf(instance)
     // The owner may have marked the instance unhealthy while this member's lease is still active.
@@ -288,14 +308,14 @@ export class LeaseExpiry {
   #departureStatusOf({ connection: id }: Instance): LeaseStatus | undefined {
     const connection = id === undefined ? undefined : this.#context.departureOf(id)
     if (connection === undefined) return undefined
-    const now = this.#now()
+    const now = this.now
     const lease = { times: DISCONNECTED_TIMES, renewedAt: millis(now - connection.silentMs) }
     const expiry = expiryOf(lease, now, { countsFrom: -Infinity, connection })
     return this.#statusOf(lease.renewedAt, expiry, false)
   }
 
   #statusOf(seenAt: Millis, expiry: Expiry | undefined, isIsolated: boolean): LeaseStatus {
-    const toWall = (at: number): Millis => millis(this.#ports.clock.wall() - this.#now() + at)
+    const toWall = (at: number): Millis => millis(this.#ports.clock.wall() - this.now + at)
     const kept = { lastSeenAt: toWall(seenAt), removedAt: undefined, rule: undefined }
     if (expiry === undefined) return kept
     const mayExpire = this.#options.expireInstances && this.#switches.current.healthCheckEnabled
@@ -306,28 +326,17 @@ export class LeaseExpiry {
   }
 
   /**
-   * Counts a process stall of `ms` toward heartbeat timeouts, which normally exclude stalls. This
-   * is safe in a cluster, because peers report the heartbeats that they received during the stall.
-   */
-  countStall(ms: number): void {
-    this.#clock.countStall(this.#ports.clock.now(), ms)
-  }
-
-  /** Stops all heartbeat timeouts for the next `ms`. */
-  pauseFor(ms: number): void {
-    this.#pausedUntil = this.#ports.clock.now() + ms
-  }
-
-  /**
    * The current time on the lease clock, which pauses during process stalls and while expiry is
    * disabled.
    */
   get now(): Millis {
-    return this.#now()
+    return this.time.now()
   }
 
   #expiryOf(lease: InstanceLease, now: Millis): Expiry {
-    return expiryOf(lease, now, this.#context.cluster()?.expiryFactsOf(lease, now))
+    const facts = this.#context.cluster()?.expiryFactsOf(lease, now)
+    const excusedMs = this.time.excusedMsOf(lease, facts?.countsFrom)
+    return withExcusedTime(expiryOf(lease, now, facts), excusedMs)
   }
 
   /** Returns true if the instance sends heartbeats or has a live connection. */
@@ -360,14 +369,6 @@ export class LeaseExpiry {
     }
   }
 
-  /**
-   * Records that this server, being overloaded, may have dropped a heartbeat. Leases are extended
-   * so that instances do not expire as a result.
-   */
-  recordDroppedHeartbeat(): void {
-    this.#clock.recordDroppedHeartbeat(this.#ports.clock.now())
-  }
-
   #onCommit(changes: readonly AppliedChange[]): void {
     for (const change of changes) {
       this.#trackWaiting(change)
@@ -387,7 +388,7 @@ export class LeaseExpiry {
     } else if (!isSameRegistration(before?.httpRegistration, change.after.httpRegistration)) {
       const { key } = change.after
       const lease = before?.connection === undefined ? this.#leases.find(ref, key) : undefined
-      this.#waiting.record(ref, key, lease?.renewedAt ?? this.#now())
+      this.#waiting.record(ref, key, lease?.renewedAt ?? this.now)
     }
   }
 
@@ -400,12 +401,14 @@ export class LeaseExpiry {
   }: AppliedChange & { readonly kind: 'instance_put' }): void {
     const kind = leaseKindOf(after)
     if (after.copiedFrom !== undefined) this.#leases.release(ref, after.key)
-    const at = millis(this.#now() - ageMs)
+    const at = millis(this.now - ageMs)
     if (kind === 'beating' && !NON_HEARTBEAT_REASONS.has(reason)) {
-      this.#leases.renew(ref, after.key, after.times, at)
+      const lease = this.#leases.renew(ref, after.key, after.times, at)
       // A registration that has waited comes with the age of a heartbeat that the peers know.
-      if (origin !== 'member' && reason !== 'restored' && ageMs === 0)
+      if (origin !== 'member' && reason !== 'restored' && ageMs === 0) {
+        this.time.lags.recordReader(lease, undefined)
         this.#context.cluster()?.recordHeartbeat(ref, after.key)
+      }
     }
     if (kind !== 'connected' || NON_HEARTBEAT_REASONS.has(reason)) return
     // An operator's update does not prolong an instance whose client has ended.
@@ -413,7 +416,8 @@ export class LeaseExpiry {
     this.#leases.release(ref, after.key)
     const isRemote = this.#context.cluster()?.hasRemoteConnection(after) === true
     if (!isRemote && !DISCONNECT_REASONS.has(reason)) return
-    const hasDisconnected = reason === 'disconnected' && this.#context.cluster() === undefined
+    const hasDisconnected =
+      reason === 'disconnected' && ageMs === 0 && this.#context.cluster() === undefined
     this.#leases.renew(ref, after.key, hasDisconnected ? CLOSED_TIMES : DISCONNECTED_TIMES, at)
     // A timed-out client may still be running; one that closed its connection has ended.
     const hasEnded = reason === 'disconnected' || (reason === 'restored' && !isRemote)
@@ -425,7 +429,7 @@ export class LeaseExpiry {
   #trackEmpty(ref: ServiceRef): void {
     const id = serviceId(ref)
     this.#empty.delete(id)
-    this.#empty.set(id, { ref, since: this.#now() })
+    this.#empty.set(id, { ref, since: this.now })
   }
 
   /**
@@ -434,15 +438,19 @@ export class LeaseExpiry {
    */
   tick(): void {
     // Advance lease time even while loading, which is not a stall; peers get the heartbeats.
-    const now = this.#now()
-    if (this.#context.cluster()?.isReady === false) return
+    const now = this.now
+    const isLoading = this.#context.cluster()?.isReady === false
+    this.time.sample(isLoading)
+    if (isLoading) return
     this.#isolation.tick()
     const scannedBefore = this.#leases.checkCount
     const startedAt = this.#ports.clock.now()
     const due = this.#leases.takeDue(now, SCANS_PER_TICK, this.#changesPerTick)
     this.#expire(due.filter((entry) => !this.#deferToPeers(entry)))
     this.#registry.commit(this.#emptyServices(now))
-    this.#recordMetrics(this.#leases.checkCount - scannedBefore)
+    const scans = this.#leases.checkCount - scannedBefore
+    if (scans > 0) this.#ports.telemetry.count('expiry_looks', 'lease', scans)
+    this.time.reportExtension()
     this.#adaptTo(this.#ports.clock.now() - startedAt)
   }
 
@@ -463,7 +471,7 @@ export class LeaseExpiry {
     const asked = this.#context.handOver(ref, key)
     if (asked === undefined) return false
     // Only a lease that is kept can show a heartbeat that arrives meanwhile.
-    if (state === 'expired') this.#leases.postpone(lease, millis(this.#now() + ISOLATED_DELAY_MS))
+    if (state === 'expired') this.#leases.postpone(lease, millis(this.now + ISOLATED_DELAY_MS))
     void asked.then(() => {
       const current = this.#leases.find(ref, key)
       // A member that has stalled meanwhile lacks its peers' heartbeats.
@@ -485,7 +493,7 @@ export class LeaseExpiry {
     }
     if (isExpired) {
       const waitMs = mayBeIsolated === true ? ISOLATED_DELAY_MS : PROBING_DELAY_MS
-      this.#leases.postpone(lease, millis(this.#now() + waitMs))
+      this.#leases.postpone(lease, millis(this.now + waitMs))
     }
     // The health of an instance connected to a peer is determined by that peer.
     if (!before.healthy || leaseKindOf(before) === 'connected') return []
@@ -505,13 +513,13 @@ export class LeaseExpiry {
     const hasEnded = isDisconnectedLease(times) && lastHeartbeatAt === undefined
     if (hasEnded || !this.#options.keepWhenIsolated) return false
     if (from !== undefined && isLocalSource(from)) return false
-    const isShort = this.#now() - (lastHeartbeatAt ?? renewedAt) <= ISOLATION_MAX_MS
+    const isShort = this.now - (lastHeartbeatAt ?? renewedAt) <= ISOLATION_MAX_MS
     return isShort || this.#context.lacksMajority()
   }
 
   /** Collects the hosts that are expected to be in contact with this server. */
   #heartbeatSources(): HeartbeatSources {
-    const now = this.#now()
+    const now = this.now
     const sources = new HeartbeatSources()
     for (const source of this.#leases.heartbeatSources(now, SOURCES_MAX)) {
       if (source.silentMs <= ISOLATION_MAX_MS) sources.add(source)
@@ -532,35 +540,6 @@ export class LeaseExpiry {
       else changes.push({ kind: 'service_removed', ref, isIdle: true })
     }
     return changes
-  }
-
-  #recordMetrics(scans: number): void {
-    const { telemetry } = this.#ports
-    if (scans > 0) telemetry.count('expiry_looks', 'lease', scans)
-    const extendedMs = this.#clock.creditedMs - this.#countedMs
-    this.#countedMs += extendedMs
-    if (extendedMs > 0) telemetry.count('stalled_ms', 'lease', extendedMs)
-    this.#warn(extendedMs)
-  }
-
-  /** Logs one warning per stall or overload, ignoring brief ones. */
-  #warn(extendedMs: number): void {
-    const before = this.#streakMs
-    this.#streakMs = extendedMs > 0 ? before + extendedMs : 0
-    if (before >= WARN_MS || this.#streakMs < WARN_MS) return
-    const fields = { stalledMs: Math.round(this.#streakMs) }
-    this.#ports.telemetry.event('warn', 'leases_extended', fields)
-  }
-
-  /**
-   * Returns the current time on the lease clock. That clock stops while an operator has disabled
-   * health checking, and while the saved instances are being loaded.
-   */
-  #now(): Millis {
-    const now = this.#ports.clock.now()
-    const isPaused = this.#registry.load.isLoading || now < this.#pausedUntil
-    const isRunning = this.#switches.current.healthCheckEnabled && !isPaused
-    return isRunning ? this.#clock.at(now) : this.#clock.hold(now)
   }
 }
 

@@ -103,6 +103,7 @@ interface ProbeDriverDeps extends Pick<
       failure?: string,
     ): InstancePut
   }
+  readonly load?: { readonly isShortOfCpu: boolean }
   readonly switches: SwitchStore
   /** Returns true if another member checks the service's instances. */
   readonly isOwnedByPeer: (ref: ServiceRef) => boolean
@@ -398,7 +399,7 @@ export class ProbeDriver implements Disposable {
 
   /** Starts waiting checks, up to the rate and concurrency limits. */
   #startWaiting(now: Millis): void {
-    this.#allowance.beginBatch(now)
+    this.#allowance.beginBatch(now, this.#deps.load?.isShortOfCpu)
     const freeSlots = (): number => (this.#allowance.isSpent ? 0 : this.#freeSlots)
     for (const waiting of this.#queue.admit(freeSlots)) {
       const { target, path, since, isRepeat } = waiting

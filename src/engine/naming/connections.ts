@@ -11,7 +11,7 @@ import {
 } from '../../core/registry/instance.ts'
 import { isUsable, registrationOf, toRegistration } from '../../core/registry/registration.ts'
 import { findService, groupedName, type ServiceRef } from '../../core/registry/state.ts'
-import type { Millis } from '../../kernel/brand.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
@@ -19,7 +19,7 @@ import type { Registry } from '../registry/registry.ts'
 import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-builder.ts'
 import type { NamingCluster } from './cluster-port.ts'
 import type { EngineClock, Telemetry } from '../ports.ts'
-import { stalledRequestError, type StallDetector } from '../time/stall-detector.ts'
+import type { StallDetector } from '../time/stall-detector.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import { MergedBatches } from './merged-batches.ts'
 import type { NamingLimits } from './quota.ts'
@@ -32,10 +32,10 @@ import type { ConnectionSilence } from '../../core/distro/expiry.ts'
 interface ConnectionsDeps {
   readonly registry: Registry
   readonly builder: InstanceBuilder
-  readonly health: Pick<LeaseExpiry, 'waitingAgeOf'>
+  readonly health: Pick<LeaseExpiry, 'waitingAgeOf' | 'time'>
   readonly stalls: Pick<StallDetector, 'detect' | 'onStall'>
   readonly limits: Pick<NamingLimits, 'memoryMax'>
-  readonly clock: Pick<EngineClock, 'now' | 'wall'>
+  readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly telemetry: Pick<Telemetry, 'count' | 'event'>
   /** Returns the replication layer, which is created later. A standalone server has none. */
   readonly cluster: () => NamingCluster | undefined
@@ -67,6 +67,8 @@ interface EndedRegistration {
 
 interface Departure {
   readonly since: Millis
+  /** The same moment on the lease clock. */
+  readonly leaseTime: Millis
   /** A member that is cut off from its clients keeps the instances of `unheard` connections. */
   readonly reason: DisconnectReason
 }
@@ -77,12 +79,13 @@ const DISCONNECT_REASONS: ReadonlySet<string> = new Set(['disconnected', 'unhear
 const REVIEW_MS = 1_000
 /** No further departed connection is closed in one call once this many services are affected. */
 const DEPARTED_SERVICES_MAX = 2_000
+const DEPARTED_CHECK_MS = millis(1_000)
 
 /**
  * Ties ephemeral instances to the client connections that registered them. An instance stays while
  * any client holds its address, and is marked unhealthy when the last connection closes.
  */
-export class ClientConnections implements HolderStatus {
+export class ClientConnections implements HolderStatus, Disposable {
   readonly succession: Succession
   readonly mergedBatches: MergedBatches = new MergedBatches()
   readonly #deps: ConnectionsDeps
@@ -91,13 +94,14 @@ export class ClientConnections implements HolderStatus {
   readonly #registrations = new Registrations()
   readonly #open = new Map<ConnectionId, ConnectedClient>()
   /**
-   * When each connection ended that its client closed because of this cluster member. Clients close
-   * the old connection before they register on the new one, so it counts as open until they have.
+   * When each connection ended that its client closed because of this server. Clients close the
+   * old connection before they register on the new one, so it counts as open until they have.
    */
   readonly #departed = new Map<ConnectionId, Departure>()
   readonly #wave = new ReconnectWave()
   #stalledAt = Number.NEGATIVE_INFINITY
   #isForgetting = false
+  #departedTimer: Disposable | undefined
 
   constructor(deps: ConnectionsDeps) {
     this.#deps = deps
@@ -108,6 +112,10 @@ export class ClientConnections implements HolderStatus {
     deps.registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
+  }
+
+  [Symbol.dispose](): void {
+    this.#departedTimer?.[Symbol.dispose]()
   }
 
   get #cluster(): NamingCluster | undefined {
@@ -168,7 +176,10 @@ export class ClientConnections implements HolderStatus {
   departureOf(connection: ConnectionId): ConnectionSilence | undefined {
     const [departure, now] = [this.#departed.get(connection), this.#clock.now()]
     if (departure === undefined) return undefined
-    const silentMs = now - departure.since
+    const { time } = this.#deps.health
+    // A cluster's clients have other members to turn to while this one is stalled.
+    const closedMs = this.#cluster ? now - departure.since : time.now() - departure.leaseTime
+    const silentMs = Math.max(0, closedMs - time.reconnects.excusedMsSince(departure.leaseTime))
     return { silentMs, countedMs: this.#wave.countedMs(silentMs, now) }
   }
 
@@ -280,7 +291,7 @@ export class ClientConnections implements HolderStatus {
    */
   async handOver(grant: Grant<WriteService>, keys: readonly InstanceKey[]): Promise<boolean> {
     const isHeld = await this.#cluster?.askHolders(keys.map((key) => [grant.action.service, key]))
-    if (grant.isStale) throw stalledRequestError()
+    grant.checkFresh()
     this.#cluster?.checkReady()
     return isHeld === true
   }
@@ -304,8 +315,8 @@ export class ClientConnections implements HolderStatus {
 
   /**
    * Closes connections. Their instances pass to other holders, or else become unhealthy and expire
-   * later unless they are registered again. A connection that ended because of this cluster member
-   * is left to `closeDeparted`.
+   * later unless they are registered again. A connection that ended because of this server is
+   * left to `#closeDeparted`.
    */
   closeAll(closed: readonly ClosedConnection[]): void {
     const { departed = [], ended = [] } = Object.groupBy(closed, (entry) =>
@@ -313,20 +324,29 @@ export class ClientConnections implements HolderStatus {
     )
     const since = this.#clock.now()
     for (const [id, reason] of departed) {
-      this.#departed.getOrInsert(id, { since, reason })
+      this.#departed.getOrInsert(id, { since, leaseTime: this.#deps.health.time.now(), reason })
       this.#registrations.endAllWaiting(id)
     }
+    this.#watchDeparted()
     this.#close(ended, 0)
   }
 
+  #watchDeparted(): void {
+    if (this.#departed.size === 0) return
+    this.#departedTimer ??= this.#clock.after(DEPARTED_CHECK_MS, () => {
+      this.#departedTimer = undefined
+      if (this.isReady) this.#closeDeparted()
+      this.#watchDeparted()
+    })
+  }
+
   /** Closes the departed connections whose clients have registered elsewhere or are overdue. */
-  closeDeparted(): void {
-    const now = this.#clock.now()
+  #closeDeparted(): void {
     const closed: ClosedConnection[] = []
     let services = 0
-    for (const [connection, { since, reason }] of this.#departed) {
+    for (const [connection, { reason }] of this.#departed) {
       const count = this.#registrations.serviceCountOf(connection)
-      if (count > 0 && this.#wave.countedMs(now - since, now) < DEPARTED_MS) continue
+      if (count > 0 && (this.departureOf(connection)?.countedMs ?? 0) < DEPARTED_MS) continue
       closed.push([connection, reason])
       services += count
       if (services >= DEPARTED_SERVICES_MAX) break
@@ -336,8 +356,9 @@ export class ClientConnections implements HolderStatus {
 
   #isDeparture([connection, reason]: ClosedConnection): boolean {
     const client = this.#open.get(connection)
-    if (this.#cluster === undefined || client === undefined) return false
-    if (this.serviceCountOf(connection) === 0) return false
+    if (client === undefined || this.serviceCountOf(connection) === 0) return false
+    if (this.#cluster === undefined)
+      return reason === 'moved' && this.#deps.health.time.load.hasDelayedClients
     return reason === 'moved' || this.#cluster.mayHaveDrivenAway(client.lastSeenAt)
   }
 

@@ -14,6 +14,7 @@ import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { MaybePromise } from '../store/store-client.ts'
+import { stalledRequestError } from '../time/stall-detector.ts'
 import type { ClientConnections } from './connections.ts'
 import type { InstanceSpec } from './instance-builder.ts'
 
@@ -76,10 +77,16 @@ export class HttpRegistrations {
 
   /**
    * Handles a heartbeat for an existing instance. Returns false if only a connection has registered
-   * the address, and the heartbeat has no `spec` to register.
+   * the address, and the heartbeat has no `spec` to register. A stale heartbeat registers nothing.
    */
   renew(grant: Grant<WriteService>, existing: Instance, spec?: InstanceSpec): boolean {
     const kind = leaseKindOf(existing)
+    if (grant.isStale) {
+      if (kind === 'connected' && !existing.httpRegistration) throw stalledRequestError()
+      const { service, heartbeatAt = -Infinity } = grant.action
+      this.#deps.health.recordLateHeartbeat(service, existing, grant.address, heartbeatAt)
+      return true
+    }
     if (kind === 'beating') this.#renewListed(grant, existing)
     if (kind !== 'connected') return true
     const registration = existing.httpRegistration ?? (spec && toRegistration(spec))

@@ -315,6 +315,7 @@ export class Naming {
       this.#deps.http.renew(grant, existing, spec)
       return heartbeatAccepted(existing)
     }
+    grant.checkFresh()
     return this.#decide(grant, spec.kind, () => {
       // Another request may have registered the instance meanwhile.
       const service = this.#service(ref)

@@ -126,11 +126,13 @@ export class ClusterHealthMonitor {
   }
 
   async #testListeners(): Promise<void> {
-    const { listeners, condition } = this.#deps
+    const { listeners, condition, engine } = this.#deps
     // `dns_failing` already reports a server whose DNS fails altogether.
     const includesDns = this.#selfTest.failure === undefined
     const failure = await listeners.findUnreachable({ includesDns })
-    if (condition.phase === 'serving') this.#listenerFailure = failure
+    if (condition.phase !== 'serving') return
+    // The full accept queue of an overloaded server looks like a firewall.
+    this.#listenerFailure = engine.load.overload === undefined ? failure : undefined
   }
 
   #lostPeers(): readonly string[] {

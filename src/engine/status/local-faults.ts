@@ -5,6 +5,7 @@ import {
   serverFault,
   type ServerFault,
 } from '../../core/cluster/server-faults.ts'
+import { SHORT_OF_CPU } from '../../core/cluster/problem-kinds/server.ts'
 import { isBackupOverdue } from './backup-deadline.ts'
 import type { ConditionReader } from './condition.ts'
 import type { BridgeFacts, StatusPorts } from './ports.ts'
@@ -66,7 +67,11 @@ function* readFailingJobs(
   yield* condition.faults
   if (engine.registry.snapshot.memory >= engine.limits.memoryMax)
     yield serverFault('registry_full', 'naming.memory_max')
-  const lasting = requestErrors.sample(condition) ?? socketError
+  const { overload } = engine.load
+  if (overload !== undefined)
+    yield serverFault('overloaded', '', overload.isStarved ? SHORT_OF_CPU : '')
+  const explainsRefusals = condition.explainsRefusals || overload !== undefined
+  const lasting = requestErrors.sample({ ...condition, explainsRefusals }) ?? socketError
   if (lasting !== undefined) yield serverFault('requests_failing', '', lasting)
   const { unreadable } = engine.durable
   if (unreadable > 0) yield serverFault('entries_unreadable', '', String(unreadable))

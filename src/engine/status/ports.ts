@@ -11,7 +11,7 @@ import type { ConditionFacts, KnownMember } from '../../core/cluster/server-cond
 import type { ForwardingFacts, ServerFault } from '../../core/cluster/server-faults.ts'
 import type { BridgeStatus } from '../bridge/bridge.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
-import type { EngineClock, Telemetry } from '../ports.ts'
+import type { EngineClock, QueueReading, Telemetry } from '../ports.ts'
 import type { BackupProgress } from './backup-deadline.ts'
 import type { ZoneDelivery } from './zone-faults.ts'
 
@@ -123,6 +123,7 @@ export interface EngineFacts {
   readonly durable: { readonly unreadable: number }
   readonly probes: { read(): { readonly isIsolated: boolean } }
   readonly health: { readonly isIsolated: boolean }
+  readonly load: { readonly overload: QueueReading | undefined }
   readonly access: { readonly refusedScraper: string | undefined }
   readonly logins: { readonly expiredClients: ReadonlyMap<string, string> }
   readonly credentialClients: { listOutdated(): ReadonlyMap<string, ReadonlySet<string>> }

@@ -40,7 +40,7 @@ test.each(['redirected', 'delayed', 'served'])('a client that was %s disconnects
     clock.pass(how === 'delayed' ? 1_000 : 100)
     task()
   })
-  await client.request('HealthCheckRequest')
+  await client.request('InstanceRequest', register('orders', 1))
   client[Symbol.dispose]()
   await fixture.until(() => fixture.server.clients.size === 0)
   const reason = how === 'served' ? 'disconnected' : 'moved'
@@ -82,7 +82,7 @@ test.each([
   const closeAll = vi.spyOn(member.connections, 'closeAll')
   const client = await fixture.connect()
   const run = vi.spyOn(fixture.turns, 'run').mockImplementationOnce(() => undefined)
-  void client.request('HealthCheckRequest').catch(() => undefined)
+  void client.request('InstanceRequest', register('orders', 1)).catch(() => undefined)
   await fixture.until(() => run.mock.calls.length > 0)
   clock.pass(ms)
   client[Symbol.dispose]()

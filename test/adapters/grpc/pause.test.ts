@@ -117,3 +117,37 @@ test('a client that cancelled many requests during a stall stays connected', asy
   expect((await client.request('ServerCheckRequest')).type).toBe('ServerCheckResponse')
   expect(fixture.refused).toEqual({})
 })
+
+test('a client whose requests wait is not silent, and its health check does not wait', async () => {
+  await using fixture = await GrpcFixture.start()
+  const client = await fixture.connect()
+  const waiting: (() => void)[] = []
+  vi.spyOn(fixture.turns, 'run').mockImplementation((_client, work) => void waiting.push(work))
+  expect(codeOf(await client.request('HealthCheckRequest', {}))[1]).toBe(0)
+  const requests: Promise<unknown>[] = []
+  for (let i = 1; i <= 4; i++) {
+    requests.push(client.request('InstanceRequest', register('a', 1)))
+    await fixture.until(() => waiting.length === i)
+    fixture.built.clock.pass(15_000)
+    expect(fixture.refused).toEqual({})
+  }
+  for (const work of waiting) work()
+  await Promise.all(requests)
+})
+
+test.each([
+  ['stays healthy if it has reconnected', true, '+'],
+  ['has ended if it has not reconnected', false, '-'],
+])('a client that closes after waiting in a stall %s', async (_name, reconnects, health) => {
+  await using fixture = await GrpcFixture.start()
+  const client = await fixture.connect()
+  await client.request('InstanceRequest', register('a', 1))
+  const check = client.request('HealthCheckRequest', {})
+  fixture.built.clock.stall(30_000)
+  fixture.built.clock.pass(100)
+  await check
+  if (reconnects) await fixture.connect()
+  client[Symbol.dispose]()
+  await fixture.until(() => fixture.server.clients.size === Number(reconnects))
+  expect(fixture.hosts('a')).toBe(`10.0.0.1:8080/DEFAULT${health}`)
+})

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { BODY_FREE_BYTES } from '../../../src/adapters/http/admission/body-budget.ts'
 import { DEFAULT_HTTP_LIMITS } from '../../../src/adapters/http/dependencies.ts'
 import { admissionOf, HttpFixture } from './fixture.ts'
@@ -213,13 +213,4 @@ test('an oversized, aborted or unrouted body releases its budget', async () => {
   for (const socket of sockets) socket.destroy()
   await expect.poll(() => admission.bodyBytes).toBe(0)
   expect(fixture.faults).toEqual([])
-})
-
-test('only rejections that may have dropped a heartbeat are reported as such', () => {
-  const loseBeat = vi.fn()
-  const admission = admissionOf({}, loseBeat)
-  for (const cause of ['answers', 'pipelined'] as const) admission.recordRejection(cause)
-  expect(loseBeat).not.toHaveBeenCalled()
-  for (const cause of ['bodies', 'client', 'connections'] as const) admission.recordRejection(cause)
-  expect(loseBeat).toHaveBeenCalledTimes(3)
 })

@@ -420,17 +420,9 @@ const COUNTS = {
 }
 
 /** Creates admission control for a server that never stalls. */
-export function admissionOf(
-  limits: Partial<HttpAdmissionLimits> = {},
-  loseBeat: () => void = ignore,
-): HttpAdmission {
+export function admissionOf(limits: Partial<HttpAdmissionLimits> = {}): HttpAdmission {
   const pauses = new StallDetector(new SimClock())
-  return new HttpAdmission(
-    { ...DEFAULT_ADMISSION_LIMITS, ...limits },
-    realTurns(),
-    pauses,
-    loseBeat,
-  )
+  return new HttpAdmission({ ...DEFAULT_ADMISSION_LIMITS, ...limits }, realTurns(), pauses)
 }
 
 /** Returns a scheduler on real time, for use with real sockets. */

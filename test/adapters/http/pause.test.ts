@@ -187,3 +187,24 @@ test('config writes are also rejected after a stall, and a retry succeeds', asyn
   expect(await send(fresh, `${config}3`, /true$/)).toMatch(/ 200 /)
   fresh.destroy()
 })
+
+test.each([`PUT ${INSTANCE}/beat?`, 'POST /nacos/v3/client/ns/instance?heartBeat=true&'])(
+  'a late %s revives a silent instance, and is refused for an unknown one',
+  async (route) => {
+    await using fixture = new HttpFixture()
+    const open = await listen(fixture)
+    const sockets = [open(), open()]
+    for (const socket of sockets) await send(socket, register('10.0.0.1'), /ok$/)
+    fixture.clock.pass(16_000)
+    fixture.clock.stall(10_000)
+    const responses = await Promise.all(
+      sockets.map((socket, i) =>
+        send(socket, `${route}serviceName=a&port=80&ip=10.0.0.${i + 1}`, /}$/),
+      ),
+    )
+    expect(responses.map((text) => text.split(' ')[1])).toEqual(['200', '503'])
+    fixture.clock.pass(14_000)
+    expect(await fixture.hosts('serviceName=a')).toBe('10.0.0.1:80/DEFAULT+')
+    for (const socket of sockets) socket.destroy()
+  },
+)

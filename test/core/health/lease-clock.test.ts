@@ -57,51 +57,17 @@ describe('lease time', () => {
   })
 })
 
-/** Reads the clock every 100 ms for `forMs` and returns the final lease time. */
-function pass(lease: LeaseClock, from: number, forMs: number, isLosing = false): number {
-  for (let now = from; now < from + forMs; now += 100) {
-    if (isLosing) lease.recordDroppedHeartbeat(millis(now))
-    lease.at(millis(now))
-  }
-  return lease.at(millis(from + forMs))
-}
-
-describe('heartbeats that the server dropped', () => {
-  test('pause lease time until their clients can retry', () => {
-    const lease = clock()
-    lease.recordDroppedHeartbeat(millis(0))
-    expect(pass(lease, 0, 5_000)).toBe(0)
-    expect(pass(lease, 5_000, 5_000)).toBe(5_000)
-  })
-
-  test('do not accumulate when dropped at the same time', () => {
-    const lease = clock()
-    for (let i = 0; i < 1_000; i++) lease.recordDroppedHeartbeat(millis(0))
-    expect(pass(lease, 0, 10_000)).toBe(5_000)
-  })
-
-  test('cost no lease time for 30 s, and the budget refills after a quiet period', () => {
-    const lease = clock()
-    expect(pass(lease, 0, 25_000, true)).toBe(0)
-    const exhausted = pass(lease, 25_000, 60_000, true)
-    expect(exhausted).toBeGreaterThan(45_000)
-    const calm = pass(lease, 85_000, 310_000)
-    expect(pass(lease, 395_000, 25_000, true) - calm).toBeCloseTo(0)
-  })
-
-  test('keep a dead instance at most 30 s plus 10% longer, even if endless', () => {
-    fc.assert(
-      fc.property(fc.array(fc.tuple(fc.nat(5_000), fc.boolean())), (steps) => {
-        const lease = clock()
-        let [now, counted] = [0, 0]
-        for (const [gap, isLost] of steps) {
-          now += gap
-          // Stall time is discounted whether or not heartbeats are dropped.
-          counted += Math.min(gap, GAP_MAX)
-          if (isLost) lease.recordDroppedHeartbeat(millis(now))
-          expect(lease.at(millis(now))).toBeGreaterThanOrEqual((counted - 30_000) / 1.1 - 0.001)
-        }
-      }),
-    )
-  })
+test('the time since a past moment excludes stalls and holds, unless a stall counts', () => {
+  const lease = clock()
+  lease.at(millis(100))
+  lease.hold(millis(1_000))
+  lease.at(millis(20_000))
+  lease.at(millis(20_200))
+  expect([0, 5_000, 20_100].map((at) => lease.countedMsSince(at))).toEqual([
+    300 + GAP_MAX,
+    200,
+    100,
+  ])
+  lease.countStall(millis(20_200), 19_000)
+  expect(lease.countedMsSince(5_000)).toBe(15_200)
 })

@@ -48,6 +48,8 @@ describe('the state of a lease', () => {
       isActive: isBeating,
       lastHeartbeatAt: undefined,
       from: undefined,
+      reader: undefined,
+      roamingCount: 0,
       isReleased: false,
     }
     expect(nextDeadline(lease)).toBe(at)

@@ -59,21 +59,6 @@ describe('heartbeat expiry', () => {
     expect(find(member, ORDERS, ONE)?.healthy).toBe(false)
   })
 
-  test('is suspended for up to 30 s while the server sheds heartbeats', () => {
-    const { member, clock } = build()
-    void member.naming.register(toWrite(ORDERS), ONE)
-    for (let i = 0; i < 250; i++) {
-      member.health.recordDroppedHeartbeat()
-      clock.pass(100)
-    }
-    expect(find(member, ORDERS, ONE)?.healthy).toBe(true)
-    for (let i = 0; i < 500; i++) {
-      member.health.recordDroppedHeartbeat()
-      clock.pass(100)
-    }
-    expect(find(member, ORDERS, ONE)).toBeUndefined()
-  })
-
   test('logs a long stall once and ignores a short one', () => {
     const { clock, telemetry } = build()
     const warned = vi.spyOn(telemetry, 'event')

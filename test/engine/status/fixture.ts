@@ -92,6 +92,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       limits: { memoryMax: 100 },
       durable: { unreadable: 0 },
       probes: { read: () => ({ isIsolated: false }) },
+      load: { overload: undefined },
       health: { isIsolated: false },
       access: { refusedScraper: undefined },
       logins: { expiredClients: new Map() },

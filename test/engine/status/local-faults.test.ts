@@ -77,6 +77,16 @@ test.each<[string, Facts]>([
     { engine: { logins: { expiredClients: new Map([['app', '::1']]) } } },
   ],
   ['checks_cut_off', { engine: { probes: { read: () => ({ isIsolated: true }) } } }],
+  [
+    'overloaded short of CPU time',
+    {
+      engine: {
+        load: {
+          overload: { heartbeatsMs: 3_000, reconnectsMs: 0, cpuShare: 0.1, isStarved: true },
+        },
+      },
+    },
+  ],
   ['clients_cut_off', { engine: { health: { isIsolated: true } } }],
   ['metrics_key_refused', { engine: { access: { refusedScraper: '' } } }],
   ['member_outdated /data', { cluster: { isReplicaBlocked: () => true } }],

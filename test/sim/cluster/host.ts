@@ -4,6 +4,7 @@ import { SeededRng } from '../../../src/kernel/rng.ts'
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import { connectionAddress, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import { NO_CREDENTIALS } from '../../../src/engine/auth/authenticator.ts'
+import type { DisconnectReason } from '../../../src/engine/naming/connections.ts'
 import type { StoreEvent } from '../../../src/core/store/events.ts'
 import { createEngine, type Engine } from '../../../src/engine/engine.ts'
 import type { EngineClock, DurableStore, PeerFeatures, Peers } from '../../../src/engine/ports.ts'
@@ -103,6 +104,8 @@ export class SimHost {
   isStarted = false
   /** Whether the member started with an empty or stale disk. */
   isBlank = false
+  /** How long new connections wait to be read. Infinity stands for a full accept queue. */
+  lagMs = 0
 
   constructor(name: MemberName, deps: SimHostDeps) {
     this.name = name
@@ -142,6 +145,15 @@ export class SimHost {
     this.member = createEngine(
       {
         clock: own,
+        queues: {
+          relieve: () => undefined,
+          read: () => ({
+            heartbeatsMs: this.lagMs,
+            reconnectsMs: this.lagMs,
+            cpuShare: 1,
+            isStarved: false,
+          }),
+        },
         zones: this.zones,
         telemetry: new SimTelemetry(digest, own),
         store: this.#storeLink(boot),
@@ -261,7 +273,7 @@ export class SimHost {
     return true
   }
 
-  close(id: ConnectionId, reason: 'disconnected' | 'unheard' = 'disconnected'): void {
+  close(id: ConnectionId, reason: DisconnectReason = 'disconnected'): void {
     if (this.#connections.delete(id)) this.member?.connections.close(id, reason)
   }
 

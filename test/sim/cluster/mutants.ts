@@ -177,7 +177,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'requests that timed out during a pause are executed after it',
     seed: 108,
     file: ACCESS,
-    find: 'WRITE_ACTIONS.has(grant.action.action) && grant.isStale',
-    put: 'WRITE_ACTIONS.has(grant.action.action) && false',
+    find: 'if (isFenced) grant',
+    put: 'if (false) grant',
   },
 ]

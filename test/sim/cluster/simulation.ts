@@ -49,6 +49,8 @@ export interface ClusterSettings {
   /** By default, the checked instances have the default check. */
   readonly check?: CheckOptions | undefined
   readonly keepsHistory?: boolean
+  /** Whether the only host is a standalone server. */
+  readonly isStandalone?: boolean
   /** The number of addresses that the clients share. By default, each has its own. */
   readonly addresses?: number
 }
@@ -110,6 +112,7 @@ export class ClusterSimulation {
       isUp: (address) => !this.clients.some(({ id, isGone }) => id === address && isGone),
       isThere: (connection, at) => this.#isThere(connection, at),
       wallErrorMs: this.#settings.wallErrorMs,
+      isStandalone: this.#settings.isStandalone ?? false,
       keepsHistory: this.#settings.keepsHistory ?? false,
       onStart: (at, member) => {
         for (const run of this.onStart) run(at, member)

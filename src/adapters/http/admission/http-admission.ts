@@ -29,16 +29,22 @@ const UNPRIVILEGED_SHARE = 0.25
 
 const CAUSES = ['connections', 'client', 'bodies', 'answers', 'pipelined', 'late'] as const
 type RejectionCause = (typeof CAUSES)[number]
-/**
- * The rejection causes for which the rejected request or closed connection may have carried an
- * instance's heartbeat.
- */
-const MAY_DROP_HEARTBEAT: ReadonlySet<RejectionCause> = new Set([
-  'connections',
-  'client',
-  'bodies',
-  'late',
+
+/** Routes that receive heartbeats. The v3 route also handles registrations. */
+export const HEARTBEAT_ROUTES: ReadonlySet<string> = new Set([
+  '/nacos/v1/ns/instance/beat',
+  '/nacos/v2/ns/instance/beat',
+  '/nacos/v3/client/ns/instance',
 ])
+
+/** What the kernel tells about the waits before this process reads a request. */
+interface KernelWaits {
+  /** Every client that connected before this monotonic time has been accepted. */
+  readonly acceptedUntil: number
+  readDataAgeMs(socket: Socket): number
+}
+
+const UNKNOWN_WAITS: KernelWaits = { acceptedUntil: -Infinity, readDataAgeMs: () => 0 }
 
 interface AdmissionStats {
   readonly connections: number
@@ -59,29 +65,25 @@ export class HttpAdmission {
   readonly #backlog: AcceptBacklog
   readonly #responses: ResponseBudget
   readonly #rejections = new Map<RejectionCause, number>(CAUSES.map((cause) => [cause, 0]))
-  readonly #onHeartbeatLoss: () => void
-  readonly #readDataAgeMs: (socket: Socket) => number
+  readonly #kernel: KernelWaits
   /** By request, because a write can outlive its connection. */
   readonly #ages = new WeakMap<IncomingMessage, RequestAge>()
   #bodyBytes = 0
   /** Buffered request body bytes of clients without any permissions. Included in `#bodyBytes`. */
   #unprivilegedBytes = 0
 
-  /** `onHeartbeatLoss` is called for every rejection that may have dropped a heartbeat. */
   constructor(
     limits: HttpAdmissionLimits,
     scheduler: FairScheduler,
     stalls: StallDetector,
-    onHeartbeatLoss: () => void = () => undefined,
-    readDataAgeMs: (socket: Socket) => number = () => 0,
+    kernel: KernelWaits = UNKNOWN_WAITS,
   ) {
-    this.#readDataAgeMs = readDataAgeMs
+    this.#kernel = kernel
     this.limits = limits
     this.#scheduler = scheduler
     this.#stalls = stalls
     this.#backlog = new AcceptBacklog(stalls, () => this.#connections.closeFenced())
     stalls.onStall(() => this.#connections.onStall(stalls.lastStall()))
-    this.#onHeartbeatLoss = onHeartbeatLoss
     this.#connections = new HttpConnections(limits)
     this.#pipeline = new Pipeline(limits.pipelinedMax)
     this.#responses = new ResponseBudget(limits.answersBytesMax)
@@ -101,8 +103,12 @@ export class HttpAdmission {
    * for this connection, pass its result as `madeAfter`.
    */
   admit(socket: Socket, madeAfter: number = this.accept()): void {
+    const queuedMs = Math.min(
+      this.#backlog.waitedMs,
+      this.#stalls.readAt - this.#kernel.acceptedUntil,
+    )
     // Node hides a failed `accept`, so the backlog looks empty while descriptors are lacking.
-    const waitedMs = Math.max(this.#backlog.waitedMs, this.#readDataAgeMs(socket))
+    const waitedMs = Math.max(queuedMs, this.#kernel.readDataAgeMs(socket))
     const limit = this.#connections.add(socket, madeAfter, waitedMs)
     if (limit !== undefined) this.recordRejection(limit)
     const connection = this.#connections.find(socket)
@@ -123,14 +129,19 @@ export class HttpAdmission {
     const connection = this.#connections.find(socket)
     // Tests send requests without a real connection.
     if (connection === undefined) return socket.destroyed ? undefined : start()
-    this.#stalls.detect()
+    const lastStall = this.#stalls.lastStall()
     this.#connections.markBusy(connection, response)
     if (!READ_METHODS.has(request.method ?? ''))
-      this.#ages.set(request, this.#watch(connection, response))
+      this.#ages.set(request, this.#watch(connection, response, lastStall))
     const key = schedulerKey(connection, request, route)
     if (response.socket === null) this.#queue(connection, key, response, start)
     else if (hasBody(request)) start()
-    else this.#run(connection, key, unlessClosed(response, start))
+    else
+      this.#run(
+        connection,
+        key,
+        isHeartbeat(request, route) ? start : unlessClosed(response, start),
+      )
   }
 
   /** Returns what decides whether a request is stale. GET and HEAD requests never are. */
@@ -138,9 +149,18 @@ export class HttpAdmission {
     return this.#ages.get(request) ?? NEVER_STALE
   }
 
-  #watch({ freshAfter, backlogMs, socket }: HttpConnection, response: ServerResponse): RequestAge {
+  #watch(
+    { freshAfter, backlogMs, socket }: HttpConnection,
+    response: ServerResponse,
+    lastStall: number,
+  ): RequestAge {
     const hasLeft = (): boolean => !socket.readable && !response.writableEnded
-    return { sentAfter: freshAfter, isAbandoned: this.#stalls.watchRequest(hasLeft, backlogMs) }
+    const mayHaveWaited = backlogMs > 0 || freshAfter < lastStall
+    return {
+      sentAfter: freshAfter,
+      isAbandoned: this.#stalls.watchRequest(hasLeft, backlogMs),
+      arrivedAt: this.#stalls.readAt - (mayHaveWaited ? this.#kernel.readDataAgeMs(socket) : 0),
+    }
   }
 
   /**
@@ -155,7 +175,8 @@ export class HttpAdmission {
   ): void {
     const connection = this.#connections.find(request.socket)
     if (connection === undefined) return work()
-    this.#run(connection, schedulerKey(connection, request, route), unlessClosed(response, work))
+    const key = schedulerKey(connection, request, route)
+    this.#run(connection, key, isHeartbeat(request, route) ? work : unlessClosed(response, work))
   }
 
   #run(connection: HttpConnection, key: string, work: () => void): void {
@@ -210,7 +231,6 @@ export class HttpAdmission {
 
   recordRejection(cause: RejectionCause): void {
     this.#rejections.set(cause, (this.#rejections.get(cause) ?? 0) + 1)
-    if (MAY_DROP_HEARTBEAT.has(cause)) this.#onHeartbeatLoss()
   }
 
   /**
@@ -259,6 +279,11 @@ function schedulerKey(
   route: string,
 ): string {
   return !READ_METHODS.has(method) && route.includes('/ns/instance') ? leaseKey : client
+}
+
+/** Returns true for a heartbeat, which proves life even if its client no longer waits. */
+function isHeartbeat({ url = '' }: IncomingMessage, route: string): boolean {
+  return HEARTBEAT_ROUTES.has(route) && (route.endsWith('/beat') || url.includes('heartBeat=true'))
 }
 
 function unlessClosed(response: ServerResponse, work: () => void): () => void {

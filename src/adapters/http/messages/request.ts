@@ -66,8 +66,12 @@ function queryOf(url: string): string {
 const NO_PARAMS: RequestParams = new Map()
 
 /** What decides whether a write is too old to be carried out. */
-export type RequestAge = Pick<ApiRequest, 'sentAfter' | 'isAbandoned'>
-export const NEVER_STALE: RequestAge = { sentAfter: Infinity, isAbandoned: undefined }
+export type RequestAge = Pick<ApiRequest, 'sentAfter' | 'isAbandoned' | 'arrivedAt'>
+export const NEVER_STALE: RequestAge = {
+  sentAfter: Infinity,
+  isAbandoned: undefined,
+  arrivedAt: Infinity,
+}
 
 /** An HTTP request as endpoint parsers see it: path, parameters, headers and body. */
 export class ApiRequest {
@@ -79,9 +83,15 @@ export class ApiRequest {
   readonly sentAfter: number
   /** Returns true if the client has given the request up. */
   readonly isAbandoned: (() => boolean) | undefined
+  /** The monotonic time at which a write reached this host, to within a tick. */
+  readonly arrivedAt: number
   #params: RequestParams
 
-  constructor(exchange: HttpExchange, { sentAfter, isAbandoned }: RequestAge = NEVER_STALE) {
+  constructor(
+    exchange: HttpExchange,
+    { sentAfter, isAbandoned, arrivedAt }: RequestAge = NEVER_STALE,
+  ) {
+    this.arrivedAt = arrivedAt
     this.isAbandoned = isAbandoned
     this.#exchange = exchange
     this.sentAfter = sentAfter

@@ -16,7 +16,7 @@ import type { WriteService } from '../../../engine/auth/actions.ts'
 import { endpoint, mapMaybePromise, type HttpResult, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { rawJsonReply } from '../messages/send.ts'
-import { keepsAlive } from '../auth-actions.ts'
+import { sendsHeartbeat } from '../auth-actions.ts'
 import { NAMING_V3 } from './api-version.ts'
 
 const NOT_LOADED = { metadata: NO_METADATA, times: DEFAULT_LEASE_TIMES }
@@ -29,9 +29,12 @@ export function heartbeatEndpoint(deps: HttpDeps, method: 'PUT' | 'POST'): AnyEn
   return endpoint({
     route: `${method} /instance/beat`,
     isBare: true,
-    parse: ({ params }) => parseBeat(params, deps.limits.metadata),
-    access: (heartbeat) => keepsAlive(heartbeat.ref, heartbeat),
-    handle: (heartbeat, grant) => handleHeartbeat(deps, heartbeat, grant),
+    parse: ({ params, arrivedAt }) => ({
+      heartbeat: parseBeat(params, deps.limits.metadata),
+      arrivedAt,
+    }),
+    access: ({ heartbeat, arrivedAt }) => sendsHeartbeat(heartbeat.ref, heartbeat, arrivedAt),
+    handle: ({ heartbeat }, grant) => handleHeartbeat(deps, heartbeat, grant),
   })
 }
 
@@ -69,9 +72,9 @@ const REGISTER_AGAIN = rawJsonReply(resultJson(21003, 'null'))
 export function lightBeatEndpoint({ naming }: HttpDeps): AnyEndpoint {
   return endpoint({
     route: 'POST /instance',
-    parse: ({ params }) => parseInstanceAddress(params),
-    access: (address) => keepsAlive(address.ref, address),
-    handle(address, grant) {
+    parse: ({ params, arrivedAt }) => ({ address: parseInstanceAddress(params), arrivedAt }),
+    access: ({ address, arrivedAt }) => sendsHeartbeat(address.ref, address, arrivedAt),
+    handle({ address }, grant) {
       const service = naming.find(grant)
       const existing = findInstance(service, address, resolveCluster(service, address))
       const isAccepted = isRenewed(naming, grant, existing) || naming.isLoading
@@ -86,6 +89,9 @@ function isRenewed(
   grant: Grant<WriteService>,
   existing: Instance | undefined,
 ): boolean {
-  if (existing === undefined) return false
+  if (existing === undefined) {
+    grant.checkFresh()
+    return false
+  }
   return naming.lightBeat(grant, existing).kind === 'known' || existing.copiedFrom !== undefined
 }

@@ -108,7 +108,7 @@ function declareCounters(registry: Registry): IncrementCounter {
   })
   const stalled = new Counter({
     name: 'cairn_lease_stalled_seconds_total',
-    help: 'Time added to heartbeat deadlines because this server was paused or rejected clients.',
+    help: 'Time added to heartbeat deadlines because this server was paused.',
     registers,
   })
   return (counter, label, by) => {

@@ -7,6 +7,8 @@ export const CRASH_WINDOW_MS = 900_000
 /** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
 export const NO_SERVER_IN_FILE = 'the file names no server'
 export const FORWARDING_LOOP = 'forwarding loop'
+/** The detail of an overload that the host causes, rather than the number of requests. */
+export const SHORT_OF_CPU = 'short of CPU time'
 
 export type ServerProblemCode =
   | 'disk_full'
@@ -14,6 +16,7 @@ export type ServerProblemCode =
   | 'not_ready'
   | 'dns_failing'
   | 'registry_full'
+  | 'overloaded'
   | 'requests_failing'
   | 'entries_unreadable'
   | 'credentials_expired'
@@ -121,12 +124,36 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       command: 'cairn service list',
     }),
   },
+  overloaded: {
+    label: 'A server is overloaded',
+    severity: 'error',
+    meaning: 'The server keeps reading requests so late that clients give up.',
+    effect: 'Requests time out. Live instances stay registered, but dead ones may stay too.',
+    alert: {
+      name: 'CairnOverloaded',
+      for: '30s',
+      severity: 'critical',
+      summary: '{instance} is overloaded: requests time out, and dead instances may stay in DNS.',
+    },
+    describe: ({ on, detail }) =>
+      detail === SHORT_OF_CPU
+        ? {
+            message: `The server on ${on} is overloaded, because it gets too little CPU time.`,
+            advice: `Look for busy programs, a CPU quota, swapping or stolen time (st) on ${on}`,
+            command: 'top -bn1 | head -n 15',
+          }
+        : {
+            message: `The server on ${on} is overloaded by more requests than one core can serve.`,
+            advice: `Stop a flooding client, or spread the clients. To list connections on ${on}`,
+            command: 'ss -tn',
+          },
+  },
   requests_failing: {
     label: 'Requests keep failing',
     severity: 'error',
     meaning:
       "Requests keep failing for a reason on the server's side that no other problem explains: " +
-      'an internal error, overload, a full quota, the limit on all connections, no free ' +
+      'an internal error, a full queue or quota, the limit on all connections, no free ' +
       'descriptor, a TCP port that accepts no connection, or DNS responses that the host does ' +
       'not send.',
     effect: 'Some clients cannot connect, register or publish.',

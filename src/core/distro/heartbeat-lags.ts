@@ -1,0 +1,90 @@
+import type { MemberName } from '../cluster/ids.ts'
+import { DEAD_MS } from '../cluster/timing.ts'
+import type { HeartbeatReader, InstanceLease } from '../health/lease.ts'
+import { ReadLag } from './read-lag.ts'
+
+/** After this many heartbeats through one member, a client counts as bound to that member. */
+const ROAMING_HEARTBEATS = 12
+/** The Java client waits 50 s for a response before it tries another member. */
+const ROAMING_WAIT_MAX_MS = 55_000
+
+/** Empty if the member reads heartbeats at once, or is older than 0.8.0. */
+export interface LagReport {
+  readonly lagMs?: number
+  /** The time since `ReadLag.lostAt`, if that was recent. Present only with `lagMs`. */
+  readonly lossAgeMs?: number
+}
+
+interface PeerLag {
+  readonly lag: ReadLag
+  reportedMs: number
+  reportedAt: number
+}
+
+/**
+ * How far each member is behind in reading heartbeats. A slow member excuses the silence only of
+ * the clients whose next heartbeat it may have. Times are those of the `LeaseClock`.
+ */
+export class HeartbeatLags {
+  readonly own: ReadLag = new ReadLag()
+  readonly #peers = new Map<MemberName, PeerLag>()
+  /** The lags of dead peers, whose clients may turn to any member. */
+  readonly #dead = new Set<HeartbeatReader>()
+
+  /** Returns what the peers must know of this member's lag. */
+  report(now: number): LagReport {
+    const lagMs = Math.round(this.own.ms)
+    const lossAgeMs = Math.round(now - this.own.lostAt)
+    if (lossAgeMs < DEAD_MS) return { lagMs, lossAgeMs }
+    return lagMs > 0 ? { lagMs } : {}
+  }
+
+  recordReport(member: MemberName, { lagMs = 0, lossAgeMs }: LagReport, now: number): void {
+    const peer = this.#peerOf(member)
+    if (lossAgeMs !== undefined) peer.lag.lostAt = now - lossAgeMs
+    peer.reportedMs = lagMs
+    peer.reportedAt = now
+  }
+
+  /** Records the lags in the period `from` to `to`. A dead peer excuses no further silence. */
+  advance(ownLagMs: number, from: number, to: number): void {
+    this.own.record(ownLagMs, from, to)
+    for (const { lag, reportedMs, reportedAt } of this.#peers.values()) {
+      const isDead = to - reportedAt >= DEAD_MS
+      if (isDead) this.#dead.add(lag)
+      else this.#dead.delete(lag)
+      lag.record(isDead ? 0 : reportedMs, from, to)
+    }
+  }
+
+  /** Records which peer has read a lease's latest heartbeat. Undefined stands for this server. */
+  recordReader(lease: InstanceLease, peer: MemberName | undefined): void {
+    const reader = peer === undefined ? this.own : this.#peerOf(peer).lag
+    const hasMoved = lease.reader !== undefined && lease.reader !== reader
+    lease.roamingCount = hasMoved ? ROAMING_HEARTBEATS : Math.max(0, lease.roamingCount - 1)
+    lease.reader = reader
+  }
+
+  /** Returns how much of the time after `since` is no evidence against a lease's client. */
+  excusedMsOf({ reader, roamingCount }: InstanceLease, since: number): number {
+    if (reader === undefined || this.#dead.has(reader)) return this.excusedByAnyMs(since)
+    const ms = reader.excusedMsSince(since)
+    if (roamingCount === 0) return ms
+    return Math.max(ms, Math.min(this.excusedByAnyMs(since), ROAMING_WAIT_MAX_MS))
+  }
+
+  /** Like `excusedMsOf`, for a client that may use any member. */
+  excusedByAnyMs(since: number): number {
+    let ms = this.own.excusedMsSince(since)
+    for (const { lag } of this.#peers.values()) ms = Math.max(ms, lag.excusedMsSince(since))
+    return ms
+  }
+
+  #peerOf(member: MemberName): PeerLag {
+    return this.#peers.getOrInsertComputed(member, createPeerLag)
+  }
+}
+
+function createPeerLag(): PeerLag {
+  return { lag: new ReadLag(), reportedMs: 0, reportedAt: -Infinity }
+}

@@ -3,6 +3,7 @@ import {
   hasDecision,
   hasNewerDecision,
   highestVersion,
+  mergeVersions,
   type DecisionVersions,
 } from '../../core/distro/decision-versions.ts'
 import { mergeDecisions, type DecidedInstance } from '../../core/distro/merge-decisions.ts'
@@ -459,7 +460,8 @@ export class DistroRecords {
     if (this.stale.isOld(local.name)) return sent
     if (this.#mergesDecisions) return mergeDecisions(sent, own, this.#deps.self.member)
     // The whole record wins, also over the copy of a member that returns after the upgrade.
-    return { ...sent, decisions: { ...sent.decisions, all: highestVersion(own.decisions) + 1 } }
+    const all = highestVersion(own.decisions) + 1
+    return { ...sent, decisions: mergeVersions(sent.decisions, { all }) }
   }
 
   /** Returns this member's copy of a record's instance, even if that copy has expired since. */
@@ -511,6 +513,8 @@ export class DistroRecords {
   }
 
   #putReceived(record: ReplicaRecord, previous: ReplicaRecord | undefined): void {
+    // A merged record has a new version, which this member's next write must not use again.
+    this.catchUp(record.at)
     const displaced = this.#displacedBy(record.holder, previous)
     this.#put(displaced === undefined ? record : { ...record, displaced })
   }

@@ -1,4 +1,5 @@
 import { assert, expect, test } from 'vitest'
+import { encodeVersions, readVersions } from '../../../src/core/distro/decision-versions.ts'
 import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
 import { describeDrains } from '../../../src/core/registry/drain-reasons.ts'
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
@@ -121,4 +122,37 @@ const CASES = [
 
 test.each(sampleOf(CASES, 2))('after %s, every member has: %s', async (steps, expected) => {
   expect(await play(steps)).toEqual([expected])
+})
+
+/** Starts a cluster with a drained instance, and returns the first member and its record. */
+async function startDrained() {
+  const { sim } = await startCheckedCluster(3, '30s', 70_000)
+  const member = sim.hosts[0]?.member
+  assert(member?.cluster)
+  await member.naming.register(GRANT, SPEC)
+  await member.naming.drain(GRANT, KEY)
+  const { records } = member.cluster.distro
+  const replica = records.find(REF, KEY)
+  const record = replica && records.recordOf(replica)
+  assert(record)
+  return { sim, member, records, record }
+}
+
+test('a registration outranks a record merged from a member whose clock is ahead', async () => {
+  const { sim, member, records, record } = await startDrained()
+  records.accept([{ ...record, at: record.at + 60_000, decisions: undefined }], 'news')
+  const merged = records.find(REF, KEY)
+  await member.naming.register(GRANT, { ...SPEC, weight: parseWeight(5) })
+  expect(records.find(REF, KEY)?.at).toBeGreaterThan(merged?.at ?? Infinity)
+  await sim.pass(2_000)
+  expect(sim.hosts.map((host) => host.member?.registry.find(REF, KEY)?.weight)).toEqual([5, 5, 5])
+})
+
+test('beside an older member, versions at their length limit stay readable', async () => {
+  const { sim, records, record } = await startDrained()
+  for (const { name } of sim.hosts) sim.mixedUntil.set(name, Infinity)
+  const decisions = { ['metadata.'.padEnd(4_090, 'k')]: 1 }
+  records.accept([{ ...record, at: record.at + 9, decisions }], 'news')
+  const text = encodeVersions(records.find(REF, KEY)?.decisions)
+  expect(readVersions(text)).toHaveProperty('all')
 })

@@ -59,16 +59,16 @@ export class LeaseTime {
   /**
    * Counts a process stall of `ms` toward heartbeat timeouts, which normally exclude stalls. This
    * is safe in a cluster, because peers report the heartbeats that they received during the stall.
-   * That does not hold for short stalls in a row, which mean a slow member whose clients still try.
+   * Short stalls in a row mean a slow member instead, and excuse that member's own clients.
    */
   countStall(ms: number): void {
     const now = this.#ports.clock.now()
     const isSlow =
       this.load.overload !== undefined || now - ms - this.#resumedAt < REQUEST_WAIT_MAX_MS
     this.#resumedAt = now
-    if (isSlow && ms < DEAD_MS) this.lags.own.lostAt = this.reconnects.lostAt = this.now()
-    else this.#clock.countStall(now, ms)
+    this.#clock.countStall(now, ms)
     this.#sampledAt = this.now()
+    if (isSlow && ms < DEAD_MS) this.lags.own.lostAt = this.reconnects.lostAt = this.#sampledAt
   }
 
   /** Stops all heartbeat timeouts for the next `ms`. */

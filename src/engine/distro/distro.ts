@@ -285,7 +285,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     origin,
   }: AppliedChange & { readonly kind: 'instance_removed' }): void {
     if (reason === 'deregistered') {
-      if (origin !== 'member') this.records.write(ref, key, undefined)
+      if (origin !== 'member') this.records.write(ref, key, undefined, { before })
       return
     }
     const replica = this.records.find(ref, key)

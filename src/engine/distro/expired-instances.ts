@@ -1,6 +1,8 @@
 import { TOMBSTONE_TTL_MS } from '../../core/cluster/timing.ts'
 import type { RecordId } from '../../core/distro/ids.ts'
 import type { DecidedInstance } from '../../core/distro/merge-decisions.ts'
+import { GONE } from '../../core/distro/record.ts'
+import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 
 /** Maximum number of instances kept. The oldest is evicted. */
 const INSTANCES_MAX = 10_000
@@ -10,6 +12,8 @@ interface ExpiredInstance extends DecidedInstance {
   readonly at: number
   /** False if this member was cut off, so that the instance may have lived on elsewhere. */
   readonly isCertain: boolean
+  /** Set if `decisions` has only the ended ones, which apply to any later record. */
+  readonly isDeregistered?: true
   /** The local time of the expiry. */
   readonly expiredAt: number
 }
@@ -30,8 +34,9 @@ export class ExpiredInstances {
     this.prune(expired.expiredAt)
   }
 
-  delete(name: RecordId): void {
-    this.#instances.delete(name)
+  /** Forgets an instance that has a record again, unless that is its own tombstone. */
+  onRecord({ name, stage }: ReplicaRecord): void {
+    if (stage !== GONE || this.get(name)?.isDeregistered !== true) this.#instances.delete(name)
   }
 
   prune(now: number): void {

@@ -143,6 +143,7 @@ export class DistroRecords {
       displaced: this.#displacedBy(holder, existing),
     }
     this.ages.onReplace(existing, replica)
+    if (stage === GONE) this.#keepUndrains(existing, before)
     this.#put(replica)
     this.#onChanged(name)
   }
@@ -472,7 +473,7 @@ export class DistroRecords {
     if (instance !== undefined)
       return record?.decisions && { instance, decisions: record.decisions }
     const expired = this.#expired.get(name)
-    return expired !== undefined && sent.at <= expired.at ? expired : undefined
+    return expired && (expired.isDeregistered ?? sent.at <= expired.at) ? expired : undefined
   }
 
   /**
@@ -515,8 +516,29 @@ export class DistroRecords {
   #putReceived(record: ReplicaRecord, previous: ReplicaRecord | undefined): void {
     // A merged record has a new version, which this member's next write must not use again.
     this.catchUp(record.at)
+    if (record.stage === GONE) this.#keepUndrains(previous, this.instanceOf(record))
     const displaced = this.#displacedBy(record.holder, previous)
     this.#put(displaced === undefined ? record : { ...record, displaced })
+  }
+
+  /**
+   * Remembers the drains and overrides that operators had ended on a deregistered instance. Its
+   * client may register again on a member that has missed both their end and the deregistration.
+   */
+  #keepUndrains(last: ReplicaRecord | undefined, instance: Instance | undefined): void {
+    if (last?.decisions === undefined || instance === undefined) return
+    const others = new Set(['all', 'metadata', ...changedDecisions(undefined, instance)])
+    const ended = Object.entries(last.decisions).filter(([name]) => !others.has(name))
+    if (ended.length === 0) return
+    const copy = { instance, decisions: Object.fromEntries(ended) }
+    const expiredAt = this.#deps.clock.now()
+    this.#expired.add(last.name, {
+      ...copy,
+      at: last.at,
+      isCertain: true,
+      isDeregistered: true,
+      expiredAt,
+    })
   }
 
   #advance(replica: ReplicaRecord, stage: RecordStage): void {
@@ -526,7 +548,7 @@ export class DistroRecords {
 
   #put(replica: ReplicaRecord): void {
     const { clock, copy } = this.#deps
-    this.#expired.delete(replica.name)
+    this.#expired.onRecord(replica)
     const dropped = this.replicas.put(replica)
     if (dropped !== undefined) copy.put(recordVersionKey(dropped), undefined)
     const lastSeenAt = clock.wall() - (clock.now() - replica.lastSeenAt)

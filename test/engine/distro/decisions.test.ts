@@ -104,6 +104,10 @@ const CASES = [
   ['a register, cut, a drain, c script drain, c script undrain', 'instance 1'],
   ['a register, cut, a script drain, c register', 'instance 1'],
   // Decisions end with their instance, but not with a copy that expires behind a cut.
+  ['a register, a drain, cut, a undrain, a deregister, c register', 'served 1'],
+  ['a register, a keep, cut, a host undrain, a deregister, a kill, c register', 'served 1'],
+  ['a register, a drain, cut, a undrain, a deregister, c register, c drain', 'instance 1'],
+  ['a register, a keep, cut, a deregister, c register', 'host 1'],
   ['a register, cut, a deregister, c drain', 'absent'],
   ['a register, a drain, a set 7, cut, a deregister, a register', 'served 1'],
   ['a register, cut, c drain, a deregister, a register', 'served 1'],

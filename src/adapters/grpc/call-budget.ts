@@ -1,4 +1,3 @@
-import { CairnError } from '../../kernel/errors.ts'
 import type { Http2Stream, StreamHandler } from '../http2/transport.ts'
 import type { GrpcClients } from './clients.ts'
 import type { GrpcConnection } from './connection.ts'
@@ -73,23 +72,23 @@ class BudgetedCall implements StreamHandler {
 
   close(): void {
     this.#count(-1)
-    this.#clients.arriving.reserve(-this.#reservedBytes)
+    if (!this.#isExempt)
+      this.#clients.reserveForCalls(this.#connection.client, -this.#reservedBytes)
     this.#handler?.close()
   }
 
   #count(change: number): void {
-    if (this.#isExempt) this.#connection.exemptCalls += change
-    else this.#connection.extraCalls += change
+    const connection = this.#connection
+    if (this.#isExempt) connection.exemptCalls += change
+    else connection.extraCalls += change
+    connection.extraCallsPeak = Math.max(connection.extraCallsPeak, connection.extraCalls)
   }
 
   /** Reserves memory for the call. If none is left, refuses the call and returns false. */
   #reserve(bytes: number): boolean {
     if (this.#isExempt) return true
     if (this.#stream.isClosed) return false
-    try {
-      this.#clients.arriving.reserve(bytes)
-    } catch (error) {
-      if (!(error instanceof CairnError)) throw error
+    if (!this.#clients.reserveForCalls(this.#connection.client, bytes)) {
       this.#clients.count('arriving')
       this.#stream.decline()
       return false

@@ -34,9 +34,11 @@ const CAUSES = [
 
 /**
  * Maximum HTTP/2 stream resets per connection per second. Each reset costs Node about 50 µs of CPU
- * time.
+ * time. A client may also give up one whole burst of concurrent calls per second.
  */
 const RESETS_MAX = 200
+/** Memory for a burst of 1,000 short calls. */
+const BURST_BYTES = 8 * 2 ** 20
 /** Maximum number of closed connections that are cleaned up in one registry commit. */
 const CLEANUP_BATCH = 10
 /** No further connection joins a commit once the commit affects this many services. */
@@ -74,6 +76,8 @@ export class GrpcClients {
   #closedCount = 0
   readonly #refused = new Map<Cause, number>(CAUSES.map((cause) => [cause, 0]))
   #arrivingBytes = 0
+  /** The part of `#arrivingBytes` that is reserved for open calls, by client. */
+  readonly #callBytes = new Map<string, number>()
   #isStopping = false
   #lastPause = 0
   /** True while the requests that clients sent during a process stall are being read. */
@@ -132,7 +136,7 @@ export class GrpcClients {
   onStreamReset(connection: GrpcConnection): void {
     // Well-behaved clients cancel many requests while this process is stalled.
     if (this.#isCatchingUp || this.#deps.stalls.lastStall() > this.#lastPause) return
-    if (++connection.resets <= RESETS_MAX || !connection.isOpen) return
+    if (++connection.resets <= RESETS_MAX + connection.extraCallsPeak || !connection.isOpen) return
     this.#banned.add(connection.client, this.#deps.clock.now())
     this.close(connection, 'resets')
   }
@@ -213,6 +217,23 @@ export class GrpcClients {
     this.#scheduleCleanup(connection.client)
   }
 
+  /**
+   * Reserves memory for a client's open calls, or releases it if `bytes` is negative. Returns false
+   * if the bytes do not fit. A client gets a quarter of `grpc.arriving_max`, or up to half on a
+   * server so small that a burst needs more.
+   */
+  reserveForCalls(client: string, bytes: number): boolean {
+    const { arrivingBytesMax } = this.#deps.limits
+    const clientMax = Math.max(arrivingBytesMax / 4, Math.min(BURST_BYTES, arrivingBytesMax / 2))
+    const reserved = (this.#callBytes.get(client) ?? 0) + bytes
+    if (bytes > 0 && (reserved > clientMax || this.#arrivingBytes + bytes > arrivingBytesMax))
+      return false
+    this.#arrivingBytes += bytes
+    if (reserved > 0) this.#callBytes.set(client, reserved)
+    else this.#callBytes.delete(client)
+    return true
+  }
+
   count(cause: Cause): void {
     this.#refused.set(cause, (this.#refused.get(cause) ?? 0) + 1)
   }
@@ -229,8 +250,8 @@ export class GrpcClients {
     const now = this.#deps.clock.now()
     let deniedCount = 0
     for (const connection of this.#open) {
-      // A client may give up a whole burst of calls that have waited.
-      connection.resets = -connection.extraCalls
+      connection.resets = 0
+      connection.extraCallsPeak = connection.extraCalls
       connection.pushes?.tick(now)
       let cause = this.#closeCauseOf(connection, now)
       if (cause === undefined && isLongDenied(connection, now) && deniedCount < DENIED_CLOSES_MAX) {
@@ -247,13 +268,15 @@ export class GrpcClients {
 
   /**
    * Enforces the server-wide limits on unread response bytes and on watches. For each exceeded
-   * limit, closes the connection that uses the most.
+   * limit, closes the connections that use the most.
    */
   enforceLimits(): void {
     const { unreadBytesMax, watchesMax } = this.#deps.limits
-    if (this.unread.bytes > unreadBytesMax)
-      this.#closeLargest('unread', (other) => other.unreadBytes)
-    if (this.#shared.watches > watchesMax) this.#closeLargest('watches', (other) => other.watches)
+    if (this.unread.bytes > unreadBytesMax) {
+      // One config must reach its listeners even if it fills the limit by itself.
+      this.#shrinkUnreadTo(unreadBytesMax + this.unread.largestBytes)
+    }
+    if (this.#shared.watches > watchesMax) this.#closeLargestWatcher()
   }
 
   /** Keeps the instances of connections that end from now on, because the server is stopping. */
@@ -340,14 +363,34 @@ export class GrpcClients {
     connection.pushes?.write(encodeGrpcFrame('ClientDetectionRequest', body), now)
   }
 
-  #closeLargest(cause: Cause, sizeOf: (other: GrpcConnection) => number): void {
+  /**
+   * Closes connections, largest share first, until the unread data of the others fits. A shared
+   * buffer is freed only with its last holder.
+   */
+  #shrinkUnreadTo(bytes: number): void {
+    if (this.unread.bytes <= bytes) return
+    const readers = Array.from(this.#open, (connection) => ({
+      connection,
+      share: connection.unreadBytes,
+    })).filter(({ connection, share }) => connection.isOpen && share > 0)
+    let total = readers.reduce((sum, { share }) => sum + share, 0)
+    for (const { connection } of readers.toSorted((a, b) => b.share - a.share)) {
+      if (total <= bytes) return
+      const before = this.unread.bytes
+      this.close(connection, 'unread')
+      // A closing socket frees its queue later, which is no reason to close further connections.
+      total -= before - this.unread.bytes + connection.unreadBytes
+    }
+  }
+
+  #closeLargestWatcher(): void {
     let largest: GrpcConnection | undefined
     let most = 0
     for (const other of this.#open) {
-      const size = other.isOpen ? sizeOf(other) : 0
+      const size = other.isOpen ? other.watches : 0
       if (size > most) [largest, most] = [other, size]
     }
-    if (largest !== undefined) this.close(largest, cause)
+    if (largest !== undefined) this.close(largest, 'watches')
   }
 
   #scheduleCleanup(client: string): void {

@@ -87,11 +87,13 @@ export class GrpcConnection {
    */
   #confirmed = { after: 0, request: 0 }
   #isPinging = false
-  /** Number of streams that the client has reset in the current second, less its allowance. */
+  /** Number of streams that the client has reset in the current second. */
   resets = 0
   /** Numbers of open calls that are exempt from `grpc.arriving_max`, and that count against it. */
   exemptCalls = 0
   extraCalls = 0
+  /** The highest value of `extraCalls` in the current second. */
+  extraCallsPeak = 0
   readonly #peer: Http2Peer
   readonly #shared: GrpcUsage
   #pushes: PushStream | undefined

@@ -93,6 +93,8 @@ export class NodeStream implements Http2Stream {
   }
 
   decline(): void {
+    // Node would report the refusal like a cancellation by the client.
+    this.#stream.removeAllListeners('aborted')
     this.#stream.close(loadHttp2().constants.NGHTTP2_REFUSED_STREAM)
   }
 
@@ -110,8 +112,11 @@ export class NodeStream implements Http2Stream {
   }
 
   #release(frame: Buffer): void {
-    this.#options.unread.release(frame)
     const { unreadFrames } = this.#peer
-    unreadFrames.splice(unreadFrames.indexOf(frame), 1)
+    const index = unreadFrames.indexOf(frame)
+    // Closing a connection releases all its frames.
+    if (index < 0) return
+    unreadFrames.splice(index, 1)
+    this.#options.unread.release(frame)
   }
 }

@@ -8,6 +8,8 @@ import type { Http2Transport, Http2Options, Http2Peer } from './transport.ts'
 
 /** Memory limit of one HTTP/2 session, in MB. Above it, the session accepts no new streams. */
 const SESSION_MEMORY_MB = 32
+/** The sustained rate of stream resets. A client may cancel all its open calls in addition. */
+const RESETS_PER_SECOND = 1_000
 
 /**
  * The HTTP/2 transport built on `node:http2`. It is the fallback for Cairn's own HTTP/2
@@ -24,6 +26,9 @@ export class NodeHttp2 implements Http2Transport {
     this.#options = options
     this.#serverOptions = {
       maxSessionMemory: SESSION_MEMORY_MB,
+      streamResetBurst: RESETS_PER_SECOND + options.callsMax,
+      // Node ignores the burst unless the rate is set too.
+      streamResetRate: RESETS_PER_SECOND,
       settings: { maxConcurrentStreams: options.callsMax, enablePush: false },
     }
     this.#plain = loadHttp2().createServer(this.#serverOptions)
@@ -116,6 +121,7 @@ class NodePeer implements Http2Peer {
 
   close(): void {
     this.#session.destroy()
+    for (const frame of this.unreadFrames.splice(0)) this.#unsent.release(frame)
   }
 
   closeLater(): void {

@@ -10,9 +10,18 @@ export interface SizedData {
 export class UnsentBytes {
   readonly #frames = new Map<SizedData, number>()
   #bytes = 0
+  /** Undefined after the largest frame was released, until the next is looked up. */
+  #largestBytes: number | undefined
 
   get bytes(): number {
     return this.#bytes
+  }
+
+  get largestBytes(): number {
+    this.#largestBytes ??= this.#frames
+      .keys()
+      .reduce((most, { length }) => Math.max(most, length), 0)
+    return this.#largestBytes
   }
 
   /** Returns the size of a frame divided by the number of its holders. */
@@ -24,11 +33,15 @@ export class UnsentBytes {
     const count = this.#frames.get(frame) ?? 0
     if (count === 0) this.#bytes += frame.length
     this.#frames.set(frame, count + 1)
+    if (frame.length > (this.#largestBytes ?? Infinity)) this.#largestBytes = frame.length
   }
 
   release(frame: SizedData): void {
     const count = this.#frames.get(frame) ?? 0
     if (count > 1) this.#frames.set(frame, count - 1)
-    else if (this.#frames.delete(frame)) this.#bytes -= frame.length
+    else if (this.#frames.delete(frame)) {
+      this.#bytes -= frame.length
+      if (frame.length === this.#largestBytes) this.#largestBytes = undefined
+    }
   }
 }

@@ -68,6 +68,11 @@ const ATTACKS: readonly (readonly [what: string, cause: string, bytes: Buffer])[
     many(500, (n) => Buffer.concat([begin(2 * n + 1), frame(RST_STREAM, 0, 2 * n + 1, number(8))])),
   ],
   [
+    'repeated resets of one call',
+    'frames',
+    Buffer.concat([begin(1), many(2_000, () => frame(RST_STREAM, 0, 1, number(8)))]),
+  ],
+  [
     'calls that the server has to reset',
     'resets',
     Buffer.concat([NO_WINDOW, many(500, (n) => Buffer.concat([request(n), streamError(n)]))]),

@@ -6,6 +6,7 @@ import {
   END_HEADERS,
   END_STREAM,
   HEADERS,
+  RST_STREAM,
   SETTINGS,
 } from '../../../src/adapters/http2/lean/protocol-constants.ts'
 import { millis } from '../../../src/kernel/brand.ts'
@@ -42,6 +43,25 @@ function encodeCalls(type: string, bodies: readonly object[]): readonly Buffer[]
   ])
 }
 
+/** Opens a call for each number, and sends no data. */
+function beginAll(calls: readonly number[]): readonly Buffer[] {
+  return calls.map((n) => begin(2 * n + 3))
+}
+
+function cancelAll(calls: readonly number[]): readonly Buffer[] {
+  return calls.map((n) => frame(RST_STREAM, 0, 2 * n + 3, Buffer.of(0, 0, 0, 8)))
+}
+
+function endCall(n: number): Buffer {
+  return frame(DATA, END_STREAM, 2 * n + 3, encodeGrpcFrame('HealthCheckRequest', '{}'))
+}
+
+function countExtraCalls({ server }: GrpcFixture): number {
+  return [...server.clients].reduce((sum, { extraCalls }) => sum + extraCalls, 0)
+}
+
+const BURST_LIMITS = { requestsMax: 2_000, arrivingBytesMax: 128 * MIB }
+
 describe.each(['lean', 'node'] as const)('with the %s engine', (engine) => {
   test.each([
     ['ConfigQueryRequest', configOf(0), { content: CONTENT }],
@@ -75,6 +95,59 @@ describe.each(['lean', 'node'] as const)('with the %s engine', (engine) => {
     expect(fixture.refused).toEqual({})
   })
 
+  test('all holders of shared responses are closed at once, but no listener', async () => {
+    await using fixture = await GrpcFixture.start({ unreadBytesMax: MIB }, engine)
+    const client = await fixture.connect()
+    const configs = range(6).map(configOf)
+    for (const config of configs)
+      await client.request('ConfigPublishRequest', { ...config, content: CONTENT })
+    for (const _ of range(3))
+      connectStalled(fixture, encodeCalls('ConfigQueryRequest', configs.slice(1)))
+    await fixture.until(() => fixture.observed.length === 21)
+    connectStalled(fixture, encodeCalls('ConfigQueryRequest', [configOf(0)]))
+    await fixture.until(() => fixture.observed.length === 22)
+    expect(fixture.refused).toEqual({ unread: 3 })
+    expect(fixture.server.clients.unread.bytes).toBeLessThan(MIB)
+  })
+
+  test('the listeners of a config that exceeds the limit stay connected', async () => {
+    await using fixture = await GrpcFixture.start({ unreadBytesMax: 100_000 }, engine)
+    const client = await fixture.connect()
+    await client.request('ConfigPublishRequest', { ...configOf(0), content: CONTENT })
+    for (const _ of range(5))
+      connectStalled(fixture, encodeCalls('ConfigQueryRequest', [configOf(0)]))
+    await fixture.until(() => fixture.observed.length === 6)
+    expect(fixture.refused).toEqual({})
+  })
+
+  test('a client may cancel a whole burst, but not a second one at once', async () => {
+    await using fixture = await GrpcFixture.start(BURST_LIMITS, engine)
+    const socket = connectStalled(fixture, beginAll(range(1_999)))
+    await fixture.until(() => countExtraCalls(fixture) === 1_899)
+    socket.write(Buffer.concat(cancelAll(range(1_999))))
+    await expect.poll(() => countExtraCalls(fixture)).toBe(0)
+    socket.write(Buffer.concat([...beginAll([1_999]), endCall(1_999)]))
+    await expect.poll(() => fixture.observed).toHaveLength(1)
+    expect(fixture.refused).toEqual({})
+    const next = range(300).map((n) => n + 2_000)
+    socket.write(Buffer.concat(beginAll(next)))
+    await fixture.until(() => countExtraCalls(fixture) >= 200)
+    await whenClosed(socket.end(Buffer.concat(cancelAll(next))))
+    expect(fixture.refused).toEqual({ resets: 1 })
+  })
+
+  test('a connection outlasts the data of its refused calls', async () => {
+    await using fixture = await GrpcFixture.start(
+      { ...BURST_LIMITS, arrivingBytesMax: MIB },
+      engine,
+    )
+    const socket = connectStalled(fixture, beginAll(range(1_500)))
+    await expect.poll(() => fixture.refused).toEqual({ arriving: 1_315 })
+    socket.write(Buffer.concat([...range(1_500).slice(185), 0].map(endCall)))
+    await fixture.until(() => fixture.observed.length === 1)
+    expect(fixture.refused).toEqual({ arriving: 1_315 })
+  })
+
   test('a connection serves a burst of 1,000 calls, and returns their memory', async () => {
     const arrivingBytesMax = 20 * MIB
     await using fixture = await GrpcFixture.start({ requestsMax: 2_000, arrivingBytesMax }, engine)
@@ -99,6 +172,21 @@ test.each([
   fixture.built.clock.pass(30_000)
   await whenClosed(socket)
   expect([fixture.refused, fixture.slowReaders]).toEqual([{ [cause]: 1 }, ['timeout']])
+})
+
+test("the open calls of a client's connections get a quarter of the memory", async () => {
+  await using fixture = await GrpcFixture.start(
+    { ...BURST_LIMITS, arrivingBytesMax: 48 * MIB },
+    'lean',
+  )
+  const sockets = range(3).map(() => connectStalled(fixture, beginAll(range(1_100))))
+  await expect.poll(() => fixture.refused).toEqual({ arriving: 3_000 - 2_048 })
+  const { clients } = fixture.server
+  expect(clients.reserveForCalls('127.0.0.2', 12 * MIB)).toBe(true)
+  for (const socket of sockets) socket.destroy()
+  await fixture.until(() => clients.size === 0)
+  connectStalled(fixture, beginAll(range(1_100)))
+  await fixture.until(() => countExtraCalls(fixture) === 1_000)
 })
 
 test('the client that fills the memory is disconnected, not one with shared responses', async () => {
@@ -129,7 +217,7 @@ test.each([
   'open calls %s beyond the first 100 count against the limit',
   async (_, path, bytes, fitting) => {
     await using fixture = await GrpcFixture.start(
-      { requestsMax: 2_000, arrivingBytesMax: MIB },
+      { requestsMax: 2_000, arrivingBytesMax: 2 * MIB },
       'lean',
     )
     const data = encodeGrpcFrame('ServerCheckRequest', ' '.repeat(bytes)).subarray(0, bytes)

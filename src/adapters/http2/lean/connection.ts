@@ -186,7 +186,8 @@ export class LeanConnection implements Http2Peer, Http2FrameListener {
       expectSize(payload.length === 8)
       this.#pings.shift()?.(requests.lastStreamId)
     } else {
-      this.#floodGuard.charge()
+      if (type === RST_STREAM) this.#floodGuard.chargeAbort()
+      else this.#floodGuard.charge()
       this.#onControlFrame(type, flags, id, payload)
     }
   }

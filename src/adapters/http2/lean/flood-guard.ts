@@ -10,6 +10,11 @@ const REFILL_PER_SECOND = 100
  * or WINDOW_UPDATE. Python clients send up to five per message.
  */
 const FRAMES_PER_MESSAGE = 8
+/**
+ * Frames that a call may waste when either side gives it up: a message prefix, the message,
+ * END_STREAM and RST_STREAM.
+ */
+const FRAMES_PER_CALL = 4
 
 /**
  * Rate-limits HTTP/2 frames that cost work but carry no useful data, such as pings and empty DATA
@@ -19,6 +24,7 @@ export class FloodGuard {
   readonly #now: () => number
   #debt = 0
   #since = 0
+  #abortFrames = 0
 
   constructor(now: () => number) {
     this.#now = now
@@ -33,6 +39,17 @@ export class FloodGuard {
     this.#since = now
     if (this.#debt > BURST_MAX)
       throw new Http2ConnectionError(ENHANCE_YOUR_CALM, 'too many unproductive frames')
+  }
+
+  /** Allows the frames of one more aborted call, and of at most `callsMax` calls in total. */
+  allowAbort(callsMax: number): void {
+    this.#abortFrames = Math.min(this.#abortFrames + FRAMES_PER_CALL, callsMax * FRAMES_PER_CALL)
+  }
+
+  /** Counts a RST_STREAM, or DATA for a closed stream, unless `allowAbort` has allowed it. */
+  chargeAbort(): void {
+    if (this.#abortFrames > 0) this.#abortFrames--
+    else this.charge()
   }
 
   refund(frames: number = FRAMES_PER_MESSAGE): void {

@@ -119,13 +119,13 @@ export class Http2RequestReader {
     if (this.#received >= WINDOW_UPDATE_BYTES) this.#sendWindowUpdate()
     const isEnd = (flags & END_STREAM) !== 0
     if (to - from >= REFUND_BYTES_MIN) this.#floodGuard.refund()
-    else if (to - from < USEFUL_BYTES_MIN && !isEnd) this.#floodGuard.charge()
     const stream = this.#sender.streams.get(id)
     if (stream === undefined || stream.isRemoteEnded) {
-      this.#floodGuard.charge()
+      this.#floodGuard.chargeAbort()
       if (!this.#sender.wasReset(id)) this.#sender.fail(id, STREAM_CLOSED)
       return
     }
+    if (to - from < USEFUL_BYTES_MIN && !isEnd) this.#floodGuard.charge()
     stream.credit += payload.length
     stream.received += to - from
     if (stream.credit > INITIAL_WINDOW) this.#sender.fail(id, FLOW_CONTROL_ERROR)
@@ -176,6 +176,7 @@ export class Http2RequestReader {
     const { path, contentLength } = this.#headers
     const stream = new LeanStream(this.#sender, id, contentLength)
     streams.add(stream)
+    this.#floodGuard.allowAbort(this.#options.callsMax)
     stream.call = this.#handler.onStream(stream, path)
     if (isEnd) this.#onEndStream(stream)
     else this.#lastOpened = stream

@@ -8,8 +8,9 @@ import { crc32 } from 'node:zlib'
 import { makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
 import { eventually, makeDirectory } from '../../support/server.ts'
 import { CACHE, type ClientProgram, type Packages } from './clients/list.ts'
+import { isTransientFailure } from './transient-failures.ts'
 
-const ATTEMPTS_MAX = 4
+const ATTEMPTS_MAX = 12
 /** The interval at which clients repeat a login that has timed out. */
 const RETRY_MS = 5_000
 const HERE = fileURLToPath(new URL('clients', import.meta.url))
@@ -35,8 +36,11 @@ function ownCertificate(): CertificateFiles {
 
 /** A client process that implements the line protocol described in the README. */
 export class ClientProcess implements Disposable {
+  readonly program: ClientProgram
   readonly #child: ChildProcess
   readonly #answers: string[] = []
+  /** The commands that have succeeded at least once. */
+  readonly #succeeded = new Set<string>()
   /** The client's temporary directory, removed on disposal. */
   readonly folder: string = makeDirectory()
   /** The time at which the client reported each event. */
@@ -49,6 +53,7 @@ export class ClientProcess implements Disposable {
     login: readonly string[] = [],
     speaksTls: boolean = TLS !== undefined,
   ) {
+    this.program = program
     const tls = speaksTls ? TLS : undefined
     const [file = '', ...args] = program.run(HERE)
     // Use a separate process group, because some clients spawn children.
@@ -93,11 +98,18 @@ export class ClientProcess implements Disposable {
     return this.answer()
   }
 
-  /** Like `request`, but repeats a command that fails, because clients allow only 3 s for one. */
+  /** Like `request`, but repeats a command that fails because the host is busy. */
   async requestWithRetries(...args: readonly string[]): Promise<string> {
+    const [command = ''] = args
+    // Naming and configs log in separately, and only a write proves a login.
+    const isNaming = ['subscribe', 'register', 'deregister'].includes(command)
+    const hasLoggedIn = this.#succeeded.has(isNaming ? 'register' : 'publish')
     for (let attempt = 1; ; attempt++) {
+      const startedAt = performance.now()
       const answer = await this.request(...args)
-      if (answer === 'true' || attempt === ATTEMPTS_MAX) return answer
+      if (answer === 'true') this.#succeeded.add(command)
+      const isTransient = isTransientFailure(answer, performance.now() - startedAt, hasLoggedIn)
+      if (!isTransient || attempt === ATTEMPTS_MAX) return answer
       console.error(`repeating ${args.join(' ')} after: ${answer}`)
       await sleep(RETRY_MS)
     }

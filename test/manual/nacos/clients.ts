@@ -74,11 +74,13 @@ async function tryContents(client: ClientProcess, operator: Operator): Promise<s
     // Without a pause, the Go client would return the previous content from its cache.
     await sleep(PAUSE_MS)
   }
-  const removed = await client.request('remove', 'odd')
+  const removed = await client.requestWithRetries('remove', 'odd')
   // Some clients do not support removal.
   if (removed === 'cannot') return failed
-  const gone = await client.request('get', 'odd', file)
-  if ((await read()).status !== 404 || gone === 'true')
+  const gone = await client.requestWithRetries('get', 'odd', file)
+  // The Rust client reports a missing config as an error.
+  const isGone = gone === 'false' || /^error .*config not found/i.test(gone)
+  if (removed !== 'true' || (await read()).status !== 404 || !isGone)
     failed.push(`remove ${removed}, get ${gone}`)
   return failed
 }
@@ -112,6 +114,16 @@ function spread(times: readonly number[]): string {
   return `${half} ms, p99 ${most} ms`
 }
 
+/** Returns the number of pushes that clients have acknowledged. */
+async function countPushes(server: TestServer): Promise<number> {
+  const metrics = await (await new Operator(server).do('GET', '/metrics')).text()
+  const [, count] = /^cairn_pushes_total\{result="taken"\} (\d+)/m.exec(metrics) ?? []
+  assert.ok(count !== undefined, 'the server reports no count of pushes')
+  // A push that is skipped because UDP does not reach the client also counts as taken.
+  assert.doesNotMatch(metrics, /^cairn_udp_missed_total\S* [1-9]/m, 'UDP pushes have failed')
+  return Number(count)
+}
+
 /**
  * Adds or removes a second instance, and returns the milliseconds until the client lists the
  * change.
@@ -129,6 +141,23 @@ async function changeService(
   return Math.max((await client.waitForEvent(`shop ${count}`)) - changed, 0)
 }
 
+/**
+ * Throws unless a client that takes pushes acknowledges one, because polling also finds a change.
+ * Repeats the change, since a client may poll before it has subscribed again.
+ */
+async function assertPushed(client: ClientProcess, server: TestServer): Promise<void> {
+  const { isConnected = false, takesUdpPushes = false } = client.program
+  if (!isConnected && !takesUdpPushes) return
+  await eventually(async () => {
+    await changeService(client, server, 2)
+    const before = await countPushes(server)
+    await changeService(client, server, 1)
+    await eventually(async () => {
+      assert.ok((await countPushes(server)) > before, 'the client has acknowledged no push')
+    }, 5_000)
+  }, 60_000)
+}
+
 /** Measures the delay from a registration until DNS has it, and the client's push latency. */
 async function tryNaming(client: ClientProcess, server: TestServer): Promise<string[]> {
   await client.run('subscribe', 'shop')
@@ -140,12 +169,14 @@ async function tryNaming(client: ClientProcess, server: TestServer): Promise<str
   const times: number[] = []
   for (let i = 0; i < CHANGES; i++)
     times.push(await changeService(client, server, i % 2 === 0 ? 2 : 1))
+  await assertPushed(client, server)
   return [`in DNS ${(found.at - registered).toFixed(0)} ms`, `instance change ${spread(times)}`]
 }
 
 /** Checks that the client registers and subscribes again by itself, and can then deregister. */
 async function tryNamingAfterRestart(client: ClientProcess, server: TestServer): Promise<void> {
   await inDns(server, DNS_NAME, 1)
+  await assertPushed(client, server)
   await changeService(client, server, 2)
   await inDns(server, DNS_NAME, 2)
   await client.run('deregister', 'shop', '10.0.0.1', '80')
@@ -186,6 +217,8 @@ async function tryClient(program: ClientProgram): Promise<readonly string[]> {
   const anonymous = await fetch(`${first.url}/nacos/v1/cs/configs?dataId=live&group=G`)
   assert.equal(anonymous.status, 403, 'the server must require a login')
   const operator = new Operator(first)
+  // On a busy host, hashing can outlast a client's timeout. The server caches a verified password.
+  assert.ok((await operator.do('POST', '/nacos/v1/auth/login', LOGIN)).ok)
   const login = [LOGIN.username, LOGIN.password]
   const port = program.needsQuickRestart === true ? await freeHttpPort() : first.http
   using proxy = port === first.http ? undefined : await PartitionProxy.open(port, first.http)

@@ -22,6 +22,7 @@ export interface ClientProgram extends Packages {
   readonly canLeave?: boolean
   /** Whether the client uses gRPC and so receives pushed changes. */
   readonly isConnected?: boolean
+  readonly takesUdpPushes?: boolean
   readonly lacksTls?: boolean
   /** Whether an outage of several seconds can break the client. See the README's known limits. */
   readonly needsQuickRestart?: boolean
@@ -54,6 +55,7 @@ export function java(version: string): ClientProgram {
     hasNaming: true,
     canLeave: true,
     isConnected: !version.startsWith('1.'),
+    takesUdpPushes: version.startsWith('1.'),
   }
 }
 

@@ -38,6 +38,8 @@ interface DownInstance extends InstanceRef {
   readonly name: RecordId
   /** When a check or a peer last reported the failure. Undefined if it is only known from disk. */
   reportedAt: number | undefined
+  /** The last peer that has listed the instance as its service's owner. */
+  listedBy?: MemberName
 }
 
 /** Time allowed for a registration to reach the member that checks the instance. */
@@ -145,8 +147,10 @@ export class CheckResultSync {
     if (!isCheckResult && !isDown && this.#down.size === 0) return false
     const path = instanceRecordKey(ref, after.key)
     const target = { ref, key: after.key }
-    const reportedAt = isCheckResult ? this.#deps.clock.now() : this.#down.get(path)?.reportedAt
-    if (isDown) this.#down.set(path, { ...target, name: recordIdOf(ref, after.key), reportedAt })
+    const known = this.#down.get(path)
+    const reportedAt = isCheckResult ? this.#deps.clock.now() : known?.reportedAt
+    if (isDown)
+      this.#down.set(path, { ...known, ...target, name: recordIdOf(ref, after.key), reportedAt })
     else this.#down.delete(path)
     if (!isCheckResult || origin === 'member') return false
     this.#changed.set(path, target)
@@ -311,10 +315,26 @@ export class CheckResultSync {
     for (const [path, target] of parts > 0 ? this.#down : []) {
       const isOmitted = target.name % parts === part && !reported.has(path)
       if (!isOmitted || !this.#isDecidedBy(origin, target.ref)) continue
-      if (!this.#isNewlyPending(target)) changes.push(...this.#changeTo(UP, target))
+      if (this.#isNewlyPending(target) || this.#awaitsTakeover(target)) continue
+      changes.push(...this.#changeTo(UP, target))
     }
     this.#deps.registry.commit(changes)
+    for (const path of reported) {
+      const target = this.#down.get(path)
+      if (target === undefined || target.listedBy === origin) continue
+      if (this.#isDecidedBy(origin, target.ref)) target.listedBy = origin
+    }
     return true
+  }
+
+  /**
+   * Returns true if the owner that listed an instance has gone, and its successor may omit the
+   * instance only because it has not noticed that yet.
+   */
+  #awaitsTakeover({ listedBy }: DownInstance): boolean {
+    const { state, membership } = this.#deps
+    if (listedBy === undefined || state.may('trust_owners')) return false
+    return !membership.owners.includes(listedBy)
   }
 
   /**

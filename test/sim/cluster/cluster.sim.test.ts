@@ -46,6 +46,8 @@ const FOUND_LATER = [
   4_653,
   // After a tie, a member restarted its wait for an owner's decision that never applied.
   10_124, 10_143,
+  // The successor of a dead owner had not noticed the death, so its list revived a failed instance.
+  20_513,
 ]
 
 describe('a simulated cluster', () => {

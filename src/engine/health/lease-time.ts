@@ -27,6 +27,7 @@ export class LeaseTime {
   readonly #ports: EnginePorts
   readonly #isExpiryOn: () => boolean
   readonly #clock: LeaseClock
+  readonly #startedAt: Millis
   /** The part of the clock's skipped time that the `stalled_ms` metric already has. */
   #countedMs = 0
   /** How much the current stall has extended leases. Reset by a tick without an extension. */
@@ -41,7 +42,8 @@ export class LeaseTime {
   constructor(ports: EnginePorts, isExpiryOn: () => boolean) {
     this.#ports = ports
     this.#isExpiryOn = isExpiryOn
-    this.#clock = new LeaseClock(ports.clock.now(), STALL_MS)
+    this.#startedAt = ports.clock.now()
+    this.#clock = new LeaseClock(this.#startedAt, STALL_MS)
     this.load = new LoadMonitor(ports)
   }
 
@@ -93,7 +95,8 @@ export class LeaseTime {
 
   /** Returns how much of the time since a lease's renewal is no evidence against its client. */
   excusedMsOf(lease: InstanceLease, countsFrom: number = -Infinity): number {
-    const since = Math.max(lease.renewedAt, countsFrom)
+    // Excusing the downtime would make an instance from disk look alive to peers that expired it.
+    const since = Math.max(lease.renewedAt, countsFrom, this.#startedAt)
     if (!isDisconnectedLease(lease.times)) return this.lags.excusedMsOf(lease, since)
     // In a cluster, `ReconnectWave` waits for the clients of a restarted server.
     const mayReconnect = lease.times !== CLOSED_TIMES && this.#ports.peers === undefined

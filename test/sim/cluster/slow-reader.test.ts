@@ -161,6 +161,20 @@ test("a member that restarts keeps a slow peer's clients, until that peer dies",
   expect(healthOf(...SERVICES)).toEqual([undefined])
 })
 
+test("a slow member does not get an expired instance back from a peer's disk", async () => {
+  const { sim, hosts, slow, pass, healthOf } = await startSite(3)
+  await read(slow, 0, 0)
+  await pass(5_000)
+  for (const host of hosts.slice(1)) host.kill(false)
+  await pass(50_000)
+  expect(healthOf(0)).toEqual([undefined])
+  slow.lagMs = Infinity
+  await pass(15_000)
+  for (const host of hosts.slice(1)) sim.start(host)
+  await pass(15_000)
+  expect(instanceAt(slow, refOf(0), keyOfSpec(specOf(0)))).toBeUndefined()
+})
+
 test.each([1, 3])('calm moments that a client misses do not add up on %d servers', async (size) => {
   const { slow, lost, pass } = await startSite(size)
   for (const n of SERVICES) await read(slow, n, 0)

@@ -55,6 +55,8 @@ export class ClusterClient {
   goneBy: MemberName | undefined
   /** Whether a heartbeat reached a member that had missed the deregistration. */
   hasStrayed = false
+  /** Whether the last HTTP deregistration reached a member that lacked the registration. */
+  hasOvertaken = false
   /** When a gRPC client last registered again after its connection had ended. */
   returnedAt: number | undefined
   /** When a connection of this address last ended without its member seeing that. */
@@ -317,7 +319,7 @@ export class ClusterClient {
     }
     if (!this.isGrpc) {
       const leave = async ({ naming }: Engine): Promise<SimResponse> => {
-        await naming.deregister(toWrite(this.ref, this.id), this.key)
+        this.hasOvertaken = !(await naming.deregister(toWrite(this.ref, this.id), this.key))
         return 'ok'
       }
       this.#tryAll(leave, (answer) => done(answer, this.server))

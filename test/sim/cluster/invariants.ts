@@ -306,7 +306,7 @@ export class ClusterInvariants {
       now - this.#noneAt < 15 ||
       this.#isLost(goneAt) ||
       (this.#isLossy && client.hasStrayed) ||
-      this.#isOrderUnknown(goneAt) ||
+      this.#isOrderUnknown(client, goneAt) ||
       this.#lossy.get(client) === client.life
     this.#count('deregistered', !isExcused)
     if (seen === undefined) {
@@ -364,7 +364,9 @@ export class ClusterInvariants {
       ghost.seconds = 0
       return
     }
-    ghost.seconds++
+    // Missed heartbeats count from the end of a cut between two servers (`count_restarted`).
+    const isSplit = this.#sim.hosts.size === 2 && this.#cutAt === now && !client.isGrpc
+    ghost.seconds = isSplit ? 1 : ghost.seconds + 1
     const text = `${describe(client)} died at ${diedAt.toFixed(1)} s`
     const isReturning = ({ returnedAt }: ClusterClient): boolean =>
       now - (seconds(returnedAt) ?? -Infinity) <= BOUND.wave.quiet + this.#lag
@@ -382,10 +384,11 @@ export class ClusterInvariants {
     return this.#outages.some((outage) => at < outage && at > outage - 3)
   }
 
-  /** Returns whether clock skew of an hour plus a partition makes the request order undecidable. */
-  #isOrderUnknown(at: number): boolean {
+  /** Returns whether only skewed clocks order a deregistration and the registration before it. */
+  #isOrderUnknown({ hasOvertaken }: ClusterClient, at: number): boolean {
     const now = this.#now()
-    return !this.#isWallRight && this.#cutAt > at - 10 && now - this.#cutAt < 100
+    const wasCut = this.#cutAt > at - 10 && now - this.#cutAt < 100
+    return !this.#isWallRight && (wasCut || (hasOvertaken && now - at < 100))
   }
 
   #viewOf({ name }: SimHost): MemberCheckState {

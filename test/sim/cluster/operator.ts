@@ -61,7 +61,8 @@ export class SimOperator {
   act(client: ClusterClient, host: SimHost, random: SimRandom): void {
     const at = this.#sim.clock.now()
     if (host.member === undefined || at - (this.#orders.at(-1)?.at ?? 0) < GAP_MS) return
-    host.member.stalls.detect()
+    // Running code in a paused member would split its pause into several stalls.
+    if (host.isAwake) host.member.stalls.detect()
     if (!host.isReady || instanceAt(host, client.ref, client.key) === undefined) return
     // Each member ends an override by its own clock, which may be wrong for longer than a run.
     const values = sendRequest(host.member, client, random, this.#isWallRight ? 30_000 : undefined)

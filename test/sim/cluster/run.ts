@@ -15,6 +15,7 @@ export interface Outcome {
 }
 
 const SLICE_MS = 5_000
+const PROGRESS_SEEDS = 50
 
 /** Runs one seed to its end: members, clients and faults, then a quiet phase. */
 export async function runSeed(
@@ -60,7 +61,8 @@ export function trace(sim: ClusterSimulation, ip: string): void {
         const version = `${at} ${by} ${stage} owned by ${holder?.member}${weight}`
         const decided = decisions === undefined ? '' : ` ${JSON.stringify(decisions)}`
         const origin = change.origin ?? 'local'
-        say(`   ${host.name} ${change.reason} ${origin} up ${isUp}: ${version}${decided}`)
+        const age = change.ageMs === undefined ? '' : `, ${Math.round(change.ageMs)} ms old`
+        say(`   ${host.name} ${change.reason} ${origin} up ${isUp}${age}: ${version}${decided}`)
       }
     })
   })
@@ -96,10 +98,10 @@ async function main(args: readonly string[]): Promise<number> {
       checked.set(what, { all: sum.all + all, real: sum.real + real })
     }
     for (const kind of outcome.violations.keys()) kinds.set(kind, (kinds.get(kind) ?? 0) + 1)
+    if (seed % PROGRESS_SEEDS === 0 && seed < last) console.error(`reached seed ${seed}`)
     if (outcome.violations.size === 0) continue
     broken++
-    if (broken <= 12)
-      console.log(`seed ${seed}\n  ${[...outcome.violations.values()].join('\n  ')}`)
+    console.log(`seed ${seed}\n  ${[...outcome.violations.values()].join('\n  ')}`)
   }
   const { user, system } = process.cpuUsage(began)
   const hours = Math.round(seconds / 3_600)

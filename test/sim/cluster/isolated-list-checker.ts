@@ -58,7 +58,8 @@ export class IsolatedListChecker {
 
   #isAlone(name: MemberName): boolean {
     const { network, names, clients } = this.#sim
-    if (!network.hasCuts) return false
+    // The store is never cut off, so one of two servers still hears its witness.
+    if (!network.hasCuts || names.length === 2) return false
     const all = [...names.filter((other) => other !== name), ...clients.map(({ id }) => id)]
     return all.every((other) => network.isCut(other, name))
   }

@@ -20,6 +20,8 @@ export interface AgreementContext {
   readonly now: number
   /** When a member last considered itself isolated, in seconds. */
   readonly doubtedAt: number
+  /** Whether gRPC clients are still registering again, which each member times by itself. */
+  readonly hasWave: boolean
   /** Returns whether a write acknowledged at that time may have been lost in a full outage. */
   readonly isLost: (at: number) => boolean
 }
@@ -56,11 +58,12 @@ export class ConvergenceChecker {
   #compare(
     client: ClusterClient,
     seen: readonly (Instance | undefined)[],
-    { now, doubtedAt }: AgreementContext,
+    { now, doubtedAt, hasWave }: AgreementContext,
   ): readonly Mismatch[] {
-    const isAnew = client.diedAt !== undefined && now - doubtedAt < ANEW
+    const isInWave = client.isGrpc && hasWave && seen.includes(undefined)
+    const mayStay = client.diedAt !== undefined && (now - doubtedAt < ANEW || isInWave)
     const said = new Set(seen.map((one) => (one ? `${one.healthy} ${one.weight}` : 'absent')))
-    const differing = said.size > 1 && !isAnew ? (this.#differing.get(client) ?? 0) + 1 : 0
+    const differing = said.size > 1 && !mayStay ? (this.#differing.get(client) ?? 0) + 1 : 0
     this.#differing.set(client, differing)
     if (differing <= DIFFER) return []
     return [['disagree', `${describe(client)}: ${[...said].join(', ')}`]]

@@ -171,7 +171,7 @@ export class ClusterInvariants {
     }
     const { at: doubtedAt } = this.#doubts
     const isLost = (at: number): boolean => this.#isLost(at)
-    const wrong = this.#agreement.check(ready, { now, doubtedAt, isLost })
+    const wrong = this.#agreement.check(ready, { now, doubtedAt, isLost, hasWave: this.#hasWave() })
     if (wrong !== undefined) this.#count('rest', true)
     for (const [kind, what] of wrong ?? []) this.#fail(kind, what)
   }
@@ -368,15 +368,19 @@ export class ClusterInvariants {
     const isSplit = this.#sim.hosts.size === 2 && this.#cutAt === now && !client.isGrpc
     ghost.seconds = isSplit ? 1 : ghost.seconds + 1
     const text = `${describe(client)} died at ${diedAt.toFixed(1)} s`
-    const isReturning = ({ returnedAt }: ClusterClient): boolean =>
-      now - (seconds(returnedAt) ?? -Infinity) <= BOUND.wave.quiet + this.#lag
-    const isInWave = client.isGrpc && this.#sim.clients.some(isReturning)
+    const isInWave = client.isGrpc && this.#hasWave()
     // A member that was cut off has missed the wave, and gets the instance back from the others.
     if (ghost.isGone && !isInWave && ++ghost.back > this.#lag && dead > (client.isGrpc ? 95 : 35)) {
       this.#fail('returns', `${text}, but reappeared on ${host.name}`)
     }
     if (Math.min(dead, ghost.seconds) > (isInWave ? BOUND.wave : BOUND).ghost)
       this.#fail('ghost', `${text}, but is still listed on ${host.name}`)
+  }
+
+  /** Returns whether gRPC clients are still registering again. */
+  #hasWave(): boolean {
+    const since = this.#now() - BOUND.wave.quiet - this.#lag
+    return this.#sim.clients.some(({ returnedAt }) => (seconds(returnedAt) ?? -Infinity) >= since)
   }
 
   /** Returns whether a write acknowledged at that time may have been lost in a full outage. */

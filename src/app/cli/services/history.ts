@@ -261,7 +261,9 @@ function describeEvent({ what, weight, weightBefore, edits }: Unvalidated<PastCh
   const all = isWeight
     ? [{ field: 'weight', from: `${weightBefore}`, to: `${Number(weight)}` }, ...others]
     : others
-  return all.map(describeEdit).join(', ') || 'changed'
+  // A merge between members can bring a drain together with a weight.
+  const drain = asString(what).includes('drain') ? [asString(what)] : []
+  return [...all.map(describeEdit), ...drain].join(', ') || 'changed'
 }
 
 function describeEdit(edit: Unvalidated<FieldEdit>): string {

@@ -263,6 +263,7 @@ export class DistroRecords {
   accept(records: readonly WireRecord[], source: ReplicationSource): void {
     const changes: RegistryChange[] = []
     let location: ParsedInstanceKey | undefined
+    const heartbeats: { ref: ServiceRef; key: InstanceKey; ageMs: number }[] = []
     let firstError: unknown
     const { clock, self, connections, registry } = this.#deps
     const context: MergeContext = {
@@ -277,8 +278,10 @@ export class DistroRecords {
         // Lookups are cached for the registry's own object, and keeping it costs no memory.
         const ref = findService(registry.snapshot, location.ref)?.ref ?? location.ref
         if (!this.quota.hasHeadroom(ref, changes.length)) this.#commit(changes.splice(0))
-        const change = this.#merge(record, { ref, key: location.key }, source, context)
+        const { key } = location
+        const { change, isHeartbeat } = this.#merge(record, { ref, key }, source, context)
         if (change !== undefined) changes.push(change)
+        if (isHeartbeat) heartbeats.push({ ref, key, ageMs: record.ageMs })
       } catch (error) {
         // Keep going; earlier versions are already recorded, so their changes must be committed.
         if (!(error instanceof CairnError || error instanceof SyntaxError)) throw error
@@ -286,6 +289,11 @@ export class DistroRecords {
       }
     }
     this.#commit(changes)
+    // A recovery commits, which would send the merged versions with old values if it came first.
+    for (const { ref, key, ageMs } of heartbeats) {
+      const instance = registry.find(ref, key)
+      if (instance !== undefined) this.applyHeartbeat(ref, instance, ageMs)
+    }
     if (firstError === undefined) return
     const message = errorMessage(firstError)
     this.#deps.telemetry.event('warn', 'peer_record_invalid', { message })
@@ -417,7 +425,7 @@ export class DistroRecords {
     { ref, key: sentKey }: Pick<ReplicaRecord, 'ref' | 'key'>,
     source: ReplicationSource,
     context: MergeContext,
-  ): RegistryChange | undefined {
+  ): { readonly change: RegistryChange | undefined; readonly isHeartbeat: boolean } {
     const highest = Math.max(sent.at, highestVersion(sent.decisions))
     if (this.#isFarFuture(highest) || sent.ageMs > CENTURY_MS) {
       throw new CairnError('invalid_argument', `${sent.path} has a timestamp too far in the future`)
@@ -446,9 +454,7 @@ export class DistroRecords {
       this.#onChanged(name)
     if (send === 'version') this.write(ref, key, instance)
     if (rejected !== undefined) this.#onExpired(rejected)
-    if (isHeartbeat === true && instance !== undefined)
-      this.applyHeartbeat(ref, instance, sent.ageMs)
-    return change
+    return { change, isHeartbeat: isHeartbeat === true }
   }
 
   /** Adds to a peer's newer record the decisions of which this member has later versions. */

@@ -48,6 +48,8 @@ const FOUND_LATER = [
   10_124, 10_143,
   // The successor of a dead owner had not noticed the death, so its list revived a failed instance.
   20_513,
+  // A member sent a merged version before it had committed the values, so an override was lost.
+  20_682,
 ]
 
 describe('a simulated cluster', () => {

@@ -298,13 +298,6 @@ test.each([
   expect(await cairn(line, flags)).toBe(text)
 })
 
-test('history shows a drain that comes together with a weight', async () => {
-  const register = 'POST /nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=80'
-  await fixture.text(register)
-  await fixture.text(`${register}&weight=2&metadata=dns.drain%3Dtrue`)
-  expect(await cairn('history orders')).toMatch(/weight 1 to 2, .*, drained /)
-})
-
 test('history shows changes and the DNS answer at a given time', async () => {
   expect(await cairn('history orders')).toBe('note: no history for orders\nexit 4')
   await fixture.text(

@@ -43,6 +43,7 @@ import {
   type Expiry,
   type ConnectionSilence,
 } from '../../core/distro/expiry.ts'
+import { heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 
 /** How often leases are checked for expiry. */
@@ -284,7 +285,14 @@ export class LeaseExpiry {
    */
   timeSinceHeartbeat(ref: ServiceRef, key: InstanceKey): number | undefined {
     const lease = this.#leases.find(ref, key)
-    return lease && Math.max(0, this.now - lease.renewedAt - this.time.excusedMsOf(lease))
+    if (lease === undefined) return undefined
+    const excusedMs = this.time.excusedMsOf(lease)
+    // Peers take a short silence for a heartbeat, so an excuse must not undo an earlier verdict.
+    const instance = excusedMs > 0 ? this.#registry.find(ref, key) : undefined
+    const leastMs =
+      instance?.healthy === false && !instance.down ? heartbeatTimeoutMs(instance, false) : 0
+    const silentMs = this.now - lease.renewedAt
+    return Math.max(silentMs - excusedMs, Math.min(silentMs, leastMs))
   }
 
   /**

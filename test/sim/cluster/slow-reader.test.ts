@@ -207,6 +207,18 @@ test('a member that stalls again and again keeps its clients', async () => {
   expect([...lost]).toEqual([])
 })
 
+test('an overload does not revive an instance that was already silent', async () => {
+  const { hosts, slow, pass, healthOf } = await startSite(3)
+  await read(slow, 0, 0)
+  await pass(20_000)
+  slow.lagMs = Infinity
+  await pass(20_000)
+  // After its pause, the member loads the ages of all instances from its peers.
+  hosts.at(-1)?.pause(4_000)
+  await pass(10_000)
+  expect(healthOf(0)).toEqual([false])
+})
+
 test('a lag that clients bear delays a verdict by no more than itself', async () => {
   const { slow, pass, healthOf } = await startSite(1)
   await read(slow, 0, 0)

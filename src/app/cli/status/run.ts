@@ -10,7 +10,8 @@ import { findTerminal } from '../terminal.ts'
 /** The kernel accepts connections for a frozen server, so only silence shows that it is down. */
 const FIRST_RESPONSE_MS = 10_000
 const IF_DOWN =
-  'If Cairn is down, it answers no DNS queries. Check on its host:\n' +
+  'If Cairn is down, it answers no DNS queries. If it is overloaded, it still does.\n' +
+  'Check on its host:\n' +
   '  systemctl status cairn; journalctl -u cairn -p warning'
 
 /** Runs `cairn status`. Returns 1 if users are affected. */

@@ -128,7 +128,8 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
     label: 'A server is overloaded',
     severity: 'error',
     meaning: 'The server keeps reading requests so late that clients give up.',
-    effect: 'Requests time out. Live instances stay registered, but dead ones may stay too.',
+    effect:
+      'Registrations and other requests may fail. Live instances stay, but dead ones may stay too.',
     alert: {
       name: 'CairnOverloaded',
       for: '30s',

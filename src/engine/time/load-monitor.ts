@@ -59,7 +59,7 @@ export class LoadMonitor {
     if (this.#overload === undefined) {
       if (this.#delayedMs < OVERLOAD_MS) return
       const cpuPercent = Math.round(100 * reading.cpuShare)
-      this.#ports.telemetry.event('warn', 'overloaded', { cpuPercent })
+      this.#ports.telemetry.event('warn', 'server_overloaded', { cpuPercent })
     }
     // A server that catches up has its CPU time back, but the cause remains the same.
     if (reading.isStarved || this.#overload?.isStarved !== true) this.#overload = reading
@@ -69,6 +69,6 @@ export class LoadMonitor {
     this.#delayedMs = Math.max(0, this.#delayedMs - ms * RECOVERY_RATE)
     if (this.#delayedMs > 0 || this.#overload === undefined) return
     this.#overload = undefined
-    this.#ports.telemetry.event('info', 'overloaded_ended', {})
+    this.#ports.telemetry.event('info', 'server_overloaded_ended', {})
   }
 }

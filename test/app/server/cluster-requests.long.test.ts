@@ -158,14 +158,14 @@ test('a witness that still has its data gets a certificate for its key, and no s
   expect([cert.checkIP('127.0.0.9'), cert.checkHost('b')]).toEqual(['127.0.0.9', undefined])
 })
 
-test('a joining member takes the result of a probe, and needs none from 0.4.0', async () => {
+test('a joining member takes the result of a probe, and fails without one', async () => {
   const { server, listener } = await listen(CA.cert, await issue('a'))
   const members = parseMembers([{ text: `a=127.0.0.1:${server.port}` }])
   const identity = { ca: CA.cert, ...(await issue('b')) }
   listener.requests.handler = async () => ({ closedPorts: [2380] })
   expect(await askForClosedPorts(identity, members)).toEqual([2380])
   listener.requests.handler = () => Promise.reject(invalid('unknown request'))
-  expect(await askForClosedPorts(identity, members)).toEqual([])
+  await expect(askForClosedPorts(identity, members)).rejects.toThrow('no other server responds')
   listener.requests.handler = undefined
   await expect(askForClosedPorts(identity, members)).rejects.toThrow('no other server responds')
 })

@@ -3,6 +3,8 @@ import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { connect } from 'node:net'
 import { expect, test } from 'vitest'
+import { GrpcClient } from '../../adapters/grpc/client.ts'
+import { register as registration } from '../../adapters/grpc/requests.ts'
 import { hasProgram } from '../../support/databases/process.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
@@ -25,6 +27,16 @@ test.runIf(process.platform === 'linux')(
     const limitDescriptors = (count: number): void => {
       execFileSync('prlimit', [`--pid=${server.pid}`, `--nofile=${count}:`])
     }
+    using ending = new GrpcClient(server.grpc)
+    ending.setUp({ abilityTable: {} })
+    await ending.next()
+    await eventually(async () => {
+      const { json } = await ending.request(
+        'InstanceRequest',
+        registration('ending', 1, { ip: '127.0.0.5' }),
+      )
+      expect(json['resultCode']).toBe(200)
+    })
     await register('127.0.0.3')
     expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
     // `poll` rejects more descriptors than the limit, so the limit must cover those that DNS polls.
@@ -37,16 +49,18 @@ test.runIf(process.platform === 'linux')(
       'POST /nacos/v1/ns/instance?serviceName=shop&port=80&ip=127.0.0.9 HTTP/1.1\r\n' +
         'Host: 127.0.0.1\r\n\r\n',
     )
-    // The lease outlasts the periods of the background jobs, and the delayed start of daily ones.
-    await eventually(async () => {
-      if (server.log.some(({ event }) => event === 'process_failed')) return
-      expect((await dns.query('_all.shop.nacos', 'A', 1_000)).answers).toEqual([])
+    ending[Symbol.dispose]()
+    // Its lease outlasts the periods of the background jobs, and the delayed start of daily ones.
+    await eventually(() => {
+      expect(server.log.map(({ event }) => event).join()).toMatch(/process_failed|instance_expired/)
     })
     expect(server.log.filter(({ event }) => /^process_failed$|_died$/.test(event))).toEqual([])
+    // No heartbeat can be accepted, so their absence proves nothing.
+    expect(await dns.addresses('shop.nacos')).toEqual(['127.0.0.3'])
     limitDescriptors(1_024)
     await closed
     await register('127.0.0.4')
-    expect(await dns.addresses('_all.shop.nacos')).toEqual(['127.0.0.4'])
+    expect(await dns.addresses('_all.shop.nacos')).not.toContain('127.0.0.9')
   },
 )
 

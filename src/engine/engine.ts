@@ -154,6 +154,8 @@ export interface Engine extends Disposable, Views {
   readonly configNames: FuzzyWatches<ReadConfigs>
   readonly drains: Drains
   readonly listClock: ListClock
+  /** The setting `dns.fail_open`, which routed instance lists follow. */
+  readonly failOpen: boolean
   readonly counts: RegistryCounts
   /** The cluster components, or undefined for a standalone server. */
   readonly cluster: Cluster | undefined
@@ -461,6 +463,7 @@ export function createEngine(
     configNames,
     drains,
     listClock: new ListClock(ports),
+    failOpen: settings.failOpen ?? true,
     counts,
     cluster,
     featureGate,

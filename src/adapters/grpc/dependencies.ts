@@ -57,6 +57,7 @@ type UseCase =
   | 'plainClients'
   | 'naming'
   | 'listClock'
+  | 'failOpen'
   | 'configs'
   | 'connections'
   | 'subscriptions'

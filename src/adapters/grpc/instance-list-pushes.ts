@@ -56,7 +56,7 @@ class ListSubscriber implements ServiceSubscriber {
  * one frame.
  */
 export class ListPushes {
-  readonly #deps: Pick<GrpcDeps, 'clock' | 'listClock'>
+  readonly #deps: Pick<GrpcDeps, 'clock' | 'listClock' | 'failOpen'>
   /**
    * The service snapshot for which `#pushes` holds encoded frames. That cache is cleared when a
    * different snapshot is pushed.
@@ -64,7 +64,7 @@ export class ListPushes {
   #service: RegistryService | undefined
   readonly #pushes = new Map<string, Push>()
 
-  constructor(deps: Pick<GrpcDeps, 'clock' | 'listClock'>) {
+  constructor(deps: Pick<GrpcDeps, 'clock' | 'listClock' | 'failOpen'>) {
     this.#deps = deps
   }
 
@@ -97,7 +97,8 @@ export class ListPushes {
     const cached = this.#pushes.get(variant)
     if (cached !== undefined) return cached
     const id = nextPushId()
-    const query = { ...filter, ref: service.ref, healthyOnly: false, isForBridge }
+    const { failOpen } = this.#deps
+    const query = { ...filter, ref: service.ref, healthyOnly: false, isForBridge, failOpen }
     const info = adaptServiceInfo(
       encodeServiceInfo(service, query, this.#deps.listClock.now()),
       agent,

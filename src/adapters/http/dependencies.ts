@@ -153,6 +153,7 @@ export interface SingleSignOn {
 type UseCase =
   | 'naming'
   | 'listClock'
+  | 'failOpen'
   | 'metadataEdits'
   | 'definitions'
   | 'overrides'

@@ -118,13 +118,13 @@ function withSharedMetadata(after: Instance, before: Instance | undefined): Inst
  * the client's current connection. The result is replicated as a new version.
  */
 function withLocalConnection(before: Instance, after: Instance, isConnected: boolean): Instance {
-  const { connection, closedConnection, healthy, down } = before
+  const { connection, closedConnection, unheardConnection, healthy, down } = before
   const isAlive = healthy || down !== undefined || isConnected
   // The peer's registration may be another client's, so only the operator's values carry over.
   const own = withoutDrains(after)
   const values = keepOverride(own, { ...registrationOf(before), override: undefined })
   const health = { healthy: isAlive && after.down === undefined }
-  const combined = { ...own, ...values, ...health, connection, closedConnection }
+  const combined = { ...own, ...values, ...health, connection, closedConnection, unheardConnection }
   return withDrains(combined, () => before.drain ?? finishedDrain(after.since))
 }
 
@@ -148,7 +148,8 @@ function correctClosedConnection(
     const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
     return { record, change, send: 'record' }
   }
-  const closed = { ...after, healthy: false, closedConnection: before?.closedConnection }
+  const { closedConnection, unheardConnection } = before ?? {}
+  const closed = { ...after, healthy: false, closedConnection, unheardConnection }
   const disconnected = { after: closed, ageMs: now - ended.lastSeenAt }
   const change = {
     ...fromPeer,

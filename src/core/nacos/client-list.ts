@@ -1,38 +1,92 @@
+import { isUnheard } from '../registry/instance.ts'
 import {
   inClusters,
   isProtected,
   isReportedHealthy,
   preferredInstances,
+  type ListedInstance,
 } from '../registry/select.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
+import { hasNacosRouting, listRouted, type ClientList } from '../routing/routed-list.ts'
 import { hostJson } from './encode-instance.ts'
 import type { InstanceListQuery } from './parse-service.ts'
 
+/** The API over which a client reads a list. `v2` also stands for later HTTP versions. */
+type ListApi = 'v1' | 'v2' | 'grpc'
+
 /**
  * Encodes the enabled instances that a client gets. If the protect threshold is reached, they are
- * reported as healthy. Nacos 1.x counts disabled instances towards the ratio and protects every
- * service, while later versions protect only a service that was created or updated explicitly.
- * The default threshold of 0 never applies to a healthy-only query, as gateways send it.
+ * reported as healthy. A bridge copies instances, so its list is never routed.
  */
 export function encodeClientHosts(
   service: RegistryService,
-  { clusters, healthyOnly, isForBridge }: InstanceListQuery,
-  isV1: boolean,
+  query: InstanceListQuery,
+  api: ListApi,
 ): { readonly hosts: readonly string[]; readonly isProtectedNow: boolean } {
-  const all = preferredInstances(inClusters(listedInstances(service, isForBridge), clusters))
-  const enabled = all.filter((instance) => instance.enabled)
-  const counted = isV1 ? all : enabled
-  const healthy = counted.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
-  const { protectThreshold } = service.settings
-  const hasThreshold = healthyOnly ? protectThreshold > 0 : isV1 || service.declared
-  const isProtectedNow = hasThreshold && isProtected(healthy, counted.length, protectThreshold)
-  const listed = healthyOnly
-    ? enabled.filter((each) => isReportedHealthy(each, isProtectedNow))
-    : enabled
+  const isRouted = query.isForBridge !== true && hasNacosRouting(service.settings)
+  const { instances, isProtectedNow } = isRouted
+    ? selectRouted(service, query)
+    : selectRegistered(service, query, api)
+  const listed = query.healthyOnly
+    ? instances.filter((each) => isReportedHealthy(each, isProtectedNow))
+    : instances
   const grouped = groupedName(service.ref)
   const hosts = listed.map((each) =>
     hostJson(each, grouped, isReportedHealthy(each, isProtectedNow)),
   )
   return { hosts, isProtectedNow }
+}
+
+/**
+ * Selects instances as Nacos does. Nacos 1.x counts disabled instances towards the ratio and
+ * protects every service, while later versions protect only a service that was created or updated
+ * explicitly. The default threshold of 0 never applies to healthy-only queries, as of gateways.
+ */
+function selectRegistered(
+  service: RegistryService,
+  { clusters, healthyOnly, isForBridge }: InstanceListQuery,
+  api: ListApi,
+): ClientList {
+  const all = preferredInstances(inClusters(listedInstances(service, isForBridge), clusters))
+  const enabled = all.filter((instance) => instance.enabled)
+  const counted = api === 'v1' ? all : enabled
+  const healthy = counted.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
+  const { protectThreshold } = service.settings
+  const hasThreshold = healthyOnly ? protectThreshold > 0 : api === 'v1' || service.declared
+  const isProtectedNow = hasThreshold && isProtected(healthy, counted.length, protectThreshold)
+  const mayOmit = api === 'grpc' && isForBridge !== true && !isProtectedNow
+  const instances = mayOmit && healthy < counted.length ? withoutUnheard(enabled) : enabled
+  return { instances, isProtectedNow }
+}
+
+/**
+ * Omits the instances of silent connections, because some frameworks ignore `healthy`. A cluster
+ * without a usable instance keeps them, since clients may filter by cluster themselves.
+ */
+function withoutUnheard(instances: readonly ListedInstance[]): readonly ListedInstance[] {
+  if (!instances.some(isUnheard)) return instances
+  const usable = instances.filter(({ healthy, weight }) => healthy && weight > 0)
+  const served = new Set(usable.map(({ cluster }) => cluster))
+  return instances.filter((instance) => !isUnheard(instance) || !served.has(instance.cluster))
+}
+
+/**
+ * Selects instances as DNS does. If none is left, returns the excluded instances as unhealthy: the
+ * Go SDK would ignore an empty list, and keep a list that may have a superseded primary.
+ */
+function selectRouted(
+  service: RegistryService,
+  { clusters, healthyOnly, failOpen = true }: InstanceListQuery,
+): ClientList {
+  const routed = listRouted(service, failOpen)
+  const instances = inClusters(routed.instances, clusters)
+  const mayProtect = !healthyOnly || service.settings.protectThreshold > 0
+  if (instances.length > 0)
+    return { instances, isProtectedNow: routed.isProtectedNow && mayProtect }
+  const excluded = inClusters(listedInstances(service), clusters).filter(({ enabled }) => enabled)
+  return {
+    instances: Array.from(excluded, (instance) => ({ ...instance, healthy: false })),
+    isProtectedNow: false,
+  }
 }

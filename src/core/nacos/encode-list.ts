@@ -67,7 +67,7 @@ function cachedList(
 ): EncodedList {
   const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
   return memoizeList(service, `${isV1 ? 1 : 2}${flags}${query.clustersText}`, () => {
-    const { hosts, isProtectedNow } = encodeClientHosts(service, query, isV1)
+    const { hosts, isProtectedNow } = encodeClientHosts(service, query, isV1 ? 'v1' : 'v2')
     return encode(hosts, metadataJson(service.settings.metadata), query, isProtectedNow)
   })
 }

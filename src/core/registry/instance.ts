@@ -172,6 +172,8 @@ export interface Instance {
    * 0.4.0 copies fields that it does not know into the instance's next registration.
    */
   readonly closedConnection?: ConnectionId | undefined
+  /** Equals `connection` once a server has closed it for silence (see `isUnheard`). */
+  readonly unheardConnection?: ConnectionId | undefined
   /**
    * A registration of this address over HTTP, which waits while that of `connection` is listed. It
    * is part of the instance because it belongs to no member.
@@ -238,6 +240,11 @@ export function leaseKindOf({ kind, connection, copiedFrom }: Instance): LeaseKi
  */
 export function isClosed({ connection, closedConnection, healthy }: AnyInstance): boolean {
   return !healthy && connection !== undefined && connection === closedConnection
+}
+
+/** Returns true if a server has closed the connection of an instance's last holder for silence. */
+export function isUnheard({ connection, unheardConnection, healthy }: AnyInstance): boolean {
+  return !healthy && connection !== undefined && connection === unheardConnection
 }
 
 export function withoutClosed(instances: readonly Instance[]): readonly Instance[] {

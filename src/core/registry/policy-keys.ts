@@ -95,6 +95,7 @@ type PolicyKeys = {
   readonly ipv6: PolicyKey<boolean>
   readonly route: PolicyKey
   readonly split: PolicyKey
+  readonly nacos_routing: PolicyKey<boolean>
 }
 
 /** The policy keys, by their names in service files and in `cairn service set`. */
@@ -107,6 +108,7 @@ export const POLICY_KEYS: PolicyKeys = {
   ipv6: row('dns.ipv6', BOOLEAN, 'V0_3', "add the instances' IPv6 metadata to AAAA answers"),
   route: row('dns.route', ROUTE, 'V0_3', 'instances to return, in order of preference'),
   split: row('dns.split', SPLIT, 'V0_3', 'fixed percentages of the answers'),
+  nacos_routing: row('dns.nacos_routing', BOOLEAN, 'V0_8', 'make Nacos clients follow the routing'),
 }
 
 /** The policy keys with their names, by metadata key. */

@@ -226,8 +226,9 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     pending: (down === 'checks' && json['pending'] === true) || undefined,
     healthSaid: typeof healthSaid === 'number' ? healthSaid : undefined,
     connection: owner,
-    // A release without these two fields keeps them after the connection has been replaced.
+    // A release without these three fields keeps them after the connection has been replaced.
     closedConnection: json['closedConnection'] === owner ? owner : undefined,
+    unheardConnection: json['unheardConnection'] === owner ? owner : undefined,
     httpRegistration: owner === undefined ? undefined : readRegistration(json['httpRegistration']),
     override: readOverride(json['override']),
     yields: json['yields'] === true || undefined,

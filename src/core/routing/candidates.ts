@@ -1,10 +1,14 @@
 import { isClosed, type Instance } from '../registry/instance.ts'
 import {
   isProtected as reachesThreshold,
+  onSide,
   selectLocality,
   type FailoverSide,
 } from '../registry/select.ts'
+import type { Route } from '../registry/routing.ts'
+import type { RegistryService } from '../registry/state.ts'
 import { isCandidate, isHealthy, statusRank, instanceStatusOf } from './instance-status.ts'
+import { lacksRoles, planServiceRoute, routedInstances, type RoutePlan } from './route-plan.ts'
 
 /**
  * The instances that DNS returns for a service or one of its clusters, with their health counts.
@@ -30,6 +34,21 @@ export interface Candidates {
  */
 export function dnsSideOf(instances: readonly Instance[]): FailoverSide {
   return selectLocality(instances, (instance) => statusRank(instanceStatusOf(instance)))
+}
+
+/**
+ * Chooses the instances that a name with this route may return, for a client without a locality.
+ * `failOpen` is the server's setting.
+ */
+export function chooseForRoute(
+  service: RegistryService,
+  route: Route,
+  failOpen: boolean,
+): Candidates & { readonly plan: RoutePlan<Instance> } {
+  const plan = planServiceRoute(service, route, failOpen)
+  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
+  const preferred = onSide(routed, dnsSideOf(routed))
+  return { ...chooseCandidates(preferred, plan.protectThreshold, plan.failOpen), plan }
 }
 
 export function chooseCandidates(

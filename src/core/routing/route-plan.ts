@@ -89,14 +89,14 @@ export function planRoute<Item extends Routable>(
     const matches = eligible.filter((item) => matchesSelector(selector, item, roleOf(item)))
     return [matches.filter((item) => !isStandby(item)), matches.filter(isStandby)]
   })
-  const tier = tiers.findIndex((items) => items.some((item) => isHealthy(statusOf(item))))
+  const tier = chooseTier(tiers, input)
   const firstTier = tiers[0]?.length === 0 ? 1 : 0
   const members = tiers[tier < 0 ? firstTier : tier] ?? []
   const included = new Set(withoutZeroShares(members, input))
   const step = tier < 0 ? -1 : tier >> 1
   const excluded = new Map<Item, number>()
   for (const item of instances) {
-    if (!included.has(item)) excluded.set(item, exclusionStatus(item, step, members, input))
+    if (!included.has(item)) excluded.set(item, exclusionStatus(item, tier, input))
   }
   return {
     ...input,
@@ -105,6 +105,23 @@ export function planRoute<Item extends Routable>(
     step,
     excluded,
   }
+}
+
+/**
+ * Returns the index of the first tier with a healthy instance, or −1. Each step has two tiers: its
+ * regular instances and its standbys. A part of the split that has 0% is the last resort, except
+ * that a primary is never skipped, because writes would then go to a replica.
+ */
+function chooseTier<Item extends Routable>(
+  tiers: readonly (readonly Item[])[],
+  input: RouteInput<Item>,
+): number {
+  const percents = percentsOf(input.route)
+  const isUp = (item: Item): boolean => isHealthy(input.statusOf(item))
+  const isPreferred = (item: Item): boolean =>
+    isUp(item) && (percents[partOf(item, input)] !== 0 || input.roleOf(item) === 'primary')
+  const preferred = tiers.findIndex((items) => items.some(isPreferred))
+  return preferred >= 0 ? preferred : tiers.findIndex((items) => items.some(isUp))
 }
 
 /** Returns the instances that a plan does not exclude. */
@@ -131,8 +148,7 @@ function isRoleEligible({ isByRole }: Route, role: InstanceRole | undefined): bo
 
 function exclusionStatus<Item extends Routable>(
   item: Item,
-  step: number,
-  [member]: readonly Item[],
+  tier: number,
   { route, statusOf, roleOf }: RouteInput<Item>,
 ): number {
   const [status, role] = [statusOf(item), roleOf(item)]
@@ -142,9 +158,9 @@ function exclusionStatus<Item extends Routable>(
   if (route.isByRole && route.steps.length > 0 && role === undefined) return INSTANCE_STATUS.NO_ROLE
   const first = route.steps.findIndex((selector) => matchesSelector(selector, item, role))
   if (first < 0) return INSTANCE_STATUS.NOT_SELECTED
-  if (first > step) return INSTANCE_STATUS.LATER_STEP
-  const isInTier = member !== undefined && isStandby(member) === isStandby(item)
-  return isInTier ? INSTANCE_STATUS.ZERO_SHARE : INSTANCE_STATUS.STANDBY
+  if (first > tier >> 1) return INSTANCE_STATUS.LATER_STEP
+  const ownTier = first * 2 + Number(isStandby(item))
+  return ownTier > tier ? INSTANCE_STATUS.STANDBY : INSTANCE_STATUS.ZERO_SHARE
 }
 
 /** Omits the parts of a split that have 0%, unless no other part has a healthy instance. */

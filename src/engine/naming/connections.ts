@@ -464,7 +464,11 @@ export class ClientConnections implements HolderStatus, Disposable {
     const [ref, key] = location
     const before = this.#registry.find(ref, key)
     if (before?.connection !== connection) return undefined
-    const fields = { healthy: false, closedConnection: isFinal ? connection : undefined }
+    const fields = {
+      healthy: false,
+      closedConnection: isFinal ? connection : undefined,
+      unheardConnection: cause === 'unheard' ? connection : undefined,
+    }
     const after = withInstanceFields(before, fields, this.#clock.wall())
     const reason = cause === 'unheard' ? cause : 'disconnected'
     const age = ageMs > 0 && { ageMs }

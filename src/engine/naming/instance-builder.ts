@@ -73,6 +73,7 @@ type InstanceDraft = Omit<OwnInstance, 'since' | 'drain'>
 
 const CLEARED_FIELDS = {
   closedConnection: undefined,
+  unheardConnection: undefined,
   httpRegistration: undefined,
   down: undefined,
   failure: undefined,
@@ -103,6 +104,7 @@ const INSTANCE_SHAPE = {
   drains: undefined,
   connection: undefined,
   closedConnection: undefined,
+  unheardConnection: undefined,
   httpRegistration: undefined,
   yields: undefined,
   down: undefined,

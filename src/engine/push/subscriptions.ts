@@ -18,6 +18,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { Deliveries, Delivery, PushCallback } from '../push-delivery.ts'
 import type { EngineClock } from '../ports.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
+import { hasNacosRouting, isHiddenFromClients } from '../../core/routing/routed-list.ts'
 
 /**
  * A client subscribed to a service, and the means to push to it. Each protocol server implements
@@ -55,8 +56,8 @@ interface WatchedService {
   /** When the latest push was sent or is scheduled. */
   dueAt: number
   isDue: boolean
-  /** The instances at the time of the latest push. */
-  pushed?: RegistryService['instances']
+  /** The service at the time of the latest push. */
+  pushed?: RegistryService
 }
 
 /** A subscribed client and the start of its subscription, in wall-clock seconds. */
@@ -254,11 +255,11 @@ export class ServiceSubscriptions {
     return this.#byService.get(serviceId(ref))?.subscriptions.size ?? 0
   }
 
-  /** Returns up to `limit` connected subscribers that may not know that an instance is disabled. */
+  /** Returns up to `limit` connected subscribers that may not know that an instance is hidden. */
   listUnconfirmed(ref: ServiceRef, key: InstanceKey, limit: number): readonly NamingClient[] {
     const watched = this.#byService.get(serviceId(ref))
     if (watched === undefined) return []
-    const isUnsent = watched.isDue && watched.pushed?.get(key)?.enabled !== false
+    const isUnsent = watched.isDue && !(watched.pushed && isHiddenFromClients(watched.pushed, key))
     const late = watched.subscriptions
       .values()
       .filter(({ isPolled, isConfirmed }) => !isPolled && (isUnsent || !isConfirmed))
@@ -330,7 +331,7 @@ export class ServiceSubscriptions {
     watched.dueAt = Math.max(now + DEBOUNCE_MS, watched.dueAt + PUSH_INTERVAL_MS)
     this.#clock.after(millis(watched.dueAt - now), () => {
       watched.isDue = false
-      watched.pushed = this.find(ref).instances
+      watched.pushed = this.find(ref)
       this.#deliveries.offer(watched.subscriptions)
     })
   }
@@ -338,9 +339,10 @@ export class ServiceSubscriptions {
 
 /**
  * As in Nacos, service settings reach clients with the next instance list. Routes are an exception,
- * because bridges follow them.
+ * because bridges follow them. So are all settings of a service whose clients follow its routing.
  */
 function affectsList(change: AppliedChange): boolean {
   if (change.kind !== 'service_put') return change.kind !== 'service_removed'
-  return routingOf(change.before ?? DEFAULT_SETTINGS) !== routingOf(change.settings)
+  const { before = DEFAULT_SETTINGS, settings: after } = change
+  return routingOf(before) !== routingOf(after) || hasNacosRouting(before) || hasNacosRouting(after)
 }

@@ -19,6 +19,7 @@ import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { visitServices } from '../naming/visit-services.ts'
+import { isHiddenFromClients } from '../../core/routing/routed-list.ts'
 
 const TOPIC = 'host-traffic'
 /** Each member scans its registry before it replies. */
@@ -79,12 +80,14 @@ export class HostTraffic {
     })
   }
 
-  *#rowsOf({ ref, instances }: RegistryService, host: string): Generator<HostTrafficJson> {
+  *#rowsOf(service: RegistryService, host: string): Generator<HostTrafficJson> {
+    const { ref, instances } = service
     const { subscriptions, queries } = this.#deps
     for (const instance of instances.list) {
       if (canonicalHostOf(instance) !== host) continue
       const { key, ip, port, cluster, kind, enabled, drain, copiedFrom } = instance
-      const clients = enabled ? [] : subscriptions.listUnconfirmed(ref, key, SUBSCRIBERS_MAX)
+      const isHidden = isHiddenFromClients(service, key)
+      const clients = isHidden ? subscriptions.listUnconfirmed(ref, key, SUBSCRIBERS_MAX) : []
       if (!enabled && clients.length === 0) continue
       const { namespace, group, name } = ref
       yield {

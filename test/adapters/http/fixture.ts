@@ -220,6 +220,7 @@ export class HttpFixture implements AsyncDisposable {
   #deps(): Omit<HttpDeps, 'explain'> {
     return {
       naming: this.member.naming,
+      failOpen: this.member.failOpen,
       listClock: this.member.listClock,
       probes: this.member.probes,
       checkTests: this.member.checkTests,

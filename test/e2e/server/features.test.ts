@@ -18,6 +18,7 @@ import { framed, handshake, portIn, question, send } from '../../support/dot-doh
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
+import { Nacos } from '../../../src/client/index.ts'
 
 const CAN_MOUNT = process.getuid?.() === 0 && spawnSync('unshare', ['-m', 'true']).status === 0
 
@@ -121,10 +122,34 @@ test('a role route follows the primary through a switchover', async () => {
   await expectAnswer('db.nacos', '127.0.0.2')
 })
 
-async function cairn(line: string): Promise<void> {
+/** Runs a command, and returns its standard error. */
+async function cairn(line: string): Promise<string> {
   const { code, stderr } = await runCairn([...line.split(' '), '--server', server().url])
   expect(code, stderr).toBe(0)
+  return stderr
 }
+
+test('a Nacos subscriber follows a canary and a drain only with nacos_routing', async () => {
+  for (const n of [1, 2, 3]) {
+    await api().register('pay', `127.0.0.${n}`, 80, `${EPHEMERAL},version=v${n}`)
+  }
+  await using nacos = new Nacos(server().url)
+  const lists = nacos.watch('pay')[Symbol.asyncIterator]()
+  const expectPush = async (...weights: readonly number[]): Promise<void> => {
+    expect((await lists.next()).value).toMatchObject(weights.map((weight) => ({ weight })))
+  }
+  await expectPush(1, 1, 1)
+  expect(await cairn('service set pay ttl=0s split=version=v3:20')).toContain('nacos_routing=true')
+  await define('pay', { nacos_routing: true })
+  await expectPush(10_000, 10_000, 5_000)
+  expect(await cairn('instance drain pay 127.0.0.1:80')).not.toContain('Nacos')
+  await expectPush(10_000, 2_500)
+  await define('pay', { split: { 'version=v3': 0 } })
+  await expectPush(10_000)
+  expect(await api().listed('pay')).toEqual(['127.0.0.2'])
+  await define('pay', { nacos_routing: false })
+  await expectPush(1, 1, 1)
+})
 
 test('commands add instances to a new namespace, and drain and undrain a host', async () => {
   const name = '_all.fleet.default.lab.nacos'

@@ -3,7 +3,7 @@ import { CLOSED, GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { withoutDrains } from '../../../src/core/registry/drain-marks.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord } from '../../../src/core/registry/records.ts'
+import { encodeInstanceRecord, readInstanceRecord } from '../../../src/core/registry/records.ts'
 import { toRegistration } from '../../../src/core/registry/registration.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { listedInstances } from '../../../src/core/routing/listed-instances.ts'
@@ -11,6 +11,7 @@ import { applyInstancePatch } from '../../../src/engine/naming/patches.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
+import { isUnheard } from '../../../src/core/registry/instance.ts'
 
 const ORDERS = ref('orders')
 
@@ -159,4 +160,23 @@ test('a stopping member sends the changes that wait for their batch', async () =
   sent.length = 0
   member[Symbol.dispose]()
   expect(ofKind(sent, 'records').flatMap(({ records }) => records)).toHaveLength(1)
+})
+
+test.each([
+  ['unheard', true],
+  ['moved', false],
+] as const)('peers learn whether a connection ended in silence: %s', async (reason, expected) => {
+  const id = connectionId('c1')
+  const { member, clock, sent, one } = await startWith(id)
+  const readSent = () => {
+    clock.pass(100)
+    return readInstanceRecord(one.key, ofKind(sent, 'records').at(-1)?.records[0]?.value ?? '')
+  }
+  member.connections.close(id, reason)
+  expect(isUnheard(readSent())).toBe(expected)
+  const next = connectionId('c2')
+  member.connections.open(next, { id: next, ip: one.ip, port: 2, agent: '', app: '' })
+  void member.connections.register(toWrite(ORDERS), next, [{ ...one, healthy: false }])
+  expect(isUnheard(readSent())).toBe(false)
+  member[Symbol.dispose]()
 })

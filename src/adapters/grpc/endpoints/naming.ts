@@ -116,11 +116,11 @@ function listResponse(
   return shareList([start, hosts, `${adaptServiceInfo(after, agent)}}`])
 }
 
-function query({ naming, listClock }: GrpcDeps): AnyGrpcEndpoint {
+function query({ naming, listClock, failOpen }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'ServiceQueryRequest',
     response: 'QueryServiceResponse',
-    parse: ({ body }) => parseServiceQueryRequest(body),
+    parse: ({ body }) => ({ ...parseServiceQueryRequest(body), failOpen }),
     access: reads,
     handle(request, grant, { clientInfo }) {
       const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
@@ -131,7 +131,7 @@ function query({ naming, listClock }: GrpcDeps): AnyGrpcEndpoint {
 
 /** Endpoint for subscriptions. A second subscription to the same service replaces the first. */
 function subscribe(
-  { naming, subscriptions, listClock }: GrpcDeps,
+  { naming, subscriptions, listClock, failOpen }: GrpcDeps,
   lists: ListPushes,
 ): AnyGrpcEndpoint {
   return grpcEndpoint({
@@ -148,7 +148,7 @@ function subscribe(
         isSubscribe ? subscriptions.resubscribe(grant, subscriber, previous) : undefined,
       )
       if (isSubscribe) connection.retainGrant(grant)
-      const variant = { ...request, isForBridge: isBridge(connection) }
+      const variant = { ...request, isForBridge: isBridge(connection), failOpen }
       const info = encodeServiceInfoParts(naming.find(grant), variant, listClock.now())
       return listResponse(',"message":"success"', info, connection.clientInfo.agent)
     },

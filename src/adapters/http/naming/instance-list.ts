@@ -25,11 +25,12 @@ export function instanceListEndpoint(
   clusterParam: 'clusters' | 'clusterName',
   api: NamingApiVersion,
 ): AnyEndpoint {
+  const { failOpen } = deps
   return endpoint({
     route: 'GET /instance/list',
     parse(request) {
       const isForBridge = optionalParam(request.params, 'app') === BRIDGE_APP_NAME
-      const query = { ...parseListQuery(request.params, clusterParam), isForBridge }
+      const query = { ...parseListQuery(request.params, clusterParam), isForBridge, failOpen }
       return { ref: query.ref, query, listener: pushTargetOf(request) }
     },
     access: readsService,
@@ -66,13 +67,13 @@ function pushTargetOf({ params, address, agent }: ApiRequest): NamingClient | un
  * get the default cluster and operators get all clusters.
  */
 export function instanceListEndpointV3(
-  { naming }: HttpDeps,
+  { naming, failOpen }: HttpDeps,
   caller: 'client' | 'operator',
 ): AnyEndpoint {
   const defaultCluster = caller === 'client' ? DEFAULT_CLUSTER : ''
   return endpoint({
     route: 'GET /instance/list',
-    parse: ({ params }) => parseListQuery(params, 'clusterName', defaultCluster),
+    parse: ({ params }) => ({ ...parseListQuery(params, 'clusterName', defaultCluster), failOpen }),
     access: readsService,
     handle(query, grant) {
       if (caller === 'client')

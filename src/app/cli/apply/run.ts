@@ -1,5 +1,6 @@
 import type { ApplyResponse } from '../../../api/definitions.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
+import { isStandby, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors.ts'
 import { asObject } from '../../../kernel/json.ts'
@@ -13,6 +14,7 @@ import type { Progress } from '../progress.ts'
 import { addressWarning } from '../services/address-warning.ts'
 import { fetchServices } from '../services/list.ts'
 import { localAddressFor } from '../services/local-address.ts'
+import { warnOfIgnoredRouting } from '../services/subscriber-warnings.ts'
 import { findTakenNames, removesName } from './moved-names.ts'
 import { readServiceFiles, type FileService } from './read-files.ts'
 import { formatReport, type ServiceResult } from './report.ts'
@@ -79,9 +81,18 @@ export async function runApply(
   progress?.[Symbol.dispose]()
   if (errors.length > 0) return reportErrors(errors, listResults(applied), args, context)
   context.write(formatReport(listResults(applied, planned), args))
+  const routed = files.services.filter((service) => applied.has(service) && hasRouting(service))
+  await forEachConcurrent(routed, CONCURRENCY, ({ ref }) =>
+    warnOfIgnoredRouting({ namespaceId: ref.namespace, serviceName: groupedName(ref) }, context),
+  )
   const refs = files.services.map(({ ref }) => ref)
   if (args.waitSeconds !== undefined) return waitUntilUp(refs, args.waitSeconds, context)
   return args.isDryRun && changed.length > 0 ? EXIT.FAILED : 0
+}
+
+function hasRouting({ definition: { policy, instances } }: FileService): boolean {
+  const keys = new Set(policy.flatMap((entry) => (entry.kind === 'metadata' ? [entry.key] : [])))
+  return keys.has(ROUTE_KEY) || keys.has(SPLIT_KEY) || instances.some(isStandby)
 }
 
 function warnOfAddresses(services: readonly FileService[], context: ClientCommandContext): void {

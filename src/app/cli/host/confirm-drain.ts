@@ -41,7 +41,7 @@ export async function confirmDrain(
       (row) => row.isInDns === true || (coversNacos && row.isInNacos === true),
     )
     if (served.length > 0 && (await isEnded?.()) === true) return false
-    const slow = new Set(coversNacos ? rows.flatMap((row) => asStrings(row.subscribers)) : [])
+    const slow = new Set(rows.flatMap((row) => asStrings(row.subscribers)))
     if (served.length + slow.size > 0 && performance.now() < deadline) continue
     const missed = asStrings(response.missedMembers)
     for (const name of missed)

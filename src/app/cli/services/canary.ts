@@ -6,11 +6,13 @@ import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import type { CanaryArgs } from './canary-usage.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
+import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 
 /** Runs `cairn canary`, and returns the exit code. */
 export async function runCanary(args: CanaryArgs, context: ClientCommandContext): Promise<number> {
   const { action, selector, output } = args
-  const form = { ...serviceParams(await resolveService(args, context)), decision: action, selector }
+  const params = serviceParams(await resolveService(args, context))
+  const form = { ...params, decision: action, selector }
   const response = asObject<CanaryResponse>(
     await callCairnApi(context.url, 'PUT', 'service/canary', form),
   )
@@ -23,6 +25,7 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   if (action !== 'finish') {
     const version = action === 'promote' ? 'the old instances' : 'the canary'
     context.writeStderr(`stop ${version}, and then remove the split with cairn canary finish\n`)
+    await warnOfIgnoredRouting(params, context)
   }
   if (owners.length > 0) {
     const advice = 'cairn apply keeps this decision until that split changes'

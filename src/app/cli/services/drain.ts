@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainResponse, InstanceJson, ServiceClientsResponse } from '../../../api/services.ts'
+import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
@@ -12,13 +12,14 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { rejectOldServer } from './lookups.ts'
 import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
-import { warn, countOf } from '../changes.ts'
-import { CairnError, ignore } from '../../../kernel/errors.ts'
+import { warn } from '../changes.ts'
+import { CairnError } from '../../../kernel/errors.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { isOn } from '../flags.ts'
 import { confirmDrain, describeExpiry } from '../host/confirm-drain.ts'
 import type { HostInstance } from '../host/host-state.ts'
 import { hasHostDrain } from './instance-state.ts'
+import { warnOfIgnoredDrain } from './subscriber-warnings.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -113,13 +114,7 @@ function isTarget(row: HostInstance, drain: RawDrain, cluster: string | undefine
 async function warnOfSubscribers(args: ServiceArgs, context: ClientCommandContext): Promise<void> {
   const instances = await findInstances(args, context.url).catch(() => [])
   if (instances.every(({ state }) => state === 'off')) return
-  const response = await getCairnApi(context.url, 'service/clients', serviceParams(args)).catch(
-    ignore,
-  )
-  const { length } = asObjects(asObject<ServiceClientsResponse>(response).clients)
-  if (length === 0) return
-  const subscribers = countOf(length, 'Nacos subscriber')
-  warn(context, `${subscribers} can still use the instance; to prevent that, add --nacos`)
+  await warnOfIgnoredDrain(serviceParams(args), context)
 }
 
 /** Returns what keeps an instance out of traffic after the end of its own drain, if anything. */

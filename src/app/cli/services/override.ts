@@ -29,6 +29,7 @@ import {
 import { findInstances, requireInstances, findService } from './resolve-service.ts'
 import { booleanFlag, isOn, flagsToObject } from '../flags.ts'
 import { mayReadService } from './lookups.ts'
+import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 
 type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
 
@@ -69,6 +70,7 @@ export async function setInstance(
     report.add(args.output === 'table' ? humanize(result) : result)
   }
   await noteRemainingDrain(args, context)
+  await warnOfIgnoredStandby(args, context)
   return report.finish()
 }
 
@@ -86,7 +88,16 @@ export async function runOverride(
   if (output === 'table') write(`${humanize(describeResult(target, result, flags))}${suffix}\n`)
   else write(formatRows([{ ...stringifyFields(target), override: JSON.stringify(result) }], output))
   await noteRemainingDrain(args, context)
+  await warnOfIgnoredStandby(args, context)
   return 0
+}
+
+async function warnOfIgnoredStandby(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<void> {
+  if (editOf(args.flags).metadata?.[STANDBY_KEY] !== 'true') return
+  await warnOfIgnoredRouting(serviceParams(args), context)
 }
 
 /** Enabling or resetting an instance ends no drain. The note is advice, so its lookup may fail. */

@@ -23,6 +23,7 @@ import { hasCode, rejectOldServer } from './lookups.ts'
 import { ChangeReport, describeChange, existsError } from '../changes.ts'
 import { isNamespaceMissing, rejectMissingNamespace } from '../namespace/lookup.ts'
 import { confirmOutages, fetchImpact, warnOfOwnedKeys } from './impact.ts'
+import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 
 /** The keys that every release applies. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['ttl', 'answers', 'locality'])
@@ -99,6 +100,9 @@ async function changePolicy(
     args.policy.entries().some(([key, value]) => value !== '' && isRoutingKey(metadataKeyOf(key)))
   ) {
     await warnOfSelectors(args, context)
+  }
+  if (args.policy.get('route') || args.policy.get('split')) {
+    await warnOfIgnoredRouting(serviceParams(args), context)
   }
   return 0
 }

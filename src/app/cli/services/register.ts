@@ -53,6 +53,7 @@ import {
 import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawServerState } from '../../remote/nacos-responses.ts'
+import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 
 const RESPONSE_MS = 5_000
 const LOOKUP_MS = 1_000
@@ -107,9 +108,10 @@ export async function runRegister(
   // The check goes first, or the default TCP check would end the pending state.
   const change = check && (await updateCheck(args, context, readCheckSpec(check)))
   if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)
-  const report = (outcome: string): Promise<void> => {
+  const report = async (outcome: string): Promise<void> => {
     for (const line of creations) context.writeStderr(`${line}\n`)
-    return printResult(args, context, outcome, change !== undefined, before)
+    await printResult(args, context, outcome, change !== undefined, before)
+    if (pairs[STANDBY_KEY] === 'true') await warnOfIgnoredRouting(serviceParams(args), context)
   }
   if (isOn(flags, 'persistent')) {
     const form = {

@@ -446,7 +446,8 @@ export class Resolver {
         return isByRole ? this.#failRolesUnknown() : this.#failNotReady()
       const start = this.#message.at
       this.#nodes.writeNegative(this.#lookup.apex, owner, length)
-      if (isByRole) this.#clearNegativeTtl(start)
+      // Resolvers share a negative answer among all subnets (RFC 7871 §7.4).
+      if (isByRole || this.#services.isLocal) this.#clearNegativeTtl(start)
     }
     const { ede, cnameTarget } = this.#services
     if (ede !== EDE.NONE) this.ede = ede

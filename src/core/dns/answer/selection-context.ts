@@ -71,7 +71,7 @@ export class SelectionContext {
     this.subnet = subnet
     const locator = new ClientLocator(settings.localities ?? [], client, subnet)
     this.#locality = new LocalityPolicy(table, locator, rng, choice)
-    this.count = new AnswerCount(table, client, selectors, localNets)
+    this.count = new AnswerCount(table, client, selectors, localNets, subnet)
     this.reasons = new ReasonEvaluator(table, selectors, choice, key)
     const chooser = new SectionSelector(table, selectors, key, this.#locality, choice)
     const shared = { table, message, selectors, chooser, count: this.count, key, strictSrv }

@@ -68,6 +68,12 @@ export class ServiceAnswer {
     this.#choice = deps.chooser.choice
   }
 
+  /** True if the last answer, even an empty one, was chosen for the client's own cluster. */
+  get isLocal(): boolean {
+    const { scope } = this.#choice
+    return scope === LOCALITY_SCOPE.LOCAL || scope === LOCALITY_SCOPE.NONE
+  }
+
   /**
    * Writes the service's records of `type`, owned by the name at message offset `owner`. Returns
    * false if there are none.

@@ -1,17 +1,9 @@
 import type { Instance } from '../../registry/instance.ts'
 import type { RouteSummary } from '../../registry/route-summary.ts'
-import { onSide } from '../../registry/select.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { isPublishableHost } from './address.ts'
-import { chooseCandidates, dnsSideOf } from '../../routing/candidates.ts'
-import {
-  applySplit,
-  lacksRoles,
-  planServiceRoute,
-  routedInstances,
-  summarizeRoute,
-  type RoutePlan,
-} from '../../routing/route-plan.ts'
+import { chooseForRoute } from '../../routing/candidates.ts'
+import { applySplit, summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
 import { routeOf } from './service-block.ts'
 
 /**
@@ -33,14 +25,7 @@ export function computeTrafficShares(
   failOpen: boolean,
   name?: string,
 ): TrafficShares {
-  const route = routeOf(service, name)
-  const plan = planServiceRoute(service, route, failOpen)
-  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
-  const { chosen, isProtected } = chooseCandidates(
-    onSide(routed, dnsSideOf(routed)),
-    plan.protectThreshold,
-    plan.failOpen,
-  )
+  const { plan, chosen, isProtected } = chooseForRoute(service, routeOf(service, name), failOpen)
   const returned = applySplit(
     chosen.filter(({ ip }) => isPublishableHost(ip)),
     plan,

@@ -1,6 +1,7 @@
 import { SECTION_FLAG, SERVICE } from '../table/layout.ts'
 import type { DnsClient } from '../message/client.ts'
 import type { Selectors } from './selectors.ts'
+import { ECS_STATE, type ClientSubnet } from '../locality/client-subnet.ts'
 
 /** Maximum number of addresses in an answer when `dns.answers` is `auto`. */
 const AUTO_MAX = 8
@@ -36,17 +37,21 @@ export class AnswerCount {
   readonly #selectors: Selectors
   /** The /16 prefixes of this host's IPv4 addresses, used as the network of loopback clients. */
   readonly #localNets: readonly number[]
+  /** Undefined on the fast path, which takes no query with EDNS Client Subnet. */
+  readonly #subnet: ClientSubnet | undefined
 
   constructor(
     table: DataView,
     client: DnsClient,
     selectors: Selectors,
     localNets: readonly number[],
+    subnet?: ClientSubnet,
   ) {
     this.#table = table
     this.#client = client
     this.#selectors = selectors
     this.#localNets = localNets
+    this.#subnet = subnet
   }
 
   /**
@@ -69,7 +74,8 @@ export class AnswerCount {
       return 1
     }
     const isSorted =
-      octets === 4 ? this.#wouldSortV4(addresses, size) : this.#wouldSortV6(addresses, size)
+      (octets === 4 ? this.#wouldSortV4(addresses, size) : this.#wouldSortV6(addresses, size)) ||
+      this.#wouldSubnetSort(block, addresses, size, octets)
     this.cause = isSorted ? CAUSE.NETWORK : CAUSE.MANY
     return isSorted ? 1 : Math.min(AUTO_MAX, size)
   }
@@ -83,6 +89,20 @@ export class AnswerCount {
     if (!isLoopback) return v4 >= 0 && this.#hasTwoIn(v4 >>> 16, addresses, size)
     for (const net of this.#localNets) if (this.#hasTwoIn(net, addresses, size)) return true
     return false
+  }
+
+  /**
+   * Returns true if the client behind a trusted resolver might re-sort the addresses. An answer
+   * with a TTL never depends on the subnet, because the resolver shares it among its clients.
+   */
+  #wouldSubnetSort(block: number, addresses: number, size: number, octets: 4 | 16): boolean {
+    const subnet = this.#subnet
+    if (subnet?.state !== ECS_STATE.USED) return false
+    if (this.#table.getInt32(block + SERVICE.TTL, true) !== 0) return false
+    // The order of IPv6 addresses depends on bits that a subnet omits.
+    if (octets === 16) return true
+    if (subnet.isV6) return false
+    return subnet.source < 16 || this.#hasTwoIn((subnet.words[0] ?? 0) >>> 16, addresses, size)
   }
 
   #hasTwoIn(net: number, addresses: number, size: number): boolean {

@@ -65,7 +65,7 @@ function cachedList(service: RegistryService, query: InstanceListQuery): Encoded
   const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
   const variant = `grpc ${flags}${query.clustersText}`
   return memoizeList(service, variant, () => {
-    const { hosts, isProtectedNow } = encodeClientHosts(service, query, false)
+    const { hosts, isProtectedNow } = encodeClientHosts(service, query, 'grpc')
     return encode(hosts, query, isProtectedNow)
   })
 }

@@ -402,3 +402,27 @@ describe('splits', () => {
     )
   })
 })
+
+describe('a canary at 0%', () => {
+  test.each([
+    ['a standby', '*', STANDBY],
+    ['the next step', 'cluster=DEFAULT;*', { cluster: 'west' }],
+  ])('yields to %s, and stays the last resort', (_, route, spare) => {
+    const dns = new DnsFixture()
+    const settings = withMetadata({ 'dns.route': route, 'dns.split': 'version=v2:0' })
+    const regular = [at('10.0.0.1', DOWN), at('10.0.0.2', V2)]
+    dns.put(WEB, [...regular, at('10.0.0.9', spare)], settings)
+    expect(all(dns, 'web')).toBe('10.0.0.9')
+    expect(why(dns, 'web')).toContain('why=zero_share')
+    dns.put(WEB, [...regular, at('10.0.0.9', { ...spare, ...DOWN })], settings)
+    expect(all(dns, 'web')).toBe('10.0.0.2')
+  })
+
+  test('is not skipped if it is the primary of a role route', () => {
+    const dns = new DnsFixture()
+    const rules = { 'dns.route': 'role=primary;role=replica', 'dns.split': 'version=v2:0' }
+    dns.put(DB, [at('10.0.0.1', V2), at('10.0.0.2', V1)], withMetadata(rules))
+    setRoles(dns, DB, ['primary', 'replica'])
+    expect(all(dns, 'db')).toBe('10.0.0.1')
+  })
+})

@@ -60,7 +60,34 @@ function lookup(
 
 const ALL = '172.16.0.1 172.17.0.1'
 
+describe('equal weights behind a resolver', () => {
+  test.each([
+    ['the subnet of the instances', FORWARDER, 0, 5, 1],
+    ['another subnet', FORWARDER, 0, 6, 3],
+    ['an untrusted subnet', OUTSIDER, 0, 5, 3],
+    ['an answer that may be cached', FORWARDER, 5, 5, 3],
+  ])('the number of addresses suits %s', (_, resolver, ttl, network, count) => {
+    const dns = new DnsFixture({ table: { ttl }, responder: { ecsTrusted: ['192.0.2.0/24'] } })
+    dns.put(ref('orders'), [at('10.5.0.1'), at('10.5.0.2'), at('10.5.0.3')])
+    dns.responder.client.setV4(resolver)
+    const options = [...u16(8), ...u16(7), ...u16(1), 24, 0, 10, network, 0]
+    expect(dns.query('orders.nacos', 'A', { edns: 1232, options }).answers).toHaveLength(count)
+  })
+})
+
 describe('locality by client address', () => {
+  test.each<[LocalityMode, number, string, 'A' | 'AAAA' | 'SRV', number]>([
+    ['only', NOWHERE, 'orders', 'A', 0],
+    ['only', NOWHERE, 'orders', 'SRV', 0],
+    ['only', BJ, '_81._tcp.orders', 'SRV', 0],
+    ['only', OUTSIDER, 'orders', 'AAAA', 5],
+    ['prefer', BJ, 'orders', 'AAAA', 5],
+  ])('mode %s, client %i: NODATA for %s %s has the TTL %i', (mode, client, name, type, ttl) => {
+    const dns = createFixture(mode)
+    dns.responder.client.setV4(client)
+    expect(dns.query(`${name}.nacos`, type)).toMatchObject({ answers: [], authorities: [{ ttl }] })
+  })
+
   test.each<[LocalityMode, number, string]>([
     ['prefer', BJ, '172.16.0.1'],
     ['prefer', SH, '172.17.0.1'],

@@ -34,7 +34,9 @@ test.skipIf(!HAS_CHROMIUM)(
       await eventually(async () => {
         expect(await dns.addresses('_all.orders.nacos')).toHaveLength(2)
       })
-      await page.getByText('nginx', { exact: true }).click()
+      await page.getByText('Proxy', { exact: true }).click()
+      await page.getByText('server orders.nacos service=http resolve;').waitFor()
+      await page.getByText('nginx < 1.27.3').click()
       await page.getByText(/a full share[^]*proxy_set_header Host \$host;/).waitFor()
     })
   },

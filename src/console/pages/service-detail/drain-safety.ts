@@ -4,6 +4,7 @@ import { serverNow } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
 import { drainTexts } from './note-texts.tsx'
 import type { ServiceWithSubscribers } from './instance-params.ts'
+import { routesNacosClients } from './routing-form.ts'
 
 /**
  * Extra delay before a reload when a drain reaches its next stage, so that the server
@@ -25,14 +26,13 @@ export function isClearOfCaches({ state, reason, drain }: DrainState): boolean {
 
 /**
  * Returns a warning text if Nacos clients may still use a drained instance, or undefined otherwise.
- * Draining removes an instance only from DNS answers, so subscribers keep using it until it is
- * disabled.
+ * Unless subscribers follow the routing, they keep using a drained instance until it is disabled.
  */
 export function subscriberWarning(
-  { clients, users }: ServiceWithSubscribers,
+  { clients, users, metadata }: ServiceWithSubscribers,
   { state }: InstanceJson,
 ): string | undefined {
-  if (state === 'off') return undefined
+  if (state === 'off' || routesNacosClients(metadata)) return undefined
   const texts = drainTexts()
   const count = users?.clients.length ?? clients
   if (count > 0) return texts.clientsUse(count)

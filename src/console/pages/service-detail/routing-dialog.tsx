@@ -11,6 +11,7 @@ import {
   PRIMARY_ROUTE,
   routingMetadata,
   suggestSelectors,
+  routesNacosClients,
   toRoutingForm,
   withRouting,
   type RoutingForm,
@@ -67,7 +68,9 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
       save={() => submit(withRouting(from, form), texts.saved)}
       onClose={onClose}
     >
-      <p class="quiet">{texts.dnsOnly}</p>
+      <p class="quiet">
+        {routesNacosClients(service.metadata) ? texts.dnsAndNacos : texts.dnsOnly}
+      </p>
       <OwnerWarning owners={owners} />
       {!isCanary && <RouteFields route={form.route} onChange={(route) => set({ route })} />}
       {split}

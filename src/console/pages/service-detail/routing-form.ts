@@ -19,6 +19,11 @@ export interface RoutingForm {
   readonly failOpen: string
 }
 
+/** Returns true if the Nacos clients of a service with this metadata follow its routing. */
+export function routesNacosClients(metadata: Metadata): boolean {
+  return metadata[POLICY_KEYS.nacos_routing.key] === 'true'
+}
+
 export function toRoutingForm(metadata: Metadata): RoutingForm {
   const parts = (metadata[POLICY_KEYS.split.key] ?? '').split(';').filter(Boolean)
   return {

@@ -16,7 +16,7 @@ import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.
 import { saveMetadata } from './metadata.tsx'
 import { instanceOwners, OwnerMark, policyOwners, withOwnerWarning } from './owners.tsx'
 import { RoutingDialog } from './routing-dialog.tsx'
-import { PRIMARY_ROUTE, toRoutingForm } from './routing-form.ts'
+import { PRIMARY_ROUTE, routesNacosClients, toRoutingForm } from './routing-form.ts'
 import { InvalidMetadataNotes, RoleSetupNote } from './routing-notes.tsx'
 import { routingTexts } from './routing-texts.ts'
 import { ROUTING_API, ShareTable } from './share-table.tsx'
@@ -56,7 +56,9 @@ export function RoutingTab(props: ServiceTabProps) {
       <CanaryNotes {...props} />
       <Panel title={texts.rules} end={buttons}>
         <Rules {...props} />
-        <p class="foot">{texts.dnsOnly}</p>
+        <p class="foot">
+          {routesNacosClients(service.metadata) ? texts.dnsAndNacos : texts.dnsOnly}
+        </p>
       </Panel>
       <Panel title={texts.shares}>
         <QueryResult query={query}>

@@ -3,7 +3,9 @@ import { defineTexts, number } from '../../i18n.ts'
 export const routingTexts = defineTexts(
   {
     rules: 'Routing rules',
-    dnsOnly: 'Routing affects only DNS. Nacos clients receive all instances and choose themselves.',
+    dnsOnly:
+      'Routing affects only DNS. For Nacos clients, add the metadata dns.nacos_routing=true.',
+    dnsAndNacos: 'Routing affects DNS and the instance lists of Nacos clients.',
     edit: 'Edit routing',
     startCanary: 'Start a canary',
     route: 'DNS returns',
@@ -20,7 +22,7 @@ export const routingTexts = defineTexts(
     splitHint:
       'Each selector receives a fixed percentage of the lookups, and the other instances share ' +
       'the rest. Deleting a row gives its instances a full share; to stop a canary, ' +
-      'roll it back. Lookups with _all., as in the nginx example, ignore the percentages.',
+      'roll it back. Lookups with _all. ignore any percentage above 0.',
     splitFields: {
       key: (row: number) => `Selector ${number(row)}`,
       value: (row: number) => `Percentage ${number(row)}`,
@@ -62,7 +64,8 @@ export const routingTexts = defineTexts(
   },
   {
     rules: '路由规则',
-    dnsOnly: '路由只影响 DNS。Nacos 客户端仍会获取全部实例并自行选择。',
+    dnsOnly: '路由只影响 DNS。如需对 Nacos 客户端生效，请添加元数据 dns.nacos_routing=true。',
+    dnsAndNacos: '路由同时影响 DNS 和 Nacos 客户端的实例列表。',
     edit: '编辑路由',
     startCanary: '开始灰度',
     route: 'DNS 返回',
@@ -75,7 +78,7 @@ export const routingTexts = defineTexts(
     splitHint:
       '每个选择器获得固定比例的解析，剩余比例由其他实例分担。' +
       '删除一行会让其实例获得完整份额；如需停止灰度，请使用回滚。' +
-      '带 _all. 前缀的解析（如 nginx 示例）会忽略这些比例。',
+      '带 _all. 前缀的解析会忽略大于 0 的比例。',
     splitFields: {
       key: (row) => `选择器 ${number(row)}`,
       value: (row) => `百分比 ${number(row)}`,

@@ -191,7 +191,9 @@ export const sideTexts = defineTexts(
     allHealthy: 'all eligible instances',
     withPorts: 'addresses with ports and weights',
     needsResolver: 'On a host that uses Cairn as its resolver:',
-    ignoresSplits: '_all. ignores weights and gives a canary a full share.',
+    ignoresSplits: '_all. ignores weights and gives a canary above 0% a full share.',
+    proxy: 'Proxy',
+    lookupPerRequest: 'Follows weights, at the cost of up to one lookup per request.',
     copy: 'Copy',
   },
   {
@@ -217,7 +219,9 @@ export const sideTexts = defineTexts(
     allHealthy: '全部可解析实例',
     withPorts: '带端口和权重',
     needsResolver: '在使用 Cairn 作为 DNS 服务器的主机上：',
-    ignoresSplits: '_all. 会忽略权重，灰度实例也会获得完整份额。',
+    ignoresSplits: '_all. 会忽略权重，比例大于 0% 的灰度实例会获得完整份额。',
+    proxy: '代理',
+    lookupPerRequest: '遵循权重，每个请求最多解析一次。',
     copy: '复制',
   },
 )

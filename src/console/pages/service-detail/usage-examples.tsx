@@ -9,8 +9,10 @@ import { sideTexts } from './texts.tsx'
 import type { ServiceIdParams } from './instance-params.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 
-const TOOLS = ['dig', 'curl', 'Spring', 'nginx'] as const
+const TOOLS = ['dig', 'curl', 'Spring', 'proxy'] as const
 type Tool = (typeof TOOLS)[number]
+const PROXIES = ['nginx ≥ 1.27.3', 'nginx < 1.27.3', 'Caddy'] as const
+type ProxyKind = (typeof PROXIES)[number]
 
 /** Shows copyable examples of how to reach the service, using this server's address. */
 export function UsageExamples({
@@ -22,7 +24,9 @@ export function UsageExamples({
 }) {
   const texts = sideTexts()
   const [tool, setTool] = useState<Tool>('dig')
-  const text = exampleFor(tool, serviceId, service)
+  const [proxy, setProxy] = useState<ProxyKind>(PROXIES[0])
+  const text =
+    tool === 'proxy' ? proxyExample(proxy, service) : exampleFor(tool, serviceId, service)
   return (
     <section class="panel">
       <header>
@@ -33,8 +37,14 @@ export function UsageExamples({
           all={TOOLS}
           value={tool}
           onSelect={setTool}
+          textOf={(option) => (option === 'proxy' ? texts.proxy : option)}
         />
       </header>
+      {tool === 'proxy' && (
+        <div class="foot">
+          <SegmentedControl label={texts.proxy} all={PROXIES} value={proxy} onSelect={setProxy} />
+        </div>
+      )}
       <div class="sample">
         <pre class="screen" tabIndex={0}>
           {text.split('\n').map((line) => {
@@ -64,15 +74,13 @@ export function UsageExamples({
 }
 
 function exampleFor(
-  tool: Tool,
+  tool: Exclude<Tool, 'proxy'>,
   { groupName, serviceName, namespaceId }: ServiceIdParams,
   service: ServiceResponse,
 ): string {
   const texts = sideTexts()
   const { dns } = service
-  const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
   const server = me.value?.server ?? ''
-  const instancePort = service.instances[0]?.port ?? 8080
   if (tool === 'dig') {
     const lines = [
       [digCommand(dns), texts.byWeight],
@@ -82,23 +90,60 @@ function exampleFor(
     const width = Math.max(...lines.map(([command]) => command.length)) + 4
     return lines.map(([command, note]) => `${command.padEnd(width)}# ${note}`).join('\n')
   }
-  if (tool === 'curl') return `# ${texts.needsResolver}\ncurl http://${dns}:${instancePort}/`
-  if (tool === 'Spring') {
-    return [
-      '# application.properties',
-      `spring.application.name=${serviceName}`,
-      `spring.cloud.nacos.server-addr=${server}`,
-      ...(groupName === 'DEFAULT_GROUP' ? [] : [`spring.cloud.nacos.discovery.group=${groupName}`]),
-      ...(isPublic(namespaceId) ? [] : [`spring.cloud.nacos.discovery.namespace=${namespaceId}`]),
-    ].join('\n')
+  if (tool === 'curl')
+    return `# ${texts.needsResolver}\ncurl http://${dns}:${instancePortOf(service)}/`
+  return [
+    '# application.properties',
+    `spring.application.name=${serviceName}`,
+    `spring.cloud.nacos.server-addr=${server}`,
+    ...(groupName === 'DEFAULT_GROUP' ? [] : [`spring.cloud.nacos.discovery.group=${groupName}`]),
+    ...(isPublic(namespaceId) ? [] : [`spring.cloud.nacos.discovery.namespace=${namespaceId}`]),
+  ].join('\n')
+}
+
+function instancePortOf({ instances }: ServiceResponse): number {
+  return instances[0]?.port ?? 8080
+}
+
+function proxyExample(proxy: ProxyKind, service: ServiceResponse): string {
+  const texts = sideTexts()
+  const { dns } = service
+  const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
+  if (proxy === 'Caddy') {
+    return `# ${texts.lookupPerRequest}
+reverse_proxy {
+    dynamic srv _http._tcp.${dns} {
+        resolvers ${formatAddress(address, port)}
+        refresh 1ms
+    }
+    lb_policy first
+    transport http {
+        resolvers ${formatAddress(address, port)}
+    }
+}`
   }
   // nginx rejects an IPv6 address without brackets.
   const at = port === 53 && !address.includes(':') ? address : formatAddress(address, port)
+  if (proxy === 'nginx ≥ 1.27.3') {
+    const upstream = dns.replaceAll('.', '-')
+    return `resolver ${at} ipv6=off valid=1s;
+upstream ${upstream} {
+    zone ${upstream} 256k;
+    server ${dns} service=http resolve;
+}
+server {
+    listen 8080;
+    location / {
+        proxy_pass http://${upstream};
+        proxy_set_header Host $host;
+    }
+}`
+  }
   return `resolver ${at} ipv6=off;
 location / {
     # ${texts.ignoresSplits}
     set $service _all.${dns};
-    proxy_pass http://$service:${instancePort};
+    proxy_pass http://$service:${instancePortOf(service)};
     proxy_set_header Host $host;
 }`
 }

@@ -63,7 +63,7 @@ async function startApplications(site: ChoreSite): Promise<void> {
 
 function startProxies(site: ChoreSite): void {
   const edits = { ':5300': '', 'listen 8080': 'listen 8090' }
-  const nginx = site.manual.readBlock('dns/load-balancers', 'proxy_pass', edits)
+  const nginx = site.manual.readBlock('dns/load-balancers', 'set $orders', edits)
   site.write('app', 'etc/nginx/conf.d/orders.conf', nginx)
   site.do('app', 'systemctl start nginx')
   runBlock(site, site.manual.readBlock('operations/cluster-clients', 'haproxy.cfg'))

@@ -8,7 +8,8 @@ import { startCairn, type Cairn } from './dns/subjects.ts'
 import { cpuSince, describeMachine, pinSelf, readCpu, readRss, sleep } from './process.ts'
 
 // `node bench/grpc.bench.ts [connections]`: clients with an instance and ten subscriptions each.
-// The server on one core, the clients on the other.
+// The server on one core, the clients on the other. With `NACOS_ROUTING=true` or `false`, the
+// pushed service has that value of the key, ten more instances and a canary.
 
 const SUBSCRIPTIONS = 10
 /** Number of subscribers of the changing service, and number of changes. */
@@ -78,6 +79,7 @@ async function measure(
     }
     record(what, micros(before) / CALLS)
   }
+  await defineCanary(httpPort)
   before = readCpu(pid)
   const times = (await watchChanges(clients)).toSorted((a, b) => a - b)
   record(
@@ -111,6 +113,22 @@ const CALL_KINDS: readonly (readonly [string, string, (n: number) => object])[] 
 function instanceOf(n: number, version: number = 0): object {
   const ip = `10.${n >> 16}.${(n >> 8) & 255}.${n & 255}`
   return register(`s-${n}`, 1, { ip, metadata: { version: String(version) } })
+}
+
+async function defineCanary(httpPort: number): Promise<void> {
+  const value = process.env['NACOS_ROUTING']
+  if (value === undefined) return
+  const instances = Array.from({ length: 10 }, (_, n) => {
+    return { address: `127.0.1.${n + 1}:80`, metadata: { version: n === 0 ? 'v2' : 'v1' } }
+  })
+  const rules = { split: { 'version=v2': 10 }, ...(value === 'true' && { nacos_routing: true }) }
+  const definition = JSON.stringify({ instances, check: { type: 'none' }, ...rules })
+  const response = await fetch(`http://127.0.0.1:${httpPort}/cairn/v1/service/definition`, {
+    method: 'PUT',
+    body: new URLSearchParams({ serviceName: 'watched', definition }),
+  })
+  if (!response.ok) throw new Error(await response.text())
+  await sleep(2_000)
 }
 
 /** Returns the push latency in ms for each subscriber and change. */

@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { CADDY, HAPROXY, NGINX } from '../../support/balancers.ts'
 import { freePort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { recipe } from '../../support/recipe.ts'
@@ -13,42 +14,6 @@ import { eventually, runCairn, TestServer } from '../../support/server.ts'
 import { HAS_UNBOUND, Unbound } from '../../support/unbound.ts'
 
 // Runs the recipes of the load balancers with answers that exceed a UDP packet or hold a CNAME.
-
-interface Balancer {
-  readonly name: string
-  readonly command: readonly [program: string, ...argsBeforeFile: string[]]
-  /** Completes the recipe, so that the balancer listens on `front`. */
-  readonly complete: (recipe: string, front: number) => string
-}
-
-const TEMP_PATHS = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
-const BALANCERS: readonly Balancer[] = [
-  {
-    name: 'haproxy',
-    command: ['/usr/sbin/haproxy', '-db', '-f'],
-    complete: (text, front) => `defaults
-      mode http
-      timeout connect 5s
-      timeout client 5s
-      timeout server 5s
-      ${text.replace('orders 10 ', 'orders 200 ')}
-      frontend front
-      bind 127.0.0.1:${front}
-      default_backend orders\n`,
-  },
-  {
-    name: 'nginx',
-    command: ['/usr/sbin/nginx', '-e', 'stderr', '-p', '.', '-c'],
-    complete: (text, front) => `daemon off; pid nginx.pid; events {}
-      http { access_log off; ${TEMP_PATHS.map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
-      ${text.replace('listen 8080', `listen ${front}`)} }`,
-  },
-  {
-    name: 'caddy',
-    command: ['/usr/bin/caddy', 'run', '--adapter', 'caddyfile', '--config'],
-    complete: (text, front) => `{\nadmin off\n}\n${text.replace(':8080 {', `:${front} {`)}`,
-  },
-]
 
 const backend = createServer((request, reply) => reply.end(request.socket.localAddress))
 const resources = new AsyncDisposableStack()
@@ -70,7 +35,7 @@ describe.skipIf(!HAS_UNBOUND)('with Unbound as the upstream server', () => {
   })
   afterAll(() => resources.disposeAsync())
 
-  for (const { name, command, complete } of BALANCERS) {
+  for (const { name, command, complete } of [HAPROXY, NGINX, CADDY]) {
     const [program, ...args] = command
     const isInstalled = spawnSync(program, ['-v']).error === undefined
     if (!isInstalled) console.warn(`no ${name}: its recipe is not tested`)

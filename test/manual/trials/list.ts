@@ -148,6 +148,12 @@ export const TRIALS: readonly Trial[] = [
     isOnHost: true,
     command: ({ next }) => [`${next.clone}/test/manual/cluster/${name}.ts`],
   })),
+  {
+    name: 'callers',
+    isOnHost: true,
+    needs: ['micromamba'],
+    command: ({ next }) => [`${next.clone}/test/manual/callers/run.ts`],
+  },
   ...['clients', 'gray', 'maintainer'].map((name): Trial => ({
     name: `nacos-${name}`,
     isOnHost: true,

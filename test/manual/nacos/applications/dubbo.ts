@@ -5,7 +5,7 @@ import { Application, APPLICATION_TIMEOUT_MS, type RegistryEndpoint } from './ap
 import type { ApplicationCheck } from './list.ts'
 import { inDns, ms } from './times.ts'
 
-const JARS = `${CACHE}dubbo-3.3`
+export const DUBBO_JARS: string = `${CACHE}dubbo-3.3`
 /** The line that a consumer prints after a successful call. */
 export const HELLO: string = 'hello Dubbo'
 const ROLE = 'client@public'
@@ -17,10 +17,10 @@ export const DUBBO: ApplicationCheck = {
   name: 'Dubbo 3.3.6',
   prepare: shell(
     `cd ../applications
-    mvn -B -q -f dubbo.pom.xml dependency:copy-dependencies -DoutputDirectory='${JARS}'
-    javac -proc:none -d '${JARS}/classes' -cp '${JARS}/*' Greeter.java`,
+    mvn -B -q -f dubbo.pom.xml dependency:copy-dependencies -DoutputDirectory='${DUBBO_JARS}'
+    javac -proc:none -d '${DUBBO_JARS}/classes' -cp '${DUBBO_JARS}/*' Greeter.java`,
   ),
-  needs: `${JARS}/classes`,
+  needs: `${DUBBO_JARS}/classes`,
   check: () => tryDubbo([]),
 }
 
@@ -43,7 +43,13 @@ export function startDubbo(
 ): Application {
   const user = login === undefined ? '' : `${login.username}:${login.password}@`
   const options = settings.map((setting) => `-Ddubbo.${setting}`)
-  const program = ['java', ...options, '-cp', `${JARS}/classes:${JARS}/*`, 'shop.Greeter']
+  const program = [
+    'java',
+    ...options,
+    '-cp',
+    `${DUBBO_JARS}/classes:${DUBBO_JARS}/*`,
+    'shop.Greeter',
+  ]
   return new Application([...program, name, user + address], folder)
 }
 

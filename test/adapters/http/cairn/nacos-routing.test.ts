@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest'
+import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
+import type { PushCallback } from '../../../../src/engine/push-delivery.ts'
+import { ref } from '../../../core/registry/build.ts'
+import { HttpFixture } from '../fixture.ts'
+
+const CANARY = '10.0.0.2'
+
+async function define(http: HttpFixture, fields: object): Promise<void> {
+  const form = new URLSearchParams({ serviceName: 'web', definition: JSON.stringify(fields) })
+  const { status } = await http.request('PUT /cairn/v1/service/definition', form.toString())
+  expect(status).toBe(200)
+}
+
+test('clients get the routed list, and readers that copy get the registered one', async () => {
+  await using http = new HttpFixture()
+  await define(http, { nacos_routing: true, split: { 'version=v2': 0 } })
+  for (const fields of ['ip=10.0.0.1', `ip=${CANARY}&metadata=version=v2`]) {
+    await http.text(`POST /nacos/v1/ns/instance?serviceName=web&port=80&ephemeral=false&${fields}`)
+  }
+  for (const api of ['v1', 'v2', 'v3/client']) {
+    const text = await http.text(`GET /nacos/${api}/ns/instance/list?serviceName=web`)
+    expect(text).toContain('"weight":10000')
+    expect(text).not.toContain(CANARY)
+  }
+  for (const path of [
+    '/nacos/v1/ns/instance/list?app=cairn-bridge&',
+    '/nacos/v3/admin/ns/instance/list?',
+    '/nacos/v1/ns/catalog/instances?clusterName=DEFAULT&pageNo=1&pageSize=9&',
+    `/nacos/v1/ns/instance?ip=${CANARY}&port=80&ephemeral=false&`,
+    '/cairn/v1/service?',
+    '/cairn/v1/service/definition?',
+    '/cairn/v1/targets?',
+  ]) {
+    const { status, text } = await http.request(`GET ${path}serviceName=web`)
+    expect([status, text], path).toEqual([200, expect.stringContaining(CANARY)])
+    expect(text, path).not.toMatch(/weight":"?10000/)
+  }
+})
+
+test.each([
+  [true, true],
+  [false, false],
+])("a routed list follows the server's fail-open (%s)", async (failOpen, healthy) => {
+  await using http = new HttpFixture({ failOpen })
+  await define(http, { nacos_routing: true })
+  await http.text('POST /nacos/v1/ns/instance?serviceName=web&ip=10.0.0.1&port=80&healthy=false')
+  for (const api of ['v1', 'v3/client']) {
+    const text = await http.text(`GET /nacos/${api}/ns/instance/list?serviceName=web`)
+    expect(text).toContain(`"healthy":${healthy}`)
+  }
+})
+
+test('subscribers get a push for the key and the threshold, and confirm a drain', async () => {
+  await using http = new HttpFixture()
+  const target = `serviceName=web&ip=${CANARY}&port=80`
+  await http.text(`POST /nacos/v1/ns/instance?${target}`)
+  const pushes: PushCallback[] = []
+  http.member.subscriptions.subscribe(internalGrant({ action: 'read', service: ref('web') }), {
+    client: { id: 'c', ip: '127.0.0.9', port: 9, agent: '', app: '' },
+    push: (_, end) => void pushes.push(end),
+  })
+  const acknowledge = (): void => {
+    http.clock.pass(600)
+    expect(pushes).toHaveLength(1)
+    pushes.pop()?.('taken')
+  }
+  for (const fields of [{ nacos_routing: true }, { protect_threshold: 0.5 }, { ttl: 0 }]) {
+    await define(http, fields)
+    acknowledge()
+  }
+  await http.text(`POST /cairn/v1/instance/drain?${target}`)
+  http.clock.pass(5_000)
+  const readTraffic = (): Promise<string> => http.text(`GET /cairn/v1/host/traffic?ip=${CANARY}`)
+  expect(await readTraffic()).toContain('127.0.0.9:9')
+  while (pushes.length > 0) {
+    acknowledge()
+    http.clock.pass(600)
+  }
+  expect(await readTraffic()).not.toContain('127.0.0.9:9')
+  await define(http, { nacos_routing: false })
+  acknowledge()
+})

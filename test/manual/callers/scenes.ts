@@ -1,0 +1,104 @@
+// The operator's actions and the failures. All callers go through each scene together.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { printRow, recordFailure } from '../nacos/client.ts'
+import { DELAY_MS, type Caller } from './list.ts'
+import { fetchText, FIRST, SECOND, type CallerSite } from './site.ts'
+
+/** For a share that weights decide. The tolerance is four standard deviations at 25:75. */
+const WEIGHTED = { requests: 2_000, tolerance: 4 }
+const EVEN = { requests: 200, tolerance: 15 }
+const EXCLUSIVE = { requests: 200, tolerance: 0 }
+/** The time within which Cairn closes a silent connection. */
+const SILENCE_MS = 30_000
+const OUTAGE_MS = 60_000
+const RECOVERY_MS = 15_000
+
+/** Plays the scenes, and prints a row for each with the second provider's share of the requests. */
+export class Scenes {
+  readonly #site: CallerSite
+  readonly #callers: readonly Caller[]
+
+  constructor(site: CallerSite, callers: readonly Caller[]) {
+    this.#site = site
+    this.#callers = callers
+  }
+
+  /** The excluded provider alternates, so a caller that keeps its old list fails the next scene. */
+  async play(): Promise<void> {
+    const site = this.#site
+    printRow(['Scene', ...this.#callers.map(({ name }) => name)])
+    await site.operate(`instance set SERVICE ${SECOND}:PORT --metadata track=canary`)
+    await site.operate('service set SERVICE split=track=canary:0')
+    await this.#expectShare('Canary at 0%, key off', ({ usesNacos }) => (usesNacos ? 50 : 0))
+    await site.operate('service set SERVICE nacos_routing=true split=track=canary:10')
+    await this.#expectShare('Canary at 10%', ({ ignoresWeights }) => (ignoresWeights ? 50 : 10))
+    await site.operate('canary rollback SERVICE')
+    await this.#expectUnused('Canary at 0%', SECOND)
+    await site.operate('service set SERVICE split=')
+    await site.operate(`instance set SERVICE ${FIRST}:PORT --standby true`)
+    await this.#expectUnused('First is a standby', FIRST)
+    await site.operate(`instance set SERVICE ${FIRST}:PORT --standby false`)
+    await site.operate(`instance drain SERVICE ${SECOND}:PORT`)
+    await this.#expectUnused('Second is drained', SECOND)
+    await site.operate(`instance undrain SERVICE ${SECOND}:PORT`)
+    await site.operate(`instance set SERVICE ${SECOND}:PORT --weight 3`)
+    await this.#expectShare('Weights 1:3', ({ ignoresWeights }) => (ignoresWeights ? 50 : 75))
+    await this.#playOutage()
+    await site.waitForBothProviders()
+    site.signalProviders(FIRST, 'SIGSTOP')
+    await sleep(SILENCE_MS)
+    await this.#expectShare('First is frozen', () => 100)
+  }
+
+  async #playOutage(): Promise<void> {
+    await this.#site.killServer()
+    const over = new AbortController()
+    const row = this.#printScene('A minute without Cairn', async (caller) => {
+      let requests = 0
+      const errors: unknown[] = []
+      for (; !over.signal.aborted; requests++) {
+        await this.#site.call(caller).catch((error: unknown) => errors.push(error))
+        await sleep(200)
+      }
+      const result = `${errors.length} of ${requests} failed`
+      const isExpected = caller.needsCairn ? errors.length > 0 : errors.length === 0
+      if (!isExpected) throw new Error(result, { cause: errors[0] })
+      return result
+    })
+    await sleep(OUTAGE_MS)
+    await this.#site.restartServer()
+    await sleep(RECOVERY_MS)
+    over.abort()
+    await row
+  }
+
+  /** Checks that a provider gets no request, and that its HTTP port gets no connection. */
+  async #expectUnused(scene: string, ip: string): Promise<void> {
+    const count = async (): Promise<number> =>
+      Number(await fetchText(`http://${ip}:8080/connections`))
+    const before = sleep(DELAY_MS).then(count)
+    await this.#expectShare(scene, () => (ip === SECOND ? 0 : 100))
+    // The second count includes its own connection.
+    const opened = (await count()) - (await before) - 1
+    if (opened !== 0) recordFailure(new Error(`${scene}: ${opened} connections to ${ip}`))
+  }
+
+  #expectShare(scene: string, percentOf: (caller: Caller) => number): Promise<void> {
+    return this.#printScene(scene, async (caller) => {
+      const expected = percentOf(caller)
+      const { requests, tolerance } =
+        { 0: EXCLUSIVE, 50: EVEN, 100: EXCLUSIVE }[expected] ?? WEIGHTED
+      await sleep(caller.delayMs ?? DELAY_MS)
+      let hits = 0
+      for (let i = 0; i < requests; i++) if ((await this.#site.call(caller)) === SECOND) hits++
+      const percent = (hits * 100) / requests
+      if (Math.abs(percent - expected) > tolerance) throw new Error(`${percent}%, not ${expected}%`)
+      return `${percent}%`
+    })
+  }
+
+  async #printScene(scene: string, check: (caller: Caller) => Promise<string>): Promise<void> {
+    const cells = this.#callers.map((caller) => check(caller).catch(recordFailure))
+    printRow([scene, ...(await Promise.all(cells))])
+  }
+}

@@ -6,6 +6,9 @@ import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os'
  */
 export const RESOLVED_STUBS: ReadonlySet<string> = new Set(['127.0.0.53', '127.0.0.54'])
 
+export type InterfaceAddress = Pick<NetworkInterfaceInfo, 'address' | 'cidr' | 'internal'>
+type Addresses = readonly Pick<InterfaceAddress, 'address'>[]
+
 let lastAddresses: readonly NetworkInterfaceInfo[] | undefined
 
 /**
@@ -25,8 +28,11 @@ export function readInterfaceAddresses(): readonly NetworkInterfaceInfo[] {
  * Expands wildcards to all local addresses of their family, because a response must come from the
  * address that was queried. Link-local IPv6 addresses are omitted because they need a scope.
  */
-export function expandWildcards(listen: readonly string[]): readonly string[] {
-  const local = listLocalAddresses()
+export function expandWildcards(
+  listen: readonly string[],
+  interfaces: Addresses = readInterfaceAddresses(),
+): readonly string[] {
+  const local = listLocalAddresses(interfaces)
   const expanded = listen.flatMap((address) => {
     if (address === '0.0.0.0') return local.filter((ip) => !ip.includes(':'))
     if (address === '::') return local.filter((ip) => ip.includes(':'))
@@ -39,15 +45,15 @@ export function hasWildcard(listen: readonly string[]): boolean {
   return listen.includes('0.0.0.0') || listen.includes('::')
 }
 
-function listLocalAddresses(): readonly string[] {
-  return readInterfaceAddresses()
+function listLocalAddresses(interfaces: Addresses): readonly string[] {
+  return interfaces
     .map((info) => info.address)
     .filter((address) => !address.startsWith('fe80:') && !RESOLVED_STUBS.has(address))
 }
 
 /** Returns the /16 prefixes of the host's IPv4 addresses as 16-bit numbers, excluding loopback. */
-export function localNets(): readonly number[] {
-  const nets = listLocalAddresses()
+export function localNets(interfaces: Addresses): readonly number[] {
+  const nets = listLocalAddresses(interfaces)
     .filter((address) => !address.includes(':') && !address.startsWith('127.'))
     .map((address) => {
       const [a = 0, b = 0] = address.split('.').map(Number)
@@ -57,8 +63,6 @@ export function localNets(): readonly number[] {
 }
 
 /** Returns the networks in which the host has an address, except loopback, in CIDR notation. */
-export function attachedNets(): readonly string[] {
-  return readInterfaceAddresses().flatMap(({ internal, cidr }) =>
-    internal || cidr === null ? [] : [cidr],
-  )
+export function attachedNets(interfaces: readonly InterfaceAddress[]): readonly string[] {
+  return interfaces.flatMap(({ internal, cidr }) => (internal || cidr === null ? [] : [cidr]))
 }

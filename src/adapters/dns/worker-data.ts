@@ -117,6 +117,10 @@ export interface KeptSocket {
   readonly port: number
 }
 
+/** The settings of a DNS worker that follow the host's addresses. */
+export type ClientNetworks = Pick<WorkerForwardSettings, 'allow'> &
+  Pick<ResponderSettings, 'localNets'>
+
 /** Messages from the main thread to a DNS worker. */
 export type ToWorker =
   | {
@@ -134,6 +138,7 @@ export type ToWorker =
   | { readonly kind: 'cookies'; readonly secrets: readonly Uint8Array[] }
   | { readonly kind: 'aliases'; readonly namespaces: ReadonlyMap<string, string> }
   | { readonly kind: 'routing'; readonly routing: ForwardRouting }
+  | { readonly kind: 'networks'; readonly networks: ClientNetworks }
   | { readonly kind: 'stop'; readonly leaveStored: boolean }
   | ForwardStatusRequest
   | ToTransferProxy

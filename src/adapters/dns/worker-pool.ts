@@ -10,6 +10,7 @@ import { COUNTER_SLOTS, readScalar } from '../../core/dns/counters.ts'
 import { clearReaderSlot, type TableMemory } from '../../core/dns/table/memory.ts'
 import { READERS_MAX } from '../../core/dns/table/layout.ts'
 import type { Telemetry } from '../../engine/ports.ts'
+import type { HostNetwork } from './host-network.ts'
 import { expandWildcards, hasWildcard } from './local-addresses.ts'
 import type { ForwardRouting } from './forward/worker-settings.ts'
 import { ForwardStatusRequests } from './forward/status-requests.ts'
@@ -29,6 +30,7 @@ import { DescriptorTable } from './udp-batch/descriptor-table.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
 import type {
   BindFailure,
+  ClientNetworks,
   FromWorker,
   DnsPorts,
   KeptSocket,
@@ -44,17 +46,13 @@ import { formatAddress } from '../../kernel/address.ts'
 const YOUNG_HEAP_MB = 3
 /** Delay before a dead worker is replaced. */
 const RESTART_MS = 100
-/**
- * Interval at which wildcard listen addresses are expanded to the host's current addresses, which
- * may change.
- */
-const RESCAN_MS = 5_000
 /** Time that a worker gets to stop before it is terminated. */
 const STOP_MS = 2_000
 
 export interface DnsWorkerPoolOptions {
   readonly workers: number
   readonly listen: readonly string[]
+  readonly network: Pick<HostNetwork, 'interfaces' | 'extraAddresses'>
   readonly ports: DnsPorts
   readonly memory: TableMemory
   readonly telemetry: Pick<Telemetry, 'event'>
@@ -102,7 +100,8 @@ export class DnsWorkerPool {
   /** The result of the last query to each listen address. */
   readonly #failures = new Map<string, string | undefined>()
   readonly #deaths = new RepeatedFailures<string>()
-  #rescan: NodeJS.Timeout | undefined
+  /** True once the workers listen, if a wildcard makes their addresses follow the host's. */
+  #followsHost = false
   readonly #queryLog: QueryLog | undefined
   /** Each worker's kept sockets, which outlive the worker. */
   readonly #sockets = new Map<number, readonly KeptSocket[]>()
@@ -137,18 +136,18 @@ export class DnsWorkerPool {
   /** Resolves when every worker listens on every address. Rejects if an address cannot be bound. */
   async start(): Promise<void> {
     this.#isStarted = true
+    this.#addresses = this.#listAddresses()
     await this.#dropAbsentLoopback()
     for (const address of this.#addresses) {
-      if (address !== this.#shared.udp.floatingAddress) await this.#probe(address)
+      const isFloating = address === this.#shared.udp.floatingAddress
+      if (!isFloating && this.#isRequired(address)) await this.#probe(address)
     }
     for (const index of this.#counters.keys()) {
       this.#sockets.set(index, this.#options.systemd?.sockets.take(index) ?? [])
     }
     // If the port is 0, the first worker chooses it for the others.
     for (const index of this.#counters.keys()) await this.#startWorker(index)
-    if (!hasWildcard(this.#listen)) return
-    this.#rescan = setInterval(() => this.#rescanAddresses(), RESCAN_MS)
-    this.#rescan.unref()
+    this.#followsHost = hasWildcard(this.#listen)
   }
 
   get port(): number {
@@ -183,6 +182,14 @@ export class DnsWorkerPool {
   setRouting(routing: ForwardRouting): void {
     this.#shared = { ...this.#shared, forward: { ...this.#shared.forward, routing } }
     this.#sendAll({ kind: 'routing', routing })
+  }
+
+  /** Sets the networks that depend on the host's addresses, also for replacement workers. */
+  setNetworks(networks: ClientNetworks): void {
+    const forward = { ...this.#shared.forward, allow: networks.allow }
+    const responder = { ...this.#shared.responder, localNets: networks.localNets }
+    this.#shared = { ...this.#shared, forward, responder }
+    this.#sendAll({ kind: 'networks', networks })
   }
 
   /** The listen addresses as configured, including wildcards. */
@@ -251,7 +258,6 @@ export class DnsWorkerPool {
    */
   async stop(leaveStored: boolean): Promise<void> {
     this.#isStopping = true
-    clearInterval(this.#rescan)
     const workers = [...this.#running.values()]
     await Promise.all(workers.map((running) => this.#stopWorker(running, leaveStored)))
     this.#queryLog?.[Symbol.dispose]()
@@ -423,25 +429,32 @@ export class DnsWorkerPool {
   }
 
   /**
-   * Handles a worker's report of the addresses that it failed to bind. At startup, any failure is
-   * an error. After startup with a wildcard listen address, one bound address is enough, because
-   * the failed addresses are retried periodically.
+   * Handles a worker's report of the addresses that it failed to bind. At startup, each required
+   * address must be bound. After startup with a wildcard listen address, one bound address is
+   * enough, because the failed addresses are retried periodically.
    */
   #onListening({ index, listening }: RunningWorker, { ports, failed }: Listening): void {
-    const [first] = failed
-    const isRescanning = this.#rescan !== undefined
-    if (isRescanning) this.#unbound.record(index, failed)
-    const isUseful = isRescanning && failed.length < this.#addresses.length
+    const first = failed.find(({ address }) => this.#isRequired(address))
+    if (this.#followsHost || first === undefined) this.#unbound.record(index, failed)
+    const isUseful = this.#followsHost && failed.length < this.#addresses.length
     if (first === undefined || isUseful) listening.resolve(ports)
     else listening.reject(portError(first))
   }
 
-  #listAddresses(): readonly string[] {
-    const { floatingAddress } = this.#shared.udp
-    return expandWildcards(this.#listen.concat(floatingAddress ?? []))
+  /** Returns false for an address such as that of libvirt's idle bridge, which dnsmasq serves. */
+  #isRequired(address: string): boolean {
+    return !this.#options.network.extraAddresses.includes(address)
   }
 
-  #rescanAddresses(): void {
+  #listAddresses(): readonly string[] {
+    const { floatingAddress } = this.#shared.udp
+    const { interfaces, extraAddresses } = this.#options.network
+    return expandWildcards(this.#listen.concat(floatingAddress ?? [], extraAddresses), interfaces)
+  }
+
+  /** Makes the workers listen on the host's current addresses, and retries those that failed. */
+  updateListeners(): void {
+    if (!this.#followsHost || this.#isStopping) return
     const addresses = this.#listAddresses()
     const isSame =
       addresses.length === this.#addresses.length &&

@@ -40,7 +40,14 @@ import { setRealtimePriority } from './udp-batch/realtime.ts'
 import { DgramServer } from './dgram-server.ts'
 import type { UdpEngine, UdpEngineDeps } from './udp-engine-interface.ts'
 import type { ForwardRouting } from './forward/worker-settings.ts'
-import type { BindFailure, FromWorker, DnsPorts, ToWorker, DnsWorkerData } from './worker-data.ts'
+import type {
+  BindFailure,
+  ClientNetworks,
+  FromWorker,
+  DnsPorts,
+  ToWorker,
+  DnsWorkerData,
+} from './worker-data.ts'
 
 /** Interval at which the worker reports liveness and the zone serial that it sees. */
 const ALIVE_MS = 250
@@ -74,6 +81,8 @@ class DnsWorker {
   readonly transfers: TransferProxy = new TransferProxy(post)
   readonly #createForwardHandler: () => ForwardStatusHandler
   #forwardHandler: ForwardStatusHandler | undefined
+  /** Changed in place, because every responder holds this array. */
+  readonly #localNets: number[]
   readonly #alive: NodeJS.Timeout
 
   constructor(data: DnsWorkerData, secure: TlsServerFactories | undefined) {
@@ -86,7 +95,8 @@ class DnsWorker {
     const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
     const forwardedDomains = this.#forwardedDomains
     forwardedDomains.set(data.forward.routing.domains)
-    const hooks = { rrl: gate, monotonicNow, emptyAnswers, forwardedDomains }
+    const localNets = (this.#localNets = [...data.responder.localNets])
+    const hooks = { rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
     const settings = { ...data.responder, nameAliases: this.aliases, transfer, ...hooks }
     const rng = new SeededRng(data.seed)
     const slots = new Float64Array(data.counters)
@@ -250,6 +260,11 @@ class DnsWorker {
   setRouting(routing: ForwardRouting): void {
     this.#forwardedDomains.set(routing.domains)
     this.#forwarding.setRouting(routing)
+  }
+
+  setNetworks({ allow, localNets }: ClientNetworks): void {
+    this.#forwarding.setAllowed(allow)
+    this.#localNets.splice(0, Infinity, ...localNets)
   }
 
   /** Sets the certificate for new connections. */
@@ -420,6 +435,7 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'cookies') worker.setSecrets(message.secrets)
   else if (message.kind === 'aliases') worker.aliases.setNamespaces(message.namespaces)
   else if (message.kind === 'routing') worker.setRouting(message.routing)
+  else if (message.kind === 'networks') worker.setNetworks(message.networks)
   else if (message.kind === 'forward_inquiry') worker.handleForwardRequest(message)
   else worker.transfers.handle(message)
 })

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { adviseHugePages } from '../../adapters/dns/udp-batch/huge-pages.ts'
 import { chooseEngine } from '../../adapters/dns/choose-engine.ts'
+import { HostNetwork } from '../../adapters/dns/host-network.ts'
 import { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import type { ZoneInfo } from '../../adapters/http/dependencies.ts'
 import { TablePublisher } from '../../adapters/dns/table-publisher.ts'
@@ -27,6 +28,7 @@ import type { Build } from '../build.ts'
 import { CookieSecrets, createRateLimitData, openTlsFiles } from './dns/cookies-and-tls.ts'
 import { dnsPorts, dnsWorkerConfig, zoneTableSettings } from './dns/settings.ts'
 import { DnsForwarding } from './dns/forwarding.ts'
+import { NetworkFollower } from './dns/network-follower.ts'
 import { createTransfers } from './dns/transfer.ts'
 import { readDnsStats } from './dns/metrics-source.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -58,6 +60,8 @@ export class DnsSubsystem {
   readonly forwarding: DnsForwarding
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
+  readonly network: HostNetwork
+  readonly #follower: NetworkFollower
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
   readonly #transfers: TransferThread | undefined
@@ -75,7 +79,9 @@ export class DnsSubsystem {
     const memory = makeTable(settings)
     this.#aliases = makeNameAliases(settings.dns.groupAliases, settings.dns.namespaceAliases)
     const { aliases } = this.#aliases
-    const table = new ZoneTable(memory, { ...zoneTableSettings(settings), aliases })
+    const network = (this.network = new HostNetwork(settings.server.listen))
+    const tableSettings = zoneTableSettings(settings, network.interfaces)
+    const table = new ZoneTable(memory, { ...tableSettings, aliases })
     this.#table = table
     this.#warmUpMs = settings.dns.warmUpMs
     const emptyAnswers = new SharedArrayBuffer(EMPTY_ANSWERS_BYTES)
@@ -105,6 +111,7 @@ export class DnsSubsystem {
     this.workers = new DnsWorkerPool({
       workers: settings.dns.workers,
       listen: settings.server.listen,
+      network,
       ports: dnsPorts(settings),
       memory,
       telemetry,
@@ -115,10 +122,15 @@ export class DnsSubsystem {
       seed: () => randomBytes(4).readInt32LE(0),
     })
     this.forwarding = new DnsForwarding(settings.dns, { workers: this.workers, clock, telemetry })
+    this.#follower = new NetworkFollower(settings, { network, workers: this.workers, table, clock })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
     // The explainer computes answers as the workers do, but outside them.
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))
-    const live = { nameAliases: this.#aliases, forwardedDomains: this.forwarding.domains }
+    const live = {
+      nameAliases: this.#aliases,
+      forwardedDomains: this.forwarding.domains,
+      localNets: this.#follower.localNets,
+    }
     this.explainer = new Explainer(memory, { ...shared.responder, ...live }, rng)
   }
 
@@ -130,7 +142,9 @@ export class DnsSubsystem {
   async start(): Promise<void> {
     await this.loadZones()
     this.#hasLoadedZones = true
+    this.#follower.update()
     await this.workers.start()
+    this.#follower.start()
     await this.#zones.watch()
     this.#transfers?.start()
     this.#tls?.start()
@@ -174,8 +188,9 @@ export class DnsSubsystem {
     this.forwarding.checkRules(this.zones.map(({ zone }) => zone))
   }
 
-  /** Reloads the upstream servers, TLS certificates and DNS cookie secrets. */
+  /** Reloads the host's addresses, the upstream servers, TLS certificates and DNS cookie secrets. */
   reload(settings: Settings): void {
+    this.#follower.update()
     this.forwarding.reload(settings.dns)
     this.#tls?.reload()
     this.workers.setSecrets(this.#secrets.rotate(settings))
@@ -184,6 +199,7 @@ export class DnsSubsystem {
   /** Stops watching zone and certificate files. Queries are still answered until `stop`. */
   drain(): void {
     this.#tls?.stop()
+    this.#follower[Symbol.dispose]()
     this.forwarding[Symbol.dispose]()
     this.#zones[Symbol.dispose]()
   }

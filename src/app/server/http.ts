@@ -1,5 +1,6 @@
 import { packConfigs } from '../../adapters/config-archive/pack.ts'
 import type { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
+import type { HostNetwork } from '../../adapters/dns/host-network.ts'
 import { expandWildcards } from '../../adapters/dns/local-addresses.ts'
 import type { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
 import {
@@ -91,6 +92,7 @@ export interface HttpListenersOptions {
   readonly admission: HttpAdmission
   readonly pushes: UdpPushes
   readonly dns: DnsWorkerPool
+  readonly network: Pick<HostNetwork, 'interfaces'>
   readonly forwarding: DnsForwarding
   readonly condition: ConditionReader
   readonly explainer: Explainer
@@ -378,7 +380,8 @@ export class HttpListeners {
     const { server, cluster } = this.#options.settings
     const { listen, name } = server
     const listed = cluster.members.find((member) => member.name === name)?.host
-    return listed ?? advertisedHost(listen, expandWildcards(['0.0.0.0', '::']), name)
+    const { interfaces } = this.#options.network
+    return listed ?? advertisedHost(listen, expandWildcards(['0.0.0.0', '::'], interfaces), name)
   }
 
   #selfAddress(): string {

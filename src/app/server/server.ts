@@ -370,6 +370,7 @@ function createSubsystems(
     clock,
     metrics,
     dns: dns.workers,
+    network: dns.network,
     forwarding: dns.forwarding,
     condition,
     explainer: dns.explainer,

@@ -155,3 +155,35 @@ test.skipIf(!canUnshare)(
     expect(warnings).toHaveLength(1)
   },
 )
+
+test.skipIf(!canUnshare)('on port 53, listeners, forwarding and ns1 follow the host', async () => {
+  // Another name server has the address of an idle bridge, as with libvirt.
+  const held = "require('node:net').createServer().listen(53, '10.98.0.1')"
+  const setUp = `
+    ip link add idle type veth peer name idle-peer; ip addr add 10.98.0.1/24 dev idle
+    ip route add local 192.0.2.5 dev lo; ip route add local 100.64.0.128/25 dev lo
+    setpriv --pdeathsig=KILL ${process.execPath} -e "${held}" &
+    until ss -Hltn | grep -q 10.98.0.1; do sleep 0.1; done
+  `
+  const flags = ['--server.listen=0.0.0.0', '--dns.port=53', '--dns.forward=127.0.0.1:9']
+  await using server = await Host.start(setUp, ...flags)
+  const host = new Host(server)
+  const ask = (client: string): string => host.inside(`dig -b ${client} @192.0.2.5 ns1.nacos`)
+  const awaitAnswer = (pattern: RegExp): Promise<void> =>
+    eventually(() => {
+      server.signal('SIGHUP')
+      expect(ask('100.64.0.200')).toMatch(pattern)
+    })
+  expect(await server.logged('dns_address_not_bound')).toMatchObject({ address: '10.98.0.1' })
+  for (const client of ['192.0.2.5', '100.64.0.200']) expect(ask(client)).toMatch(/rd;.*ANSWER: 2/)
+
+  host.inside(`ip link add vpn type veth peer name vpn-peer; ip addr add 100.64.0.1/24 dev vpn
+    ip link set vpn up; ip link set vpn-peer up`)
+  await awaitAnswer(/rd ra;.*ANSWER: 3[^]*A\s100\.64\.0\.1\n/)
+  // The further address shows that the server has looked after the carrier was lost.
+  host.inside(`ip link set vpn-peer down; until ip link show vpn | grep -q NO-CARRIER; do :; done
+    ip addr add 10.99.0.8/32 dev lo`)
+  await awaitAnswer(/rd ra;.*ANSWER: 4/)
+  host.inside('ip link del vpn')
+  await awaitAnswer(/rd;.*ANSWER: 3/)
+})

@@ -51,7 +51,7 @@ export interface WorkerForwardingDeps extends Pick<ResolutionDriverDeps, 'send' 
 export class WorkerForwarding {
   readonly forwardedNames: ForwardedNames
   readonly #deps: WorkerForwardingDeps
-  readonly #allowed: AddressSet
+  #allowed: AddressSet
   readonly #cache: ForwardCache
   readonly #forwarder: Forwarder
   readonly #upstreams = new UpstreamList()
@@ -129,6 +129,11 @@ export class WorkerForwarding {
       this.#reportBug(error)
       return false
     }
+  }
+
+  /** Replaces the client networks whose queries may be forwarded. */
+  setAllowed(networks: readonly string[]): void {
+    this.#allowed = new AddressSet(networks)
   }
 
   /** Excludes this server's listen addresses as upstreams, and starts the probes. */

@@ -4,7 +4,7 @@ import type {
   ForwardRouting,
   WorkerForwardSettings,
 } from '../../../adapters/dns/forward/worker-settings.ts'
-import { attachedNets } from '../../../adapters/dns/local-addresses.ts'
+import { attachedNets, type InterfaceAddress } from '../../../adapters/dns/local-addresses.ts'
 import { formatUpstream } from '../../../core/dns/forward/upstream-address.ts'
 import type { RouteSettings } from '../../../core/dns/forward/routes.ts'
 import { findServiceZone } from '../../settings/forward-warnings.ts'
@@ -46,11 +46,22 @@ function tiersOf(servers: readonly string[], isOrdered: boolean): Tiers {
   return isOrdered ? servers.map((server) => [server]) : [servers]
 }
 
-/** Builds the forwarding configuration of each DNS worker. `DnsForwarding` supplies the routes. */
+/** Returns the client networks whose queries may be forwarded. */
+export function listAllowedNetworks(
+  dns: Settings['dns'],
+  interfaces: readonly InterfaceAddress[],
+): readonly string[] {
+  return dns.recursionAllow.flatMap((net) => (net === 'attached' ? attachedNets(interfaces) : net))
+}
+
+/**
+ * Builds the forwarding configuration of each DNS worker. `DnsForwarding` supplies the routes, and
+ * `NetworkFollower` the attached networks.
+ */
 export function forwardData({ dns }: Settings): WorkerForwardSettings {
   return {
     routing: { isEnabled: false, routes: [], domains: [] },
-    allow: dns.recursionAllow.flatMap((net) => (net === 'attached' ? attachedNets() : [net])),
+    allow: listAllowedNetworks(dns, []),
     cacheBytes: Math.floor(dns.cacheBytes / dns.workers),
     staleMs: dns.serveStaleMs,
     ttlMax: dns.cacheTtlMax,

@@ -1,8 +1,9 @@
-import { expandWildcards, localNets } from '../../../adapters/dns/local-addresses.ts'
+import { expandWildcards, type InterfaceAddress } from '../../../adapters/dns/local-addresses.ts'
 import type { DnsWorkerPoolOptions } from '../../../adapters/dns/worker-pool.ts'
 import type { UdpSettings } from '../../../adapters/dns/worker-data.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import type { AnswerPolicy, NamespacePolicy } from '../../../core/routing/answer-policy.ts'
+import type { NameServers } from '../../../core/dns/compile/apex.ts'
 import type { ZoneTableSettings } from '../../../core/dns/compile/zone-table.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
@@ -15,13 +16,11 @@ import { floatingAddressOf } from '../../cluster/floating-address.ts'
 import type { Settings } from '../../settings/settings.ts'
 
 /** Converts the DNS settings to the zone table's configuration. */
-export function zoneTableSettings(settings: Settings): ZoneTableSettings {
+export function zoneTableSettings(
+  settings: Settings,
+  interfaces: readonly InterfaceAddress[] = [],
+): ZoneTableSettings {
   const { dns } = settings
-  const listening = expandWildcards(settings.server.listen)
-  // A resolver that follows the NS record to a loopback address would ask itself.
-  const reachable = listening.filter((address) => address !== '::1' && !address.startsWith('127.'))
-  const addresses = reachable.length > 0 ? reachable : listening
-  const addressBytes = addresses.flatMap((address) => parseIpBytes(address) ?? [])
   return {
     zones: dns.zone.map((zone) => parseName(zone)),
     reverseZones: dns.reverseZones.map((zone) => parseName(zone)),
@@ -29,10 +28,23 @@ export function zoneTableSettings(settings: Settings): ZoneTableSettings {
     views: dnsViewsOf(settings),
     negativeTtl: dns.negativeTtlSeconds,
     failOpen: dns.failOpen,
-    nameServers: {
-      v4: addressBytes.filter(({ length }) => length === 4),
-      v6: addressBytes.filter(({ length }) => length === 16),
-    },
+    nameServers: listNameServers(settings, interfaces),
+  }
+}
+
+/** Returns the addresses of `ns1` while this server has no peers. */
+export function listNameServers(
+  settings: Settings,
+  interfaces: readonly InterfaceAddress[],
+): NameServers {
+  const listening = expandWildcards(settings.server.listen, interfaces)
+  // A resolver that follows the NS record to a loopback address would ask itself.
+  const reachable = listening.filter((address) => address !== '::1' && !address.startsWith('127.'))
+  const addresses = reachable.length > 0 ? reachable : listening
+  const addressBytes = addresses.flatMap((address) => parseIpBytes(address) ?? [])
+  return {
+    v4: addressBytes.filter(({ length }) => length === 4),
+    v6: addressBytes.filter(({ length }) => length === 16),
   }
 }
 
@@ -76,7 +88,8 @@ export function dnsWorkerConfig(
       host: dns.nsid,
       tcpKeepalive: Math.floor(dns.tcpIdleMs / 100),
       strictSrv: dns.strictSrv,
-      localNets: localNets(),
+      // `NetworkFollower` supplies them.
+      localNets: [],
       localities: dns.localities.map(({ network: { octets, bits }, cluster }) => {
         return { octets: Uint8Array.from(octets), bits, cluster }
       }),

@@ -84,6 +84,7 @@ export class ZoneTable {
    */
   readonly #dynamic: Readonly<Record<'names' | 'reverse', readonly ApexContent[]>>
   readonly #services = new ShardedMap<string, ServiceEntry>()
+  #hasPeers = false
 
   constructor(memory: TableMemory, settings: ZoneTableSettings) {
     checkNoNesting(settings.zones, settings.reverseZones)
@@ -192,17 +193,29 @@ export class ZoneTable {
   }
 
   /**
+   * Sets the addresses of `ns1`, unless that name belongs to the first of several members. Throws
+   * `too_large` if the table is full.
+   */
+  setNameServers(servers: NameServers): void {
+    if (this.#hasPeers) return
+    for (const { zone, apex } of this.#dynamic.names)
+      putNameServer(this.#writer, zone, apex, servers)
+    this.#writer.reclaim()
+  }
+
+  /**
    * Publishes the cluster members in DNS. All members become name servers of the zones generated
    * from the registry, and the live members are listed under the name `_members`. Throws
    * `too_large` if the table is full.
    */
   setMembers(members: readonly DnsMember[]): void {
     const writer = this.#writer
+    this.#hasPeers = members.length > 1
     for (const content of this.#dynamic.names) {
-      if (members.length > 1) putMemberServers(writer, content, members)
+      if (this.#hasPeers) putMemberServers(writer, content, members)
       putMemberList(writer, content, members)
     }
-    if (members.length < 2) return
+    if (!this.#hasPeers) return
     for (const content of Object.values(this.#dynamic).flat()) {
       putDynamicApex(writer, { ...content, servers: memberNames(members, content.serverApex) })
     }

@@ -48,3 +48,13 @@ test('member changes leak no memory', () => {
   }
   expect(fixture.table.usedBytes).toBe(usedBytes)
 })
+
+test("ns1 follows the host's addresses, unless it names the first of several members", () => {
+  const fixture = new DnsFixture()
+  const own = { v4: [Uint8Array.of(10, 0, 0, 3)], v6: [] }
+  fixture.table.setNameServers(own)
+  expect(fixture.lookup('ns1.nacos')).toBe('10.0.0.3')
+  fixture.table.setMembers(THREE)
+  fixture.table.setNameServers(own)
+  expect(fixture.lookup('ns1.nacos')).toBe('10.0.0.1')
+})

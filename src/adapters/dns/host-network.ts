@@ -1,0 +1,74 @@
+import { isDeepStrictEqual } from 'node:util'
+import { isResourceShortage } from '../../kernel/errors.ts'
+import { readKernelAddresses } from './kernel-addresses.ts'
+import {
+  expandWildcards,
+  hasWildcard,
+  readInterfaceAddresses,
+  type InterfaceAddress,
+} from './local-addresses.ts'
+
+/** Each address takes sockets in every DNS worker, and IPVS can give a host thousands. */
+const EXTRA_ADDRESSES_MAX = 256
+
+interface AddressSources {
+  readonly readInterfaceAddresses: () => readonly InterfaceAddress[]
+  readonly readKernelAddresses: () => readonly string[]
+}
+
+/** The addresses and networks of a running server's host, as of the last `refresh`. */
+export class HostNetwork {
+  readonly #listen: readonly string[]
+  readonly #sources: AddressSources
+  #interfaces: readonly InterfaceAddress[]
+  #extraAddresses: readonly string[] = []
+
+  constructor(
+    listen: readonly string[],
+    sources: AddressSources = { readInterfaceAddresses, readKernelAddresses },
+  ) {
+    this.#listen = listen
+    this.#sources = sources
+    this.#interfaces = sources.readInterfaceAddresses()
+    this.refresh()
+  }
+
+  /** The addresses of the interfaces that have a carrier, followed by those that have lost it. */
+  get interfaces(): readonly InterfaceAddress[] {
+    return this.#interfaces
+  }
+
+  /**
+   * The further addresses that a wildcard in `server.listen` covers: local host routes, and the
+   * addresses of interfaces that never had a carrier. They are only for listeners. A route says
+   * nothing about who is nearby, so it must not let anybody forward.
+   */
+  get extraAddresses(): readonly string[] {
+    return this.#extraAddresses
+  }
+
+  /** Reads the addresses again. Returns true if `interfaces` has changed. */
+  refresh(): boolean {
+    const before = this.#interfaces
+    try {
+      this.#read()
+    } catch (error) {
+      if (!isResourceShortage(error)) throw error
+    }
+    return !isDeepStrictEqual(before, this.#interfaces)
+  }
+
+  #read(): void {
+    const running = this.#sources.readInterfaceAddresses()
+    const listed = new Set(running.map(({ address }) => address))
+    const unlisted = this.#interfaces.filter(({ address }) => !listed.has(address))
+    const needsKernel = unlisted.length > 0 || hasWildcard(this.#listen)
+    const local = new Set(needsKernel ? this.#sources.readKernelAddresses() : [])
+    this.#interfaces = [...running, ...unlisted.filter(({ address }) => local.has(address))]
+    const known = new Set(expandWildcards(this.#listen, this.#interfaces))
+    const candidates = Array.from(local, (address) => ({ address }))
+    this.#extraAddresses = expandWildcards(this.#listen, candidates)
+      .filter((address) => !known.has(address))
+      .slice(0, EXTRA_ADDRESSES_MAX)
+  }
+}

@@ -1,0 +1,63 @@
+import type { HostNetwork } from '../../../adapters/dns/host-network.ts'
+import { localNets } from '../../../adapters/dns/local-addresses.ts'
+import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
+import type { ZoneTable } from '../../../core/dns/compile/zone-table.ts'
+import type { EngineClock } from '../../../engine/ports.ts'
+import { millis } from '../../../kernel/brand.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import type { Settings } from '../../settings/settings.ts'
+import { listAllowedNetworks } from './forward-settings.ts'
+import { listNameServers } from './settings.ts'
+
+const POLL_MS = millis(5_000)
+
+interface NetworkFollowerDeps {
+  readonly network: HostNetwork
+  readonly workers: Pick<DnsWorkerPool, 'setNetworks' | 'updateListeners'>
+  readonly table: Pick<ZoneTable, 'setNameServers'>
+  readonly clock: Pick<EngineClock, 'every'>
+}
+
+/** Keeps everything in DNS that depends on the host's addresses up to date. */
+export class NetworkFollower implements Disposable {
+  /** The workers' `localNets` for the explainer. The array is changed in place. */
+  readonly localNets: number[] = []
+  readonly #settings: Settings
+  readonly #deps: NetworkFollowerDeps
+  #poll: Disposable | undefined
+  #isPublished = false
+
+  constructor(settings: Settings, deps: NetworkFollowerDeps) {
+    this.#settings = settings
+    this.#deps = deps
+  }
+
+  start(): void {
+    this.#poll = this.#deps.clock.every(POLL_MS, () => this.update())
+  }
+
+  update(): void {
+    const { network, workers } = this.#deps
+    if (network.refresh() || !this.#isPublished) this.#isPublished = this.#publish()
+    workers.updateListeners()
+  }
+
+  [Symbol.dispose](): void {
+    this.#poll?.[Symbol.dispose]()
+  }
+
+  /** Returns false if the DNS table has no space for the new addresses. */
+  #publish(): boolean {
+    const { network, workers, table } = this.#deps
+    this.localNets.splice(0, Infinity, ...localNets(network.interfaces))
+    const allow = listAllowedNetworks(this.#settings.dns, network.interfaces)
+    workers.setNetworks({ allow, localNets: this.localNets })
+    try {
+      table.setNameServers(listNameServers(this.#settings, network.interfaces))
+      return true
+    } catch (error) {
+      if (!(error instanceof CairnError)) throw error
+      return false
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import { expect, test, vi } from 'vitest'
+import { HostNetwork } from '../../../src/adapters/dns/host-network.ts'
+import {
+  parseIPv6Addresses,
+  parseLocalHostRoutes,
+} from '../../../src/adapters/dns/kernel-addresses.ts'
+import { attachedNets } from '../../../src/adapters/dns/local-addresses.ts'
+
+const ETH0 = { address: '100.64.0.1', cidr: '100.64.0.1/24', internal: false }
+
+function createHost(listen: string, routes: readonly string[] = []) {
+  const sources = {
+    readInterfaceAddresses: vi.fn(() => [ETH0]),
+    readKernelAddresses: vi.fn(() => [ETH0.address, ...routes]),
+  }
+  return { ...sources, network: new HostNetwork([listen], sources) }
+}
+
+test.each(['0.0.0.0', '127.0.0.1'])('on %s, a network ends only with its address', (listen) => {
+  const { network, readInterfaceAddresses, readKernelAddresses } = createHost(listen)
+  readInterfaceAddresses.mockReturnValue([])
+  expect([network.refresh(), network.interfaces]).toEqual([false, [ETH0]])
+  readKernelAddresses.mockImplementation(() => {
+    throw Object.assign(new Error('open'), { code: 'EMFILE' })
+  })
+  expect([network.refresh(), network.interfaces]).toEqual([false, [ETH0]])
+  readKernelAddresses.mockReturnValue([])
+  expect([network.refresh(), network.interfaces]).toEqual([true, []])
+})
+
+test('a narrower prefix replaces the former network', () => {
+  const { network, readInterfaceAddresses } = createHost('0.0.0.0')
+  readInterfaceAddresses.mockReturnValue([{ ...ETH0, cidr: '100.64.0.1/30' }])
+  expect([network.refresh(), attachedNets(network.interfaces)]).toEqual([true, ['100.64.0.1/30']])
+})
+
+test('a local route adds a listener to a wildcard of its family, but no network', () => {
+  const routes = ['192.0.2.5', '127.0.0.53', 'fd00::1']
+  const { network } = createHost('0.0.0.0', routes)
+  expect([network.extraAddresses, network.interfaces]).toEqual([['192.0.2.5'], [ETH0]])
+  expect(createHost(ETH0.address, routes).readKernelAddresses).not.toHaveBeenCalled()
+})
+
+test('the listeners for local routes are limited', () => {
+  const routes = Array.from({ length: 300 }, (_, i) => `10.96.${i >> 8}.${i & 255}`)
+  expect(createHost('0.0.0.0', routes).network.extraAddresses).toHaveLength(256)
+})
+
+test('only the local host routes of the table local count', () => {
+  const trie = `Id 100:
+  |-- 10.0.0.6
+     /32 host LOCAL
+Local:
+  +-- 0.0.0.0/1 2 0 2
+     |-- 0.0.0.0
+        /0 host LOCAL
+     |-- 10.0.0.5
+        /32 link UNICAST
+        /32 host LOCAL
+     |-- 10.0.0.7
+        /32 link UNICAST
+     |-- 10.0.0.255
+        /32 link BROADCAST
+`
+  expect(parseLocalHostRoutes(trie)).toEqual(['10.0.0.5'])
+})
+
+test('IPv6 addresses are spelled as by Node, and omitted while tentative', () => {
+  const table = `fd000000000000000000000000000001 02 40 00 80     eth0
+fd000000000000000000000000000002 02 40 00 c0     eth0
+`
+  expect(parseIPv6Addresses(table)).toEqual(['fd00::1'])
+})

@@ -291,6 +291,7 @@ groups:
         # It does not start while the quorum is lost, and losing the quorum does not resolve it.
         expr: |
           cairn:member_down unless on (job) cairn:no_quorum
+            unless on (job) cairn_cluster_problems{problem="writes_stalled"} > 0
             or cairn:member_down and on (job, member) ALERTS{alertname="CairnMemberDead", alertstate="firing"}
         for: 1m
         labels: { severity: '{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}' }
@@ -327,6 +328,7 @@ groups:
               * on (job, instance) group_left cairn_cluster_tolerated_failures
           )
             unless on (job) cairn:no_quorum
+            unless on (job) cairn_cluster_problems{problem="writes_stalled"} > 0
             unless on (job, member) cairn:member_down
             unless on (job, member) label_replace(cairn:disk_full, "member", "$1", "instance", "(.+)")
         for: 1m
@@ -640,6 +642,14 @@ groups:
           summary: >-
             etcd is full in job {{ $labels.job }}. Writes fail.
           runbook_url: docs/operations/alerts.md#cairnetcdfull
+      - alert: CairnWritesStalled
+        expr: max by (job, member) (cairn_cluster_problems{problem="writes_stalled"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Writes time out in job {{ $labels.job }}, although etcd has the leader {{ $labels.member }}.
+          runbook_url: docs/operations/alerts.md#cairnwritesstalled
       - alert: CairnMemberBehind
         expr: max by (job, member) (cairn_cluster_problems{problem="member_behind"}) > 0
         for: 1m
@@ -704,6 +714,14 @@ groups:
           summary: >-
             The disk on {{ $labels.instance }} is nearly full.
           runbook_url: docs/operations/alerts.md#cairndisklow
+      - alert: CairnConntrackNearlyFull
+        expr: max by (job, instance) (cairn_server_problems{problem="conntrack_nearly_full"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The connection tracking table on {{ $labels.instance }} is nearly full.
+          runbook_url: docs/operations/alerts.md#cairnconntracknearlyfull
       - alert: CairnNotReady
         expr: max by (job, instance) (cairn_server_problems{problem="not_ready"}) > 0
         for: 5m

@@ -193,11 +193,11 @@ export class Disturbances {
   /** Returns the end of the first period of `ms` from `start` on in which writes must work. */
   writeDeadline(start: number, ms: number): number {
     const { faults, schedule } = this.#history
-    // The slow member may be etcd's leader.
+    // The slow or badly connected member may be etcd's leader.
     const fatal = faults.filter(({ kind, members }) =>
       schedule.site.layout === 'one'
         ? members.length > 0
-        : kind === 'starve' || kind === 'slow-disk',
+        : ['starve', 'slow-disk', 'mtu', 'loss'].includes(kind),
     )
     return endOfCalm([...this.#multiple, ...fatal], start, ms)
   }

@@ -148,6 +148,8 @@ export class Host {
       dropTo: [],
       reject: [],
       reset: [],
+      dropLarge: [],
+      dropSome: [],
     }
     const routes: string[] = []
     for (const fault of this.#faults) {
@@ -156,6 +158,8 @@ export class Host {
       if ('route' in fault) routes.push(...addresses.map((each) => `${fault.route} ${each}`))
       else if (fault.kind === 'reject' || fault.kind === 'hosts-reject')
         firewall[fault.manner].push(...addresses)
+      else if (fault.kind === 'mtu') firewall.dropLarge.push(...addresses)
+      else if (fault.kind === 'loss') firewall.dropSome.push(...addresses)
       else {
         if (direction !== 'out') firewall.dropFrom.push(...addresses)
         if (direction !== 'in') firewall.dropTo.push(...addresses)

@@ -18,9 +18,15 @@ const APPLICATIONS_PER_ROUND = 6
 const FORWARD_TIMEOUT_MS = 2_500
 const DEAD_NAMES_PER_ROUND = 10
 const STALL_MS = 1_000
-const OUTAGES: ReadonlySet<string> = new Set<ProblemCode>(['no_quorum', 'data_lost', 'etcd_full'])
+const OUTAGES: ReadonlySet<string> = new Set<ProblemCode>([
+  'no_quorum',
+  'data_lost',
+  'etcd_full',
+  'writes_stalled',
+])
 /** Lasting problems that name a member without admitting that its answers may be wrong. */
 const HARMLESS: ReadonlySet<string> = new Set<ProblemCode>([
+  'conntrack_nearly_full',
   'crash_loop',
   'disk_low',
   'forwarding_down',

@@ -21,6 +21,7 @@ type Outage = 'silent' | 'refusing'
 type FaultDetails =
   | { readonly kind: 'kill' | 'pause'; readonly programs: readonly Program[] }
   | { readonly kind: 'cut'; readonly peers: readonly MemberName[]; readonly direction: Direction }
+  | { readonly kind: 'mtu' | 'loss'; readonly peers: readonly MemberName[] }
   | { readonly kind: 'hosts-cut'; readonly direction: Direction }
   | { readonly kind: 'reject'; readonly peers: readonly MemberName[]; readonly manner: Rejection }
   | { readonly kind: 'hosts-reject'; readonly manner: Rejection }
@@ -73,6 +74,8 @@ const KINDS: Readonly<Record<FaultKind, KindRule>> = {
   freeze: { seconds: [10, 70] },
   cut: { seconds: [5, 70], needs: 'cluster' },
   reject: { seconds: [5, 70], needs: 'cluster' },
+  mtu: { seconds: [20, 70], needs: 'cluster' },
+  loss: { seconds: [10, 70], needs: 'cluster' },
   split: { seconds: [5, 45], needs: 'cluster' },
   'hosts-cut': { seconds: [10, 40], needs: 'cluster' },
   'hosts-reject': { seconds: [10, 40], needs: 'cluster' },
@@ -222,6 +225,9 @@ function drawFault(
       return { kind, members, direction, peers: someOf(peers) }
     case 'reject':
       return { kind, members, manner: rejection, peers: someOf(peers) }
+    case 'mtu':
+    case 'loss':
+      return { kind, members, peers }
     case 'hosts-reject':
       return { kind, members, manner: rejection }
     case 'hosts-no-route':

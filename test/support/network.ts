@@ -27,6 +27,10 @@ export interface Firewall {
   readonly reject: readonly string[]
   /** TCP segments to these addresses get a reset. */
   readonly reset: readonly string[]
+  /** Packets to and from these addresses vanish if they exceed 1,400 bytes. */
+  readonly dropLarge?: readonly string[]
+  /** A fifth of the packets to and from these addresses vanish. */
+  readonly dropSome?: readonly string[]
 }
 
 /** Hosts in network namespaces, connected by a bridge. Call `enterNamespaces` first. */
@@ -58,15 +62,20 @@ export class Network {
     return ['nsenter', `--net=/run/netns/${name}`]
   }
 
-  setFirewall(name: string, { dropFrom, dropTo, reject, reset }: Firewall): void {
+  setFirewall(name: string, firewall: Firewall): void {
+    const { dropFrom, dropTo, reject, reset, dropLarge = [], dropSome = [] } = firewall
+    const formatDrops = (field: string, addresses: readonly string[]): string =>
+      formatRules(field, addresses, 'drop') +
+      formatRules(field, dropLarge, 'meta length > 1400 drop') +
+      formatRules(field, dropSome, 'numgen random mod 5 == 0 drop')
     // Dropping at egress is silent. In the output chain, the sender would get an error.
     const rules = `flush ruleset
       table netdev cuts {
         chain in {
-          type filter hook ingress device eth0 priority 0; ${formatRules('saddr', dropFrom, 'drop')}
+          type filter hook ingress device eth0 priority 0; ${formatDrops('saddr', dropFrom)}
         }
         chain out {
-          type filter hook egress device eth0 priority 0; ${formatRules('daddr', dropTo, 'drop')}
+          type filter hook egress device eth0 priority 0; ${formatDrops('daddr', dropTo)}
         }
       }
       table inet rejections {

@@ -22,6 +22,7 @@ import { RANGE } from './proto/kv.ts'
 import { readPage } from './read-page.ts'
 import type { StoreReplica } from './replica.ts'
 import { EtcdReplicator } from './replicator.ts'
+import type { WriteMonitor } from './write-monitor.ts'
 import { EtcdWriter, type EtcdWriteOutcome } from './writes.ts'
 
 /**
@@ -67,6 +68,7 @@ export interface EtcdStoreOptions {
   /** This member's name, which must be unique in the cluster. */
   readonly member: string
   readonly telemetry: Pick<Telemetry, 'event'>
+  readonly writeMonitor?: Pick<WriteMonitor, 'observe'>
   readonly historyBytes?: number
   /** The replica stays as it is until this promise resolves. */
   readonly after?: Promise<void> | undefined
@@ -83,6 +85,7 @@ export class EtcdStore implements DurableStore, Disposable {
   readonly #clock: EngineClock
   readonly #replicator: EtcdReplicator
   readonly #writer: EtcdWriter
+  readonly #writeMonitor: EtcdStoreOptions['writeMonitor']
   readonly #compaction: Compaction
   readonly #consistencyCheck: EtcdConsistencyCheck
   readonly #semaphore: Semaphore
@@ -103,6 +106,7 @@ export class EtcdStore implements DurableStore, Disposable {
     this.#telemetry = telemetry
     this.#replicator = new EtcdReplicator(options)
     this.#writer = new EtcdWriter(client, member)
+    this.#writeMonitor = options.writeMonitor
     this.#semaphore = new Semaphore(clock)
     this.#compaction = new Compaction({
       client,
@@ -243,7 +247,10 @@ export class EtcdStore implements DurableStore, Disposable {
     if (store === undefined)
       throw new CairnError('unavailable', 'this member has not connected to etcd yet')
     const outcome = await this.#semaphore
-      .run(() => this.#writer.commit(store, write))
+      .run(() => {
+        const writing = this.#writer.commit(store, write)
+        return this.#writeMonitor?.observe(changesLength(write.changes), writing) ?? writing
+      })
       .catch((error: unknown) => this.#rethrowForClient(error))
     this.#isFull = false
     if (outcome === 'conflict') this.#consistencyCheck.suspect(write.expect.map(({ key }) => key))

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import { SystemClock } from '../../adapters/clock/system-clock.ts'
 import { EtcdStore } from '../../adapters/etcd/etcd-store.ts'
+import { WriteMonitor } from '../../adapters/etcd/write-monitor.ts'
 import { SqliteReplica } from '../../adapters/sqlite/sqlite-replica.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import {
@@ -21,6 +22,7 @@ import { startMigration } from './standalone-migration.ts'
 export interface SharedStore extends AsyncDisposable {
   readonly store: EtcdStore
   readonly client: EtcdClient
+  readonly writeMonitor: WriteMonitor
   readonly replica: SqliteReplica
   readonly credentials: ClusterCredentials
   /** The etcd addresses and credentials in use. */
@@ -57,16 +59,22 @@ export async function openSharedStore(
   const migration = existsSync(files.standalone.path)
     ? await startMigration(files.standalone, { settings, client, replica, telemetry })
     : undefined
+  const clock = new SystemClock()
+  const writeMonitor = new WriteMonitor(client, clock, settings.server.name)
   const store = await EtcdStore.open({
     client,
     replica,
-    clock: new SystemClock(),
+    clock,
+    writeMonitor,
     member: settings.server.name,
     telemetry,
     after: migration?.done,
   })
+  // A stall outlasts a restart of this server.
+  writeMonitor.probe()
   return {
     store,
+    writeMonitor,
     client,
     replica,
     credentials,
@@ -83,6 +91,7 @@ export async function openSharedStore(
     },
     [Symbol.asyncDispose]: async () => {
       migration?.stop()
+      writeMonitor[Symbol.dispose]()
       store[Symbol.dispose]()
       await replica[Symbol.asyncDispose]()
     },

@@ -5,9 +5,11 @@ import { readDiskSpace } from '../../adapters/files/disk-space.ts'
 import type { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
 import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
+import type { TrackedConnections } from '../../core/cluster/server-faults.ts'
 import { readScalar } from '../../core/dns/counters.ts'
 import type { StatusPorts } from '../../engine/status/ports.ts'
 import { memberPaths } from '../cluster/member-paths.ts'
+import { readTextOrEmpty } from '../read-text.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { BackupManager } from './backups.ts'
 import { readCaState, readValidities } from './certificate-facts.ts'
@@ -90,6 +92,7 @@ function createListenersPort(sources: StatusSources): StatusPorts['listeners'] {
     tls: tlsModeOf(settings),
     emptySsoRoles: () =>
       settings.oidc.issuer === '' ? [] : findEmptyRoles(settings.oidc, sources.engine.accounts),
+    readTrackedConnections,
     isOpenToNetwork: () => http().isOpenToNetwork,
     certificates: () =>
       readValidities(certificates(), storage.shared?.credentials.tls.cert, settings),
@@ -106,6 +109,12 @@ function createListenersPort(sources: StatusSources): StatusPorts['listeners'] {
       })
     },
   }
+}
+
+function readTrackedConnections(): TrackedConnections | undefined {
+  const count = Number(readTextOrEmpty('/proc/sys/net/netfilter/nf_conntrack_count'))
+  if (count === 0) return undefined
+  return { count, max: Number(readTextOrEmpty('/proc/sys/net/netfilter/nf_conntrack_max')) }
 }
 
 function tlsModeOf({ access, http, grpc }: Settings): StatusPorts['listeners']['tls'] {
@@ -127,6 +136,8 @@ function createClusterPort(sources: StatusSources): StatusPorts['cluster'] {
     duplicates: () => peers?.duplicates.list() ?? [],
     store: () => storage.shared?.store.stats(),
     isReplicaBlocked: () => storage.shared?.replica.isBlocked === true,
+    areWritesStalled: () => storage.shared?.writeMonitor.isStalled === true,
+    probeWrites: () => storage.shared?.writeMonitor.probe(),
     readRaft: () => raft.read(),
     readCaState: () => readCaState(settings),
     digests: () => sharedSettings.digests(),

@@ -11,6 +11,8 @@ export interface MemberReport {
   readonly name: string
   /** True if the member's established connection to etcd accepts writes. */
   readonly canWrite: boolean
+  /** True if the member's writes keep timing out. Members older than 0.8.0 do not tell. */
+  readonly areWritesStalled?: boolean | undefined
   /** True if etcd lacks the data that the member's replica holds. */
   readonly isDataLost: boolean
   readonly isCompactionRefused: boolean
@@ -120,6 +122,7 @@ export function parseMemberReport(value: unknown): MemberReport {
   return {
     name: asString(json.name),
     canWrite: json.canWrite !== false,
+    areWritesStalled: json.areWritesStalled === true,
     isDataLost: json.isDataLost === true,
     isCompactionRefused: json.isCompactionRefused === true,
     certificates: Object.fromEntries(certificates),

@@ -12,7 +12,7 @@ import { PROBLEM_KINDS } from './problem-codes.ts'
 import { createProblem, type Problem } from './problems.ts'
 import { findServerProblems } from './server-problems.ts'
 import { findServiceProblems, LISTED_SERVICES_MAX } from './service-problems.ts'
-import type { RaftMember, RaftView } from './raft-status.ts'
+import { hasQuorumWithout, type RaftMember, type RaftView } from './raft-status.ts'
 
 export interface ClusterHealth {
   /** `failing` means that durable writes fail on all members. See `isDegrading`. */
@@ -142,7 +142,7 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
   // A member notices the loss of the leader later than etcd does.
   const voters = raft.members.filter(({ isLearner }) => !isLearner)
   const isLeaderless = 2 * voters.filter(({ role }) => role === 'candidate').length > voters.length
-  if (raft.leader !== undefined || (isWriting && !isLeaderless)) return undefined
+  if (raft.leader !== undefined || (isWriting && !isLeaderless)) return findStall(facts)
   const [expiredMember] = namesWhere(servers, ({ certificates }) => {
     return (certificates['cluster.cert']?.endsAt ?? now) < now
   })
@@ -151,6 +151,21 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
     services: facts.services?.withoutRoles.slice(0, LISTED_SERVICES_MAX),
     expiredMember,
   })
+}
+
+/**
+ * Returns a problem if writes time out and the leader is the cause: most servers are affected, or
+ * the leader is on the other side of a bad path from most voters.
+ */
+function findStall({ raft, servers }: ClusterFacts): Problem | undefined {
+  const stalled = namesWhere(servers, ({ areWritesStalled }) => areWritesStalled === true)
+  const followers = raft.members.filter(({ role }) => role === 'follower')
+  const leader = raft.leader ?? raft.members.find(({ id }) => id === followers[0]?.status?.leader)
+  if (stalled.length === 0 || leader === undefined) return undefined
+  const seesQuorum = hasQuorumWithout(raft, undefined)
+  const isLeaderApart = leader.role === 'unreachable' ? seesQuorum : !seesQuorum
+  if (!isLeaderApart && 2 * stalled.length <= servers.length) return undefined
+  return createProblem('writes_stalled', { members: [etcdNameOf(leader)] })
 }
 
 function findCutOffMembers(servers: readonly ServerFacts[]): readonly Problem[] {

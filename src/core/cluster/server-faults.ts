@@ -25,6 +25,12 @@ interface DiskUsage {
   readonly hasFailedWrite: boolean
 }
 
+/** The entries of the kernel's connection tracking table. A `max` of 0 is no limit, or unknown. */
+export interface TrackedConnections {
+  readonly count: number
+  readonly max: number
+}
+
 export interface ForwardingFacts {
   readonly routes: readonly {
     readonly suffix: string
@@ -46,6 +52,7 @@ const MIB = 2 ** 20
 const LOW_BYTES = 1_024 * MIB
 const LOW_SHARE = 0.2
 const CRASHES_MIN = 3
+const TRACKED_SHARE_MAX = 0.8
 
 export function serverFault(code: ServerProblemCode, subject = '', detail = ''): ServerFault {
   return { code, subject, detail }
@@ -57,6 +64,12 @@ export function findDiskFaults(disk: DiskUsage): readonly ServerFault[] {
   if (hasFailedWrite || (totalBytes > 0 && freeBytes < MIB)) return [serverFault('disk_full', path)]
   if (freeBytes >= Math.min(LOW_BYTES, LOW_SHARE * totalBytes)) return []
   return [serverFault('disk_low', path, `${Math.floor(freeBytes / MIB)} MiB`)]
+}
+
+export function findTrackingFaults(table: TrackedConnections | undefined): readonly ServerFault[] {
+  const { count = 0, max = 0 } = table ?? {}
+  const isNearlyFull = max > 0 && count >= TRACKED_SHARE_MAX * max
+  return isNearlyFull ? [serverFault('conntrack_nearly_full', '', String(max))] : []
 }
 
 /** `crashes` are the wall-clock times of the starts that followed no orderly stop. */

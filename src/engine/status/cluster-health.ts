@@ -87,6 +87,8 @@ export class ClusterHealthMonitor {
       const host = splitAddress(address)[0].replace(/^\[|\]$/g, '')
       return { name, host, state, version, report: said.find((report) => report.name === name) }
     })
+    // Only this member's own attempt shows whether a peer's stall is that of the whole cluster.
+    if (servers.some(({ report }) => report?.areWritesStalled)) cluster.probeWrites()
     const isStandalone = cluster.store() === undefined
     const behind = this.#lag.update(said, clock.now())
     const now = clock.wall()
@@ -151,6 +153,7 @@ export class ClusterHealthMonitor {
     return {
       name: self,
       canWrite: store?.canWrite ?? true,
+      areWritesStalled: cluster.areWritesStalled(),
       isDataLost: store?.isDataLost ?? false,
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: listeners.certificates(),

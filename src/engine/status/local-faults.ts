@@ -2,6 +2,7 @@ import type { ServerCondition } from '../../core/cluster/server-condition.ts'
 import {
   findCrashFaults,
   findDiskFaults,
+  findTrackingFaults,
   serverFault,
   type ServerFault,
 } from '../../core/cluster/server-faults.ts'
@@ -33,6 +34,7 @@ export function* readLocalFaults(
   const hasFailedWrite = condition.needs.some(({ code }) => code === 'disk_full')
   const space = storage.readDiskSpace() ?? { freeBytes: 0, totalBytes: 0 }
   yield* findDiskFaults({ path: storage.dataDir, hasFailedWrite, ...space })
+  yield* findTrackingFaults(sources.listeners.readTrackedConnections())
   yield* readFailingJobs(sources, condition, socketError)
   yield* readAccessFaults(sources)
   yield* storage.startFaults()

@@ -8,7 +8,11 @@ import type {
 import type { MemberView } from '../../core/cluster/members.ts'
 import type { RaftView, StoreStatus } from '../../core/cluster/raft-status.ts'
 import type { ConditionFacts, KnownMember } from '../../core/cluster/server-condition.ts'
-import type { ForwardingFacts, ServerFault } from '../../core/cluster/server-faults.ts'
+import type {
+  ForwardingFacts,
+  ServerFault,
+  TrackedConnections,
+} from '../../core/cluster/server-faults.ts'
 import type { BridgeStatus } from '../bridge/bridge.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, QueueReading, Telemetry } from '../ports.ts'
@@ -67,6 +71,8 @@ interface ListenersPort {
   readonly tls: TlsMode
   /** Lists the roles in `oidc.roles` that grant nothing. */
   emptySsoRoles(): readonly string[]
+  /** Returns undefined if the kernel tracks no connections. */
+  readTrackedConnections(): TrackedConnections | undefined
   isOpenToNetwork(): boolean
   certificates(): MemberReport['certificates']
   /** Returns the refusals of each protocol as rows of a cause and a count, as in the metrics. */
@@ -85,6 +91,9 @@ interface ClusterPort {
   store(): Omit<StoreStatus, 'etcd'> | undefined
   /** Returns true if the local replica cannot follow the store for lack of disk space. */
   isReplicaBlocked(): boolean
+  areWritesStalled(): boolean
+  /** Finds out soon whether writes are stalled, even if no client writes. */
+  probeWrites(): void
   readRaft(): Promise<RaftView>
   /** Returns undefined if the process cannot open any file now. */
   readCaState(): MemberReport['ca'] | undefined

@@ -54,6 +54,7 @@ const everyone = (change: Change): Changes => ({ a: change, b: change, c: change
 const NO_ETCD: Change = { etcd: { status: undefined } }
 const OFF: Change = { ...NO_ETCD, server: { state: 'DOWN', report: undefined } }
 const LEADERLESS: Change = { status: { leader: undefined }, report: { canWrite: false } }
+const STALLED: Change = { report: { areWritesStalled: true } }
 const ownCertificate = (endsAt: number, startsAt = -999 * DAY): Change => ({
   report: { certificates: { 'cluster.cert': { startsAt, endsAt } } },
   etcd: { certificate: { startsAt, endsAt } },
@@ -131,6 +132,27 @@ test.each<[string, Changes, string, readonly string[]]>([
     everyone({ status: { isFull: true, fileBytes: 100 }, report: { canWrite: false } }),
     'failing 0',
     ['etcd_full '],
+  ],
+  ['timeouts on most members', { b: STALLED, c: STALLED }, 'failing 0', ['writes_stalled a']],
+  [
+    'timeouts behind a bad path to the leader',
+    { a: NO_ETCD, b: STALLED },
+    'failing 0',
+    ['writes_stalled a', 'etcd_down a'],
+  ],
+  [
+    "that path from the leader's side",
+    { a: STALLED, b: OFF, c: OFF },
+    'failing 0',
+    ['writes_stalled a', 'member_down b', 'member_down c'],
+  ],
+  ["a leader's blocked client port", { a: NO_ETCD }, 'degraded 0', ['etcd_down a']],
+  ['a bad path to a follower', { c: { ...NO_ETCD, ...STALLED } }, 'degraded 0', ['etcd_down c']],
+  [
+    "that path from the follower's side",
+    { a: NO_ETCD, b: NO_ETCD, c: STALLED },
+    'degraded 0',
+    ['etcd_down a', 'etcd_down b'],
   ],
   ['an etcd at 79% of its quota', { b: { status: { fileBytes: 79 } } }, 'healthy 1', []],
   [

@@ -113,3 +113,14 @@ test.each([
   await health.read()
   expect(condition.read().floatingPriority).toBe(240)
 })
+
+test.each([
+  [false, 0],
+  [true, 1],
+])("if a peer's writes are stalled (%s), a member makes %d probes", async (isStalled, count) => {
+  const fixture = new StatusFixture(asMember({}, { areWritesStalled: isStalled }))
+  let probes = 0
+  fixture.set({ cluster: { probeWrites: () => void probes++ } })
+  await fixture.problems()
+  expect(probes).toBe(count)
+})

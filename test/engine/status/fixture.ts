@@ -137,6 +137,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
     listeners: {
       tls: 'off',
       emptySsoRoles: () => [],
+      readTrackedConnections: () => undefined,
       isOpenToNetwork: () => false,
       certificates: () => ({}),
       refusals: () => ({}),
@@ -148,6 +149,8 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       duplicates: () => [],
       store: () => undefined,
       isReplicaBlocked: () => false,
+      areWritesStalled: () => false,
+      probeWrites: vi.fn(),
       readRaft: async () => buildRaftView([]),
       readCaState: () => 'external',
       digests: () => ({ settings: {}, zones: {}, mayDiffer: [] }),

@@ -23,6 +23,10 @@ function bridge(change: Partial<BridgeFacts>): Facts {
   return { engine: { bridges: { read: () => [{ ...healthy, ...change }] } } }
 }
 
+function tracked(count: number, max: number): Facts {
+  return { listeners: { readTrackedConnections: () => ({ count, max }) } }
+}
+
 function webhook(fault: { text: string } | undefined, waiting: number): Facts {
   return { engine: { notifier: { stats: [{ name: 'chat', fault, waiting }] } } }
 }
@@ -43,6 +47,8 @@ test.each<[string, Facts]>([
   ['a backup that is less than an hour late', backup(HOUR - 1)],
   ['a missing backup soon after the start', backup(HOUR, { uptimeMs: HOUR - 1 })],
   ['a backup that was made an hour early', backup(HOUR, { lastMadeAt: NOW - 2 * HOUR })],
+  ['a connection tracking table at 79%', tracked(79, 100)],
+  ['connection tracking without a limit', tracked(79, 0)],
   ['a working bridge', bridge({})],
   ['a busy webhook', webhook(undefined, 1)],
   ['a failed webhook with an empty queue', webhook({ text: '500' }, 0)],
@@ -56,6 +62,7 @@ test.each<[string, Facts]>([
     'disk_low /data 2 MiB',
     { storage: { readDiskSpace: () => ({ freeBytes: 2 ** 21, totalBytes: 2 ** 34 }) } },
   ],
+  ['conntrack_nearly_full 100', tracked(80, 100)],
   ['crash_loop 3', { storage: { crashes: () => [NOW, NOW, NOW] } }],
   ['join_unfinished /key', JOIN_KEY],
   ['backup_overdue', backup(HOUR)],

@@ -20,6 +20,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '无法保存变更，数据库域名无法跟随故障转移。',
     '请按 docs/operations/cluster-recovery.md 的“etcd is full”一节清理，最后运行：',
   ],
+  writes_stalled: [
+    '{members} 的 etcd 是 leader，但写入持续超时。',
+    '无法保存变更，数据库域名可能无法跟随故障转移。',
+    '请检查该节点与其他节点之间的 MTU 和丢包，以及各节点的磁盘。要重新选举 leader，请在该节点上运行：',
+  ],
   member_cannot_write: [
     '节点 {members} 无法使用 etcd，拒绝写入。',
     '其客户端无法保存变更，且可能得到过时的结果。',
@@ -52,7 +57,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   etcd_down: [
     '{members} 的 etcd 失联。',
-    '集群可承受的故障数减少。只要 etcd 仍有 leader，就仍可写入。',
+    '集群可承受的故障数减少。写入需要 leader 能连通多数节点。',
     '请确认各节点能连接其端口（通常为 2379 和 2380）。如数据已丢失，请移除后重新加入；否则在该节点上运行：',
   ],
   etcd_learner: [
@@ -139,6 +144,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '{members} 的磁盘只剩 {detail}。',
     '磁盘写满后将无法保存变更。',
     '请清理磁盘空间，但不要删除数据文件。查看磁盘：',
+  ],
+  conntrack_nearly_full: [
+    '{members} 的内核连接跟踪表（共 {detail} 条）即将用满。',
+    '用满后，内核可能丢弃新的连接、DNS 查询和健康检查。',
+    '请在该主机上提高上限，并写入 /etc/sysctl.d：',
   ],
   not_ready: [
     '{members} 尚未就绪：{detail}',

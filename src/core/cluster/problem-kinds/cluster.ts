@@ -16,6 +16,7 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly no_quorum: { readonly expiredMember: string | undefined }
   readonly data_lost: unknown
   readonly etcd_full: unknown
+  readonly writes_stalled: unknown
   readonly member_cannot_write: unknown
   readonly member_behind: unknown
   readonly member_starting: unknown
@@ -89,6 +90,26 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
       message: 'etcd has reached its quota and rejects writes.',
       advice: `Free space as "etcd is full" in ${RECOVERY} describes. The last step is`,
       command: 'etcdctl alarm disarm',
+    }),
+  },
+  writes_stalled: {
+    label: 'Writes time out',
+    severity: 'error',
+    isOutage: true,
+    meaning: 'Writes have timed out for at least 5 s, although etcd has a leader.',
+    effect: 'Changes cannot be saved, and database names may not follow a failover.',
+    alert: {
+      name: 'CairnWritesStalled',
+      for: '30s',
+      severity: 'critical',
+      summary: 'Writes time out in job {job}, although etcd has the leader {member}.',
+    },
+    describe: ({ on }) => ({
+      message: `Writes time out, although etcd on ${on} is the leader.`,
+      advice:
+        `Check the MTU and packet loss between ${on} and the other members, and their disks. ` +
+        `To elect another leader, on ${on}`,
+      command: 'systemctl restart cairn-etcd',
     }),
   },
   member_cannot_write: {
@@ -182,7 +203,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'warning',
     meaning:
       'The etcd of a running member or a witness is unreachable, or cannot reach the leader.',
-    effect: 'The cluster tolerates fewer failures. Writes work while etcd has a leader.',
+    effect: 'The cluster tolerates fewer failures. Writes need a leader that reaches a majority.',
     alert: 'CairnEtcdDown',
     describe: ({ on, host, responds }) => ({
       message: responds

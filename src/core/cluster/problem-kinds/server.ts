@@ -13,6 +13,7 @@ export const SHORT_OF_CPU = 'short of CPU time'
 export type ServerProblemCode =
   | 'disk_full'
   | 'disk_low'
+  | 'conntrack_nearly_full'
   | 'not_ready'
   | 'dns_failing'
   | 'registry_full'
@@ -76,6 +77,23 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       message: `The disk of ${on} has only ${detail} free.`,
       advice: `Free some space on ${on}, but keep the data files. To find the disk`,
       command: `df -h ${subject}`,
+    }),
+  },
+  conntrack_nearly_full: {
+    label: 'Conntrack is nearly full',
+    severity: 'warning',
+    meaning: "The kernel's connection tracking table is at least 80% full.",
+    effect: 'A full table can drop new connections, DNS queries and health checks.',
+    alert: {
+      name: 'CairnConntrackNearlyFull',
+      for: '1m',
+      severity: 'warning',
+      summary: 'The connection tracking table on {instance} is nearly full.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `The connection tracking table of ${on} is near its limit of ${detail} entries.`,
+      advice: `Raise the limit in /etc/sysctl.d on the host of ${on}. Until its next boot`,
+      command: `sysctl -w net.netfilter.nf_conntrack_max=${4 * Number(detail)}`,
     }),
   },
   not_ready: {

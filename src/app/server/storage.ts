@@ -231,11 +231,22 @@ function createDataDir(dataDir: string): void {
     mkdirSync(dataDir, { recursive: true, mode: 0o700 })
     accessSync(dataDir, constants.W_OK)
   } catch (cause) {
-    const advice =
-      'run `cairn settings` to see where this path is set, or ' +
-      '`systemctl status cairn` to see whether Cairn already runs as a service'
     const errorCode = systemErrorCode(cause)
+    const advice = adviseOnDataDir(dataDir, errorCode)
     const message = `server.data_dir: ${dataDir} cannot be written: ${errorCode}; ${advice}`
     throw new CairnError('permission_denied', message, { cause })
   }
+}
+
+function adviseOnDataDir(dataDir: string, errorCode: string): string {
+  // The directory of an installed service is hidden from other users, and must keep its owner.
+  if (errorCode === 'EACCES' && existsSync(dataDir)) {
+    const user = process.getuid?.()
+    const command = `chown -R ${user} ${resolve(dataDir)}`
+    return `Cairn runs as user ${user}: run \`${command}\`, or do so for the source of a bind mount`
+  }
+  return (
+    'run `cairn settings` to see where this path is set, or ' +
+    '`systemctl status cairn` to see whether Cairn already runs as a service'
+  )
 }

@@ -97,6 +97,9 @@ export function resolveSettings(sources: SettingSources, host: HostFacts): Setti
     const where = reader.rows.find((row) => row.key === key)?.origin ?? key
     reader.warnings.push({ where, what: `${key}: ${text}`, isSuspicious: true })
   }
+  const ignored = Object.keys(sources.env).filter((name) => name.startsWith('NACOS_AUTH_'))
+  if (ignored.length > 0)
+    reader.warnings.push({ where: ignored.join(), what: NACOS_AUTH_WARNING, isSuspicious: true })
   const warnings = sortByLocation([...reader.warnings, ...reader.deprecationWarnings()])
   return {
     settings: deepFreeze(settings),
@@ -113,6 +116,9 @@ function sortByLocation<T extends SettingsError>(errors: readonly T[]): readonly
   const { compare } = new Intl.Collator('en', { numeric: true })
   return errors.toSorted((a, b) => compare(a.where, b.where))
 }
+
+const NACOS_AUTH_WARNING =
+  "Cairn ignores Nacos' variables: use `cairn auth enable` or `cairn auth disable`"
 
 export const TILDE_WARNING = '"~" is not expanded to a home directory; use an absolute path'
 

@@ -16,5 +16,8 @@ export function cliCommand(text: string): string {
 /** Returns a `dig` command that queries this server for a name. */
 export function digCommand(name: string, type?: string): string {
   const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
-  return `dig @${address}${port === 53 ? '' : ` -p ${port}`} ${digArguments(name, type)}`
+  // The host of a container may reach only its published ports.
+  const isPublished = ['localhost', '127.0.0.1'].includes(location.hostname) && address !== '::1'
+  const host = isPublished ? '127.0.0.1' : address
+  return `dig @${host}${port === 53 ? '' : ` -p ${port}`} ${digArguments(name, type)}`
 }

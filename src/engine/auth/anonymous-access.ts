@@ -56,6 +56,10 @@ const LOOPBACK_ONLY_MESSAGE =
   'server.listen: refusing to listen on the network without authentication. ' +
   'Run `cairn auth enable`, or set access.allow_unauthenticated = true'
 
+const STAYS_CLOSED_MESSAGE =
+  'the setting has no effect, because the stored data requires authentication: ' +
+  'remove the setting, or run `cairn auth disable`'
+
 /**
  * Controls whether unauthenticated requests have full access, either server-wide or in some
  * namespaces.
@@ -179,6 +183,10 @@ export class AnonymousAccess {
     }
     const obstacle = this.findStartObstacle(conditions)
     if (obstacle !== undefined) throw invalid(obstacle)
+    if (mayBeOpen && !accounts.isOpen && this.closedNamespaces === undefined) {
+      const where = 'access.allow_unauthenticated'
+      telemetry.event('warn', 'setting_suspicious', { where, message: STAYS_CLOSED_MESSAGE })
+    }
     if (!accounts.isOpen || isLocal || mayBeOpen) return
     const opened = accounts.administrators?.opened ?? 'by_update'
     if (opened === 'by_update') {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { StartupConditions } from '../../../src/engine/auth/anonymous-access.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { build } from '../build.ts'
@@ -51,4 +51,14 @@ test('a standalone server that was closed starts closed on an older, open databa
   expect(member.accounts.isOpen).toBe(true)
   await member.anonymousAccess.initialize({ ...LOCAL, wasClosed: true })
   expect(member.accounts.isOpen).toBe(false)
+})
+
+test('the setting does not open a closed server, which names the command that does', async () => {
+  const { member, telemetry } = build()
+  await member.start()
+  await member.anonymousAccess.initialize(STANDALONE)
+  const event = vi.spyOn(telemetry, 'event')
+  await member.anonymousAccess.initialize({ ...STANDALONE, mayBeOpen: true })
+  expect(member.accounts.isOpen).toBe(false)
+  expect(JSON.stringify(event.mock.calls)).toContain('cairn auth disable')
 })

@@ -50,7 +50,8 @@ function isLocal({ host }: MemberSetting, { addresses }: LocalInstall): boolean 
 export function requireLocalAddress(self: MemberSetting, install: LocalInstall): void {
   if (isLocal(self, install)) return
   const addresses = install.addresses.join(', ')
-  throw invalid(`${self.text} is not an address of this host, which has ${addresses}`)
+  const rule = 'members must reach each other at their own addresses, without NAT'
+  throw invalid(`${self.text} is not an address of this host, which has ${addresses}; ${rule}`)
 }
 
 /**

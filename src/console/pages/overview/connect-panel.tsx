@@ -2,6 +2,7 @@ import { me } from '../../api/me.ts'
 import { cliCommand, digCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { Panel } from '../../components/panel.tsx'
+import { chooseServerAddress } from '../../components/server-address.ts'
 import { linkTo } from '../../shell/router.ts'
 import { overviewTexts } from './texts.ts'
 
@@ -10,7 +11,7 @@ export function ConnectPanel() {
   const { connect, ways, createInConsole } = overviewTexts()
   const { server = '', zone = '' } = me.value ?? {}
   const rows = [
-    [ways.spring, `spring.cloud.nacos.server-addr=${server}`],
+    [ways.spring, `spring.cloud.nacos.server-addr=${chooseServerAddress(server, location)}`],
     [ways.register, cliCommand('cairn register orders 10.0.0.7:8080')],
     [ways.apply, cliCommand('cairn apply services.toml')],
     [ways.migrate, cliCommand('cairn import nacos --url http://nacos:8848')],

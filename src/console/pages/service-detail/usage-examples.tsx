@@ -4,6 +4,7 @@ import { isPublic, me } from '../../api/me.ts'
 import { copyToClipboard } from '../../shell/toast.tsx'
 import { digCommand } from '../../components/cli-command.ts'
 import { SegmentedControl } from '../../components/select.tsx'
+import { chooseServerAddress } from '../../components/server-address.ts'
 import { Icon } from '../../components/icon.tsx'
 import { sideTexts } from './texts.tsx'
 import type { ServiceIdParams } from './instance-params.ts'
@@ -80,7 +81,7 @@ function exampleFor(
 ): string {
   const texts = sideTexts()
   const { dns } = service
-  const server = me.value?.server ?? ''
+  const server = chooseServerAddress(me.value?.server ?? '', location)
   if (tool === 'dig') {
     const lines = [
       [digCommand(dns), texts.byWeight],

@@ -3,6 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
 import { formatBanner } from './server/banner.ts'
 import { currentCluster } from './cluster/member-list.ts'
+import { requireListenAddresses } from './server/listen-addresses.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
 import type { RunningServer } from './server/server.ts'
@@ -93,6 +94,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
     isResponsive: () => server?.isResponsive() ?? true,
   })
   try {
+    await requireListenAddresses(settings.server.listen)
     const survey = settings.cluster.etcd.length > 0 && (await import('./server/peer-survey.ts'))
     const isAlone = survey && (await survey.surveyPeers(settings)).isAlone
     // The storage threads start and read while the main thread loads the remaining modules.

@@ -32,7 +32,7 @@ test.each([
   ],
   [
     new PortError('http.port', '192.0.2.1', 8848, systemError('EADDRNOTAVAIL', 'listen')),
-    78,
+    75,
     '192.0.2.1 is not an address of this host; see --listen (server.listen)',
   ],
   [
@@ -44,6 +44,17 @@ test.each([
   [new CairnError('internal', 'a DNS thread exited'), 70, 'a DNS thread exited'],
 ])('%s ends with %d and one line', (error, exitCode, line) => {
   expect(describeStartFailure(error, settings)).toEqual({ exitCode, text: `cairn: ${line}\n` })
+})
+
+test.each([
+  ['invalid_argument', 'ENOENT', 75],
+  ['invalid_argument', 'EMFILE', 75],
+  ['invalid_argument', 'EACCES', 78],
+  ['permission_denied', 'ENOSPC', 75],
+  ['permission_denied', 'EROFS', 77],
+] as const)('a start that fails with %s because of %s ends with %d', (code, errno, exitCode) => {
+  const error = new CairnError(code, 'no', { cause: systemError(errno, 'open') })
+  expect(describeStartFailure(error, settings).exitCode).toBe(exitCode)
 })
 
 test('a file permission error suggests running as root', () => {

@@ -1,5 +1,11 @@
 import { RESOLVED_STUBS } from '../../adapters/dns/local-addresses.ts'
-import { CairnError, systemErrorCode, type ErrorCode, errorMessage } from '../../kernel/errors.ts'
+import {
+  CairnError,
+  isResourceShortage,
+  systemErrorCode,
+  type ErrorCode,
+  errorMessage,
+} from '../../kernel/errors.ts'
 import { PortError } from '../../kernel/port-error.ts'
 import { findPortOwner } from './port-owner.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -30,6 +36,19 @@ const EXIT_BY_ERROR_CODE: Partial<Record<ErrorCode, number>> = {
   invalid_argument: EXIT.BAD_SETTINGS,
 }
 
+/** The system errors that end without a change to the settings, as when a mount arrives. */
+const TEMPORARY_ERRNOS: ReadonlySet<string> = new Set([
+  'ENOENT',
+  'ENODEV',
+  'EIO',
+  'ESTALE',
+  'ENOTCONN',
+  'EHOSTDOWN',
+  'ETIMEDOUT',
+  'ENOSPC',
+  'EDQUOT',
+])
+
 export interface Failure {
   readonly text: string
   readonly exitCode: number
@@ -39,14 +58,17 @@ export interface Failure {
 export function describeStartFailure(error: unknown, settings: Settings): Failure {
   if (error instanceof PortError) return describePortError(error)
   if (error instanceof CairnError) {
-    return {
-      text: `cairn: ${error.message}\n`,
-      exitCode: EXIT_BY_ERROR_CODE[error.code] ?? EXIT.INTERNAL,
-    }
+    const exitCode = EXIT_BY_ERROR_CODE[error.code] ?? EXIT.INTERNAL
+    const isTemporary = exitCode !== EXIT.INTERNAL && isTemporaryError(error.cause)
+    return { text: `cairn: ${error.message}\n`, exitCode: isTemporary ? EXIT.TRY_AGAIN : exitCode }
   }
   const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
   const name = settings.server.name
   return { text: `cairn: ${name} could not start: ${message}\n`, exitCode: EXIT.INTERNAL }
+}
+
+function isTemporaryError(error: unknown): boolean {
+  return TEMPORARY_ERRNOS.has(systemErrorCode(error)) || isResourceShortage(error)
 }
 
 /** Exit codes for the system errors that a file argument can cause. */
@@ -115,7 +137,8 @@ function describePortError({ address, port, setting, code, protocol }: PortError
     case 'EADDRNOTAVAIL': {
       return {
         text: `cairn: ${address} is not an address of this host; see --listen (server.listen)\n`,
-        exitCode: EXIT.BAD_SETTINGS,
+        // DHCP, a VPN or a container engine may still add the address.
+        exitCode: EXIT.TRY_AGAIN,
       }
     }
     default: {

@@ -117,7 +117,7 @@ export function readCommand(context: CliContext): Command {
   // Most commands need only the server's address from the settings, so they can run despite errors
   // in other settings.
   const toleratesErrors = spec !== undefined && parsed.switches.size === 0
-  if (errors.length > 0 && !toleratesErrors) return settingsError(errors)
+  if (errors.length > 0 && !toleratesErrors) return settingsError(errors, parsed)
   if (parsed.command === 'settings' || parsed.switches.has('print-config')) {
     return printSettings(loaded, parsed.options)
   }
@@ -278,8 +278,15 @@ function usageError(errors: readonly string[], command = 'server'): Command {
   return { kind: 'fail', text: `${text}Try cairn help${topic}.\n`, exitCode: EXIT.WRONG_USAGE }
 }
 
-function settingsError(errors: readonly SettingsError[]): Command {
-  return { kind: 'fail', text: formatSettingsErrors(errors), exitCode: EXIT.BAD_SETTINGS }
+/** A server that only lacks files is worth restarting, because they may be on a late mount. */
+function settingsError(
+  errors: readonly SettingsError[],
+  { command, switches }: ReturnType<typeof parseCommandLine>,
+): Command {
+  const isStart = command === 'server' && switches.size === 0
+  const isTemporary = isStart && errors.every(({ missingFile }) => missingFile !== undefined)
+  const exitCode = isTemporary ? EXIT.TRY_AGAIN : EXIT.BAD_SETTINGS
+  return { kind: 'fail', text: formatSettingsErrors(errors), exitCode }
 }
 
 function resolvePath({ baseDir }: CliContext, name: string | undefined): string | undefined {

@@ -9,7 +9,7 @@ import {
   type PemFile,
 } from '../../adapters/tls/pem-files.ts'
 import type { Telemetry } from '../../engine/ports.ts'
-import { invalid, errorMessage } from '../../kernel/errors.ts'
+import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
 import { managedMember, type MemberSettings } from '../cluster/member-paths.ts'
 import { readSecretFile, type FileValue } from '../settings/secret-file.ts'
 import { hasInvalidUtf8 } from '../settings/utf8-check.ts'
@@ -46,7 +46,8 @@ export class ClusterCredentials {
     try {
       this.#login = { user: cluster.etcdUser, password: readEtcdPassword(cluster).value }
     } catch (error) {
-      throw invalid(`cluster.etcd_password_file: ${errorMessage(error)}`)
+      const message = `cluster.etcd_password_file: ${errorMessage(error)}`
+      throw new CairnError('invalid_argument', message, { cause: error })
     }
     const { defect: message } = this.#current
     if (message !== undefined) telemetry.event('warn', 'tls_certificate_invalid', { message })

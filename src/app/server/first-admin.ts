@@ -37,6 +37,7 @@ export async function addFirstAdmin(
   } catch (error) {
     const isServerError = error instanceof CairnError && error.code !== 'invalid_argument'
     if (isServerError) throw error
-    throw invalid(`access.first_admin_file: ${path}: ${errorMessage(error)}`)
+    const message = `access.first_admin_file: ${path}: ${errorMessage(error)}`
+    throw new CairnError('invalid_argument', message, { cause: error })
   }
 }

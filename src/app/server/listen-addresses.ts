@@ -1,4 +1,21 @@
+import { probeTcpPort } from '../../adapters/dns/port-check.ts'
 import { systemErrorCode } from '../../kernel/errors.ts'
+import { PortError } from '../../kernel/port-error.ts'
+
+/**
+ * Rejects with a `PortError` if the host lacks a listen address. A server that is restarted until
+ * its address arrives thus neither loads its data each time nor checks instances without a network.
+ */
+export async function requireListenAddresses(listen: readonly string[]): Promise<void> {
+  for (const address of withoutCovered(listen).filter((each) => !isLoopbackOnly([each]))) {
+    try {
+      await probeTcpPort(address, 0)
+    } catch (error) {
+      if (systemErrorCode(error) === 'EADDRNOTAVAIL')
+        throw new PortError('server.listen', address, 0, error)
+    }
+  }
+}
 
 /**
  * Removes the listen addresses that a wildcard of the same family already covers, since binding

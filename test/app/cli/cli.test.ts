@@ -31,6 +31,23 @@ test.each(['', 'server', 'server --dns.port 53', '--dns.port=53'])('%j starts a 
   expect(run(line)).toMatchObject({ kind: 'serve', file: undefined })
 })
 
+test.each([
+  ['', 75],
+  ['server', 75],
+  ['server --check-config', 78],
+  ['server --dns.port=x', 78],
+  ['settings', 78],
+])('with a missing secret file, %j ends with %d', (line, exitCode) => {
+  const env = { CAIRN_DNS_COOKIE_SECRET: 'file:/mnt/secret' }
+  expect(run(line, { env })).toMatchObject({ kind: 'fail', exitCode })
+})
+
+test("a server warns of Nacos' variables for authentication, without their values", () => {
+  const command = run('server', { env: { NACOS_AUTH_TOKEN: 'hunter2', NACOS_PASSWORD: 'x' } })
+  expect(command).toMatchObject({ warnings: [{ where: 'NACOS_AUTH_TOKEN', isSuspicious: true }] })
+  expect(JSON.stringify(command)).not.toContain('hunter2')
+})
+
 test('the version includes the commit if it is known', () => {
   expect(run('version', { build: { ...BUILD, commit: '1a2b3c4d' } })).toEqual({
     kind: 'print',

@@ -215,5 +215,5 @@ test('invalid keys are reported with their location, and secrets are never print
   expect(printed.stdout).toContain('# dns.tsig_keys = "********"')
   expect(printed.stdout).not.toContain(KEY_SECRET)
   const absent = await runCairn(['--dns.tsig-keys-file=none'], { folder })
-  expect([absent.code, absent.stderr]).toEqual([78, 'none no such file (dns.tsig_keys_file)\n'])
+  expect([absent.code, absent.stderr]).toEqual([75, 'none no such file (dns.tsig_keys_file)\n'])
 })

@@ -121,9 +121,9 @@ test('reports a DNS port that is in use for TCP only', async () => {
   expect(stderr).toContain(`(pid ${process.pid}); choose another port with --dns.port`)
 })
 
-test('a non-local listen address is a settings error', async () => {
+test('a non-local listen address is a temporary failure', async () => {
   const { code, stderr } = await runCairn(['--listen=192.0.2.1', '--http.port=0', '--dns.port=0'])
-  expect(code).toBe(78)
+  expect(code).toBe(75)
   // On a busy host the server may also have logged a stall.
   expect(stderr.split('\n').filter((line) => line.startsWith('cairn: '))).toEqual([
     'cairn: 192.0.2.1 is not an address of this host; see --listen (server.listen)',
@@ -377,7 +377,7 @@ test.skipIf(!mayUnshare)(
     expect(server.log.filter(({ level }) => level === 'error')).toEqual([])
     const flags = ['--listen=::1', '--http.port=0', '--dns.port=0']
     const alone = await runCairn(flags, { wrapper: WITHOUT_V6 })
-    expect(alone).toMatchObject({ code: 78, stdout: '' })
+    expect(alone).toMatchObject({ code: 75, stdout: '' })
     expect(alone.stderr).toContain('::1 is not an address of this host')
   },
 )

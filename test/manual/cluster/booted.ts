@@ -104,6 +104,12 @@ export class BootedMachines implements AsyncDisposable {
     address: string,
     init: keyof typeof INITS = 'systemd',
   ): Promise<void> {
+    await this.boot(name, init)
+    await this.connect(name, address)
+  }
+
+  /** Starts a machine from its disk, without an address. */
+  async boot(name: string, init: keyof typeof INITS = 'systemd'): Promise<void> {
     const root = join(this.directory, name)
     const pid = String(this.#operator.pid)
     const unified = spawnSync('test', ['-e', '/sys/fs/cgroup/cgroup.controllers']).status === 0
@@ -128,6 +134,11 @@ export class BootedMachines implements AsyncDisposable {
       return first
     })
     this.#machines.set(name, { process, leader })
+  }
+
+  /** Gives a booted machine its address, and waits for its sshd. */
+  async connect(name: string, address: string): Promise<void> {
+    const leader = this.leaderOf(name)
     await eventually(() => {
       execFileSync(
         'nsenter',

@@ -37,6 +37,10 @@ export const TRIALS: readonly Trial[] = [
     command: ({ next, tree }) => ['cluster/all-hosts-lost.ts', next.deb, tree(...MEMBER)],
   },
   {
+    name: 'late-addresses',
+    command: ({ next, tree }) => ['cluster/late-addresses.ts', next.deb, tree(...MEMBER)],
+  },
+  {
     name: 'install-packages',
     command: ({ next, tree }) => ['install/fresh-packages.sh', next.clone, next.release, tree()],
   },

@@ -188,7 +188,7 @@ export class DnsSubsystem {
     this.forwarding.checkRules(this.zones.map(({ zone }) => zone))
   }
 
-  /** Reloads the host's addresses, the upstream servers, TLS certificates and DNS cookie secrets. */
+  /** Reloads the host's addresses, upstream servers, TLS certificates and cookie secrets. */
   reload(settings: Settings): void {
     this.#follower.update()
     this.forwarding.reload(settings.dns)

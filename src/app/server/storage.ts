@@ -241,9 +241,10 @@ function createDataDir(dataDir: string): void {
 function adviseOnDataDir(dataDir: string, errorCode: string): string {
   // The directory of an installed service is hidden from other users, and must keep its owner.
   if (errorCode === 'EACCES' && existsSync(dataDir)) {
-    const user = process.getuid?.()
-    const command = `chown -R ${user} ${resolve(dataDir)}`
-    return `Cairn runs as user ${user}: run \`${command}\`, or do so for the source of a bind mount`
+    return (
+      `Cairn runs as user ${process.getuid?.()}: choose another directory, or use \`chown\` ` +
+      'to give that user this one or the source of its bind mount'
+    )
   }
   return (
     'run `cairn settings` to see where this path is set, or ' +

@@ -159,8 +159,8 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
  */
 function findStall({ raft, servers }: ClusterFacts): Problem | undefined {
   const stalled = namesWhere(servers, ({ areWritesStalled }) => areWritesStalled === true)
-  const followers = raft.members.filter(({ role }) => role === 'follower')
-  const leader = raft.leader ?? raft.members.find(({ id }) => id === followers[0]?.status?.leader)
+  const follower = raft.members.find(({ role }) => role === 'follower')
+  const leader = raft.leader ?? raft.members.find(({ id }) => id === follower?.status?.leader)
   if (stalled.length === 0 || leader === undefined) return undefined
   const seesQuorum = hasQuorumWithout(raft, undefined)
   const isLeaderApart = leader.role === 'unreachable' ? seesQuorum : !seesQuorum

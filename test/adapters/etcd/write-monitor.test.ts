@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { WriteMonitor } from '../../../src/adapters/etcd/write-monitor.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
@@ -15,7 +14,7 @@ function createMonitor() {
   const passSeconds = async (seconds: number): Promise<void> => {
     for (let i = 0; i < seconds; i++) {
       clock.pass(1_000)
-      await setImmediate()
+      await new Promise(setImmediate)
     }
   }
   return { monitor, call, fail, passSeconds }

@@ -19,6 +19,8 @@ const REASONS: Partial<Record<StatusReason, readonly [string]>> = {
   all_draining: ['All instances are draining'],
   fallback: ['A fallback route answers'],
   zero_share: ['A version at 0% answers'],
+  site_unserved: ['A site gets no healthy instance'],
+  site_on_canary: ['A canary gets a whole site'],
   standby: ['Only standbys answer'],
   remote: ['Another data centre answers'],
   superseded_running: ['A former primary takes writes'],

@@ -24,6 +24,10 @@ export interface DnsExplainResponse {
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
   /** The status of a service's name, including that of a vanished service that is down. */
   readonly status?: NameStatusJson | undefined
+  /** The display name of the namespace of `meant`, if the query named another namespace. */
+  readonly meantNamespace?: string | undefined
+  /** Present for a service while the server has the problem `overloaded`. */
+  readonly isOverloaded?: true | undefined
   /** The route of the name. Absent for a service's own name without a route or a split. */
   readonly route?: RouteJson | undefined
   /** Absent if all `dns.*` metadata of the service and its instances is valid. */

@@ -1,4 +1,4 @@
-import type { InstanceJson, InstanceStateCode } from './services.ts'
+import type { InstanceJson, InstanceStateCode, SiteRiskJson } from './services.ts'
 
 export interface HostListResponse {
   /** The number of matching hosts, including those beyond the limit. */
@@ -93,6 +93,8 @@ export interface HostInstanceJson extends Pick<
   readonly namesAtRisk?: readonly string[]
   /** The names whose lookups would go to a version that the split gives 0%. Absent if none. */
   readonly namesOnZeroShare?: readonly string[] | undefined
+  /** The sites whose clients would get no healthy instance, or only a canary. Absent if none. */
+  readonly sitesAtRisk?: readonly SiteRiskJson[] | undefined
   /** Present if a rule or an override keeps the address offline after the application restarts. */
   readonly isKeptOffline?: true | undefined
   /** Present if the instance is drained with its host. */

@@ -1,7 +1,7 @@
 import type { RouteSummary } from '../core/registry/route-summary.ts'
 import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
-import type { NameStatus } from '../core/routing/status-reasons.ts'
+import type { NameStatus, SiteFault } from '../core/routing/status-reasons.ts'
 
 export interface ServiceListResponse {
   readonly count: number
@@ -245,6 +245,13 @@ export interface ImpactResponse {
   readonly namesAtRisk: readonly string[]
   /** The names whose lookups would go to a version that the split gives 0%. Absent if none. */
   readonly namesOnZeroShare?: readonly string[] | undefined
+  /** The sites whose clients would get no healthy instance, or only a canary. Absent if none. */
+  readonly sitesAtRisk?: readonly SiteRiskJson[] | undefined
+}
+
+export interface SiteRiskJson extends SiteFault {
+  /** The DNS name. */
+  readonly name: string
 }
 
 export interface ThresholdResponse {

@@ -1,4 +1,4 @@
-import { DEFAULT_POLICY, type AnswerPolicy } from '../core/routing/answer-policy.ts'
+import { DEFAULT_POLICY } from '../core/routing/answer-policy.ts'
 import type { ServiceRef } from '../core/registry/state.ts'
 import type { Millis } from '../kernel/brand.ts'
 import { Authorizer } from './auth/authorizer.ts'
@@ -85,8 +85,6 @@ export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
   readonly configs: ConfigLimits & ConfigHistoryLimits
   readonly health: HealthOptions
-  /** How long DNS answers are cached, which determines drain timing. Defaults apply if absent. */
-  readonly answers?: AnswerPolicy
   readonly aliases?: DnsAliases
   /** Lifetime of a client login. See `Sessions`. */
   readonly loginMs?: Millis

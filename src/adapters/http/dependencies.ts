@@ -151,6 +151,7 @@ export interface SingleSignOn {
 }
 
 type UseCase =
+  | 'load'
   | 'naming'
   | 'listClock'
   | 'failOpen'

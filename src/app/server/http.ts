@@ -350,6 +350,7 @@ export class HttpListeners {
         forwarding,
         workers: dns,
         aliases: engine.namespaces.aliases,
+        titleOf: (id) => engine.namespaces.nameOf(id),
         snapshot: () => engine.registry.snapshot,
       }),
       forwarding: () => forwarding.read(),

@@ -20,6 +20,8 @@ export interface AnswerPolicy {
    */
   readonly answers: number
   readonly locality?: LocalityMode
+  /** The Nacos clusters to which `dns.localities` maps clients, in lower case. */
+  readonly sites?: ReadonlySet<string>
   readonly namespaces?: ReadonlyMap<NamespaceId, NamespacePolicy>
 }
 

@@ -11,6 +11,12 @@ import { isCandidate, isHealthy, statusRank, instanceStatusOf } from './instance
 import { lacksRoles, planServiceRoute, routedInstances, type RoutePlan } from './route-plan.ts'
 
 /**
+ * Envoy's overprovisioning factor. Instances are assumed to handle 40% extra load, so a cluster
+ * keeps all its traffic while at least 1/1.4 of its weight is healthy.
+ */
+export const OVERPROVISIONING = 1.4
+
+/**
  * The instances that DNS returns for a service or one of its clusters, with their health counts.
  */
 export interface Candidates {

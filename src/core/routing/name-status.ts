@@ -15,6 +15,8 @@ import {
 } from './route-plan.ts'
 import type { NameStatus, StatusReason } from './status-reasons.ts'
 import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
+import { configuredLocality, type AnswerPolicy } from './answer-policy.ts'
+import { judgeSites, siteOf } from './site-status.ts'
 
 /** How long new instances may wait for their first successful check before the name is down. */
 const FIRST_CHECK_GRACE_MS = 60_000
@@ -30,8 +32,12 @@ export interface StatusContext {
   readonly vacancy?: Vacancy | undefined
   /** The statuses so far. A name that is down gets no grace period for new instances. */
   readonly before?: readonly NameStatus[] | undefined
-  /** The instances that have left since `before` without being withdrawn first. */
+  /** The instances that have left since `before`. */
   readonly departed?: readonly Instance[] | undefined
+  /** The statuses that the previous process stored, while instances may still be loading. */
+  readonly saved?: readonly NameStatus[] | undefined
+  /** The server's locality settings. Without them, no site is judged. */
+  readonly policy?: AnswerPolicy | undefined
   readonly areChecksLate?: boolean
   readonly areChecksCutOff?: boolean
   readonly hasUnchecked?: boolean
@@ -109,6 +115,46 @@ function judgeName(
 ): Verdict {
   // Fail-open never adds or removes a healthy instance, so the server's setting does not matter.
   const plan = planServiceRoute(service, route, false)
+  const verdict = judgeWholeName(service, plan, extraName, context)
+  const { policy, before = [], saved = [], departed = [], isPublishable } = context
+  if (policy?.sites === undefined || policy.sites.size === 0) return verdict
+  const mode = configuredLocality(service, policy)
+  // In the other modes, a site without a healthy instance gets those of other sites.
+  if (mode === 'off' || (mode !== 'only' && route.split.length === 0)) return verdict
+  const watched = (all: readonly Instance[]): readonly Instance[] =>
+    extraName === undefined ? all : selectableBy(plan, all)
+  const earlier = [...before, ...saved].filter((name) => name.extraName === extraName)
+  const formerSites = new Set([
+    ...earlier.flatMap((name) => name.sitesLeftToStandbys ?? []),
+    ...watched(departed)
+      .filter((instance) => !isStandby(instance))
+      .map(siteOf),
+  ])
+  const input = { plan, mode, sites: policy.sites, formerSites, isWithdrawn, isPublishable }
+  const { faults, leftToStandbys } = judgeSites(watched(service.instances.list), input)
+  const memory = leftToStandbys.length > 0 && { sitesLeftToStandbys: leftToStandbys }
+  if (faults.length === 0 || !isUp(verdict)) return { ...verdict, ...memory }
+  const reasons = [...new Set(faults.map(({ reason }) => reason)), ...verdict.reasons]
+  // Alerts match a name's first reason, so a site must not displace a danger to a database.
+  const ranked = reasons.toSorted((a, b) => Number(URGENT.has(b)) - Number(URGENT.has(a)))
+  return { status: 'degraded', reasons: ranked, sites: faults, ...memory }
+}
+
+const URGENT: ReadonlySet<StatusReason> = new Set([
+  'checks_cut_off',
+  'contested',
+  'monitor_login',
+  'superseded_running',
+])
+
+/** Judges a name as a client without a site sees it. */
+function judgeWholeName(
+  service: RegistryService,
+  plan: RoutePlan<Instance>,
+  extraName: string | undefined,
+  context: StatusContext,
+): Verdict {
+  const { route } = plan
   const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
   const answering = onSide(routed, dnsSideOf(routed)).find(
     (instance) => isHealthy(plan.statusOf(instance)) && context.isPublishable(instance.ip),
@@ -131,7 +177,7 @@ function judgeName(
       : findOutageReason(service, plan, graceFrom)
   // A withdrawn instance does not explain the loss of the last one that served the route.
   if (reason === 'drained' && !route.isByRole && route.isImported !== true && !isVacant(service)) {
-    const hasLostInstance = selectableBy(plan, context.departed ?? []).length > 0
+    const hasLostInstance = !selectableBy(plan, context.departed ?? []).every(isWithdrawn)
     if (hasLostInstance || before?.reasons[0] === 'no_match') return NO_MATCH
   }
   return { status: INTENDED.has(reason) ? 'stopped' : 'down', reasons: [reason] }

@@ -8,6 +8,8 @@ const STATUS_REASON_TEXT = {
   monitor_login:
     "the primary rejects the check's login or is at a connection limit, so a failover goes unseen",
   superseded_running: 'a superseded primary still accepts writes',
+  site_unserved: 'the clients of a site get no healthy instance',
+  site_on_canary: 'a canary gets all lookups of a site',
   all_draining: 'all healthy instances are about to be drained',
   fallback: 'a fallback step of the route answers',
   zero_share: 'a version that the split gives 0% gets all lookups',
@@ -42,12 +44,23 @@ const STATUS_REASON_TEXT = {
 } as const
 export type StatusReason = keyof typeof STATUS_REASON_TEXT
 
+/** A Nacos cluster whose clients in `dns.localities` get worse answers than intended. */
+export interface SiteFault {
+  /** The cluster's name, in lower case. */
+  readonly site: string
+  readonly reason: 'site_unserved' | 'site_on_canary'
+}
+
 export interface NameStatus {
   /** The label of an extra name. Absent for the service's own name. */
   readonly extraName?: string | undefined
   readonly status: StatusCode
   /** Most important first. Empty if the status is `ok`. */
   readonly reasons: readonly StatusReason[]
+  /** The sites behind the reasons `site_unserved` and `site_on_canary`. Absent if none. */
+  readonly sites?: readonly SiteFault[] | undefined
+  /** With the locality `only`, the sites that have lost all instances except standbys. */
+  readonly sitesLeftToStandbys?: readonly string[] | undefined
 }
 
 /** Returns the value if it is a known reason. Another release may send other values. */

@@ -34,7 +34,9 @@ export function readStatusesEntry(
     const { extraName, reasons, since } = json
     if (status === undefined || typeof since !== 'number') return []
     const known = asStrings(reasons).flatMap((reason) => readStatusReason(reason) ?? [])
-    return [{ extraName: asString(extraName) || undefined, status, reasons: known, since }]
+    const name = { extraName: asString(extraName) || undefined, status, reasons: known, since }
+    const sitesLeftToStandbys = asStrings(json['sitesLeftToStandbys'])
+    return [sitesLeftToStandbys.length === 0 ? name : { ...name, sitesLeftToStandbys }]
   })
   return [ref, names]
 }

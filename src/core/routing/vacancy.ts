@@ -25,6 +25,8 @@ export interface Vacancy {
   readonly isDisconnected?: true | undefined
   /** True if a client has queried or subscribed to the service since the loss, on any member. */
   readonly isInDemand?: true | undefined
+  /** Wall-clock time of the latest demand, to the minute. Releases before 0.8.0 omit it. */
+  readonly demandedAt?: number | undefined
   /**
    * True if the recording member may have been away at the time of the loss. It then knows neither
    * when and how the instance left, nor whether the service was deleted afterwards.
@@ -43,6 +45,11 @@ export function isOutage(vacancy: Vacancy): boolean {
   return reason === 'expired' || reason === 'in_demand'
 }
 
+/** Returns the wall-clock time of the latest demand, or else of the loss. */
+export function lastUseOf({ at, demandedAt = at }: Vacancy): number {
+  return Math.max(at, demandedAt)
+}
+
 /** Returns the more alarming of two losses that happened together. */
 export function worseLoss(a: Vacancy, b: Vacancy): Vacancy {
   return LOSSES.indexOf(b.loss) < LOSSES.indexOf(a.loss) ? b : a
@@ -50,19 +57,30 @@ export function worseLoss(a: Vacancy, b: Vacancy): Vacancy {
 
 /**
  * Merges another member's record into this member's. A witness wins, and then the later loss. For
- * the same loss, a deletion wins, and then an outage. Returns `own` if nothing changes.
+ * the same loss, a deletion wins, and then an outage, which keeps the later demand. Returns `own`
+ * if nothing changes.
  */
 export function mergeVacancies(own: Vacancy | undefined, other: Vacancy): Vacancy {
   if (own === undefined) return other
   if (own.isUnwitnessed !== other.isUnwitnessed) return own.isUnwitnessed ? other : own
   if (Math.abs(own.at - other.at) >= SAME_LOSS_MS) return other.at > own.at ? other : own
   if (own.loss === 'deleted') return own
-  return other.loss === 'deleted' || (isOutage(other) && !isOutage(own)) ? other : own
+  if (other.loss === 'deleted' || (isOutage(other) && !isOutage(own))) return other
+  const { demandedAt = 0 } = other
+  return demandedAt > lastUseOf(own) ? { ...own, demandedAt } : own
 }
 
 /** Reads a record that any release may have written. Returns undefined if it is not understood. */
 export function readVacancy(json: unknown): Vacancy | undefined {
-  const { at, loss: text, last, isDisconnected, isInDemand, isUnwitnessed } = asObject(json)
+  const {
+    at,
+    loss: text,
+    last,
+    isDisconnected,
+    isInDemand,
+    demandedAt,
+    isUnwitnessed,
+  } = asObject(json)
   const loss = LOSSES.find((known) => known === text)
   if (loss === undefined || typeof at !== 'number') return undefined
   const { ip, port } = asObject(last)
@@ -73,6 +91,7 @@ export function readVacancy(json: unknown): Vacancy | undefined {
     last: address,
     isDisconnected: isDisconnected === true || undefined,
     isInDemand: isInDemand === true || undefined,
+    demandedAt: typeof demandedAt === 'number' ? demandedAt : undefined,
     isUnwitnessed: isUnwitnessed === true || undefined,
   }
 }

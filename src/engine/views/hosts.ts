@@ -26,6 +26,7 @@ import { keptUntil } from '../../core/registry/kept-address.ts'
 import type { Impact } from '../../core/routing/impact.ts'
 import { containsScope, type HostRule } from '../../core/registry/host-rules.ts'
 import type { HostRules } from '../naming/host-rules.ts'
+import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** The number of instances on one address, by state. */
 type HostCounts = Record<InstanceStateCode, number> & { offDrained?: number; isKept?: true }
@@ -58,6 +59,7 @@ interface HostView {
 }
 
 interface Deps {
+  readonly answers: AnswerPolicy
   readonly hostRules: HostRules
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly serviceViews: ServiceViews

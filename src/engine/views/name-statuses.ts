@@ -37,6 +37,7 @@ import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import { TimeSlicer } from '../time/time-slicer.ts'
 import { Vacancies, type VacanciesDeps } from './vacancies.ts'
+import { configuredLocality, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 const TICK_MS = millis(1_000)
 /** Number of services and instances evaluated per event-loop tick, about a millisecond of work. */
@@ -67,6 +68,7 @@ type StatusListener = (ref: ServiceRef, before: readonly DatedStatus[]) => void
 interface Deps extends VacanciesDeps {
   readonly registry: Pick<Registry, 'snapshot' | 'onCommit' | 'onRoles'>
   readonly clock: EngineClock
+  readonly answers: AnswerPolicy
   /** Knows only the services that this member checks. */
   readonly lateness: Pick<CheckLateness, 'isLate' | 'onChange'>
   readonly cutOff: Pick<CutOffDetector, 'isKept' | 'onChange'>
@@ -94,7 +96,7 @@ export class NameStatuses implements Disposable {
   /** The services with a name in the grace period for first checks. */
   readonly #starting = new Map<string, ServiceRef>()
   readonly #dirty = new Map<string, ServiceRef>()
-  /** The instances in traffic that routed services have lost since their last evaluation. */
+  /** The instances that services have lost since their last evaluation, where that matters. */
   readonly #departed = new Map<string, Instance[]>()
   /** The statuses that the previous process stored. */
   readonly #saved = new Map<string, readonly [ServiceRef, readonly DatedStatus[]]>()
@@ -222,9 +224,10 @@ export class NameStatuses implements Disposable {
     return isOrdinary(change.after, HOSTS)
   }
 
-  #recordDeparture({ ref, settings }: RegistryService, instance: Instance): void {
-    if (routingOf(settings) === DEFAULT_ROUTING || isWithdrawn(instance)) return
-    this.#departed.getOrInsert(serviceId(ref), []).push(instance)
+  #recordDeparture(service: RegistryService, instance: Instance): void {
+    const isRouted = routingOf(service.settings) !== DEFAULT_ROUTING
+    if (!isRouted && configuredLocality(service, this.#deps.answers) !== 'only') return
+    this.#departed.getOrInsert(serviceId(service.ref), []).push(instance)
   }
 
   #recordLoss(change: AppliedChange & { readonly kind: 'instance_removed' }): void {
@@ -275,6 +278,8 @@ export class NameStatuses implements Disposable {
       vacancy: this.#vacancies.find(ref),
       before,
       departed: this.#departed.get(serviceId(ref)),
+      saved: this.#saved.size === 0 ? undefined : this.#saved.get(serviceId(ref))?.[1],
+      policy: this.#deps.answers,
       areChecksLate: lateness.isLate(ref),
       areChecksCutOff: cutOff.isKept(ref),
       hasUnchecked: gaps.hasUnchecked(ref),

@@ -4,22 +4,34 @@ import type { RegistryService } from '../../core/registry/state.ts'
 import { findNamesAtRisk, type IntendedChange, type Impact } from '../../core/routing/impact.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ServiceViews } from './service-views.ts'
+import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
+
+interface Deps {
+  readonly serviceViews: ServiceViews
+  readonly clock: Pick<EngineClock, 'wall'>
+  readonly answers: AnswerPolicy
+}
 
 /** Returns the DNS names, without the zone, that a change would harm. */
 export function listNamesAtRisk(
-  {
-    serviceViews,
-    clock,
-  }: { readonly serviceViews: ServiceViews; readonly clock: Pick<EngineClock, 'wall'> },
+  { serviceViews, clock, answers }: Deps,
   service: RegistryService,
   change: IntendedChange,
 ): Impact<string> {
-  const context = { now: clock.wall(), isPublishable: isPublishableHost }
-  const { namesAtRisk, namesOnZeroShare } = findNamesAtRisk(service, change, context)
+  const context = { now: clock.wall(), policy: answers, isPublishable: isPublishableHost }
+  const { namesAtRisk, namesOnZeroShare, sitesAtRisk } = findNamesAtRisk(service, change, context)
   const nameOf = (label: string | undefined): string => {
     return label === undefined
       ? serviceViews.describe(service).dns
       : serviceViews.nameOf(extraNameRef(service.ref, label))
   }
-  return { namesAtRisk: namesAtRisk.map(nameOf), namesOnZeroShare: namesOnZeroShare.map(nameOf) }
+  return {
+    namesAtRisk: namesAtRisk.map(nameOf),
+    namesOnZeroShare: namesOnZeroShare.map(nameOf),
+    sitesAtRisk: sitesAtRisk.map(({ name, site, reason }) => ({
+      name: nameOf(name),
+      site,
+      reason,
+    })),
+  }
 }

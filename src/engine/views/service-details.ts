@@ -33,6 +33,7 @@ import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 import type { IntendedChange, Impact } from '../../core/routing/impact.ts'
 import { listNamesAtRisk } from './names-at-risk.ts'
+import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** Number of instances described per event-loop tick. */
 const SLICE = 1_000
@@ -95,6 +96,7 @@ interface InstanceExpiry extends Pick<InstanceView, 'instance' | 'removedAt'> {
 }
 
 interface Deps {
+  readonly answers: AnswerPolicy
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly registry: Pick<Registry, 'snapshot'>
   readonly zones: Pick<ZonePublisher, 'hasNames'>

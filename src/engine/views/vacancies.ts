@@ -4,14 +4,27 @@ import { routingOf } from '../../core/registry/routing.ts'
 import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { isVacant } from '../../core/routing/name-status.ts'
 import { decodeVacancies, encodeVacancies, vacancyKey } from '../../core/routing/status-record.ts'
-import { isOutage, mergeVacancies, worseLoss, type Vacancy } from '../../core/routing/vacancy.ts'
+import {
+  isOutage,
+  lastUseOf,
+  mergeVacancies,
+  worseLoss,
+  type Vacancy,
+} from '../../core/routing/vacancy.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, EphemeralStore, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import type { Registry } from '../registry/registry.ts'
 
-/** How long a vacancy is remembered. An expiry is remembered for as long as its service exists. */
+/**
+ * How long a vacancy is remembered after the loss and the latest demand. An expiry is remembered
+ * for as long as its service exists.
+ */
 const RETENTION_MS = 3_600_000
+/** Continued demand is recorded at this interval, because each record is stored and sent. */
+const DEMAND_STEP_MS = 60_000
+/** The time that clients get to ask again after a start, however long the server was stopped. */
+const RETURN_MS = 300_000
 /** Number of vacancies, at about 500 bytes each, beyond which only outages are added. */
 const ENTRIES_MAX = 10_000
 /** Number of vacancies beyond which the oldest outage is forgotten. */
@@ -30,7 +43,7 @@ type Item = readonly [ServiceRef, Vacancy]
 interface Entry {
   readonly ref: ServiceRef
   readonly vacancy: Vacancy
-  /** Returns true if DNS was queried for the service. Set while demand would be an outage. */
+  /** Returns true if DNS was queried for the service. Set while demand matters. */
   wasQueried: (() => boolean) | undefined
 }
 
@@ -56,11 +69,13 @@ export class Vacancies {
   readonly #entries = new Map<string, Entry>()
   /** The records that the next `tick` sends to the other members. */
   readonly #unsent: Item[] = []
+  readonly #createdAt: number
   #repeatedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: VacanciesDeps, onChange: (ref: ServiceRef) => void) {
     this.#deps = deps
     this.#onChange = onChange
+    this.#createdAt = deps.clock.now()
     deps.queries?.handle(TOPIC, (text, from) => {
       this.#receive(decodeVacancies(text), from)
       return undefined
@@ -108,16 +123,18 @@ export class Vacancies {
   /** Records that a client has asked for the service's instances. */
   markInDemand(ref: ServiceRef, isSubscriber = false): void {
     const vacancy = this.find(ref)
-    if (vacancy === undefined || !awaitsDemand(ref, vacancy)) return
-    if (isSubscriber && this.#deps.clock.wall() - vacancy.at < SUBSCRIBER_GRACE_MS) return
-    this.#publish(ref, { ...vacancy, isInDemand: true })
+    if (vacancy === undefined) return
+    const wall = this.#deps.clock.wall()
+    if (!awaitsDemand(ref, vacancy, wall) || this.#isOver(ref, vacancy, wall)) return
+    if (isSubscriber && wall - vacancy.at < SUBSCRIBER_GRACE_MS) return
+    this.#publish(ref, { ...vacancy, isInDemand: true, demandedAt: wall })
   }
 
-  /** Starts noticing DNS queries for a service, if these would make its vacancy an outage. */
+  /** Starts noticing DNS queries for a service, if these would begin or prolong an outage. */
   watch(ref: ServiceRef): void {
     const { registry, zones } = this.#deps
     const entry = this.#entries.get(serviceId(ref))
-    if (entry === undefined || !awaitsDemand(ref, entry.vacancy)) return
+    if (entry === undefined || !dependsOnDemand(ref, entry.vacancy)) return
     const service = findService(registry.snapshot, ref)
     const labels = service === undefined ? [] : [...routingOf(service.settings).names.keys()]
     entry.wasQueried ??= zones.watchQueries?.(ref, labels)
@@ -125,24 +142,34 @@ export class Vacancies {
 
   /** Looks for demand, forgets old records and informs the other members. */
   tick(): void {
-    const { clock, subscriptions, queries } = this.#deps
+    const { clock, queries } = this.#deps
     const wall = clock.wall()
     const isRepeat = clock.now() - this.#repeatedAt >= REPEAT_MS
     if (isRepeat) this.#repeatedAt = clock.now()
     for (const entry of this.#entries.values()) {
       const { ref, vacancy } = entry
-      const age = wall - vacancy.at
-      if (age >= RETENTION_MS && !this.#isLasting(ref, vacancy)) this.delete(ref)
-      else if (awaitsDemand(ref, vacancy)) {
-        const isSubscribed = age >= SUBSCRIBER_GRACE_MS && subscriptions.hasClients(ref)
-        if (isSubscribed || entry.wasQueried?.() === true) this.markInDemand(ref)
-      } else if (isRepeat && isOutage(vacancy)) this.#unsent.push([ref, vacancy])
+      if (this.#isOver(ref, vacancy, wall)) this.delete(ref)
+      else if (this.#hasNewDemand(entry, wall)) this.markInDemand(ref)
+      else if (isRepeat && isOutage(vacancy)) this.#unsent.push([ref, vacancy])
     }
     this.#send(this.#unsent.splice(0), queries?.others ?? [])
   }
 
-  #isLasting(ref: ServiceRef, { loss }: Vacancy): boolean {
-    return loss === 'expired' && findService(this.#deps.registry.snapshot, ref) !== undefined
+  #hasNewDemand({ ref, vacancy, wasQueried }: Entry, wall: number): boolean {
+    if (!awaitsDemand(ref, vacancy, wall)) return false
+    const isSubscribed =
+      wall - vacancy.at >= SUBSCRIBER_GRACE_MS && this.#deps.subscriptions.hasClients(ref)
+    return isSubscribed || wasQueried?.() === true
+  }
+
+  /** Returns true if a record is old enough to be forgotten. */
+  #isOver(ref: ServiceRef, vacancy: Vacancy, wall: number): boolean {
+    if (wall - lastUseOf(vacancy) < RETENTION_MS) return false
+    const { registry, clock, queries } = this.#deps
+    // A member relies on its peers instead, because it may have missed the service's deletion.
+    const awaitsClients = queries === undefined && clock.now() - this.#createdAt < RETURN_MS
+    if (awaitsClients && vacancy.demandedAt !== undefined) return false
+    return vacancy.loss !== 'expired' || findService(registry.snapshot, ref) === undefined
   }
 
   #publish(ref: ServiceRef, vacancy: Vacancy): void {
@@ -155,8 +182,7 @@ export class Vacancies {
     const corrections: Item[] = []
     for (const [ref, other] of items) {
       if (!isVacant(findService(registry.snapshot, ref))) continue
-      const isOld = clock.wall() - other.at >= RETENTION_MS
-      if (isOld && !this.#isLasting(ref, other)) continue
+      if (this.#isOver(ref, other, clock.wall())) continue
       const own = this.find(ref)
       const merged = mergeVacancies(own, other)
       if (merged !== own) this.set(ref, merged)
@@ -173,8 +199,14 @@ export class Vacancies {
   }
 }
 
-function awaitsDemand(ref: ServiceRef, { loss, isInDemand }: Vacancy): boolean {
-  return loss === 'deregistered' && isInDemand !== true && !isDubboConsumers(ref)
+function dependsOnDemand(ref: ServiceRef, { loss }: Vacancy): boolean {
+  return (loss === 'deregistered' || loss === 'expired') && !isDubboConsumers(ref)
+}
+
+/** Returns true if demand at the time `wall` would change the record. */
+function awaitsDemand(ref: ServiceRef, vacancy: Vacancy, wall: number): boolean {
+  const isDue = !isOutage(vacancy) || wall - lastUseOf(vacancy) >= DEMAND_STEP_MS
+  return isDue && dependsOnDemand(ref, vacancy)
 }
 
 /** Returns true if the sender of the record `other` must be told that `own` has won the merge. */

@@ -35,6 +35,7 @@ import { ClusterHistory } from './history.ts'
 import { HistoryWriter } from './history-writer.ts'
 import { HostTraffic } from './host-traffic.ts'
 import type { HostRules } from '../naming/host-rules.ts'
+import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** The read models that the console and the admin API use. */
 export interface Views {
@@ -86,6 +87,8 @@ interface Cluster {
 }
 
 export interface ViewSettings {
+  /** The TTLs and locality of DNS answers, for drains and statuses. Defaults apply if absent. */
+  readonly answers?: AnswerPolicy
   /** Whether DNS returns unhealthy instances when there are no healthy ones. Defaults to true. */
   readonly failOpen?: boolean
   /** Maximum number of concurrent change event streams. Defaults to 500. */
@@ -97,7 +100,12 @@ export interface ViewSettings {
 export function createViews(
   ports: EnginePorts,
   sources: ViewSources,
-  { failOpen = true, eventStreamsMax: streamsMax, hookNetworks: networks = [] }: ViewSettings,
+  {
+    answers = DEFAULT_POLICY,
+    failOpen = true,
+    eventStreamsMax: streamsMax,
+    hookNetworks: networks = [],
+  }: ViewSettings,
 ): Views {
   const { history, webhooks } = ports
   const now = createCausalClock(ports.clock, sources.cluster)
@@ -105,14 +113,22 @@ export function createViews(
   const historyWriter = history && new HistoryWriter({ ...writerDeps, history })
   const queries = sources.cluster?.queries
   const { lateness, cutOff, gaps } = sources.probes
-  const nameStatuses = new NameStatuses({ ...ports, ...sources, queries, lateness, cutOff, gaps })
+  const nameStatuses = new NameStatuses({
+    ...ports,
+    ...sources,
+    queries,
+    lateness,
+    cutOff,
+    gaps,
+    answers,
+  })
   sources.naming.statuses = nameStatuses
   const notifier = webhooks && new WebhookNotifier({ ...ports, ...sources, nameStatuses, webhooks })
   const hookAdmin =
     notifier && new WebhookAdmin({ ...ports, ...sources, queries, webhooks, notifier, networks })
   if (hookAdmin !== undefined) sources.durable.addConsumer(hookAdmin)
   const writers = { historyWriter, notifier }
-  const deps = { ...ports, ...sources, queries, nameStatuses, gaps, ...writers }
+  const deps = { ...ports, ...sources, queries, nameStatuses, gaps, answers, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceViews = new ServiceViews(deps)
   return {

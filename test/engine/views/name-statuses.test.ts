@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ConnectionId } from '../../../src/core/registry/ids.ts'
+import type { ClusterName, ConnectionId } from '../../../src/core/registry/ids.ts'
 import type { InstanceRole } from '../../../src/core/registry/roles.ts'
 import { DEFAULT_SETTINGS, findService } from '../../../src/core/registry/state.ts'
 import { onOutageEdits } from '../../../src/engine/views/outage-edits.ts'
@@ -52,14 +52,16 @@ test('a service that still exists stays down until an instance registers', () =>
   expect(fixture.text()).toBe('stopped deregistered')
 })
 
-test('a deregistered service is down once its name is queried, until an hour has passed', () => {
+test('a deregistered service is down once its name is queried, until an hour after that', () => {
   const fixture = vanished('deregistered')
   fixture.clock.pass(60_000)
   expect(fixture.text()).toBe('stopped deregistered')
   fixture.queried.add('orders')
   fixture.clock.pass(1_000)
   expect(fixture.text()).toBe('down in_demand')
-  fixture.clock.pass(HOUR - 60_000)
+  fixture.clock.pass(HOUR - 2_000)
+  expect(fixture.text()).toBe('down in_demand')
+  fixture.clock.pass(3_000)
   expect(fixture.text()).toBe('stopped no_instances')
 })
 
@@ -350,4 +352,94 @@ test.each([
   expect(fixture.text()).toBe(expected)
   fixture.put(serving)
   expect(fixture.text()).toBe('ok')
+})
+
+const DEMANDS = {
+  query: (fixture: StatusFixture) => fixture.queried.add('orders'),
+  lookup: (fixture: StatusFixture) => fixture.statuses.recordLookup(ORDERS),
+  subscriber: (fixture: StatusFixture) => fixture.subscribed.add('orders'),
+}
+
+/** Lets two hours pass, with demand every 20 minutes. */
+function keepAsking(fixture: StatusFixture, demand: keyof typeof DEMANDS = 'query'): void {
+  for (let n = 0; n < 6; n++) {
+    DEMANDS[demand](fixture)
+    fixture.clock.pass(HOUR / 3)
+  }
+}
+
+test.each([
+  ['query', 'deregistered', 'down in_demand'],
+  ['lookup', 'deregistered', 'down in_demand'],
+  ['subscriber', 'deregistered', 'down in_demand'],
+  ['query', 'expired', 'down expired'],
+] as const)('a %s keeps a service down on all members after it has %s', (demand, loss, text) => {
+  const [a, b, c] = cluster()
+  for (const member of [a, b, c]) vanished(loss, member)
+  keepAsking(a, demand)
+  expect([a.text(), b.text()]).toEqual([text, text])
+  a.subscribed.clear()
+  a.clock.pass(HOUR + 1_000)
+  expect([a.text(), b.text()]).toEqual(Array(2).fill('stopped no_instances'))
+})
+
+test('later demand on a member that missed a deletion does not undo the deletion', () => {
+  const [a, b, c] = cluster()
+  for (const member of [a, b, c]) vanished('deregistered', member)
+  keepAsking(a, 'subscriber')
+  a.isCutOff = true
+  expect(b.statuses.recordDeletion(ORDERS)).toBe(true)
+  a.clock.pass(600_000)
+  a.isCutOff = false
+  a.clock.pass(31_000)
+  expect([a.text(), b.text()]).toEqual(Array(2).fill('stopped deleted'))
+  keepAsking(a)
+  expect([a.text(), b.text()]).toEqual(Array(2).fill('stopped no_instances'))
+})
+
+test.each([
+  [true, 'down in_demand'],
+  [false, 'stopped no_instances'],
+])('after a long stop of the server, with clients: %s, a service is %s', (hasClients, text) => {
+  const clock = new SimClock()
+  const copy = new MemoryEphemeralStore()
+  const first = vanished('deregistered', new StatusFixture(clock, copy))
+  keepAsking(first)
+  first.statuses[Symbol.dispose]()
+  clock.pass(2 * HOUR)
+  const second = new StatusFixture(clock, copy)
+  clock.pass(60_000)
+  if (hasClients) second.queried.add('orders')
+  clock.pass(600_000)
+  expect(second.text()).toBe(text)
+})
+
+test('a site that is left with a standby stays unserved until the standby is drained', () => {
+  const clock = new SimClock()
+  const copy = new MemoryEphemeralStore()
+  const west = instance(2, { cluster: 'west' as ClusterName })
+  const standby = instance(3, {
+    cluster: west.cluster,
+    metadata: new Map([['dns.standby', 'true']]),
+  })
+  const first = new StatusFixture(clock, copy)
+  for (const each of [ONE, standby]) first.put(each)
+  expect(first.text()).toBe('ok')
+  first.put(west)
+  first.remove(west, 'expired')
+  expect(first.text()).toBe('degraded site_unserved')
+  first.remove(ONE, 'expired')
+  expect(first.text()).toBe('degraded standby')
+  first.put(ONE)
+  clock.pass(2 * HOUR)
+  first.statuses[Symbol.dispose]()
+
+  const second = new StatusFixture(clock, copy)
+  for (const each of [ONE, standby, instance(4)]) {
+    second.put(each)
+    clock.pass(10_000)
+  }
+  expect(second.text()).toBe('degraded site_unserved')
+  second.put({ ...standby, enabled: false })
+  expect(second.text()).toBe('ok')
 })

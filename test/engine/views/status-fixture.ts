@@ -29,14 +29,15 @@ export class StatusFixture {
   constructor(
     clock: SimClock = new SimClock(),
     copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
-    members: StatusFixture[] = [],
+    members?: StatusFixture[],
   ) {
     this.clock = clock
-    const self = String(members.push(this) - 1) as MemberName
+    const self = String((members?.push(this) ?? 1) - 1) as MemberName
     this.statuses = new NameStatuses({
       registry: this.registry,
       clock,
       copy,
+      answers: { ttl: 0, answers: 0, locality: 'only', sites: new Set(['east', 'west']) },
       zones: {
         watchQueries:
           ({ name }) =>
@@ -50,7 +51,7 @@ export class StatusFixture {
         isLate: ({ name }) => this.late.has(name),
         onChange: (listener) => void (this.onLateness = listener),
       },
-      queries: {
+      queries: members && {
         get others() {
           return members.map((_, i) => String(i) as MemberName).filter((name) => name !== self)
         },

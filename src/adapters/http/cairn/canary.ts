@@ -29,7 +29,7 @@ export function canaryEndpoint({ metadataEdits }: HttpDeps): AnyEndpoint {
   })
 }
 
-function parseDecision(params: RequestParams): CanaryDecision {
+export function parseDecision(params: RequestParams): CanaryDecision {
   const action = CANARY_ACTIONS.find((name) => name === optionalParam(params, 'decision'))
   if (action === undefined) throw invalid(`decision must be one of ${CANARY_ACTIONS.join(', ')}`)
   return { action, selector: optionalParam(params, 'selector') }

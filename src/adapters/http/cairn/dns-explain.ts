@@ -94,6 +94,7 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const head = {
       ...explanationToJson(question, explanation, instances),
       ...routingToJson(deps, grant, explanation),
+      isOverloaded: explanation.service && (deps.load.overload !== undefined || undefined),
     }
     const { service } = explanation
     if (service === undefined || !rows.some(mayHaveDeniedHeartbeats))
@@ -181,6 +182,7 @@ function explanationToJson(
     hint,
     hidden,
     meant,
+    meantNamespace: meant && explanation.otherNamespace,
     truncated: isTruncated,
     serial,
     answer: answers.map((record) => ({ ...record, type: typeName(record.type) })),
@@ -196,7 +198,7 @@ function explanationToJson(
 function routingToJson(
   deps: Pick<HttpDeps, 'serviceDetails' | 'dns'>,
   grant: Grant<ReadOwnAccount>,
-  { service, extraName, name, rcode }: VisibleExplanation,
+  { service, extraName, name, rcode, splitShares }: VisibleExplanation,
 ): Pick<DnsExplainResponse, 'status' | 'route' | 'invalidMetadata'> {
   const { serviceDetails } = deps
   const suffix = `.${deps.dns().zone}.`
@@ -212,7 +214,12 @@ function routingToJson(
   const { route, invalidMetadata } = view
   return {
     status,
-    route,
+    route: route && {
+      ...route,
+      split: route.split.map(({ selector, percent, current }, i) => {
+        return { selector, percent, current: splitShares?.[i] ?? current }
+      }),
+    },
     invalidMetadata: invalidMetadata.length > 0 ? invalidMetadata : undefined,
   }
 }

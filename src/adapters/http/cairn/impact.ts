@@ -14,6 +14,7 @@ import { readsService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
+import { parseDecision } from './canary.ts'
 
 /** As many as PUT /service/weights changes at once. */
 const EDITS_MAX = 100
@@ -28,6 +29,7 @@ export function impactEndpoint(deps: HttpDeps): AnyEndpoint {
       return {
         ref: parseServiceRef(params),
         metadata: metadata === '' ? undefined : parseMetadata(metadata, deps.limits.metadata),
+        canary: optionalParam(params, 'decision') === '' ? undefined : parseDecision(params),
         edit: booleanParam(params, 'all', false) ? disable : edit,
       }
     },
@@ -41,13 +43,15 @@ export function impactEndpoint(deps: HttpDeps): AnyEndpoint {
 }
 
 export function impactToJson(
-  { namesAtRisk, namesOnZeroShare }: Impact<string>,
+  { namesAtRisk, namesOnZeroShare, sitesAtRisk }: Impact<string>,
   zone: string,
 ): ImpactResponse {
   const qualify = (name: string): string => `${name}.${zone}`
+  const sites = sitesAtRisk.map(({ name, site, reason }) => ({ name: qualify(name), site, reason }))
   return {
     namesAtRisk: namesAtRisk.map(qualify),
     namesOnZeroShare: namesOnZeroShare.length === 0 ? undefined : namesOnZeroShare.map(qualify),
+    sitesAtRisk: sites.length === 0 ? undefined : sites,
   }
 }
 

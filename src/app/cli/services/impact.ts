@@ -1,4 +1,9 @@
-import type { ImpactResponse, InstanceEditJson, ServiceResponse } from '../../../api/services.ts'
+import type {
+  ImpactResponse,
+  InstanceEditJson,
+  ServiceResponse,
+  SiteRiskJson,
+} from '../../../api/services.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
 import { callCairnApi, type Form } from '../../remote/api-client.ts'
 import { confirm, warn } from '../changes.ts'
@@ -12,7 +17,7 @@ import type { ServiceArgs } from './usage.ts'
  * caller may not read the service or the server cannot tell, which must not prevent the change.
  */
 export async function fetchImpact(
-  args: ServiceArgs,
+  args: Parameters<typeof serviceParams>[0],
   url: string,
   change: Form,
 ): Promise<readonly string[]> {
@@ -29,6 +34,7 @@ export async function fetchImpact(
         'permission_denied',
         'invalid_argument',
         'unavailable',
+        'conflict',
         'internal',
       )
     )
@@ -40,12 +46,17 @@ export async function fetchImpact(
 export function describeImpact({
   namesAtRisk,
   namesOnZeroShare,
+  sitesAtRisk,
 }: Unvalidated<ImpactResponse>): readonly string[] {
   return [
     ...asStrings(namesAtRisk).map((name) => `${name} would have no healthy instance`),
     ...asStrings(namesOnZeroShare).map(
       (name) => `all lookups of ${name} would go to a version that the split gives 0%`,
     ),
+    ...asObjects<SiteRiskJson>(sitesAtRisk).map(({ name, site, reason }) => {
+      const answer = reason === 'site_on_canary' ? 'only the canary' : 'no healthy instance'
+      return `clients in ${asString(site)} would get ${answer} for ${asString(name)}`
+    }),
   ]
 }
 

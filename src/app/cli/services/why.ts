@@ -30,6 +30,9 @@ type RawExplanation = Unvalidated<DnsExplainResponse>
 const LARGE_SERVICE = 3_000
 const RATE_LIMIT_MS = 1_000
 
+const OVERLOAD_WARNING =
+  'Warning: the server is overloaded, so dead instances may stay in the answer. See cairn status'
+
 /** The reasons that exclude an instance from A answers although SRV answers include it. */
 const ADDRESS_REASONS: ReadonlySet<unknown> = new Set(['no_address', 'wrong_family', 'not_local'])
 
@@ -55,6 +58,7 @@ export async function runWhy(
       ...addressWarningLines(explanation),
       ...(isTable ? await checkLines(url, explanation) : []),
       ...statusLines(explanation),
+      ...(explanation.isOverloaded === true ? [OVERLOAD_WARNING] : []),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
     write(`${humanize(lines.join('\n'))}\n${rows}`)

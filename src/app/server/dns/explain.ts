@@ -2,7 +2,7 @@ import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import { mayReadExplainedService } from '../../../adapters/http/cairn/dns-explain.ts'
 import type { Explainer, Explanation, ExplainQuery } from '../../../core/dns/explain/explainer.ts'
 import { explainUserInput } from '../../../core/dns/explain/explain-input.ts'
-import { withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
+import { joinHints, withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
 import { followCnames } from '../../../core/dns/explain/follow-cnames.ts'
 import { suggestName } from '../../../core/dns/explain/name-suggestion.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
@@ -21,6 +21,8 @@ import type { DnsForwarding } from './forwarding.ts'
 interface ExplainDeps {
   readonly explainer: Explainer
   readonly aliases: Pick<NamespaceAliases, 'labels' | 'nameOf'>
+  /** Returns the display name of a namespace, or else its ID. */
+  readonly titleOf: (namespace: string) => string
   readonly snapshot: () => Snapshot
   readonly settings: Pick<Settings, 'dns'>
   readonly forwarding: Pick<DnsForwarding, 'isEnabled'>
@@ -52,6 +54,7 @@ export function createExplainHandler(
     const miss = suggestName(question.name, dns.zone, snapshot(), {
       aliases: aliases.labels,
       nameOf: (ref) => aliases.nameOf(ref),
+      titleOf: deps.titleOf,
       mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
       isHidden: (namespace) => {
         const view = viewByNamespace.get(namespace.toLowerCase())
@@ -113,10 +116,10 @@ function addForwarded(
   if (!isElsewhere || !forwarding.isEnabled) return explanation
   if (question.isOwnOnly === true) return explanation
   // Behind a proxy that is not configured, an unauthenticated client appears to be local.
-  if (grant.isUnprivileged) return { ...explanation, hint: LOGIN_HINT }
+  if (grant.isUnprivileged) return { ...explanation, hint: joinHints(LOGIN_HINT, explanation) }
   // A query on behalf of another client could reveal data from that client's upstream servers.
   if (question.client !== grant.address && !grant.isAdmin) {
-    return { ...explanation, hint: ADMIN_ONLY_HINT }
+    return { ...explanation, hint: joinHints(ADMIN_ONLY_HINT, explanation) }
   }
   const { buffer } = buildQueryPacket(parseName(explanation.name), explanation.type)
   return workers.resolveForwarded(new Uint8Array(buffer), question.client).then((forwarded) => {

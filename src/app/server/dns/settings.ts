@@ -61,6 +61,7 @@ export function answerPolicy({ dns }: Settings): AnswerPolicy {
     ttl: dns.ttlSeconds,
     answers: numberOf(dns.answers),
     locality: dns.localityMode,
+    sites: new Set(dns.localities.map(({ cluster }) => cluster.toLowerCase())),
     namespaces: new Map(policies),
   }
 }

@@ -138,13 +138,18 @@ function forwardedSteps(
   return [route, { title: outcome, detail: isStale ? texts.stale : texts.fromCache(ageSeconds) }]
 }
 
-function placeStep({ name, rcode, place, hint, meant }: DnsExplainResponse): ExplanationStep {
+function placeStep(explanation: DnsExplainResponse): ExplanationStep {
+  const { name, rcode, place, hint, meant, meantNamespace } = explanation
   const texts = dnsTexts()
   const { kind, zone = '' } = place
   if (meant !== undefined) {
     const bareName = withoutDot(meant)
     const link = <a href={linkTo(['dns'], { name: bareName })}>{bareName}</a>
-    return { title: texts.noService, detail: texts.didYouMean(link) }
+    const detail =
+      meantNamespace === undefined
+        ? texts.didYouMean(link)
+        : texts.didYouMeanIn(link, meantNamespace)
+    return { title: texts.noService, detail }
   }
   if (rcode === 'SERVFAIL') return { title: texts.failed, detail: hint }
   if (kind === 'elsewhere') {

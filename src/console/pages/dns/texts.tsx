@@ -129,6 +129,11 @@ export const dnsTexts = defineTexts(
     fromCache: (seconds: number) => `${number(seconds)} s ago (cached)`,
     stale: 'stale answer from the cache, because no upstream server responds',
     didYouMean: (name: ComponentChildren) => <>Did you mean {name}?</>,
+    didYouMeanIn: (name: ComponentChildren, namespace: string) => (
+      <>
+        Did you mean {name}? That service is in another namespace, {namespace}.
+      </>
+    ),
     instanceSelection: 'Instance selection',
     returnedCounts: (some: number, others: number) =>
       `${number(some)} returned, ${number(others)} not returned`,
@@ -210,6 +215,11 @@ export const dnsTexts = defineTexts(
     fromCache: (seconds) => `${number(seconds)} 秒前，来自缓存`,
     stale: '上游服务器无响应，使用已过期的缓存',
     didYouMean: (name) => <>你要找的是 {name} 吗？</>,
+    didYouMeanIn: (name, namespace) => (
+      <>
+        你要找的是 {name} 吗？该服务属于另一个命名空间 {namespace}。
+      </>
+    ),
     instanceSelection: '实例选择详情',
     returnedCounts: (some, others) => `返回 ${number(some)} 个，未返回 ${number(others)} 个`,
     instance: '实例',

@@ -13,6 +13,7 @@ import { instanceRowKey } from '../service-detail/instance-params.ts'
 import { sendInstanceAction, isDisabled, hasOwnDrain } from '../service-detail/instance-requests.ts'
 import { listOf } from '../service-list/texts.ts'
 import { hostTexts } from './texts.ts'
+import { describeSiteRisks } from '../../components/site-risks.ts'
 
 const HOST_DRAIN_API = 'cairn/v1/hosts/drain'
 
@@ -39,6 +40,7 @@ export function describeDrain(targets: Instances): string {
       texts.drainsStable,
       targets.filter(({ namesOnZeroShare }) => namesOnZeroShare),
     ),
+    describeSiteRisks(targets.flatMap(({ sitesAtRisk = [] }) => sitesAtRisk)),
     warn(texts.drainsPrimary, primaries),
     texts.drainText(targets.length),
   )

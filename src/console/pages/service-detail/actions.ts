@@ -35,6 +35,7 @@ import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
+import { describeSiteRisks, siteTexts } from '../../components/site-risks.ts'
 
 const NO_IMPACT: ImpactResponse = { namesAtRisk: [] }
 
@@ -239,7 +240,7 @@ export class InstanceActions {
 
   /** Asks for confirmation if any name is at risk. */
   async #confirmRisk(
-    { namesAtRisk, namesOnZeroShare = [] }: ImpactResponse,
+    { namesAtRisk, namesOnZeroShare = [], sitesAtRisk }: ImpactResponse,
     confirmText: string,
   ): Promise<boolean> {
     const texts = serviceTexts()
@@ -247,7 +248,10 @@ export class InstanceActions {
       namesAtRisk.length > 0
         ? [namesAtRisk, texts.lastHealthy, texts.lastHealthyDetail]
         : [namesOnZeroShare, texts.zeroShare, texts.zeroShareDetail]
-    const text = `${names.join(', ')}: ${detail}`
-    return names.length === 0 || confirmDialog({ title, text, confirmText })
+    const sites = describeSiteRisks(sitesAtRisk)
+    if (names.length === 0)
+      return sites === '' || confirmDialog({ title: siteTexts().title, text: sites, confirmText })
+    const text = `${names.join(', ')}: ${detail} ${sites}`.trimEnd()
+    return confirmDialog({ title, text, confirmText })
   }
 }

@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks'
-import type { RouteJson, ServiceResponse } from '../../../api/services.ts'
+import { useEffect, useState } from 'preact/hooks'
+import type { ImpactResponse, RouteJson, ServiceResponse } from '../../../api/services.ts'
 import { SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { apiGet, apiSend } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
@@ -11,6 +11,7 @@ import { canaryTexts } from './canary-texts.ts'
 import type { ServiceTabProps } from './instance-params.ts'
 import { policyOwners } from './owners.tsx'
 import { routingTexts } from './routing-texts.ts'
+import { describeSiteRisks } from '../../components/site-risks.ts'
 
 type Action = 'promote' | 'rollback' | 'finish'
 
@@ -96,6 +97,15 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
     refetch()
     toast(texts.done[action])
   }
+  const [risks, setRisks] = useState('')
+  useEffect(() => {
+    const params = { ...serviceId, decision: action, selector }
+    apiSend<ImpactResponse>('POST', 'cairn/v1/service/impact', params).then(
+      ({ sitesAtRisk }) => setRisks(describeSiteRisks(sitesAtRisk)),
+      // The decision itself reports why it cannot be made.
+      () => undefined,
+    )
+  }, [action, selector])
   const index = service.route?.split.findIndex((part) => part.selector === selector)
   const own = service.instances.filter(({ part, state }) => part === index && state === 'well')
   const owners = policyOwners(service, (key) => key === 'split')
@@ -112,6 +122,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
       {action !== 'finish' && (
         <p class="quiet">{texts.healthy(own.length, service.well - own.length)}</p>
       )}
+      {risks !== '' && <p class="note warn">{risks}</p>}
       {owners.length > 0 && <p class="note warn">{texts.owned(owners.join(', '))}</p>}
     </FormDialog>
   )

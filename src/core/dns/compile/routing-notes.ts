@@ -9,24 +9,35 @@ import { summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
 /**
  * Appends the strings with which `_why` describes a name's routing, preceded by their total length.
  * They must directly follow the TXT record. DNS has no authentication, so they omit selectors.
+ *
+ * `chosen` has the instances that each section returns, and the notes describe section 0. Unless
+ * the notes are empty, a 16-bit flag follows that is 1 for a split. The notes are then repeated
+ * with other percentages: first for a client that gets nothing, and then for each further section.
  */
 export function buildRoutingNotes(
   builder: BlockBuilder,
   { settings }: RegistryService,
   plan: RoutePlan<Instance>,
-  chosen: readonly Instance[],
+  chosen: readonly (readonly Instance[])[],
   name: string | undefined,
 ): void {
-  const at = builder.skip(2)
-  if (settings.metadata.size === 0) return
+  if (settings.metadata.size === 0) return void builder.skip(2)
   const { route, step } = plan
-  if (name !== undefined) pushPair(builder, 'name=', name)
-  if (route.steps !== DEFAULT_ROUTE.steps) {
-    pushPair(builder, 'step=', `${step < 0 ? 'none' : step + 1}/${route.steps.length}`)
-  }
-  const percents = summarizeRoute(plan, chosen, name)?.split.map(({ current }) => current) ?? []
-  if (percents.length > 0) pushPair(builder, 'split=', percents.join('/'))
   const errors = findMetadataErrors(settings.metadata, 'service')
-  if (errors.length > 0) pushPair(builder, 'invalid=', errors.map(({ key }) => key).join(','))
-  builder.setU16(at, builder.length - at - 2)
+  const append = (instances: readonly Instance[]): void => {
+    const at = builder.skip(2)
+    if (name !== undefined) pushPair(builder, 'name=', name)
+    if (route.steps !== DEFAULT_ROUTE.steps) {
+      pushPair(builder, 'step=', `${step < 0 ? 'none' : step + 1}/${route.steps.length}`)
+    }
+    const percents =
+      summarizeRoute(plan, instances, name)?.split.map(({ current }) => current) ?? []
+    if (percents.length > 0) pushPair(builder, 'split=', percents.join('/'))
+    if (errors.length > 0) pushPair(builder, 'invalid=', errors.map(({ key }) => key).join(','))
+    builder.setU16(at, builder.length - at - 2)
+  }
+  append(chosen[0] ?? [])
+  const isSplit = route.split.length > 0
+  builder.setU16(builder.skip(2), Number(isSplit))
+  if (isSplit) for (const instances of chosen.with(0, [])) append(instances)
 }

@@ -107,6 +107,7 @@ export function buildServiceBlock(
   const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts, plan }
   let unpublished = 0
   let overall: Candidates = NO_CANDIDATES
+  const chosenBySection: (readonly Instance[])[] = []
   for (const [i, selection] of inputs.entries()) {
     const routed = routedInstances(selection.instances, plan)
     const side = selection.includesFailover === true ? 'any' : dnsSideOf(routed)
@@ -114,13 +115,14 @@ export function buildServiceBlock(
     const at = SERVICE.SECTIONS + i * SECTION.SIZE
     const skipped = buildSection(builder, at, chosen, side, sectionOptions)
     buildCluster(builder, at, selection.label)
+    chosenBySection.push(chosen.chosen)
     if (i > 0) continue
     overall = chosen
     unpublished = skipped
   }
   if (hasTokens) buildMongoOptions(builder, service)
   buildServiceTxt(builder, service, overall, hashLabel, ttl)
-  buildRoutingNotes(builder, service, plan, overall.chosen, name)
+  buildRoutingNotes(builder, service, plan, chosenBySection, name)
   buildInstanceRows(builder, instances, sectionOptions, plan.excluded)
   return { unpublished, isLive: route.isByRole || overall.chosen.length > 0 }
 }

@@ -22,7 +22,12 @@ export function explainUserInput(
     if (nameExists(explanation, canForward)) return explanation
     misses.push(explanation)
   }
-  return misses.find(({ suggestion }) => suggestion !== undefined) ?? misses[0] ?? explain(query)
+  const [first = explain(query)] = misses
+  const best = misses.find(({ suggestion }) => suggestion !== undefined) ?? first
+  const { hint, suggestion, otherNamespace } = best
+  // A service can be named after a real domain, whose upstream answer must still be shown.
+  const mayBeDomain = canForward && suggestion?.startsWith(first.name.toLowerCase()) === true
+  return mayBeDomain ? { ...first, hint, suggestion, otherNamespace } : best
 }
 
 function nameExists({ location }: Explanation, canForward: boolean): boolean {

@@ -24,6 +24,7 @@ import {
   readClusterLabel,
   readExtraName,
   readInstanceRows,
+  readSplitShares,
   readTxtValue,
   type InstanceRow,
   type InstanceRowReader,
@@ -104,6 +105,8 @@ export interface Explanation {
   readonly hint?: string | undefined
   /** A similar name that belongs to an existing service. */
   readonly suggestion?: string | undefined
+  /** The display name of the suggestion's namespace, if the query named another namespace. */
+  readonly otherNamespace?: string | undefined
   /**
    * Describes how the last name of the CNAME chain was found, for example as a service, in a
    * delegated zone or not at all.
@@ -122,6 +125,8 @@ export interface Explanation {
   readonly extraName?: string | undefined
   /** Selection details. Defined only for A, AAAA and SRV queries of a service. */
   readonly selection: SelectionSummary | undefined
+  /** The percentage of this client's lookups that each part of the split gets. */
+  readonly splitShares?: readonly number[] | undefined
   readonly instances: Iterable<InstanceExplanation>
 }
 
@@ -192,6 +197,7 @@ export class Explainer {
       service: location.kind === 'service' ? this.#serviceOf(block) : undefined,
       extraName: location.kind === 'service' ? readExtraName(this.#memory, block) : undefined,
       selection: hasSelection ? this.#summarizeSelection(type) : undefined,
+      splitShares: hasSelection ? readSplitShares(this.#memory, choice) : undefined,
       instances: hasSelection ? this.#instances(type, answers) : [],
     }
   }

@@ -31,7 +31,6 @@ export function withForwardedAnswer(
   { message, ede, isLooping, ...forwarded }: ForwardedAnswer,
 ): Explanation {
   const answers = readAnswerRecords(message)
-  const { hint } = explanation
   // A name in a zone of `dns.forward_zones` is not a misspelled service name.
   const suggestion = (forwarded.suffix ?? '.') === '.' ? explanation.suggestion : undefined
   const isFound = answers.length > 0
@@ -44,8 +43,16 @@ export function withForwardedAnswer(
     answers,
     forwarded,
     suggestion: isFound ? undefined : suggestion,
-    hint: isFound ? undefined : (cause ?? (suggestion && hint)),
+    hint: isFound ? undefined : joinHints(cause, { ...explanation, suggestion }),
   }
+}
+
+/** Returns why a forwarded name has no answer, followed by the suggested service, if any. */
+export function joinHints(
+  cause: string | undefined,
+  { suggestion, hint }: Explanation,
+): string | undefined {
+  return [cause, suggestion && hint].filter(Boolean).join('; ') || undefined
 }
 
 function specialUseHint(name: string, { suffix }: ForwardingDetails): string | undefined {

@@ -2,7 +2,8 @@ import { formatIPv4 } from '../../../kernel/ip.ts'
 import { latin1 } from '../name.ts'
 import { ROW, ROW_FAMILY, SECTION, SERVICE } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
-import { routingNotesAt } from '../why/why-answer.ts'
+import { findClientNotes, routingNotesAt } from '../why/why-answer.ts'
+import type { SectionSelection } from '../selection/selection.ts'
 
 const UTF8 = new TextDecoder()
 
@@ -133,6 +134,20 @@ export function readExtraName({ view, bytes }: MemoryViews, block: number): stri
   const notes = routingNotesAt(view, block)
   if (view.getUint16(notes) === 0) return undefined
   return /^name=(.+)/.exec(UTF8.decode(textAt(bytes, notes + 2)))?.[1]
+}
+
+/** Returns the percentage that each part of the split has for a client, if there is a split. */
+export function readSplitShares(
+  { view, bytes }: MemoryViews,
+  choice: SectionSelection,
+): readonly number[] | undefined {
+  const notes = findClientNotes(view, choice)
+  const end = notes + 2 + view.getUint16(notes)
+  for (let at = notes + 2; at < end; at += 1 + view.getUint8(at)) {
+    const [key, value] = UTF8.decode(textAt(bytes, at)).split('=')
+    if (key === 'split') return value?.split('/').map(Number)
+  }
+  return undefined
 }
 
 /**

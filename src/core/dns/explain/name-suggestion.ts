@@ -2,6 +2,8 @@ import { closestName } from '../../../kernel/edit-distance.ts'
 import { DEFAULT_GROUP, splitGroupedName, PUBLIC_NAMESPACE } from '../../registry/ids.ts'
 import type { Namespace, ServiceRef, Snapshot } from '../../registry/state.ts'
 import { canonicalLabels, decodeLabel, type LabelAliases } from '../labels.ts'
+import { isExtraLabel } from '../../registry/routing.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 /**
  * Maximum number of service names to compare with a misspelled name. In a larger namespace, only
@@ -24,6 +26,8 @@ interface SuggestionDeps {
   readonly aliases: LabelAliases
   /** Returns the DNS name to suggest for a service, without the zone. */
   readonly nameOf: (ref: ServiceRef) => string
+  /** Returns the display name of a namespace, or else its ID. */
+  readonly titleOf: (namespace: string) => string
   /** Returns true if the caller may read the services of a namespace. */
   readonly mayRead: (namespace: string) => boolean
   /** Returns true if the namespace is restricted to a view that excludes the client. */
@@ -35,6 +39,19 @@ interface NameSuggestion {
   readonly hint: string
   /** The name that the user probably intended. */
   readonly suggestion?: string
+  /** The display name of the suggestion's namespace, if the query named another namespace. */
+  readonly otherNamespace?: string
+}
+
+type NamespaceEntry = readonly [id: ServiceRef['namespace'], namespace: Namespace]
+
+/** A queried name below the zone, as DNS reads it. */
+interface QueriedName {
+  /** The labels without selectors. */
+  readonly labels: readonly string[]
+  readonly service: string
+  readonly group: string
+  readonly namespace: string
 }
 
 /** Explains why a name matches no service, and suggests a similar name if one exists. */
@@ -48,57 +65,101 @@ export function suggestName(
   const absolute = `${name.toLowerCase().replace(/\.$/, '')}.`
   const zone = zones.find((candidate) => absolute.endsWith(`.${candidate}`))
   if (zone === undefined) return suggestZone(absolute, zones)
-  const labels = absolute.slice(0, -zone.length - 1).split('.')
-  const canonical = canonicalLabels(
-    labels.filter((label) => !label.startsWith('_')),
-    aliases,
-  )
-  if (canonical === undefined || canonical.length < 3) return undefined
-  const [service, group, id] = [
-    canonical.slice(0, -2),
-    canonical.at(-2) ?? '',
-    canonical.at(-1) ?? '',
-  ]
-  const serviceName = service.map(decodeLabel).join('.')
-  const [groupName, namespaceId] = [
-    decodeWithDefault(group, DEFAULT_GROUP),
-    decodeWithDefault(id, PUBLIC_NAMESPACE),
-  ]
-  const hint = `no service ${serviceName} in ${namespaceId} / ${groupName}`
-  const namespace = [...namespaces].find(([key]) => key.toLowerCase() === namespaceId)
-  const isReadable = mayRead(namespace?.[0] ?? namespaceId)
-  let similar: ServiceRef | undefined
-  if (isReadable && namespace !== undefined) {
-    if (isHidden(namespace[0])) return { hint: `${hint} for this client: ${RESTRICTED_HINT}` }
-    const best = findSimilarService(namespace[1], serviceName, groupName)
-    if (best !== undefined) similar = { namespace: namespace[0], ...splitGroupedName(best) }
+  const queried = readName(absolute.slice(0, -zone.length - 1), aliases)
+  if (queried === undefined) return undefined
+  const hint = `no service ${queried.service} in ${queried.namespace} / ${queried.group}`
+  const id = [...namespaces.keys()].find((key) => key.toLowerCase() === queried.namespace)
+  const isReadable = mayRead(id ?? queried.namespace)
+  if (isReadable && id !== undefined && isHidden(id))
+    return { hint: `${hint} for this client: ${RESTRICTED_HINT}` }
+  const visible = [...namespaces].filter(([key]) => mayRead(key) && !isHidden(key))
+  const named = findNamespaces(visible, queried.namespace, deps)
+  const ref = findMeantService(queried, named, visible, deps)
+  if (ref === undefined) {
+    const isMissing = isReadable && named.length === 0
+    return { hint: isMissing ? `${hint}: the namespace does not exist or has no services` : hint }
   }
-  const isSameName = similar?.name.toLowerCase() === serviceName
-  const ref = isSameName
-    ? similar
-    : (findInAnyNamespace(namespaces, serviceName, groupName, deps) ?? similar)
-  if (ref !== undefined) {
-    const suggestion = `${deps.nameOf(ref)}.${zone}`
-    return { hint: `${hint}, did you mean ${suggestion}?`, suggestion }
+  const suggestion = `${deps.nameOf(ref)}.${zone}`
+  const question = `did you mean ${suggestion}?`
+  if (ref.namespace === id) return { hint: `${hint}, ${question}`, suggestion }
+  const title = deps.titleOf(ref.namespace)
+  if (id !== undefined || !named.some(([key]) => key === ref.namespace)) {
+    const note = `That service is in another namespace, ${title}`
+    return { hint: `${hint}, ${question} ${note}`, suggestion, otherNamespace: title }
   }
-  const isMissing = isReadable && namespace === undefined
-  return { hint: isMissing ? `${hint}: the namespace does not exist or has no services` : hint }
+  const command = formatCommand('namespace set', [ref.namespace], { alias: queried.namespace })
+  // A second alias would replace the first, and end the names that use it.
+  const hasAlias = aliases.namespaces
+    .values()
+    .some((label) => decodeLabel(label) === ref.namespace.toLowerCase())
+  const advice = hasAlias || !isExtraLabel(queried.namespace) ? '' : ` To add the alias: ${command}`
+  const cause = `DNS knows the namespace ${title} only by its ID or an alias`
+  return { hint: `${cause}, ${question}${advice}`, suggestion }
 }
 
-/** Finds a service named `serviceName`, in any group of a namespace that the caller may see. */
-function findInAnyNamespace(
-  namespaces: Snapshot['namespaces'],
+/** Returns undefined if `name`, which lacks the zone, cannot name a service. */
+function readName(name: string, aliases: LabelAliases): QueriedName | undefined {
+  const labels = name.split('.').filter((label) => !label.startsWith('_'))
+  const canonical = canonicalLabels(labels, aliases)
+  if (canonical === undefined || canonical.length < 3) return undefined
+  return {
+    labels,
+    service: canonical.slice(0, -2).map(decodeLabel).join('.'),
+    group: decodeWithDefault(canonical.at(-2) ?? '', DEFAULT_GROUP),
+    namespace: decodeWithDefault(canonical.at(-1) ?? '', PUBLIC_NAMESPACE),
+  }
+}
+
+/** Returns the namespaces with the lower-case ID `name`, followed by those that display it. */
+function findNamespaces(
+  visible: readonly NamespaceEntry[],
+  name: string,
+  { titleOf }: SuggestionDeps,
+): readonly NamespaceEntry[] {
+  const byId = visible.filter(([id]) => id.toLowerCase() === name)
+  return [...new Set([...byId, ...visible.filter(([id]) => titleOf(id).toLowerCase() === name)])]
+}
+
+/** Tries other readings of a name, the likeliest first. `named` are the queried namespaces. */
+function findMeantService(
+  { labels, service, group }: QueriedName,
+  named: readonly NamespaceEntry[],
+  visible: readonly NamespaceEntry[],
+  deps: SuggestionDeps,
+): ServiceRef | undefined {
+  const parts = labels.map(decodeLabel)
+  const head = parts.slice(0, -1).join('.')
+  const last = parts.at(-1) ?? ''
+  const lastId = decodeLabel(deps.aliases.namespaces.get(last) ?? last)
+  const inPublic = visible.filter(([id]) => id === PUBLIC_NAMESPACE)
+  // All labels may be a name with dots, or the user may have omitted the group or the namespace.
+  const reread =
+    head === ''
+      ? undefined
+      : (findByName([...new Set([...inPublic, ...visible])], parts.join('.'), DEFAULT_GROUP) ??
+        findByName(findNamespaces(visible, lastId, deps), head, DEFAULT_GROUP) ??
+        findByName(named.length === 0 ? inPublic : [], head, last))
+  const exact = reread ?? findByName(named, service, group) ?? findByName(visible, service, group)
+  if (exact !== undefined || named[0] === undefined) return exact
+  const [id, namespace] = named[0]
+  const similar = findSimilarService(namespace, service, group)
+  return similar === undefined ? undefined : { namespace: id, ...splitGroupedName(similar) }
+}
+
+/** Finds a service named `serviceName` in the first namespace that has one, in any group. */
+function findByName(
+  namespaces: readonly NamespaceEntry[],
   serviceName: string,
   group: string,
-  { mayRead, isHidden }: SuggestionDeps,
 ): ServiceRef | undefined {
-  const visible = [...namespaces].filter(([id]) => mayRead(id) && !isHidden(id))
-  const count = Math.ceil(ELSEWHERE_MAX / visible.length)
-  for (const [id, namespace] of visible) {
+  const count = Math.ceil(ELSEWHERE_MAX / namespaces.length)
+  for (const [id, namespace] of namespaces) {
     const matches = namesAround(namespace, `${group}@@${serviceName}`, count)
       .map((name) => splitGroupedName(name))
       .filter(({ name }) => name.toLowerCase() === serviceName)
-    const match = matches.find((candidate) => candidate.group === group) ?? matches[0]
+    const match =
+      matches.find((candidate) => candidate.group.toLowerCase() === group.toLowerCase()) ??
+      matches[0]
     if (match !== undefined) return { namespace: id, ...match }
   }
   return undefined

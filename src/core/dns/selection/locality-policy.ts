@@ -4,12 +4,7 @@ import { hasCnames } from './cnames.ts'
 import { findSection } from './sections.ts'
 import { LOCALITY, SECTION, SECTION_FLAG, SERVICE } from '../table/layout.ts'
 import type { ClientLocator } from '../locality/client-locality.ts'
-
-/**
- * Envoy's overprovisioning factor. Instances are assumed to handle 40% extra load, so a cluster
- * keeps all its traffic while at least 1/1.4 of its weight is healthy.
- */
-const OVERPROVISIONING = 1.4
+import { OVERPROVISIONING } from '../../routing/candidates.ts'
 
 /** Decides whether an answer comes from the client's own cluster or from all clusters. */
 export class LocalityPolicy {

@@ -1,7 +1,7 @@
 import { INSTANCE_REASONS } from '../../routing/reasons.ts'
 import { COUNT_CAUSES, type AnswerCount } from '../selection/answer-count.ts'
 import { countCnames } from '../selection/cnames.ts'
-import { LOCALITY_SCOPE } from '../selection/selection.ts'
+import { LOCALITY_SCOPE, type SectionSelection } from '../selection/selection.ts'
 import type { SectionSelector } from '../selection/section-selector.ts'
 import type { DnsClient } from '../message/client.ts'
 import type { MessageWriter } from '../message/message-writer.ts'
@@ -95,30 +95,33 @@ export class WhyAnswer {
 
   /** Writes the `_why` answer and always returns true. Sets TC if it does not fit in a datagram. */
   write(block: number, owner: number): boolean {
-    const { message } = this.#deps
+    const { table, message, chooser } = this.#deps
+    // SRV records stand for the instances of every address family.
+    chooser.choose(block, TYPE.SRV)
+    const notes = findClientNotes(table, chooser.choice)
     // The answer is far larger than the query, so send none to addresses that may be spoofed.
-    if (message.isMinimal || !this.#fits(block)) {
+    if (message.isMinimal || !this.#fits(block, notes)) {
       message.isTruncated = true
       return true
     }
-    this.#writeSummary(block, owner)
+    this.#writeSummary(block, owner, notes)
     this.#writeRows(block, owner)
     return true
   }
 
-  #fits(block: number): boolean {
+  #fits(block: number, notesAt: number): boolean {
     const { table, message } = this.#deps
     const bytes = table.getInt32(block + SERVICE.TXT_BYTES, true)
-    const notes = table.getUint16(routingNotesAt(table, block))
+    const notes = table.getUint16(notesAt)
     return bytes + notes + RECORD_OVERHEAD + SUMMARY_BYTES_MAX <= message.freeBytes
   }
 
-  #writeSummary(block: number, owner: number): void {
+  #writeSummary(block: number, owner: number, notes: number): void {
     const { table, message, selectors, chooser } = this.#deps
     const { choice } = chooser
     const text = this.#text
     const start = this.#begin(owner)
-    this.#copyStrings(block)
+    this.#copyStrings(block, notes)
     text.open(CLIENT)
     this.#putClient()
     text.close()
@@ -139,13 +142,12 @@ export class WhyAnswer {
   }
 
   /** Copies the leading strings of the service's own TXT record, and its routing notes. */
-  #copyStrings(block: number): void {
+  #copyStrings(block: number, notes: number): void {
     const { table, message } = this.#deps
     const first = block + table.getInt32(block + SERVICE.TXT_OFFSET, true) + STRINGS_OFFSET
     let at = first
     for (let i = 0; i < COPIED_STRINGS; i++) at += 1 + table.getUint8(at)
     message.copy(table, first, at - first)
-    const notes = routingNotesAt(table, block)
     message.copy(table, notes + 2, table.getUint16(notes))
   }
 
@@ -350,6 +352,20 @@ export class WhyAnswer {
 export function routingNotesAt(table: DataView, block: number): number {
   const txt = block + table.getInt32(block + SERVICE.TXT_OFFSET, true)
   return txt + table.getInt32(block + SERVICE.TXT_BYTES, true)
+}
+
+/** Like `routingNotesAt`, but for the notes with the split of the instances that a client gets. */
+export function findClientNotes(table: DataView, choice: SectionSelection): number {
+  const { block, section, scope, local } = choice
+  const first = routingNotesAt(table, block)
+  const flag = first + 2 + table.getUint16(first)
+  if (table.getUint16(first) === 0 || table.getUint16(flag) === 0) return first
+  let at = flag + 2
+  if (section === 0) return at
+  const isLocal = scope === LOCALITY_SCOPE.LOCAL
+  const index = isLocal ? local : (section - block - SERVICE.SECTIONS) / SECTION.SIZE
+  for (let i = 0; i < index; i++) at += 2 + table.getUint16(at)
+  return index === 0 ? first : at
 }
 
 const COLON = 0x3a

@@ -26,6 +26,7 @@ async function explainAs(...readable: readonly string[]): Promise<Explanation> {
   const explain = createExplainHandler({
     explainer: new Explainer(dns.memory, dns.settings, new SeededRng(1)),
     aliases: new NamespaceAliases(dns),
+    titleOf: (id) => id,
     snapshot: () => dns.snapshot,
     settings: resolved.settings,
     forwarding: { isEnabled: true },

@@ -16,6 +16,9 @@ const SERVICES = [
   'prod/DEFAULT_GROUP/Stock.Web',
   '/DEFAULT_GROUP/UserAPI',
   'prod/billing/pays',
+  '5c1f/DEFAULT_GROUP/pay',
+  '/DEFAULT_GROUP/pay.grpc',
+  '/shop/cart.rpc',
   'prod/DEFAULT_GROUP/orders',
 ]
 
@@ -41,6 +44,7 @@ function hintFor(
   const all = {
     aliases: ALIASES,
     nameOf: displayName,
+    titleOf: (id: string) => (id === '5c1f' ? 'Staging' : id),
     mayRead: () => true,
     isHidden: () => false,
     ...overrides,
@@ -92,11 +96,33 @@ test('with read permission, the hint reports a client outside the namespace netw
 
 test('a service of the same name in another namespace is suggested before a similar name', () => {
   const hint = 'no service pays in public / DEFAULT_GROUP, did you mean'
-  expect(hintFor('pays.nacos')).toBe(`${hint} pays.billing.prod.nacos.?`)
-  expect(hintFor('pays.nacos', { mayRead: (id) => id === 'prod' })).toBe(
-    `${hint} pays.billing.prod.nacos.?`,
-  )
+  const other = 'pays.billing.prod.nacos.? That service is in another namespace, prod'
+  expect(hintFor('pays.nacos')).toBe(`${hint} ${other}`)
+  expect(hintFor('pays.nacos', { mayRead: (id) => id === 'prod' })).toBe(`${hint} ${other}`)
   expect(hintFor('pays.default.dev.nacos')).toContain('did you mean pays.billing.prod.nacos.?')
   expect(hintFor('pays.nacos', { mayRead: (id) => id !== 'prod' })).toBe(`${hint} pay.nacos.?`)
   expect(hintFor('pays.nacos', { isHidden: (id) => id === 'prod' })).toBe(`${hint} pay.nacos.?`)
+})
+
+test.each([
+  ['pay.DEFAULT_GROUP.staging.nacos', /5c1f\.nacos\.\? .* namespace set 5c1f --alias staging$/],
+  ['payy.default.staging.nacos', /mean pay\.default\.5c1f\.nacos/],
+  ['pay.staging.nacos', /mean pay\.default\.5c1f\.nacos.* namespace, Staging$/],
+  ['orders.live.nacos', /mean orders\.default\.prod\.nacos/],
+  ['userapi.default.staging.nacos', /mean userapi\.nacos.* another namespace, public$/],
+  ['pay.grpc.nacos', /mean pay\.grpc\.default\.public\.nacos\.\?$/],
+  ['cart.rpc.shop.nacos', /mean cart\.rpc\.shop\.public\.nacos/],
+  ['stock.web.nacos', /mean stock\.web\.default\.prod\.nacos.* another namespace, prod$/],
+])('%s finds the service that was meant', (name, hint) => {
+  expect(hintFor(name)).toMatch(hint)
+})
+
+test('a display name reveals no namespace that the caller may not read', () => {
+  const hint = hintFor('pay.default.staging.nacos', { mayRead: (id) => id === 'public' })
+  expect(hint).not.toMatch(/5c1f|Staging/)
+})
+
+test('a namespace that has an alias is not told to replace it', () => {
+  const aliases = makeAliases(new Map(), new Map([['stage', '5c1f']]), false)
+  expect(hintFor('pay.default.staging.nacos', { aliases })).not.toContain('--alias')
 })

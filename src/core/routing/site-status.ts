@@ -1,0 +1,100 @@
+/**
+ * Judges a name as the clients of each site see it. A route is planned for the whole service, and
+ * locality then narrows the answer to one cluster, which can leave nothing or only a canary.
+ */
+import type { Instance } from '../registry/instance.ts'
+import type { LocalityMode } from '../registry/policy-keys.ts'
+import { isStandby, remainingPercent, type Route } from '../registry/routing.ts'
+import { onSide } from '../registry/select.ts'
+import { chooseCandidates, dnsSideOf, OVERPROVISIONING } from './candidates.ts'
+import { INSTANCE_STATUS, isHealthy } from './instance-status.ts'
+import { partOf, routedInstances, type RoutePlan } from './route-plan.ts'
+import type { SiteFault } from './status-reasons.ts'
+
+export interface SiteInput {
+  readonly plan: RoutePlan<Instance>
+  readonly mode: LocalityMode
+  /** The mapped sites, in lower case. */
+  readonly sites: ReadonlySet<string>
+  /** The sites that are known to have had an instance other than a standby. */
+  readonly formerSites: ReadonlySet<string>
+  readonly isWithdrawn: (instance: Instance) => boolean
+  readonly isPublishable: (host: string) => boolean
+}
+
+interface SiteVerdicts {
+  readonly faults: readonly SiteFault[]
+  /** The former sites that the next call cannot recognize by their instances. */
+  readonly leftToStandbys: readonly string[]
+}
+
+export function siteOf({ cluster }: Instance): string {
+  return cluster.toLowerCase()
+}
+
+/** Judges each mapped site that has one of `instances` in service. */
+export function judgeSites(instances: readonly Instance[], input: SiteInput): SiteVerdicts {
+  const faults: SiteFault[] = []
+  const leftToStandbys: string[] = []
+  const canaries = findCanaryParts(input.plan.route)
+  const isOnly = input.mode === 'only'
+  for (const [site, local] of Map.groupBy(instances, siteOf)) {
+    if (!input.sites.has(site) || local.every((each) => isSetAside(each, input))) continue
+    if (isOnly && local.every(isStandby)) {
+      if (!input.formerSites.has(site)) continue
+      leftToStandbys.push(site)
+    }
+    const routed = routedInstances(local, input.plan)
+    if (isOnly && !routed.some((each) => canServe(each, input))) {
+      faults.push({ site, reason: 'site_unserved' })
+    } else if (isOnCanary(routed, canaries, input)) faults.push({ site, reason: 'site_on_canary' })
+  }
+  return {
+    faults: faults.toSorted((a, b) => (a.site < b.site ? -1 : 1)),
+    leftToStandbys: leftToStandbys.toSorted(),
+  }
+}
+
+/** Returns true if an operator has taken the instance, or its whole cluster, out of traffic. */
+function isSetAside(instance: Instance, { plan, isWithdrawn }: SiteInput): boolean {
+  const status = plan.excluded.get(instance)
+  // The source of an imported instance may have drained it.
+  if (isWithdrawn(instance) || status === INSTANCE_STATUS.DRAINED) return true
+  return status === INSTANCE_STATUS.ZERO_SHARE && isSplitByCluster(plan.route)
+}
+
+function canServe(instance: Instance, { plan, isPublishable }: SiteInput): boolean {
+  return isHealthy(plan.statusOf(instance)) && isPublishable(instance.ip)
+}
+
+function isSplitByCluster({ split }: Route): boolean {
+  return split.every(({ selector }) => selector.every(([key]) => key === 'cluster'))
+}
+
+/**
+ * Returns the indexes of the parts that have a share and are not the stable version. That version
+ * is the instances that no selector names or, if those have no share, the largest part.
+ */
+function findCanaryParts(route: Route): readonly number[] {
+  if (route.isByRole || isSplitByCluster(route)) return []
+  const percents = route.split.map(({ selector, percent }) => (selector.length > 0 ? percent : 0))
+  const hasRest = remainingPercent(route.split.filter(({ selector }) => selector.length > 0)) > 0
+  const stable = hasRest ? -1 : percents.indexOf(Math.max(...percents))
+  return [...percents.keys()].filter((part) => part !== stable && percents[part] !== 0)
+}
+
+/** Returns true if a site's lookups all stay in the site, and go to canaries. */
+function isOnCanary(
+  routed: readonly Instance[],
+  canaries: readonly number[],
+  input: SiteInput,
+): boolean {
+  const { plan, mode } = input
+  const isCanary = (instance: Instance): boolean => canaries.includes(partOf(instance, plan))
+  if (canaries.length === 0 || !routed.some(isCanary)) return false
+  const near = onSide(routed, dnsSideOf(routed))
+  const { chosen, isProtected, capacity } = chooseCandidates(near, plan.protectThreshold, false)
+  const spills = mode === 'spill' && capacity * OVERPROVISIONING < 1
+  if (spills || (isProtected && mode !== 'only')) return false
+  return chosen.every(isCanary) && chosen.some((each) => canServe(each, input))
+}

@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
+import { findIssuers, isSelfSigned } from './chain.ts'
 
 /**
  * The path of a PEM file and the name of the setting that specifies it, such as `http.tls_cert`.
@@ -54,14 +55,17 @@ export function readKeyPair(certFile: PemFile, keyFile: PemFile, read?: TextRead
   try {
     createSecureContext({ cert: pem, key })
   } catch (cause) {
-    throw new CairnError('invalid_argument', `${both}: ${errorMessage(cause)}`, { cause })
+    const message = /-----[ \t]*-----BEGIN/.test(pem)
+      ? `${label(certFile)} has an END and a BEGIN marker on one line; add a line end between them`
+      : `${both}: ${errorMessage(cause)}`
+    throw new CairnError('invalid_argument', message, { cause })
   }
   return { ...chain, key, defect: chain.defect ?? validityDefect(certFile, [leaf]) }
 }
 
 /** Reads CA certificates. Throws `invalid_argument` if the file has none. */
-export function readAuthorities(file: PemFile): Certificates {
-  const bundle = parseCertificates(file, readPem(file))
+export function readAuthorities(file: PemFile, read?: TextReader): Certificates {
+  const bundle = parseCertificates(file, readPem(file, read))
   return { ...bundle, defect: bundle.defect ?? validityDefect(file, bundle.certificates) }
 }
 
@@ -85,6 +89,14 @@ export function validityDefect(
 /** Returns the end of the validity period in Unix seconds. */
 export function expiryTime({ validToDate }: X509Certificate): number {
   return Math.floor(validToDate.getTime() / 1_000)
+}
+
+/** Returns when a chain's leaf or the leaf's intermediate expires, in Unix seconds. */
+export function chainExpiryTime({ certificates }: Certificates): number {
+  const [leaf] = certificates
+  const issuers = findIssuers(leaf, certificates)
+  if (issuers.length === 0 || issuers.some(isSelfSigned)) return expiryTime(leaf)
+  return Math.min(expiryTime(leaf), Math.max(...issuers.map(expiryTime)))
 }
 
 function label({ setting, path }: PemFile): string {
@@ -115,7 +127,8 @@ function parseCertificates(file: PemFile, pem: string): Certificates {
     }
   }
   const [first, ...rest] = parsed
-  if (first === undefined) throw invalid(defect ?? `${label(file)} has no PEM certificate`)
+  if (first === undefined)
+    throw invalid(defect ?? `${label(file)} has no PEM certificate${adviseConversion(pem, 'x509')}`)
   return { pem, certificates: [first, ...rest], defect }
 }
 
@@ -125,7 +138,30 @@ function parseKey(file: PemFile, pem: string): KeyObject {
   } catch (cause) {
     const message = pem.includes('ENCRYPTED')
       ? `${label(file)} is encrypted; remove the passphrase with \`openssl pkey\``
-      : `${label(file)} has no complete PEM private key`
+      : `${label(file)} has no complete PEM private key${adviseConversion(pem, 'pkey')}`
     throw new CairnError('invalid_argument', message, { cause })
   }
+}
+
+/** Returns the end of a message that says how to convert a file of another format, or ''. */
+function adviseConversion(text: string, tool: 'x509' | 'pkey'): string {
+  const [format, command] = identifyFormat(text, tool) ?? []
+  return format === undefined ? '' : `; convert it from ${format} with \`${command} > NEW.pem\``
+}
+
+/** Recognizes a format by the bytes that survive decoding as UTF-8. */
+function identifyFormat(
+  text: string,
+  tool: 'x509' | 'pkey',
+): readonly [format: string, command: string] | undefined {
+  const pkcs7 = 'openssl pkcs7 -print_certs -in FILE'
+  if (text.includes('-\0-\0-\0')) return ['UTF-16', 'iconv -f UTF-16 -t UTF-8 FILE']
+  if (text.includes('-----BEGIN PKCS7')) return ['P7B', pkcs7]
+  // An ASN.1 SEQUENCE. Its first element is the version 3 in PKCS #12, and an OID in PKCS #7.
+  if (!text.startsWith('0') || !text.includes('\uFFFD')) return undefined
+  const head = text.slice(0, 8)
+  if (head.includes('\u0002\u0001\u0003'))
+    return ['PFX', `openssl pkcs12 ${tool === 'x509' ? '-nokeys' : '-nocerts -nodes'} -in FILE`]
+  if (head.includes('\u0006\t*')) return ['P7B', `${pkcs7} -inform DER`]
+  return ['DER', `openssl ${tool} -inform DER -in FILE`]
 }

@@ -2,7 +2,12 @@ import { randomBytes } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { systemErrorCode, invalid, errorMessage } from '../../kernel/errors.ts'
 import type { Telemetry } from '../../engine/ports.ts'
-import { expiryTime, readKeyPair, type CertificateExpiries, type KeyPair } from './pem-files.ts'
+import {
+  chainExpiryTime,
+  readKeyPair,
+  type CertificateExpiries,
+  type KeyPair,
+} from './pem-files.ts'
 import type { TlsIdentity } from './server-options.ts'
 import { MODERN_CIPHERS } from './required-tls.ts'
 
@@ -53,7 +58,7 @@ export class TlsFiles {
   }
 
   get expiries(): CertificateExpiries {
-    return { [`${this.#options.section}.tls_cert`]: expiryTime(this.#pair.certificates[0]) }
+    return { [`${this.#options.section}.tls_cert`]: chainExpiryTime(this.#pair) }
   }
 
   get identity(): TlsIdentity {

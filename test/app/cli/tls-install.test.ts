@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process'
 import { once } from 'node:events'
 import {
   existsSync,
@@ -11,13 +12,14 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
-import { expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { issueCertificate } from '../../../src/adapters/certificates/authority.ts'
 import { installCertificate } from '../../../src/app/cli/tls/install.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
 import { hasOpenssl, makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
 import { CA, writeFiles } from '../../support/tls-fixture.ts'
+import { chainExpiryTime, readAuthorities } from '../../../src/adapters/tls/pem-files.ts'
 
 async function install(
   path: string,
@@ -107,4 +109,90 @@ test.skipIf(!hasOpenssl).each([
   expect(output).toContain(`/${stem}.key, valid`)
   expect(output).not.toContain('lacks')
   expect(readFileSync(file, 'utf8').split(`/${stem}.key`)).toHaveLength(sections + 1)
+})
+
+describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
+  let folder: ReturnType<typeof mkdtempDisposableSync>
+  const pathOf = (name: string): string => join(folder.path, name)
+  const run = (script: string): unknown => execSync(script, { cwd: folder.path, stdio: 'pipe' })
+
+  beforeAll(() => {
+    folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-tls-'))
+    run(`set -e
+      issue() { name=$1; ca=$2; shift 2
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name \
+          -keyout $name.key -out $name \${ca:+-CA $ca -CAkey $ca.key} "$@"; }
+      issue root ''; issue own ''; issue r10 root; issue r11 root
+      issue old r10; issue new r10 -addext extendedKeyUsage=serverAuth; issue moved r11
+      issue client r10 -addext extendedKeyUsage=clientAuth
+      openssl x509 -in r10 -CA root -CAkey root.key -days 0 -out expired`)
+  })
+  afterAll(() => folder.remove())
+
+  /** Replaces the chain `old r10` with the output of a shell command. */
+  function renew(command: string, key: string, isForced = false, port = 0): Promise<string> {
+    run(`cat old r10 > server.crt; (${command}) > chain`)
+    const grpc = port === 0 ? '' : `port = ${port}\n${formatPair('grpc', 'server')}port = "off"`
+    const head = `[server]\ndata_dir = "@"\nlisten = "127.0.0.1"\n${formatPair('http', 'server')}`
+    writeFileSync(pathOf('cairn.toml'), (head + grpc).replaceAll('@', folder.path))
+    return install(pathOf('cairn.toml'), { cert: pathOf('chain'), key: pathOf(key) }, isForced)
+  }
+
+  test.each([
+    ['new', '', 'lacks the intermediate "CN=r10"'],
+    ['new', 'r11', 'lacks the intermediate "CN=r10"'],
+    ['new', 'expired', '"CN=r10" is valid only'],
+    ['client', 'r10', 'not for servers'],
+  ])('with %s %s needs --force', async (leaf, rest, error) => {
+    await expect(renew(`cat ${leaf} ${rest}`, `${leaf}.key`)).rejects.toThrow(error)
+    run('cat old r10 | cmp - server.crt')
+    expect(await renew(`cat ${leaf} ${rest}`, `${leaf}.key`, true)).toContain('Installed')
+  })
+
+  test.each([
+    ['new', 'r10 root', []],
+    ['moved', 'r11', ['issuer has changed']],
+    ['moved', '', ['issuer has changed', 'lacks "CN=r11"']],
+    ['own', '', ['issuer has changed']],
+  ])('with %s %s is installed', async (leaf, rest, warnings) => {
+    const output = await renew(`cat ${leaf} ${rest}`, `${leaf}.key`)
+    expect(output.match(/warning.*/g) ?? []).toEqual(
+      warnings.map((text) => expect.stringContaining(text)),
+    )
+  })
+
+  test.each([
+    ['DER', 'openssl x509 -in own -outform DER', ''],
+    ['PFX', 'openssl pkcs12 -export -in own -inkey own.key -passout pass:', '-passin pass:'],
+    ['P7B', 'openssl crl2pkcs7 -nocrl -certfile own', ''],
+    ['P7B', 'openssl crl2pkcs7 -nocrl -certfile own -outform DER', ''],
+    ['UTF-16', 'iconv -t UTF-16 own', ''],
+  ])('in %s names a conversion that works (row %#)', async (format, command, flags) => {
+    const error = await renew(command, 'own.key').catch(String)
+    expect(error).toContain(`from ${format} with`)
+    run(`cp chain FILE; ${error.split('`')[1]} ${flags}`)
+    expect(await renew('cat NEW.pem', 'own.key')).toContain('Installed')
+  })
+
+  test('without a line end between two certificates says so', async () => {
+    await expect(renew('head -c -1 new; cat r10', 'new.key')).rejects.toThrow('add a line end')
+  })
+
+  test('is confirmed only when the server sends the intermediate too', async () => {
+    const key = pathOf('new.key')
+    await using server = createServer(readPair({ cert: pathOf('new'), key })).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    let connections = 0
+    server.prependListener('connection', () => {
+      if (++connections === 2) server.setSecureContext(readPair({ cert: pathOf('chain'), key }))
+    })
+    await renew('cat new root r11 r10', 'new.key', false, (server.address() as AddressInfo).port)
+    expect(connections).toBe(2)
+  })
+
+  test('expires with its intermediate', () => {
+    run('cat new expired > chain')
+    const chain = readAuthorities({ setting: '', path: pathOf('chain') })
+    expect(chainExpiryTime(chain) * 1_000).toBe(chain.certificates[1]?.validToDate.getTime())
+  })
 })

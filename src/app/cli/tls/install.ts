@@ -1,10 +1,10 @@
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
 import { expandWildcards } from '../../../adapters/dns/local-addresses.ts'
 import { readFileSync } from '../../../adapters/files/owner-fs.ts'
-import { readKeyPair } from '../../../adapters/tls/pem-files.ts'
+import { readAuthorities, readKeyPair } from '../../../adapters/tls/pem-files.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { PRIVATE_FILE_MODE, replaceFile, writeOwnedFile } from '../../owned-files.ts'
 import { advertisedHost } from '../../server/advertised-host.ts'
@@ -14,6 +14,7 @@ import { formatTomlString } from '../../settings/value-types.ts'
 import { warn } from '../changes.ts'
 import type { CommandContext } from '../command-types.ts'
 import { awaitCertificate } from './served-certificate.ts'
+import { findChainDefect, findChainRisks, type Chain } from './judge-chain.ts'
 
 /** Node spells out the zeros of a certificate's IPv6 addresses. */
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|[0:]+:1)$/
@@ -42,13 +43,8 @@ export async function installCertificate(
   )
   if (pair.defect !== undefined) throw invalid(pair.defect)
   const [leaf] = pair.certificates
-  const lost = isForced ? [] : findLostHosts(leaf, settings)
-  if (lost.length > 0) {
-    throw invalid(
-      `the certificate lacks ${lost.join(', ')}, which the installed certificate covers. ` +
-        'Nothing was changed. If no client connects that way, add --force',
-    )
-  }
+  const installed = readInstalledChains(settings)
+  if (!isForced) checkReplacement(pair.certificates, installed)
   const { cert, key } = chooseTargets(settings)
   const edits = (['http', 'grpc', 'dns'] as const)
     .filter((section) => section !== 'dns' || isSharedWithDns(settings))
@@ -67,9 +63,10 @@ export async function installCertificate(
     else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
     context.write(`Changed ${path}\n`)
   }
+  for (const risk of findChainRisks(pair.certificates, installed, new Date())) warn(context, risk)
   for (const host of findMissingHosts(leaf, settings))
     warn(context, `the certificate lacks ${host}, so clients that use that address will reject it`)
-  const outcome = texts.size > 0 ? 'restart' : await awaitCertificate(leaf, settings)
+  const outcome = texts.size > 0 ? 'restart' : await awaitCertificate(pair.certificates, settings)
   context.write(`${OUTCOMES[outcome]}\n`)
   return 0
 }
@@ -117,17 +114,29 @@ function findMissingHosts(leaf: X509Certificate, { server, cluster }: Settings):
   return [advertisedHost(wildcards, local, server.name)]
 }
 
-/** Returns the names and addresses of the installed certificates that `leaf` does not cover. */
-function findLostHosts(leaf: X509Certificate, { http, grpc }: Settings): readonly string[] {
-  const installed = [http.tlsCert, grpc.tlsCert].flatMap((path) => {
+function readInstalledChains({ http, grpc }: Settings): readonly Chain[] {
+  return [http.tlsCert, grpc.tlsCert].flatMap((path) => {
     try {
-      return listHosts(new X509Certificate(readFileSync(path, 'utf8')))
+      return [readAuthorities({ setting: 'tls_cert', path }, readFileSync).certificates]
     } catch {
       // A missing or damaged certificate must be replaceable.
       return []
     }
   })
-  return [...new Set(installed)].filter((host) => !covers(leaf, host))
+}
+
+/** Throws if clients would reject `chain`, or some that accept the `installed` chains would. */
+function checkReplacement(chain: Chain, installed: readonly Chain[]): void {
+  const defect = findChainDefect(chain, installed, new Date())
+  if (defect !== undefined)
+    throw invalid(`${defect}. Nothing was changed. If all clients accept the file, add --force`)
+  const hosts = new Set(installed.flatMap(([leaf]) => listHosts(leaf)))
+  const lost = [...hosts].filter((host) => !covers(chain[0], host))
+  if (lost.length === 0) return
+  throw invalid(
+    `the certificate lacks ${lost.join(', ')}, which the installed certificate covers. ` +
+      'Nothing was changed. If no client connects that way, add --force',
+  )
 }
 
 function listHosts({ subjectAltName = '' }: X509Certificate): readonly string[] {

@@ -11,11 +11,11 @@ const LOAD_TIMEOUT_MS = 20_000
 const POLL_MS = 250
 
 /**
- * Waits until the local server presents a certificate on its HTTP and gRPC ports. Returns `restart`
+ * Waits until the local server presents a whole chain on its HTTP and gRPC ports. Returns `restart`
  * if the server runs without TLS. Throws `timeout` if the certificate does not appear.
  */
 export async function awaitCertificate(
-  leaf: X509Certificate,
+  chain: readonly X509Certificate[],
   settings: Settings,
 ): Promise<'served' | 'stopped' | 'restart'> {
   const host = new URL(localServerUrl(settings)).hostname.replace(/^\[|\]$/g, '')
@@ -25,7 +25,8 @@ export async function awaitCertificate(
     for (; ; await sleep(POLL_MS)) {
       let cause = 'it serves another one'
       try {
-        if ((await readFingerprint(host, port)) === leaf.fingerprint256) break
+        const served = await readFingerprints(host, port)
+        if (chain.every(({ fingerprint256 }) => served.has(fingerprint256))) break
       } catch (error) {
         const code = systemErrorCode(error)
         if (code === 'ECONNREFUSED' && port === settings.http.port) return 'stopped'
@@ -41,12 +42,16 @@ export async function awaitCertificate(
   return 'served'
 }
 
-async function readFingerprint(host: string, port: number): Promise<string> {
+async function readFingerprints(host: string, port: number): Promise<ReadonlySet<string>> {
   // Nothing is sent, and the caller compares the certificate itself.
   const socket = connect({ host, port, rejectUnauthorized: false })
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(LOAD_TIMEOUT_MS) })
-    return socket.getPeerCertificate().fingerprint256
+    const fingerprints = new Set<string>()
+    // Despite its name, this property leads to the next certificate that the server has sent.
+    for (let next = socket.getPeerX509Certificate(); next; next = next.issuerCertificate)
+      fingerprints.add(next.fingerprint256)
+    return fingerprints
   } finally {
     socket.destroy()
   }

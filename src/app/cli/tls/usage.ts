@@ -10,7 +10,7 @@ export const TLS_USAGE: CommandUsage<'install', 'force'> = defineCommand({
       summary: 'check a certificate chain and its key, and give them to the server on this host',
       flags: {
         force: switchFlag(
-          'accept the loss of a name or address that the installed certificate covers',
+          'accept a lost name, address or intermediate, or a certificate that is not for servers',
         ),
       },
     },

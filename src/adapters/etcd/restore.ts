@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
-import type { BackupEntry } from '../../core/store/backup-lines.ts'
+import { formatBackupEntries, type BackupEntry } from '../../core/store/backup-lines.ts'
 import { storeId, type StoreId } from '../../core/store/ids.ts'
-import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
+import { CHANGES_PER_WRITE_MAX, splitAtArchive } from '../../core/store/write.ts'
 import type { EtcdClient } from './client.ts'
 import {
   entryKey,
@@ -13,6 +13,7 @@ import {
 } from './keys.ts'
 import { RANGE, TXN, type TxnOperation } from './proto/kv.ts'
 import { RestoreLock } from './restore-lock.ts'
+import { readPage } from './read-page.ts'
 
 /** Maximum characters per restore transaction. */
 const BATCH_SIZE = 256 * 1024
@@ -82,7 +83,23 @@ export async function renewEtcdStore(client: EtcdClient): Promise<void> {
   await client.call(TXN, { compare: [], success, failure: [] }, DEADLINE_MS)
 }
 
-async function currentStore(client: EtcdClient): Promise<StoreId | undefined> {
+/** Yields the backup lines of a store's entries, page by page and at one revision. */
+export async function* readEtcdPages(
+  client: EtcdClient,
+  store: StoreId,
+): AsyncGenerator<string, void> {
+  const { revision } = await client.call(RANGE, { from: STORE_KEY }, DEADLINE_MS)
+  for (const range of splitAtArchive(EVERYTHING)) {
+    for (let from: string | undefined = range.from; from !== undefined;) {
+      const page = await readPage(client, store, { from, to: range.to }, revision)
+      yield formatBackupEntries(page.entries)
+      from = page.next
+    }
+  }
+}
+
+/** Returns the ID of the data in etcd, or undefined if no member has used this etcd yet. */
+export async function currentStore(client: EtcdClient): Promise<StoreId | undefined> {
   const [entry] = (await client.call(RANGE, { from: STORE_KEY }, DEADLINE_MS)).entries
   return entry && storeId(entry.value)
 }

@@ -7,6 +7,8 @@ import { MARKER_SUFFIX } from './revision-marker.ts'
 
 const SUFFIXES = ['', '-wal', MARKER_SUFFIX] as const
 
+export class StoreChangedError extends CairnError {}
+
 /**
  * Copies the files of a store that cannot be opened in place, because SQLite needs write access to
  * apply its write-ahead log. Throws if the store is empty or changes during the copy.
@@ -20,7 +22,7 @@ export async function copyStore(from: string, to: string): Promise<void> {
   }
   if (versionOf(from) !== before) {
     const advice = 'stop the server, or back it up with --server URL'
-    throw new CairnError('unavailable', `${from} changed while it was copied: ${advice}`)
+    throw new StoreChangedError('unavailable', `${from} changed while it was copied: ${advice}`)
   }
 }
 

@@ -15,7 +15,7 @@ import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.t
 import { MEMBER_LIST } from '../../adapters/etcd/proto/cluster.ts'
 import { restoreEtcd } from '../../adapters/etcd/restore.ts'
 import { copyStore } from '../../adapters/sqlite/copy-store.ts'
-import { isDamagedError } from '../../adapters/sqlite/database.ts'
+import { isDamagedError, isLockedError } from '../../adapters/sqlite/database.ts'
 import { isMissingStore } from '../../adapters/sqlite/missing-store.ts'
 import { restoreSqliteStore } from '../../adapters/sqlite/restore.ts'
 import type { BackupIdentity } from '../../adapters/backup/encryption.ts'
@@ -28,7 +28,7 @@ import { planRestoredAccess } from '../../core/auth/restore-guard.ts'
 import { BUNDLE_PATH, type BackupFile } from '../../core/store/backup-files.ts'
 import type { BackupEntry } from '../../core/store/backup-lines.ts'
 import { revision } from '../../core/store/ids.ts'
-import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
+import { CairnError, errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import { readAccessMode, saveAccessMode } from '../server/access-mode.ts'
 import { hasOperatorKey, localServerFirst, withKey } from '../server/operator-key.ts'
 import { errorWithAdvice, fetchWithKey } from '../remote/api-client.ts'
@@ -54,6 +54,7 @@ import { sanitizeForTerminal } from './format-output.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
 import type { RemoteResponse } from '../remote/http-client.ts'
 import { makeScratchDirectory } from './scratch-directory.ts'
+import { backUpWithoutMember } from './memberless-backup.ts'
 
 /** How long a restore waits for etcd to answer before it gives up without changing anything. */
 const ETCD_WAIT_MS = 10_000
@@ -71,8 +72,16 @@ export interface RestoreArgs extends BackupArgs {
   /** The data directory that is set together with `cluster.etcd`, before any override. */
   readonly memberDataDir?: string
   readonly lostFiles?: readonly string[]
+  /** True to restore even if the current data cannot be backed up. */
+  readonly isForced?: boolean
   /** Asks the operator. Undefined without a terminal, and with `--yes`. */
   readonly ask?: CommandContext['ask']
+}
+
+/** The backup of the data that a restore replaces. */
+interface SafetyBackup {
+  readonly path: string
+  readonly current: BackupSummary
 }
 
 type PrintLine = (line: string) => void
@@ -259,7 +268,7 @@ export async function extractSettings(
 
 /**
  * Implements `cairn restore FILE`. The replaced data is first saved as a backup in the data
- * directory. Returns the path of that backup, or undefined if there was no data.
+ * directory. Returns the path of that backup, or undefined if none was made.
  */
 export async function restoreBackup(
   args: RestoreArgs,
@@ -285,7 +294,9 @@ export async function restoreBackup(
   }
   const access = readEtcdAccess(currentCluster(args.settings))
   if (access !== undefined) return restoreCluster(args, backup, access, print)
-  const saved = await saveReplacedData(args, print)
+  const saved = await saveReplacedData(args, print).catch((error: unknown) =>
+    skipSafetyBackup(error, args, print),
+  )
   const current = saved?.current ?? new BackupSummary()
   await restoreKeepingAuth(args, { backup, current }, print, async (restored) => {
     const entries = await inDirectoryAsOwner(dataDir, (directory) => {
@@ -344,7 +355,7 @@ function realPathOf(path: string): string {
 async function saveReplacedData(
   { settings, replacedFiles }: RestoreArgs,
   print: PrintLine,
-): Promise<{ readonly path: string; readonly current: BackupSummary } | undefined> {
+): Promise<SafetyBackup | undefined> {
   const { dataDir } = settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
   const stamp = formatFileTimestamp(new Date())
@@ -418,25 +429,57 @@ async function restoreCluster(
   backup: BackupSummary,
   access: EtcdClientOptions,
   print: PrintLine,
-): Promise<string> {
-  const { settings, target, ask, replacedFiles: files } = args
+): Promise<string | undefined> {
+  const { target, ask } = args
   await confirm({ mayAsk: true }, { ask }, `Replace all data of the cluster with ${target}?`)
   using client = new EtcdClient(access)
   // An etcd that has just been started, as in a rescue, may be slow to answer. Wait before the
   // backup, so that it includes the writes made meanwhile.
   await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
-  const savedPath = replacedBackupPath(settings.server.dataDir)
-  const current = new BackupSummary()
-  const { lines } = await makeBackup(
-    { settings, target: savedPath, urls: [], files, onEntry: (entry) => current.add(entry) },
-    () => undefined,
+  const saved = await saveClusterData(args, client, print).catch((error: unknown) =>
+    skipSafetyBackup(error, args, print),
   )
-  print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
+  const current = saved?.current ?? new BackupSummary()
   await restoreKeepingAuth(args, { backup, current }, print, async (restored) => {
     const entries = await restoreEtcd(client, restored)
     print(`restored ${entries} entries from ${target} to the cluster`)
   })
-  return savedPath
+  return saved?.path
+}
+
+/** Backs up a cluster's data. Asks the local member first, which may have data that etcd lost. */
+async function saveClusterData(
+  { settings, replacedFiles: files }: RestoreArgs,
+  client: EtcdClient,
+  print: PrintLine,
+): Promise<SafetyBackup | undefined> {
+  const { dataDir } = settings.server
+  const target = replacedBackupPath(dataDir)
+  let current = new BackupSummary()
+  const options = { target, files, onEntry: (entry: BackupEntry): void => current.add(entry) }
+  let lines: number | undefined
+  try {
+    lines = (await backUpData({ ...options, settings, urls: [localServerUrl(settings)] })).lines
+  } catch (error) {
+    print(`the local member made no backup: ${sanitizeForTerminal(errorMessage(error))}`)
+    current = new BackupSummary()
+    const { recipients } = settings.backup
+    lines = await backUpWithoutMember(client, { ...options, dataDir, recipients, print })
+  }
+  if (lines === undefined) return undefined
+  print(`replacing ${lines} entries in the cluster; they are backed up in ${target}`)
+  return { path: target, current }
+}
+
+/** Handles a failed safety backup. Throws unless the operator has chosen to do without one. */
+function skipSafetyBackup(cause: unknown, { isForced }: RestoreArgs, print: PrintLine): undefined {
+  // No flag helps beside a running server.
+  if (isLockedError(cause)) throw cause
+  const problem = `the current data could not be backed up: ${errorMessage(cause)}`
+  if (isForced === true) return void print(`warning: ${problem}`)
+  const advice = 'Nothing was restored. To replace that data without a backup, add --force'
+  const code = cause instanceof CairnError ? cause.code : 'unavailable'
+  throw new CairnError(code, `${problem}\n${advice}`, { cause })
 }
 
 interface BackupDownload {

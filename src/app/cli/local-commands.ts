@@ -37,27 +37,30 @@ export const BACKUP_USAGE: CommandUsage<string, 'with-settings'> = defineCommand
 `,
 })
 
-export const RESTORE_USAGE: CommandUsage<string, 'with-settings' | 'settings-to' | 'identity'> =
-  defineCommand({
-    name: 'restore',
-    synopsis: 'FILE',
-    summary: 'replace all data with a backup',
-    flags: {
-      'with-settings': switchFlag(
-        'also restore the zones, the shared settings and the backup schedule',
-      ),
-      'settings-to': valueFlag(
-        'DIR',
-        "extract the backup's settings to a new directory, and restore no data",
-      ),
-      identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
-      yes: switchFlag('do not ask before replacing the data of a cluster'),
-    },
-    notes: `  Stop a standalone server first. In a cluster, keep all members running. The
+export const RESTORE_USAGE: CommandUsage<
+  string,
+  'with-settings' | 'settings-to' | 'identity' | 'force'
+> = defineCommand({
+  name: 'restore',
+  synopsis: 'FILE',
+  summary: 'replace all data with a backup',
+  flags: {
+    'with-settings': switchFlag(
+      'also restore the zones, the shared settings and the backup schedule',
+    ),
+    'settings-to': valueFlag(
+      'DIR',
+      "extract the backup's settings to a new directory, and restore no data",
+    ),
+    identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
+    force: switchFlag('restore even if the current data cannot be backed up first'),
+    yes: switchFlag('do not ask before replacing the data of a cluster'),
+  },
+  notes: `  Stop a standalone server first. In a cluster, keep all members running. The
   current data is backed up to the data directory before it is replaced. To get
   back single services or configs, see --from-backup in cairn help export.
 `,
-  })
+})
 
 export const LOCAL_COMMANDS: readonly CommandUsage[] = [
   SERVER_USAGE,

@@ -65,6 +65,7 @@ export type Command =
       readonly identityFile: string | undefined
       readonly memberDataDir: string
       readonly mayAsk: boolean
+      readonly isForced: boolean
       readonly lostFiles: readonly string[]
     })
   /** `cairn restore --settings-to`, which must work while the current settings are invalid. */
@@ -131,6 +132,7 @@ export function readCommand(context: CliContext): Command {
       identityFile,
       memberDataDir: findMemberDataDir(context, path, parsed.flags),
       mayAsk: restore.mayAsk,
+      isForced: isOn(restore.flags, 'force'),
       withSettings: isOn(restore.flags, 'with-settings'),
     }
   }

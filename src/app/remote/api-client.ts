@@ -121,11 +121,18 @@ export class ConfigApi {
     }
   }
 
-  async upload(path: string, form: FormData): Promise<unknown> {
+  async upload(path: string, form: FormData, isUnrepeatable: boolean = false): Promise<unknown> {
     const url = `${CONFIGS}${path}?${this.#query({})}`
     const encoded = new Response(form)
     const headers = { 'content-type': encoded.headers.get('content-type') ?? '' }
-    return dataOf(await this.fetch(url, { method: 'POST', headers, body: await encoded.bytes() }))
+    return dataOf(
+      await this.fetch(url, {
+        method: 'POST',
+        headers,
+        body: await encoded.bytes(),
+        isUnrepeatable,
+      }),
+    )
   }
 
   async download(path: string, params: Form): Promise<Uint8Array> {
@@ -227,7 +234,7 @@ export async function requestOrThrow(
       return await requestBestMember(url, init)
     } catch (error) {
       const mayRepeat = isLate(error) || (isClosedByServer(error) && isIdempotent(url, init))
-      if (tries === TRIES_MAX || !mayRepeat) throw error
+      if (tries === TRIES_MAX || !mayRepeat || init.isUnrepeatable === true) throw error
     }
   }
 }
@@ -245,7 +252,7 @@ function isIdempotent(url: string | URL, { method = 'GET' }: RemoteRequest): boo
   return method === 'GET' || IDEMPOTENT_WRITES.has(`${method} ${route}`)
 }
 
-function isLate(error: unknown): boolean {
+export function isLate(error: unknown): boolean {
   if (!(error instanceof CairnError)) return false
   return error.code === 'unavailable' && error.reason === 'late'
 }

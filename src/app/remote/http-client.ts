@@ -25,6 +25,8 @@ export interface RemoteRequest {
   readonly body?: string | Uint8Array | URLSearchParams | undefined
   readonly signal?: AbortSignal | null
   readonly redirect?: 'manual'
+  /** True for a write that a `late` refusal can leave half done, and that would then conflict. */
+  readonly isUnrepeatable?: boolean
   /**
    * A probe opens its own connection, because the server may just have closed an idle one. Its
    * signal limits the time to connect.

@@ -16,7 +16,7 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { assert } from '../../../kernel/assert.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { fetchAllPages, ConfigApi, type Form } from '../../remote/api-client.ts'
+import { fetchAllPages, ConfigApi, isLate, type Form } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'
 import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-output.ts'
 import { runGray } from './gray.ts'
@@ -388,6 +388,13 @@ async function versionsOf(
   return new Map(versions.map((version) => [asString(version.id), version]))
 }
 
+function explainLateImport(cause: unknown): never {
+  if (!isLate(cause)) throw cause
+  const advice = 'to import the rest, use --policy skip or overwrite'
+  const message = `the server stalled, and may have imported some of the configs; ${advice}`
+  throw new CairnError('unavailable', message, { cause })
+}
+
 async function upload(
   { api, args, print, writeStderr }: VerbContext,
   file: string,
@@ -397,7 +404,8 @@ async function upload(
   form.set('policy', policy)
   const bytes = readBytes(file)
   form.set('file', new File([bytes], 'configs.zip'))
-  const result = asObject<RawImportResult>(await api.upload('config/import', form))
+  const request = api.upload('config/import', form, policy.toLowerCase() === 'abort')
+  const result = asObject<RawImportResult>(await request.catch(explainLateImport))
   await warnOfCipherConfigs(bytes, writeStderr)
   const { succCount, skipCount, failData, unrecognizedData } = result
   const [existing] = asObjects<RawImportItem>(failData)

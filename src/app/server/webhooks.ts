@@ -69,7 +69,10 @@ export function loadWebhooks(
       )
     } catch (error) {
       telemetry.event('error', 'notify_off', { hook: section.name, message: errorMessage(error) })
-      return Object.assign(loadWebhook(section, '', ''), { isOff: true })
+      return Object.assign(loadWebhook(section, '', ''), {
+        isOff: true,
+        offCause: errorMessage(error),
+      })
     }
   })
 }

@@ -25,7 +25,10 @@ const SECRET_MAX = 1_000
  * A webhook created through the HTTP API. It has no `networks` field, because only the server
  * settings determine which addresses a webhook may reach.
  */
-export type StoredWebhook = Omit<WebhookConfig, 'networks' | 'isOff' | keyof WebhookTransport>
+export type StoredWebhook = Omit<
+  WebhookConfig,
+  'networks' | 'isOff' | 'offCause' | keyof WebhookTransport
+>
 
 /** A request to create or update a webhook. An undefined URL or secret keeps the existing one. */
 export interface WebhookInput extends Omit<StoredWebhook, 'url' | 'secret'> {

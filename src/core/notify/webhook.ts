@@ -28,6 +28,8 @@ export interface WebhookConfig extends WebhookTransport {
   readonly secret: string
   /** True if the secret or CA file cannot be read. Messages stay queued until it can. */
   readonly isOff?: boolean
+  /** The error that caused `isOff`, which names the file. */
+  readonly offCause?: string
   readonly events: readonly NotificationEvent[]
   /** Namespace IDs to notify about. Empty means all. */
   readonly namespaces: readonly string[]

@@ -129,7 +129,8 @@ export class WebhookSender {
       this.#webhook.isOff === true
         ? { at: this.#start, text: WEBHOOK_DISABLED_MESSAGE }
         : this.#lastError
-    return { name, sent, failed, dropped, waiting, sentAt: this.#sentAt, fault }
+    const { offCause } = this.#webhook
+    return { name, sent, failed, dropped, waiting, sentAt: this.#sentAt, fault, offCause }
   }
 
   /**

@@ -13,6 +13,8 @@ export interface WebhookStats {
   readonly sentAt: number
   /** The latest error since the last successful delivery, if any. */
   readonly fault: WebhookFailure | undefined
+  /** Why this server has disabled the webhook, if it has. */
+  readonly offCause?: string | undefined
 }
 
 export interface WebhookFailure {

@@ -54,9 +54,11 @@ export function* readLocalFaults(
   const joinKey = cluster.store() === undefined ? storage.findJoinKey() : undefined
   if (joinKey !== undefined) yield serverFault('join_unfinished', joinKey)
   for (const bridge of engine.bridges.read()) yield* findBridgeFaults(bridge)
-  for (const { name, fault, waiting } of engine.notifier?.stats ?? []) {
+  for (const { name, fault, waiting, offCause } of engine.notifier?.stats ?? []) {
+    if (offCause !== undefined) yield serverFault('webhook_disabled', name, offCause)
     // An empty queue means that another member has delivered the notifications.
-    if (fault !== undefined && waiting > 0) yield serverFault('webhook_failing', name, fault.text)
+    else if (fault !== undefined && waiting > 0)
+      yield serverFault('webhook_failing', name, fault.text)
   }
 }
 

@@ -115,6 +115,7 @@ interface WebhookFacts {
   readonly name: string
   readonly fault: { readonly text: string } | undefined
   readonly waiting: number
+  readonly offCause?: string | undefined
 }
 
 interface MemberFacts {

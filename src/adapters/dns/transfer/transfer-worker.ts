@@ -6,15 +6,20 @@ import type { LogFields, LogLevel } from '../../../engine/ports.ts'
 import { ZoneNotifier } from './notifier.ts'
 import { TransferServer } from './transfer-server.ts'
 import type { FromTransferThread, ToTransferThread, TransferData } from './worker-messages.ts'
+import { readSerialsFile, writeSerialsFile } from './serials-file.ts'
 
 /** The zone transfer thread. Holds the records of zone files and generates transfer messages. */
 class TransferWorker {
-  readonly #zones = new TransferZones()
+  readonly #zones: TransferZones
+  readonly #serialsFile: string
   readonly #server: TransferServer
   readonly #notifier: ZoneNotifier
   #isReportScheduled = false
+  #zoneReport: NodeJS.Immediate | undefined
 
-  constructor({ keys, secondaries, transfersMax }: TransferData) {
+  constructor({ keys, secondaries, transfersMax, serialsFile }: TransferData) {
+    this.#serialsFile = serialsFile
+    this.#zones = new TransferZones(readSerialsFile(serialsFile))
     const shared = {
       now: () => Math.floor(Date.now() / 1000),
       telemetry: { event: reportEvent },
@@ -34,7 +39,7 @@ class TransferWorker {
       this.#server.dropWorker(command.line)
     } else if (command.kind === 'unload') {
       this.#zones.unload(command.apex)
-      post({ kind: 'stuck', zones: this.#zones.stuck })
+      this.#reportZones()
     } else if (command.kind === 'start') {
       this.#notifier.start()
     } else {
@@ -46,8 +51,17 @@ class TransferWorker {
     const change = this.#zones.load(apex, unpackRecords(records))
     if (change === 'newer') this.#notifier.onZoneChanged(lowerName(apex))
     if (change === 'stuck') reportEvent('warn', 'zone_serial_unchanged', { zone: formatName(apex) })
-    post({ kind: 'stuck', zones: this.#zones.stuck })
+    this.#reportZones()
     this.#reportCounts()
+  }
+
+  /** Stores the announced versions and reports the stuck zones, once per event-loop tick. */
+  #reportZones(): void {
+    this.#zoneReport ??= setImmediate(() => {
+      this.#zoneReport = undefined
+      writeSerialsFile(this.#serialsFile, this.#zones.announced)
+      post({ kind: 'stuck', zones: this.#zones.stuck })
+    })
   }
 
   /** Sends the counters to the main thread, at most once per event-loop tick. */

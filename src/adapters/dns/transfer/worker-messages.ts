@@ -110,4 +110,6 @@ export interface TransferData {
   readonly secondaries: readonly Secondary[]
   /** Maximum number of concurrent zone transfers. */
   readonly transfersMax: number
+  /** The path of the file with the zones' announced versions. */
+  readonly serialsFile: string
 }

@@ -11,8 +11,11 @@ import type { CommandContext } from '../command-types.ts'
 import { createWebhookClient, loadWebhook } from '../../server/webhooks.ts'
 import type { NotifySettings } from '../../settings/sections/notify.ts'
 import type { CommandArgs } from '../define-command.ts'
-import { notFoundError } from '../changes.ts'
+import { notFoundError, warn } from '../changes.ts'
 import { hasCode } from '../services/lookups.ts'
+import { WEBHOOK_DISABLED_MESSAGE } from '../../../engine/notify/webhook-sender.ts'
+
+const SERVER_TIMEOUT_MS = 3_000
 
 interface TestArgs {
   readonly webhook: string
@@ -67,7 +70,19 @@ async function testWebhook(args: TestArgs, context: CommandContext): Promise<num
   const webhook = readWebhook(section)
   const response = await sendSample(poster, webhook, clock.wall())
   const status = `: HTTP ${response.status} ${excerpt(response.text)}`
+  if (await isDisabledOnServer(args.webhook, context))
+    warn(context, `on the server, ${WEBHOOK_DISABLED_MESSAGE}; see cairn status`)
   return reportDelivery(args, deliveryError(webhook, response), status, context)
+}
+
+/** Returns false if the server does not tell, because a test needs no running server. */
+async function isDisabledOnServer(webhook: string, { url }: CommandContext): Promise<boolean> {
+  const signal = AbortSignal.timeout(SERVER_TIMEOUT_MS)
+  const response = await callCairnApi(url, 'GET', 'webhooks', {}, signal).catch(() => undefined)
+  return asObjects<WebhookJson>(asObject<WebhooksResponse>(response).webhooks).some(
+    ({ name, fault }) =>
+      name === webhook && asObject<WebhookJson['fault']>(fault).reason === WEBHOOK_DISABLED_MESSAGE,
+  )
 }
 
 /** Prints the result of a test and returns the exit code. */

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { TransferThread } from '../../../adapters/dns/transfer/transfer-thread.ts'
 import { findTsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
@@ -18,6 +19,7 @@ export function createTransfers(
   const secondaries = dns.secondaries.map(({ address, port, key }) => {
     return { address, port, key: key === undefined ? undefined : findTsigKey(keys, keyNameOf(key)) }
   })
-  const data = { keys, secondaries, transfersMax: dns.transfersMax }
+  const serialsFile = resolve(settings.server.dataDir, 'zone-serials.json')
+  const data = { keys, secondaries, transfersMax: dns.transfersMax, serialsFile }
   return new TransferThread({ data, telemetry })
 }

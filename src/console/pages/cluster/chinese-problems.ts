@@ -315,6 +315,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '通知将排队等待，直到 Webhook 恢复。',
     '请修复接收端，然后运行：',
   ],
+  webhook_disabled: [
+    'Webhook {subjects} 在 {members} 上已停用：{detail}',
+    '该服务器不会向此 Webhook 发送通知。',
+    '请允许服务器的运行用户读取该文件，然后运行：',
+  ],
   host_down: [
     '主机 {subjects} 已没有健康实例，影响 {detail} 个服务。',
     '在其他主机上没有健康实例的服务已故障。',

@@ -2,6 +2,7 @@
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
 import { ZONE_PROBLEMS, type ZoneProblemCode } from './zones.ts'
+import { WEBHOOK_PROBLEMS, type WebhookProblemCode } from './webhooks.ts'
 
 export const CRASH_WINDOW_MS = 900_000
 /** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
@@ -43,7 +44,7 @@ export type ServerProblemCode =
   | 'metrics_key_refused'
   | 'bridge_disconnected'
   | 'bridge_incomplete'
-  | 'webhook_failing'
+  | WebhookProblemCode
 
 export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, DashboardEntry> = {
   disk_full: {
@@ -538,18 +539,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       command: 'cairn bridge status',
     }),
   },
-  webhook_failing: {
-    label: 'A webhook is failing',
-    severity: 'warning',
-    meaning: 'The last delivery to a webhook failed, and notifications are waiting.',
-    effect: 'Notifications wait until the webhook works again.',
-    alert: 'CairnMessagesFail',
-    describe: ({ subject, detail }) => ({
-      message: `Webhook ${subject} is failing: ${detail}`,
-      advice: 'Repair the receiver, and then run',
-      command: formatCommand('webhook test', [subject]),
-    }),
-  },
+  ...WEBHOOK_PROBLEMS,
 }
 
 function adviseOnUpstream(on: string, cause: string): string {

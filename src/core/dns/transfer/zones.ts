@@ -4,6 +4,7 @@ import { TYPE } from '../protocol.ts'
 import type { ZoneRecord } from '../zone/diagnostics.ts'
 import type { ZoneVersion } from './plan.ts'
 import { isNewerSerial, soaSerial } from './serial.ts'
+import { md5 } from '../../../kernel/hash.ts'
 
 /**
  * Result of reloading a zone file. `stuck` means that the records changed but the serial did not
@@ -18,24 +19,43 @@ export interface StuckZone {
   readonly serial: number
 }
 
+/** Identifies the contents of a zone. It is stored, so the digest's formula must not change. */
+export interface ZoneFingerprint {
+  /** The zone's name, in lower case. */
+  readonly zone: string
+  readonly serial: number
+  readonly digest: number
+}
+
 interface FileZone {
   readonly current: ZoneVersion
-  /** The first version with the highest serial, which secondaries may have. */
-  readonly announced: ZoneVersion
+  readonly fingerprint: ZoneFingerprint
 }
 
 /** The file-backed zones available to secondaries. */
 export class TransferZones {
   /** Zones by the `nameKey` of their apex. */
   readonly #zones = new Map<string, FileZone>()
+  /**
+   * By name, each zone's first version with the highest serial, which secondaries may have. That of
+   * a zone that has not loaded since the start is kept, because its file may only have an error.
+   */
+  readonly #announced: Map<string, ZoneFingerprint>
+
+  /** `saved` is the value of `announced` in the previous process. */
+  constructor(saved: readonly ZoneFingerprint[] = []) {
+    this.#announced = new Map(saved.map((each) => [each.zone, each]))
+  }
+
+  get announced(): readonly ZoneFingerprint[] {
+    return [...this.#announced.values()]
+  }
 
   get stuck(): readonly StuckZone[] {
-    return [...this.#zones.values()]
-      .filter(({ current, announced }) => current !== announced)
-      .map(({ announced: { soa } }) => ({
-        zone: formatName(soa.owner),
-        serial: soaSerial(soa.rdata),
-      }))
+    return [...this.#zones.values()].flatMap(({ fingerprint }) => {
+      const { zone, serial, digest } = this.#announced.get(fingerprint.zone) ?? fingerprint
+      return digest === fingerprint.digest ? [] : { zone, serial }
+    })
   }
 
   /** Returns the current version of a zone, given the `nameKey` of its apex. */
@@ -48,29 +68,33 @@ export class TransferZones {
     const soa = records.find(({ type }) => type === TYPE.SOA)
     if (soa === undefined) throw new InvariantError('a loaded zone has no SOA')
     const current = { soa, records: records.filter(({ type }) => type !== TYPE.SOA) }
-    const before = this.#zones.get(nameKey(apex))
-    const isStuck =
-      before !== undefined &&
-      !isNewer(current, before.announced) &&
-      !isSame(current, before.announced)
-    this.#zones.set(nameKey(apex), { current, announced: isStuck ? before.announced : current })
-    if (before === undefined || isNewer(current, before.current)) return 'newer'
-    return isStuck && !isSame(current, before.current) ? 'stuck' : 'same'
+    const zone = formatName(apex).toLowerCase()
+    const serial = soaSerial(soa.rdata)
+    const fingerprint = { zone, serial, digest: digestRecords(records) }
+    const before = this.#zones.get(nameKey(apex))?.fingerprint
+    const announced = this.#announced.get(zone) ?? fingerprint
+    // A restart is how an operator confirms a serial that was lowered on purpose.
+    const isNewSerial = before
+      ? isNewerSerial(serial, announced.serial)
+      : serial !== announced.serial
+    const isStuck = !isNewSerial && fingerprint.digest !== announced.digest
+    this.#zones.set(nameKey(apex), { current, fingerprint })
+    if (!isStuck) this.#announced.set(zone, fingerprint)
+    if (before === undefined || isNewerSerial(serial, before.serial)) return 'newer'
+    return isStuck && fingerprint.digest !== before.digest ? 'stuck' : 'same'
   }
 
   unload(apex: Uint8Array): void {
-    this.#zones.delete(nameKey(apex))
+    if (this.#zones.delete(nameKey(apex))) this.#announced.delete(formatName(apex).toLowerCase())
   }
 }
 
-function isNewer(version: ZoneVersion, than: ZoneVersion): boolean {
-  return isNewerSerial(soaSerial(version.soa.rdata), soaSerial(than.soa.rdata))
-}
-
-function isSame(a: ZoneVersion, b: ZoneVersion): boolean {
-  if (a.records.length !== b.records.length || keyOf(a.soa) !== keyOf(b.soa)) return false
-  const keys = new Set(a.records.map(keyOf))
-  return b.records.every((record) => keys.has(keyOf(record)))
+/** Returns a sum of 48-bit hashes, which does not depend on the order of the records. */
+function digestRecords(records: readonly ZoneRecord[]): number {
+  let sum = 0
+  for (const record of records)
+    sum = (sum + Number.parseInt(md5(keyOf(record)).slice(0, 12), 16)) % 2 ** 48
+  return sum
 }
 
 function keyOf({ owner, type, ttl, rdata }: ZoneRecord): string {

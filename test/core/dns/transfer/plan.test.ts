@@ -77,6 +77,23 @@ test('a zone is stuck until its serial exceeds the highest one, or the change is
   expect(zones.stuck).toEqual([])
 })
 
+test.each([
+  ['a forgotten serial', zone(6, 1, 3), 1],
+  ['reordered records', zone(6, 2, 1), 0],
+  ['a higher serial', zone(7, 1, 3), 0],
+  ['a lowered serial', zone(2, 1, 3), 0],
+])('restarts remember what secondaries have: %s', (_, records, stuck) => {
+  let zones = new TransferZones()
+  zones.load(APEX, zone(6, 1, 2))
+  // At the first start, the file has an error.
+  zones = new TransferZones(zones.announced)
+  for (let starts = 0; starts < 2; starts++) {
+    zones = new TransferZones(zones.announced)
+    zones.load(APEX, records)
+    expect(zones.stuck).toHaveLength(stuck)
+  }
+})
+
 /** Applies a full or incremental response to a secondary's records, as in RFC 1995 §4. */
 function applyTransfer(copy: Set<string>, response: readonly string[]): void {
   if (response.length === 1) return

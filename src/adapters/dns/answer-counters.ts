@@ -69,16 +69,19 @@ const SUBNET_SLOTS: readonly number[] = [
  */
 export class AnswerCounters {
   readonly #slots: Float64Array
-  readonly #queryLog: QueryLogWriter | undefined
+  #queryLog: QueryLogWriter | undefined
   readonly #truncated = scalarSlot('truncated')
   readonly #noData = scalarSlot('no_data')
   readonly #failOpen = scalarSlot('fail_open')
   /** True if the next response has been sampled for the query log. */
   #isSampled = false
 
-  /** `queryLog` receives a sample of the responses in full detail. */
-  constructor(slots: Float64Array, queryLog?: QueryLogWriter) {
+  constructor(slots: Float64Array) {
     this.#slots = slots
+  }
+
+  /** Sets the log that receives a sample of the responses in full detail. */
+  setQueryLog(queryLog: QueryLogWriter | undefined): void {
     this.#queryLog = queryLog
   }
 

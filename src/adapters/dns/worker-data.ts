@@ -136,6 +136,7 @@ export type ToWorker =
     }
   | { readonly kind: 'tls'; readonly identity: TlsIdentity }
   | { readonly kind: 'cookies'; readonly secrets: readonly Uint8Array[] }
+  | { readonly kind: 'query_log'; readonly queryLog: DnsWorkerData['queryLog'] }
   | { readonly kind: 'aliases'; readonly namespaces: ReadonlyMap<string, string> }
   | { readonly kind: 'routing'; readonly routing: ForwardRouting }
   | { readonly kind: 'networks'; readonly networks: ClientNetworks }

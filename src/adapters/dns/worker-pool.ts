@@ -102,7 +102,8 @@ export class DnsWorkerPool {
   readonly #deaths = new RepeatedFailures<string>()
   /** True once the workers listen, if a wildcard makes their addresses follow the host's. */
   #followsHost = false
-  readonly #queryLog: QueryLog | undefined
+  #queryLog: QueryLog | undefined
+  #logSample = 0
   /** Each worker's kept sockets, which outlive the worker. */
   readonly #sockets = new Map<number, readonly KeptSocket[]>()
   #isStarted = false
@@ -120,8 +121,7 @@ export class DnsWorkerPool {
       () => new SharedArrayBuffer(COUNTER_SLOTS * 8),
     )
     this.#names = this.#counters.map(() => new SharedArrayBuffer(TOP_NAMES_BYTES))
-    const { logSample, telemetry } = options
-    this.#queryLog = logSample > 0 ? new QueryLog(this.#counters.length, telemetry) : undefined
+    this.setLogSample(options.logSample)
     options.systemd?.sockets.retain((socket) => this.#isConfigured(socket))
   }
 
@@ -170,6 +170,17 @@ export class DnsWorkerPool {
   setSecrets(secrets: readonly Uint8Array[]): void {
     this.#shared = { ...this.#shared, gate: { ...this.#shared.gate, secrets } }
     this.#sendAll({ kind: 'cookies', secrets })
+  }
+
+  /** Logs one in `sample` responses from now on, or none if it is 0. */
+  setLogSample(sample: number): void {
+    if (sample === this.#logSample) return
+    this.#logSample = sample
+    this.#queryLog?.[Symbol.dispose]()
+    const { telemetry } = this.#options
+    this.#queryLog = sample > 0 ? new QueryLog(this.#counters.length, telemetry) : undefined
+    for (const { worker, index } of this.#running.values())
+      this.#send(worker, { kind: 'query_log', queryLog: this.#queryLogOf(index) })
   }
 
   /** Sets the DNS aliases of namespaces, as a map from label to namespace ID. */
@@ -349,7 +360,7 @@ export class DnsWorkerPool {
 
   #queryLogOf(index: number): DnsWorkerData['queryLog'] {
     const ring = this.#queryLog?.rings[index]
-    return ring && { ring, sample: this.#options.logSample }
+    return ring && { ring, sample: this.#logSample }
   }
 
   /**

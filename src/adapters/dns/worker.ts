@@ -74,6 +74,8 @@ class DnsWorker {
   readonly #tcp: DnsTcpServer
   readonly #dot: DotServer | undefined
   readonly #doh: DohServer | undefined
+  readonly #counters: AnswerCounters
+  readonly #rng: Rng
   readonly #cookies: ServerCookies
   readonly aliases: NameAliases
   readonly #forwarding: WorkerForwarding
@@ -98,9 +100,9 @@ class DnsWorker {
     const localNets = (this.#localNets = [...data.responder.localNets])
     const hooks = { rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
     const settings = { ...data.responder, nameAliases: this.aliases, transfer, ...hooks }
-    const rng = new SeededRng(data.seed)
-    const slots = new Float64Array(data.counters)
-    const counters = new AnswerCounters(slots, openQueryLog(data, rng))
+    const rng = (this.#rng = new SeededRng(data.seed))
+    const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
+    this.setQueryLog(data.queryLog)
     const keeper = (this.#keeper = openKeeper(data))
     const { io, openEngine } = prepareEngine(data, keeper)
     const forwarding = (this.#forwarding = openForwarding(data, table, reader, io))
@@ -273,6 +275,10 @@ class DnsWorker {
     this.#doh?.setIdentity(identity)
   }
 
+  setQueryLog(log: DnsWorkerData['queryLog']): void {
+    this.#counters.setQueryLog(log && new QueryLogWriter(log.ring, log.sample, this.#rng))
+  }
+
   setSecrets(secrets: readonly Uint8Array[]): void {
     this.#cookies.setSecrets(secrets)
   }
@@ -331,10 +337,6 @@ function transferSettings(
     now: () => Math.floor(Date.now() / 1000),
     onSecondary: (request) => proxy.report(request),
   }
-}
-
-function openQueryLog({ queryLog }: DnsWorkerData, rng: Rng): QueryLogWriter | undefined {
-  return queryLog && new QueryLogWriter(queryLog.ring, queryLog.sample, rng)
 }
 
 /** Returns the engine's upstream side first, because the engine itself needs the forwarder. */
@@ -433,6 +435,7 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'listen') void worker.listen(message)
   else if (message.kind === 'tls') worker.setIdentity(message.identity)
   else if (message.kind === 'cookies') worker.setSecrets(message.secrets)
+  else if (message.kind === 'query_log') worker.setQueryLog(message.queryLog)
   else if (message.kind === 'aliases') worker.aliases.setNamespaces(message.namespaces)
   else if (message.kind === 'routing') worker.setRouting(message.routing)
   else if (message.kind === 'networks') worker.setNetworks(message.networks)

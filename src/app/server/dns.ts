@@ -188,11 +188,12 @@ export class DnsSubsystem {
     this.forwarding.checkRules(this.zones.map(({ zone }) => zone))
   }
 
-  /** Reloads the host's addresses, upstream servers, TLS certificates and cookie secrets. */
+  /** Reloads the host's addresses, upstream servers, certificates, cookie secrets and query log. */
   reload(settings: Settings): void {
     this.#follower.update()
     this.forwarding.reload(settings.dns)
     this.#tls?.reload()
+    this.workers.setLogSample(settings.log.dnsSample)
     this.workers.setSecrets(this.#secrets.rotate(settings))
   }
 

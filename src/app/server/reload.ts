@@ -7,6 +7,7 @@ import type { Settings } from '../settings/settings.ts'
 /** The settings that take effect on reload, without a restart. */
 export const RELOADABLE_SETTINGS: ReadonlySet<string> = new Set([
   'log.level',
+  'log.dns_sample',
   'dns.cookie_secret',
   'cluster.may_differ',
   'dns.forward',

@@ -82,6 +82,8 @@ export interface TopNamesResponse {
       readonly name: string
     } | null
   }[]
+  /** Present if so many names were queried that busier ones than those listed may be missing. */
+  readonly isUnreliable?: true | undefined
   /** Members that did not respond, whose counts are missing. */
   readonly silentMembers: readonly string[]
 }

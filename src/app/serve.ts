@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { flushCompileCache } from 'node:module'
 import { setFlagsFromString } from 'node:v8'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
@@ -111,7 +112,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
     systemd?.sockets.retain(() => false)
     process.exit(exitCode)
   }
-  printBanner(server, settings, build)
+  printBanner(server, settings, command.file, build)
   const status = systemd?.status
   // Node writes the cache only on a clean exit, but the next start may follow a power failure.
   flushCompileCache()
@@ -130,7 +131,12 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
   process.exit(0)
 }
 
-function printBanner(server: RunningServer, settings: Settings, build: Build): void {
+function printBanner(
+  server: RunningServer,
+  settings: Settings,
+  settingsFile: string | undefined,
+  build: Build,
+): void {
   const { http, grpc, cluster, dns } = server
   const members = currentCluster(settings).members.map(({ name }) => name)
   const info = {
@@ -139,6 +145,8 @@ function printBanner(server: RunningServer, settings: Settings, build: Build): v
     mode: cluster === undefined ? 'standalone' : `member ${settings.server.name}`,
     readyInSeconds: performance.now() / 1000,
     http: { ...http, isEncrypted: settings.http.tlsCert !== '' },
+    dataDir: resolve(settings.server.dataDir),
+    settingsFile,
     isLocked: server.isLocked,
     grpc,
     cluster: cluster && { ...cluster, members },

@@ -109,7 +109,7 @@ export interface ClusterView {
 }
 
 /** The most queried DNS names of the last one to two minutes, with their services. */
-export interface TopNamesWithServices extends Pick<TopNamesResult, 'seconds' | 'silent'> {
+export interface TopNamesWithServices extends Omit<TopNamesResult, 'names'> {
   /** The DNS names, most queried first. */
   readonly names: readonly {
     /** The DNS name without a trailing dot. */

@@ -9,6 +9,8 @@ export function suggestCommand(word: string, [next = '', ...rest]: readonly stri
   const isList = ['get', 'show'].includes(word) && rest.length === 0
   const verb = findVerb(noun, isList ? 'list' : word)
   if (verb !== undefined) return `, did you mean ${formatCommand(`${noun} ${verb}`, rest)}?`
+  if (['reload', 'restart'].includes(word) && next === '')
+    return `, did you mean systemctl ${word} cairn?`
   const guess = suggestSubcommand(guessNoun(word), next) || suggestForGuess(word)
   if (guess !== '') return guess
   const commands = COMMAND_NAMES.flatMap((name) => {

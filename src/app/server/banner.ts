@@ -9,6 +9,8 @@ export interface BannerInfo {
   readonly name: string
   readonly mode: string
   readonly readyInSeconds: number
+  readonly dataDir: string
+  readonly settingsFile: string | undefined
   readonly http: BoundAddresses & { readonly isEncrypted?: boolean }
   /** True if authentication is required but no account can log in yet. */
   readonly isLocked?: boolean
@@ -18,6 +20,8 @@ export interface BannerInfo {
   readonly cluster?: (BoundAddresses & { readonly members: readonly string[] }) | undefined
   readonly dns: BoundAddresses & {
     readonly zones: readonly string[]
+    /** The upstream servers of all forwarded domains. */
+    readonly upstreams: readonly string[]
     /** The DNS over TLS port, or undefined if DNS over TLS is disabled. */
     readonly dot?: number | undefined
     readonly doh?: number | undefined
@@ -30,7 +34,7 @@ export interface BoundAddresses {
   readonly port: number
 }
 
-/** Formats the startup banner, which lists the active listeners. */
+/** Formats the startup banner, which lists the active listeners and the server's files. */
 export function formatBanner(info: BannerInfo, isTerminal: boolean): string {
   const lines = [headline(info, isTerminal), ...listenerRows(info).map(formatRow)]
   // Example commands are useful only at a terminal, not in a log.
@@ -54,8 +58,10 @@ function listenerRows(info: BannerInfo): readonly Row[] {
     ['nacos', ports, `spring.cloud.nacos.server-addr=${endpoint(http, name)}`],
     ['dns', `${boundAddress(dns)} udp+tcp`, zonesOf(dns.zones)],
     ...encryptedDnsRows(dns, name),
+    ['forward', abridge(dns.upstreams) || 'off'],
     ...(cluster === undefined ? [] : [peerRow(cluster)]),
     ['metrics', `${url}/metrics`, `health ${url}/readyz`],
+    ['data', info.dataDir, `settings ${info.settingsFile ?? '(no file)'}`],
     ...(isLocked === true ? [FIRST_LOGIN] : []),
   ]
 }
@@ -84,8 +90,11 @@ function formatRow([name, first, second]: Row): string {
 }
 
 function zonesOf(zones: readonly string[]): string {
-  const more = zones.length > 3 ? ` and ${zones.length - 3} more` : ''
-  return `zone${zones.length === 1 ? '' : 's'} ${zones.slice(0, 3).join(' ')}${more}`
+  return `zone${zones.length === 1 ? '' : 's'} ${abridge(zones)}`
+}
+
+function abridge(names: readonly string[]): string {
+  return names.slice(0, 3).join(' ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')
 }
 
 function exampleCommands({ http, dns }: BannerInfo): readonly string[] {

@@ -77,6 +77,7 @@ export interface RunningServer {
   /** The listener for cluster peers, or undefined in standalone mode. */
   readonly cluster: BoundAddresses | undefined
   readonly dns: BoundAddresses & {
+    readonly upstreams: readonly string[]
     readonly dot: number | undefined
     readonly doh: number | undefined
   }
@@ -182,7 +183,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     isLocked: engine.anonymousAccess.isLocked,
     grpc: grpc.listening,
     cluster: cluster?.listening,
-    dns: { addresses, port, dot: ports.dot, doh: ports.doh },
+    dns: { addresses, port, dot: ports.dot, doh: ports.doh, upstreams: dns.forwarding.upstreams },
     loaded,
     isResponsive: () =>
       dns.workers.isAlive(performance.timeOrigin + performance.now(), WORKER_HUNG_MS),

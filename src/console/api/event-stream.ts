@@ -19,7 +19,7 @@ const JITTER_MS = 1_000
 /**
  * An event for the console's pages: one change, or a keyword meaning that any data may be outdated.
  * `much` means that there were too many changes to report individually. `back` means that the event
- * stream resumed after a gap.
+ * stream has opened, or has resumed after a gap.
  */
 export type LiveEvent = ChangeJson | 'much' | 'back'
 
@@ -104,14 +104,14 @@ export class ReconnectingEventStream {
     this.#lastEventAt = Date.now()
     this.#isFirstEvent = true
     const downtimeMs = this.#lastEventAt - (this.#disconnectedAt?.getTime() ?? this.#lastEventAt)
-    const isGapless =
-      this.#disconnectedAt === undefined || (this.#hasEventId && downtimeMs < GRACE_MS)
+    // Pages read their data before a new stream opens, so only a resumed stream has no gap.
+    const isGapless = this.#hasEventId && downtimeMs < GRACE_MS
     const live = (): void => {
       this.#disconnectedAt = undefined
       this.#listener.onLive()
       if (!isGapless) this.#listener.onEvent('back')
     }
-    if (isGapless) live()
+    if (isGapless || this.#disconnectedAt === undefined) live()
     else this.#resumeTimer = setTimeout(live, Math.random() * JITTER_MS)
   }
 

@@ -57,7 +57,7 @@ export function startLiveUpdates(): void {
       if (meError.value !== undefined) isFirst = false
       return undefined
     }
-    // Events were missed while disconnected.
+    // Events were missed while disconnected, and the stream may not be able to open.
     if (!isFirst) emit('back')
     isFirst = false
     const stream = new ReconnectingEventStream(url, STREAM_LISTENER, disconnectedSince.peek())

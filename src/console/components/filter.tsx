@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { currentRoute, updateRouteQuery } from '../shell/router.ts'
 import { Icon } from './icon.tsx'
 
@@ -20,10 +20,18 @@ export function Filter({ label, hint, name = 'search' }: Props) {
   const search = currentRoute.value.query.get(name) ?? ''
   const hasShortcut = name === 'search'
   const [text, setText] = useState(search)
-  useEffect(() => setText(search), [search])
+  /** The URL's text as last written or read. Its echo must not replace newer input. */
+  const applied = useRef(search)
   useEffect(() => {
-    if (text === search) return undefined
-    const timer = setTimeout(() => updateRouteQuery({ [name]: text }), DEBOUNCE_MS)
+    if (search !== applied.current) setText(search)
+    applied.current = search
+  }, [search])
+  useEffect(() => {
+    if (text === applied.current) return undefined
+    const timer = setTimeout(() => {
+      applied.current = text
+      updateRouteQuery({ [name]: text })
+    }, DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [text])
   return (

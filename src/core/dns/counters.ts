@@ -20,9 +20,9 @@ export const SIZE_BUCKETS: readonly number[] = [
   0, 100, 200, 300, 400, 511, 1023, 2047, 4095, 8291, 16e3, 32e3, 48e3, 64e3,
 ]
 
-/** Upper bounds of the query duration histogram in seconds: 1 µs × 2^n. */
+/** Upper bounds of the query duration histogram in seconds: 1 µs × 2^n, up to 8.4 s. */
 export const DURATION_BUCKETS: readonly number[] = Array.from(
-  { length: 18 },
+  { length: 24 },
   (_, i) => 1e-6 * 2 ** i,
 )
 

@@ -10,6 +10,8 @@ const NAMES_MAX = 200
 /** One member's most queried DNS names over the last one to two minutes. */
 interface MemberTopNames {
   readonly seconds: number
+  /** The most queries that any name's count may lack. */
+  readonly uncounted?: number
   /** Names in lower case with a trailing dot, most queried first. */
   readonly names: readonly { readonly name: string; readonly count: number }[]
 }
@@ -19,6 +21,8 @@ export interface TopNamesResult {
   readonly seconds: number
   /** DNS names with their query rates, most queried first. */
   readonly names: readonly { readonly name: string; readonly perSecond: number }[]
+  /** The most that any name's rate may lack, because too many names were queried. */
+  readonly uncountedPerSecond: number
   /** Members that did not reply. Their queries are not counted. */
   readonly silent: readonly MemberName[]
 }
@@ -29,8 +33,8 @@ export class TopNamesView {
 
   constructor(deps: ClusterAggregatorDeps & { readonly count: () => MemberTopNames }) {
     const local = (): MemberTopNames => {
-      const { seconds, names } = deps.count()
-      return { seconds, names: names.slice(0, NAMES_MAX) }
+      const { names, ...rest } = deps.count()
+      return { ...rest, names: names.slice(0, NAMES_MAX) }
     }
     this.#aggregator = new ClusterAggregator('dns-busiest', deps, local, parseTopNames)
   }
@@ -47,6 +51,10 @@ export class TopNamesView {
       names: names
         .toSorted((a, b) => b.perSecond - a.perSecond || (a.name < b.name ? -1 : 1))
         .slice(0, NAMES_MAX),
+      uncountedPerSecond: said.reduce(
+        (sum, { uncounted = 0, seconds }) => sum + uncounted / seconds,
+        0,
+      ),
       silent,
     }
   }
@@ -54,9 +62,10 @@ export class TopNamesView {
 
 /** Parses the top names in a peer's reply. */
 function parseTopNames(json: unknown): MemberTopNames {
-  const { seconds, names } = isObject(json) ? json : {}
+  const { seconds, names, uncounted } = isObject(json) ? json : {}
   return {
     seconds: Math.max(1, Number(seconds)),
+    uncounted: Number(uncounted) || 0,
     names: objectsIn(names).map(({ name, count }) => {
       return { name: String(name), count: Number(count) }
     }),

@@ -7,17 +7,26 @@ const INFO: BannerInfo = {
   mode: 'standalone',
   readyInSeconds: 0.42,
   http: { addresses: ['127.0.0.1', '::1'], port: 8848 },
+  dataDir: '/var/lib/cairn',
+  settingsFile: '/etc/cairn/cairn.toml',
   grpc: undefined,
-  dns: { addresses: ['127.0.0.1', '::1'], port: 5300, zones: ['nacos.'] },
+  dns: {
+    addresses: ['127.0.0.1', '::1'],
+    port: 5300,
+    zones: ['nacos.'],
+    upstreams: ['10.0.0.2:53'],
+  },
 }
 
-test('without a terminal the banner lists only the listeners', () => {
+test('without a terminal the banner lists only the listeners and files', () => {
   expect(formatBanner(INFO, false)).toBe(
     `cairn 0.1.0  standalone  ready in 0.4 s
   console   http://127.0.0.1:8848/
   nacos     127.0.0.1:8848 (HTTP)                 spring.cloud.nacos.server-addr=127.0.0.1:8848
   dns       127.0.0.1:5300 udp+tcp                zone nacos.
+  forward   10.0.0.2:53
   metrics   http://127.0.0.1:8848/metrics         health http://127.0.0.1:8848/readyz
+  data      /var/lib/cairn                        settings /etc/cairn/cairn.toml
 `,
   )
 })
@@ -39,7 +48,7 @@ test('gRPC is shown only when it runs', () => {
 
 test('a wildcard address is shown unchanged, and URLs use the host name', () => {
   const http = { addresses: ['0.0.0.0'], port: 80 }
-  const dns = { addresses: ['::'], port: 53, zones: ['a.', 'b.', 'c.', 'd.'] }
+  const dns = { addresses: ['::'], port: 53, zones: ['a.', 'b.', 'c.', 'd.'], upstreams: [] }
   const text = formatBanner({ ...INFO, http, dns }, true)
   expect(text).toContain('nacos     0.0.0.0:80 (HTTP)')
   expect(text).toContain('server-addr=vm1:80')

@@ -124,6 +124,10 @@ describe.skipIf(!HAS_CHROMIUM)('configs in the console (skipped without Chromium
     await other.publish('a: 1\n')
     await browser.visit(`${server.url}/#/configs/compare`, async (page) => {
       await page.getByRole('link', { name: 'Clone to prod…' }).click()
+      const missing = page.getByRole('row', { name: 'missing' }).getByRole('checkbox')
+      await page.getByRole('link', { name: 'Clone to public…' }).waitFor()
+      expect(await missing.isChecked()).toBe(false)
+      await missing.check()
       await page.getByRole('button', { name: 'Clone 1 config to prod' }).click()
       await page.getByText('Cloned 1 config').waitFor()
       await other.publish('a: 2\n')

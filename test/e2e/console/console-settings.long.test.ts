@@ -57,7 +57,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await api.call('POST', '/nacos/v1/cs/configs?dataId=a.json&group=G&tenant=prod&content=[]')
       await page.goto(`${server.url}/#/configs/import?namespace=prod`)
       await page.getByLabel('Select ZIP file').setInputFiles(archive)
-      await page.getByText('1 new, 1 different').waitFor()
+      await page.getByText('1 missing, 1 different').waitFor()
       // Existing configs are replaced only if selected.
       expect(await page.getByLabel('Select a.json').isChecked()).toBe(false)
       await page.getByRole('link', { name: 'a.json' }).press('Enter')

@@ -53,7 +53,7 @@ function topNamesEndpoint(deps: HttpDeps): AnyEndpoint {
     parse: ({ params }) => parseListLimit(params),
     access: listsNamespaces,
     async handle(limit, grant) {
-      const { seconds, names, silent } = await deps.topNames(grant)
+      const { seconds, names, silent, uncountedPerSecond } = await deps.topNames(grant)
       const rows = names
         .filter(({ service }) =>
           service === undefined ? grant.isAdmin : mayReadExplainedService(grant, service),
@@ -63,6 +63,7 @@ function topNamesEndpoint(deps: HttpDeps): AnyEndpoint {
       return jsonReply({
         seconds: Math.round(seconds),
         names: rows,
+        isUnreliable: uncountedPerSecond > (rows.at(-1)?.perSecond ?? 0) || undefined,
         silentMembers: silent,
       } satisfies TopNamesResponse)
     },

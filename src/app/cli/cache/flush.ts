@@ -1,18 +1,24 @@
-import type { CacheFlushResponse } from '../../../api/dns.ts'
+import type { CacheFlushResponse, ForwardingResponse, ForwardRouteJson } from '../../../api/dns.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
 import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows } from '../format-output.ts'
 import type { CommandArgs } from '../define-command.ts'
+import { confirm, warn } from '../changes.ts'
 
 /** Runs `cairn cache flush` and returns the exit code. */
 export async function flushCache(
-  { positionals: [name = '.'], output }: CommandArgs,
-  { url, write, writeStderr }: CommandContext,
+  { positionals: [name = '.'], output, mayAsk }: CommandArgs,
+  context: CommandContext,
 ): Promise<number> {
+  const { url, write, writeStderr } = context
   if (name.trim() === '') throw invalid('NAME is empty; omit it to flush all names')
+  if (await isForwardingDown(url, name)) {
+    warn(context, 'forwarding is down: without their stale answers, names fail until it works')
+    await confirm({ mayAsk }, context, 'Continue?')
+  }
   const response = asObject<CacheFlushResponse>(
     await callCairnApi(url, 'DELETE', 'dns/cache', { name }),
   )
@@ -32,4 +38,24 @@ export async function flushCache(
       'or restart a member that is older than 0.6.0.\n',
   )
   return EXIT.FAILED
+}
+
+/** Returns true if the domain `name`, or one below it, has no working upstream server. */
+async function isForwardingDown(url: string, name: string): Promise<boolean> {
+  // The flush itself reports a server that is unreachable or refuses the caller.
+  const response = await getCairnApi(url, 'dns/forwarding').catch(() => undefined)
+  const routes = asObjects<ForwardRouteJson>(asObject<ForwardingResponse>(response).routes)
+    .map(({ suffix, servers, down }) => ({
+      suffix: toSuffix(asString(suffix)),
+      isDown: asObjects(down).length >= Math.max(1, asStrings(servers).length),
+    }))
+    .toSorted((a, b) => b.suffix.length - a.suffix.length)
+  const flushed = toSuffix(name)
+  const own = routes.find(({ suffix }) => flushed.endsWith(suffix))
+  return routes.some((route) => route.isDown && (route === own || route.suffix.endsWith(flushed)))
+}
+
+/** Returns a domain as `.example.com`, and the root as ''. */
+function toSuffix(domain: string): string {
+  return `.${domain.trim().toLowerCase()}`.replace(/\.+$/, '')
 }

@@ -106,7 +106,7 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
         .finish()
     }
     const { type } = context.args
-    const content = readUtf8File(file)
+    const content = readContent(file)
     const published = await publish(context, dataId, content, type === undefined ? {} : { type })
     await warnOfSyntax(context, { dataId, file }, asString(published.type), content)
     for (const change of await updateAttributes(context, dataId))
@@ -386,6 +386,17 @@ async function versionsOf(
   const response = await api.getCairn<ConfigVersions>('versions', { dataId })
   const versions = asObjects<ConfigVersion>(response.versions)
   return new Map(versions.map((version) => [asString(version.id), version]))
+}
+
+/** Reads the FILE of `config set`, in whose place users of other tools type the content. */
+function readContent(file: string): string {
+  try {
+    return readUtf8File(file)
+  } catch (cause) {
+    if (!(cause instanceof CairnError) || cause.code !== 'not_found') throw cause
+    const advice = 'to publish a text: echo TEXT | cairn config set DATAID -'
+    throw new CairnError('not_found', `${cause.message}; ${advice}`, { cause })
+  }
 }
 
 function explainLateImport(cause: unknown): never {

@@ -10,6 +10,7 @@ import { findShadowedRules } from '../../settings/forward-warnings.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { buildRouting } from './forward-settings.ts'
 import { summarizeForwarding } from './forward-status.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /** DHCP clients and VPNs often replace resolv.conf by renaming, which only polling detects. */
 const POLL_MS = millis(5_000)
@@ -40,6 +41,11 @@ export class DnsForwarding implements Disposable {
 
   get isEnabled(): boolean {
     return this.#routing?.isEnabled === true
+  }
+
+  get upstreams(): readonly string[] {
+    const servers = this.#routing?.routes.flatMap((route) => route.servers) ?? []
+    return [...new Set(servers.map(({ address, port }) => formatAddress(address, port)))]
   }
 
   reload(settings: Settings['dns']): void {

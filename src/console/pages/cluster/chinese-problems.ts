@@ -231,12 +231,12 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '请调高所述限制并重启，或在该节点上查找原因：',
   ],
   forwarding_down: [
-    '上游 DNS 服务器 {subjects} 在 {members} 上不可用，且没有其他上游可用。',
+    '上游 DNS 服务器 {subjects} 在 {members} 上不可用（{detail}），且没有其他上游可用。',
     '转发的域名只能得到过期的缓存结果或 SERVFAIL。',
     '请修复该服务器（若 dnsmasq 形成转发环路，请设置 local=/域名/），或修改相应的设置：',
   ],
   upstream_down: [
-    '上游 DNS 服务器 {subjects} 在 {members} 上不可用。',
+    '上游 DNS 服务器 {subjects} 在 {members} 上不可用（{detail}）。',
     '转发的域名仍可通过其他上游解析。',
     '请修复该服务器，或修改相应的设置：',
   ],

@@ -154,13 +154,14 @@ function reverseTargets(
 }
 
 /**
- * Tracks which configs are selected for copying. Configs that would be overwritten must be selected
- * explicitly.
+ * Tracks which configs are selected for copying. At first, these are the configs that the user
+ * has chosen to clone, or those of an archive that overwrite nothing.
  */
-function useSelection({ only }: ImportSource): StepSelection {
+function useSelection({ only, isArchive }: ImportSource): StepSelection {
   const [ticks, setTicks] = useState<ReadonlyMap<string, boolean>>(new Map())
   return {
-    isTicked: ({ key, local }) => ticks.get(key) ?? (local === undefined || only !== undefined),
+    isTicked: ({ key, local }) =>
+      ticks.get(key) ?? ((isArchive && local === undefined) || only !== undefined),
     tick: (steps, isOn) => {
       setTicks(new Map([...ticks, ...steps.map(({ key }) => [key, isOn] as const)]))
     },

@@ -101,7 +101,7 @@ function Row({
       <td>
         {error === undefined ? (
           <>
-            {local === undefined && <span class="tag good">{texts.isNew}</span>}
+            {local === undefined && <span class="tag">{texts.isMissing}</span>}
             {local !== undefined && offer !== undefined && (
               <span class="tag warn">
                 {isEncryptedStep(step) ? texts.isEncrypted : texts.isDifferent}

@@ -20,7 +20,7 @@ export const importTexts = defineTexts(
       '“cairn import nacos --url URL”.',
     summary: ([added, other, localOnly]: readonly [number, number, number], same: number) =>
       [
-        [added, 'new'],
+        [added, 'missing'],
         [other, 'different'],
         [localOnly, 'only in this namespace'],
         [same, 'identical'],
@@ -31,7 +31,7 @@ export const importTexts = defineTexts(
     noDifferences: 'No differences.',
     caption: 'Differences',
     local: 'This namespace',
-    isNew: 'new',
+    isMissing: 'missing',
     isDifferent: 'different',
     isEncrypted: 'encrypted',
     encryptedNote:
@@ -84,7 +84,7 @@ export const importTexts = defineTexts(
       '此压缩包含有 cipher- 配置，但没有数据密钥，且 Nacos 会以明文导出这类配置。如需保持加密，请使用“cairn import nacos --url URL”复制。',
     summary: ([added, other, localOnly], same) =>
       [
-        [added, '新增'],
+        [added, '缺少'],
         [other, '不同'],
         [localOnly, '仅当前命名空间'],
         [same, '相同'],
@@ -95,7 +95,7 @@ export const importTexts = defineTexts(
     noDifferences: '没有差异。',
     caption: '差异',
     local: '当前命名空间',
-    isNew: '新增',
+    isMissing: '缺少',
     isDifferent: '不同',
     isEncrypted: '已加密',
     encryptedNote: '加密配置的密钥不同时，密文就不同，明文可能相同。',

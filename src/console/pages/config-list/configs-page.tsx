@@ -270,7 +270,7 @@ function EmptyState() {
   if (!isFiltered) return <p class="empty-page">{texts.none}</p>
   return (
     <div class="empty-page">
-      {texts.noMatches}
+      {query.get('text') ? texts.noTextMatches : texts.noMatches}
       <Button variant="small" text={texts.clear} onClick={clear} />
     </div>
   )

@@ -44,6 +44,7 @@ export const configsTexts = defineTexts(
     shown: (shown: number, all: number) => `${number(shown)} of ${number(all)}`,
     more: (max: number) =>
       `Only the first ${number(max)} are listed. Use the filter to find others.`,
+    noTextMatches: 'No matching configs. Content search is case-sensitive and has no wildcards.',
     noMatches: 'No matching configs.',
     clear: 'Clear filter',
     none: 'No configs in this namespace yet.',
@@ -114,6 +115,7 @@ export const configsTexts = defineTexts(
     gray: '灰度中',
     shown: (shown, all) => `${number(shown)} / ${number(all)}`,
     more: (max) => `仅显示前 ${number(max)} 个，请使用筛选缩小范围。`,
+    noTextMatches: '没有符合条件的配置。内容搜索区分大小写，且不支持通配符。',
     noMatches: '没有符合条件的配置。',
     clear: '清除筛选',
     none: '此命名空间暂无配置。',

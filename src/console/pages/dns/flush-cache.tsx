@@ -7,7 +7,7 @@ import { toast } from '../../shell/toast.tsx'
 import { forwardingTexts } from './texts.tsx'
 
 /** The button and dialog that drop forwarded answers from the cache. */
-export function FlushCache() {
+export function FlushCache({ isDown }: { readonly isDown: boolean }) {
   const texts = forwardingTexts()
   const [isOpen, setOpen] = useState(false)
   return (
@@ -22,6 +22,7 @@ export function FlushCache() {
           onClose={() => setOpen(false)}
         >
           <p>{texts.flushNote}</p>
+          {isDown && <p class="note warn">{texts.flushWhileDown}</p>}
           <FormField name="name" label={texts.flushName} placeholder="example.com" />
         </FormDialog>
       )}

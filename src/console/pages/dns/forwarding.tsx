@@ -18,6 +18,9 @@ export function ForwardingPanel() {
   const texts = forwardingTexts()
   const query = useQuery<ForwardingResponse>('cairn/v1/dns/forwarding', {}, POLL_MS)
   const { hits = 0, misses = 0 } = query.value?.cache ?? {}
+  const isDown = (query.value?.routes ?? []).some(
+    ({ servers, down }) => down.length > 0 && down.length === servers.length,
+  )
   return (
     <Panel title={texts.title} end={hits + misses > 0 && texts.cached(hits / (hits + misses))}>
       <QueryResult query={query}>
@@ -25,7 +28,7 @@ export function ForwardingPanel() {
           servers.length === 0 ? (
             <p class="inset quiet">{texts.disabled}</p>
           ) : (
-            <DataTable caption={texts.title}>
+            <DataTable variant="upstreams" caption={texts.title}>
               {servers.map((upstream) => (
                 <Server
                   key={upstream.server}
@@ -37,7 +40,7 @@ export function ForwardingPanel() {
           )
         }
       </QueryResult>
-      {(query.value?.servers.length ?? 0) > 0 && <FlushCache />}
+      {(query.value?.servers.length ?? 0) > 0 && <FlushCache isDown={isDown} />}
     </Panel>
   )
 }

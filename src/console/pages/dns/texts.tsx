@@ -89,7 +89,7 @@ export const dnsTexts = defineTexts(
       only_one: 'Only one instance is eligible.',
       weights_differ:
         'Weights or a traffic split give them unequal shares, so Cairn selects at random by share.',
-      same_network: 'Only the nearest address is returned, because clients would reorder several.',
+      same_network: 'Each answer has one address, because clients would reorder several.',
       up_to_8: 'Up to 8 addresses are returned, shuffled for each query.',
       cname: 'A name can have only one CNAME, so Cairn selects at random by weight.',
     },
@@ -182,7 +182,7 @@ export const dnsTexts = defineTexts(
       setting: '数量由服务设置决定',
       only_one: '只有一个可解析实例',
       weights_differ: '权重或分流使各实例的占比不同，按占比随机选择。',
-      same_network: '只返回最近的一个：多个地址会被客户端重新排序。',
+      same_network: '每次只返回一个地址：多个地址会被客户端重新排序。',
       up_to_8: '最多 8 个，每次顺序不同。',
       cname: '按权重随机选择，因为一个域名只能有一条 CNAME。',
     },
@@ -278,6 +278,8 @@ export const forwardingTexts = defineTexts(
     flush: 'Flush cache',
     flushName: 'Domain (empty for all names)',
     flushNote: 'All members drop the domain and the names below it, including stale answers.',
+    flushWhileDown:
+      'Forwarding is down. Names that now get stale answers will fail until an upstream works.',
     flushed: (count: number) => `Cache flushed. Dropped answers: ${number(count)}`,
     missed: (members: readonly string[]) =>
       `The flush missed ${members.join(', ')}. Repeat it when every member is reachable.`,
@@ -299,6 +301,7 @@ export const forwardingTexts = defineTexts(
     flush: '清除缓存',
     flushName: '域名（留空则清除全部）',
     flushNote: '所有节点都会清除该域名及其子域名的缓存，包括过期的结果。',
+    flushWhileDown: '上游当前不可用。目前依靠过期缓存解析的域名将解析失败，直到上游恢复。',
     flushed: (count) => `已清除 ${number(count)} 条缓存`,
     missed: (members) => `节点 ${members.join('、')} 未清除。请在所有节点可达后重试。`,
   },

@@ -175,6 +175,8 @@ export const overviewTexts = defineTexts(
     time: 'Time',
     topQueries: 'Top queries',
     queryRateUnit: 'queries per second',
+    unreliableTopQueries:
+      'Too many different names are queried, so busier ones may be missing. Use the query log.',
     noTopQueries: 'No queries in the last two minutes for names that you can view.',
     none: 'No services registered yet',
     noneHint: 'Services appear here as soon as they register.',
@@ -232,6 +234,7 @@ export const overviewTexts = defineTexts(
     time: '时间',
     topQueries: '热门查询',
     queryRateUnit: '每秒查询数',
+    unreliableTopQueries: '查询的域名过多，列表可能遗漏查询量更大的域名。请使用查询日志。',
     noTopQueries: '最近两分钟内，你有权查看的域名没有收到查询。',
     none: '还没有注册任何服务',
     noneHint: '服务注册后会立即显示在这里。',

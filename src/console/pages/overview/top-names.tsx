@@ -21,7 +21,7 @@ export function TopNamesPanel() {
   return (
     <Panel title={texts.topQueries} end={texts.queryRateUnit}>
       <QueryResult query={query}>
-        {({ names, silentMembers }) => (
+        {({ names, silentMembers, isUnreliable }) => (
           <>
             {names.length === 0 ? (
               <p class="inset quiet">{texts.noTopQueries}</p>
@@ -32,6 +32,7 @@ export function TopNamesPanel() {
                 ))}
               </DataTable>
             )}
+            {isUnreliable && <p class="inset quiet">{texts.unreliableTopQueries}</p>}
             <UnreachableMembers members={silentMembers} />
           </>
         )}

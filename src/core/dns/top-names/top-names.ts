@@ -17,6 +17,8 @@ const COPY_ATTEMPTS = 100
 export interface TopNames {
   /** Length of the period that the counts cover. */
   readonly seconds: number
+  /** The most queries that a name, listed or not, may have lost when other names displaced it. */
+  readonly uncounted: number
   /** Names in descending order of query count, lower-case and with a trailing dot. */
   readonly names: readonly { readonly name: string; readonly count: number }[]
 }
@@ -32,18 +34,22 @@ export function readTopNames(
 ): TopNames {
   const now = Math.floor(wallMs / MINUTE_MS)
   const sums = new Map<string, number>()
+  let uncounted = 0
   for (const memory of memories) {
     const copy = takeSnapshot(memory)
     if (copy === undefined) continue
     for (const bucket of [new MinuteBucket(copy, 0), new MinuteBucket(copy, 1)]) {
       const age = now - (bucket.number[0] ?? 0)
-      if (age === 0 || age === 1) addTo(sums, bucket)
+      if (age !== 0 && age !== 1) continue
+      addTo(sums, bucket)
+      uncounted += Math.max(...bucket.inherited)
     }
   }
   const names = Array.from(sums, ([name, count]) => ({ name, count }))
   const from = Math.max(sinceMs, (now - 1) * MINUTE_MS)
   return {
     seconds: Math.max(1, (wallMs - from) / 1_000),
+    uncounted,
     names: names.toSorted((a, b) => b.count - a.count || (a.name < b.name ? -1 : 1)),
   }
 }

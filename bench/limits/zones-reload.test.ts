@@ -76,6 +76,7 @@ test('with transfers enabled, changing 80,000 records keeps ticks below 20 ms', 
       keys: [],
       secondaries: [],
       transfersMax: 8,
+      serialsFile: join(cwd, 'zone-serials.json'),
     },
     telemetry,
   })

@@ -842,6 +842,14 @@ groups:
           summary: >-
             {{ $labels.instance }} has failed to join a cluster, and still answers from its own data.
           runbook_url: docs/operations/alerts.md#cairnjoinunfinished
+      - alert: CairnWebhookDisabled
+        expr: max by (job, subject) (cairn_server_problems{problem="webhook_disabled"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The webhook {{ $labels.subject }} is disabled, because a file cannot be read.
+          runbook_url: docs/operations/alerts.md#cairnwebhookdisabled
       - alert: CairnMonitorRejected
         expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_rejected"})
         for: 2m

@@ -42,6 +42,8 @@ const MIGRATIONS: readonly string[] = [
 /** SQLite's primary result codes. Extended codes add detail in the upper bits. */
 const CODE = { BUSY: 5, CORRUPT: 11, FULL: 13, CANTOPEN: 14, NOTADB: 26 } as const
 
+export class DatabaseInUseError extends CairnError {}
+
 /**
  * Opens a SQLite file and migrates its schema. A file that is damaged or was written by a newer
  * version is replaced with an empty one, and `onLoss` is called. If `durability` is `truth`, the
@@ -66,7 +68,7 @@ export function openDatabase(path: string, durability: Durability, onLoss: OnLos
     }
     if (code === CODE.BUSY) {
       const message = `${path} is in use by another process: stop the running Cairn server first`
-      throw new CairnError('unavailable', message, { cause: error })
+      throw new DatabaseInUseError('unavailable', message, { cause: error })
     }
     if (isUnusable && !isRejected) throw damagedFileError(path, String(error))
     throw error

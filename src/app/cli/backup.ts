@@ -15,7 +15,7 @@ import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.t
 import { MEMBER_LIST } from '../../adapters/etcd/proto/cluster.ts'
 import { restoreEtcd } from '../../adapters/etcd/restore.ts'
 import { copyStore } from '../../adapters/sqlite/copy-store.ts'
-import { isDamagedError, isLockedError } from '../../adapters/sqlite/database.ts'
+import { DatabaseInUseError, isDamagedError } from '../../adapters/sqlite/database.ts'
 import { isMissingStore } from '../../adapters/sqlite/missing-store.ts'
 import { restoreSqliteStore } from '../../adapters/sqlite/restore.ts'
 import type { BackupIdentity } from '../../adapters/backup/encryption.ts'
@@ -474,12 +474,13 @@ async function saveClusterData(
 /** Handles a failed safety backup. Throws unless the operator has chosen to do without one. */
 function skipSafetyBackup(cause: unknown, { isForced }: RestoreArgs, print: PrintLine): undefined {
   // No flag helps beside a running server.
-  if (isLockedError(cause)) throw cause
+  if (cause instanceof DatabaseInUseError) throw cause
   const problem = `the current data could not be backed up: ${errorMessage(cause)}`
   if (isForced === true) return void print(`warning: ${problem}`)
   const advice = 'Nothing was restored. To replace that data without a backup, add --force'
-  const code = cause instanceof CairnError ? cause.code : 'unavailable'
-  throw new CairnError(code, `${problem}\n${advice}`, { cause })
+  // The error keeps its code, which decides the exit code.
+  if (cause instanceof Error) cause.message = `${problem}\n${advice}`
+  throw cause
 }
 
 interface BackupDownload {

@@ -229,7 +229,8 @@ const HEALTH = implement(
   HEALTH_USAGE,
   (words, flags) => {
     const args = parseArguments(HEALTH_USAGE, words, flags)
-    if (typeof args === 'string') return args
+    if (typeof args === 'string')
+      return words.length > 0 ? `${args}; for a service, run cairn why NAME` : args
     const wait = Number(args.flags.get('wait') ?? 0)
     return wait >= 0 ? { wait } : 'usage: cairn health [--wait SECONDS]'
   },

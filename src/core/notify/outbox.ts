@@ -52,6 +52,8 @@ export class WebhookOutbox {
   #dueAt = 0
   #failures = 0
   #dropped = 0
+  /** The notifications of rejected batches after which the webhook has accepted another one. */
+  readonly #overtaken = new WeakSet<EventNotification>()
 
   get waiting(): number {
     const batch = this.#isRetrying ? [] : (this.#batch?.notifications ?? [])
@@ -109,6 +111,8 @@ export class WebhookOutbox {
    * obsolete, because a stale "down" must not follow "up".
    */
   markDelivered(now: number): readonly EventNotification[] {
+    for (const notice of [...this.#rejected.keys(), ...this.#parts.flat()])
+      this.#overtaken.add(notice)
     const obsolete = this.#settle(this.#batch?.notifications ?? [])
     this.#batch = undefined
     this.#failures = 0
@@ -143,6 +147,10 @@ export class WebhookOutbox {
       this.#roundAt = now + Math.min(RETRY_MAX_MS, now - since)
     }
     const expired = [...this.#rejected].filter(([, { since }]) => now - since >= GIVE_UP_MS)
+    // The last one stays until the webhook accepts something, so that its failure stays known.
+    const [latest] = expired.at(-1) ?? []
+    if (expired.length === this.#rejected.size && latest && !this.#overtaken.has(latest))
+      expired.pop()
     return this.#giveUp(expired.map(([notice]) => notice))
   }
 

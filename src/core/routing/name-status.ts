@@ -135,7 +135,7 @@ function judgeName(
   const memory = leftToStandbys.length > 0 && { sitesLeftToStandbys: leftToStandbys }
   if (faults.length === 0 || !isUp(verdict)) return { ...verdict, ...memory }
   const reasons = [...new Set(faults.map(({ reason }) => reason)), ...verdict.reasons]
-  // Alerts match a name's first reason, so a site must not displace a danger to a database.
+  // Metrics show only the first reason, so a site must not displace a danger to a database.
   const ranked = reasons.toSorted((a, b) => Number(URGENT.has(b)) - Number(URGENT.has(a)))
   return { status: 'degraded', reasons: ranked, sites: faults, ...memory }
 }

@@ -112,7 +112,7 @@ export class HttpFixture implements AsyncDisposable {
   canSave = true
   concerns: readonly ServerProblem[] = []
   zones: readonly ZoneInfo[] = []
-  busiest: TopNamesWithServices = { seconds: 60, names: [], silent: [] }
+  busiest: TopNamesWithServices = { seconds: 60, uncountedPerSecond: 0, names: [], silent: [] }
   dnsSteps: readonly DnsStep[] = []
   isDraining = false
   callers: readonly GrpcClientInfo[] = []
@@ -223,6 +223,7 @@ export class HttpFixture implements AsyncDisposable {
       failOpen: this.member.failOpen,
       listClock: this.member.listClock,
       probes: this.member.probes,
+      load: this.member.load,
       checkTests: this.member.checkTests,
       hostViews: this.member.hostViews,
       hostDrains: this.member.hostDrains,

@@ -206,6 +206,7 @@ test.each([
   ['serve', 'unknown command serve, did you mean server?'],
   ['auth enabel', 'unknown subcommand auth enabel, did you mean enable?'],
   ['key frob', 'unknown subcommand key frob; use one of list, add, delete'],
+  ['reload', 'unknown command reload, did you mean systemctl reload cairn?'],
   ['get services', 'unknown command get, did you mean cairn service list?'],
   ['rm config a', 'unknown command rm, did you mean cairn config delete a?'],
   ['drain vm1', 'usage: cairn drain SERVICE ADDRESS:PORT, or cairn host drain HOST'],

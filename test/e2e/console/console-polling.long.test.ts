@@ -155,3 +155,31 @@ test.skipIf(!HAS_CHROMIUM)(
     })
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  'a page misses neither an early change nor a keystroke (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    await api.register('orders', '127.0.0.1', 80, '&ephemeral=false')
+    await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/orders`, async (page) => {
+      const stream = Promise.withResolvers<void>()
+      await page.route(/v1\/events/, (route) => stream.promise.then(() => route.continue()))
+      await page.reload()
+      await page.getByRole('row', { name: '127.0.0.1' }).waitFor()
+      await api.register('orders', '127.0.0.2', 80, '&ephemeral=false')
+      stream.resolve()
+      await page.getByRole('row', { name: '127.0.0.2' }).waitFor()
+
+      await page.goto(`${server.url}/#/services`)
+      // Type one more character as soon as the filter has written its text to the URL.
+      await page.evaluate(`history.replaceState = (...args) => {
+        delete history.replaceState
+        history.replaceState(...args)
+        setTimeout(() => document.execCommand('insertText', false, 'd'))
+      }; undefined`)
+      await page.locator('input[data-key="/"]').fill('or')
+      await page.waitForURL(/search=ord$/)
+    })
+  },
+)

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NacosApi } from '../../support/nacos-api.ts'
-import { eventually, TestServer } from '../../support/server.ts'
+import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 /** All of 127.0.0.0/8 is loopback, so tests can simulate clients in different networks. */
 let server: TestServer
@@ -113,4 +113,20 @@ test.skipIf(!hasDig)('metrics count answers by locality and ECS outcome', async 
   expect(text).toMatch(/^cairn_dns_ecs_total\{outcome="used"\} [1-9]/m)
   expect(text).toMatch(/^cairn_dns_ecs_total\{outcome="malformed"\} [1-9]/m)
   expect(text).toMatch(/^cairn_dns_ecs_total\{outcome="untrusted"\} [1-9]/m)
+})
+
+test('a promotion that leaves a site without addresses warns, and degrades the name', async () => {
+  const metadata = encodeURIComponent('{"dns.locality":"only","dns.split":"v=2:10"}')
+  await api.call('POST', `/nacos/v1/ns/service?serviceName=web&metadata=${metadata}`)
+  await api.register('web', '172.16.0.1', 80, '&ephemeral=false&clusterName=bj&metadata=v%3D2')
+  await api.register('web', '172.17.0.1', 80, '&ephemeral=false&clusterName=sh')
+  const { stderr } = await runCairn(['canary', 'promote', 'web', `--server=${server.url}`])
+  expect(stderr).toContain('clients in sh would get no healthy instance for web.nacos')
+  await eventually(async () => {
+    const text = await api.call('GET', '/cairn/v1/dns/explain?name=web.nacos&client=127.2.0.1')
+    expect(JSON.parse(text)).toMatchObject({
+      status: { status: 'degraded', sites: [{ site: 'sh', reason: 'site_unserved' }] },
+      route: { split: [{ percent: 100, current: 0 }, { current: 0 }] },
+    })
+  })
 })

@@ -311,6 +311,24 @@ describe('SIGHUP', () => {
     })
   })
 
+  test('turns the query log on and off', async () => {
+    const server = running()
+    using dns = new DnsClient(server.dns)
+    const isLogged = (name: string): boolean => server.log.some((line) => line['name'] === name)
+    const countReloads = (): number => server.log.filter(({ event }) => event === 'reloaded').length
+    for (const [step, sample] of [1, 0, 1].entries()) {
+      const reloads = countReloads()
+      writeFileSync(join(server.folder, 'cairn.toml'), `log.dns_sample = ${sample}\n`)
+      server.signal('SIGHUP')
+      await eventually(() => expect(countReloads()).toBeGreaterThan(reloads))
+      await eventually(async () => {
+        await dns.query(`step${step}.nacos`, 'A')
+        expect(isLogged(`step${step}.nacos.`)).toBe(sample === 1)
+      })
+    }
+    expect(isLogged('step1.nacos.')).toBe(false)
+  })
+
   test('applies reloadable settings and rejects an invalid file entirely', async () => {
     const server = running()
     const settings = (text: string): void => {

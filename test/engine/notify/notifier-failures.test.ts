@@ -51,3 +51,14 @@ test('a template that does not fit the chat is logged once', () => {
   notifier.setStatic([{ ...hook, template: 'dingtalk' }])
   expect(fixture.log).toEqual(['notify_template_mismatch'])
 })
+
+test('a webhook that rejects everything keeps failing until it accepts the latest event', async () => {
+  const fixture = new NotifierFixture(['a'])
+  fixture.answer = () => ({ status: 400, text: '' })
+  for (const name of ['first', 'second']) fixture.note(name, 'silent')
+  await fixture.pass(70 * 60)
+  expect(fixture.waiting).toEqual([1])
+  fixture.answer = () => GOOD
+  await fixture.pass(6 * 60)
+  expect(textsOf(fixture)).toEqual([expect.stringContaining('second')])
+})

@@ -111,9 +111,23 @@ test.each<[string, Facts]>([
   ['bridge_incomplete old', bridge({ serviceErrors: () => [{}] })],
   ['bridge_incomplete old', bridge({ configErrors: () => ['too large'] })],
   ['bridge_incomplete old', bridge({ leftOut: 1 })],
+  [
+    'webhook_disabled chat EACCES',
+    {
+      engine: {
+        notifier: {
+          stats: [{ name: 'chat', fault: { text: '' }, waiting: 0, offCause: 'EACCES' }],
+        },
+      },
+    },
+  ],
   ['webhook_failing chat 500', webhook({ text: '500' }, 1)],
-])('a server reports %s (row %#)', async (problem, facts) => {
-  expect(await new StatusFixture(facts).problems()).toEqual([problem])
+])('a server reports %s while the cause lasts (row %#)', async (problem, facts) => {
+  const server = new StatusFixture(facts)
+  expect(await server.problems()).toEqual([problem])
+  server.clock.pass(30 * 24 * HOUR)
+  // A server that has run for a month has stopped crashing.
+  expect(await server.problems()).toEqual(problem.startsWith('crash_loop') ? [] : [problem])
 })
 
 test('only the first ten unencrypted configs are reported', async () => {

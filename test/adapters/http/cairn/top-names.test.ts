@@ -16,7 +16,7 @@ function withNames(): HttpFixture {
     { name: 'www.example', perSecond: 0.9956, service: undefined },
     { name: 'cart.g.shop.nacos', perSecond: 0.01106, service: shop },
   ]
-  fixture.busiest = { seconds: 90.4, names, silent: [parseMemberName('b')] }
+  fixture.busiest = { seconds: 90.4, uncountedPerSecond: 0, names, silent: [parseMemberName('b')] }
   return fixture
 }
 

@@ -124,6 +124,15 @@ test('a flood of random names does not hide the busy one', () => {
   expect(Math.max(...names.slice(1).map(({ count }) => count))).toBeLessThanOrEqual(2)
 })
 
+test('a flood that displaces a name reports how much may be uncounted', () => {
+  const worker = new Worker()
+  for (let i = 0; i < 5; i++) worker.send(query('orders.nacos', 'A'))
+  expect(readTopNames([worker.memory], START, 0).uncounted).toBe(0)
+  for (let i = 0; i < 1_000; i++) worker.send(query(`x${i}.nacos`, 'A'))
+  expect(listOf([worker]).join()).not.toContain('orders')
+  expect(readTopNames([worker.memory], START, 0).uncounted).toBeGreaterThanOrEqual(5)
+})
+
 test('responses and malformed packets are not counted', () => {
   const worker = new Worker()
   const valid = query('orders.nacos', 'A')

@@ -1,0 +1,29 @@
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, test } from 'vitest'
+import { runCairn } from '../../support/server.ts'
+
+async function runAgainst(listener: RequestListener, ...words: readonly string[]) {
+  await using server = createServer(listener).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  return await runCairn([...words, `--server=http://127.0.0.1:${port}`])
+}
+
+test('an import that would conflict with itself is not repeated', async () => {
+  let uploads = 0
+  const refuse: RequestListener = ({ method }, response) => {
+    if (method !== 'POST') return void response.end('{}')
+    uploads++
+    response.writeHead(503, { 'cairn-reason': 'late' }).end('no')
+  }
+  const { stderr } = await runAgainst(refuse, 'config', 'import', import.meta.filename)
+  expect([uploads, stderr]).toEqual([1, expect.stringContaining('may have imported some')])
+})
+
+test('cairn why says that an overloaded server may keep dead instances', async () => {
+  const body = JSON.stringify({ service: { name: 'web' }, isOverloaded: true })
+  const { stdout } = await runAgainst((_, response) => response.end(body), 'why', 'web')
+  expect(stdout).toContain('overloaded, so dead instances may stay')
+})

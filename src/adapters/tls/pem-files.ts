@@ -159,9 +159,9 @@ function identifyFormat(
   if (text.includes('-----BEGIN PKCS7')) return ['P7B', pkcs7]
   // An ASN.1 SEQUENCE. Its first element is the version 3 in PKCS #12, and an OID in PKCS #7.
   if (!text.startsWith('0') || !text.includes('\uFFFD')) return undefined
-  const head = text.slice(0, 8)
-  if (head.includes('\u0002\u0001\u0003'))
+  const beginsWith = (element: string): boolean => text.slice(0, 8).includes(element)
+  if (beginsWith('\u0002\u0001\u0003'))
     return ['PFX', `openssl pkcs12 ${tool === 'x509' ? '-nokeys' : '-nocerts -nodes'} -in FILE`]
-  if (head.includes('\u0006\t*')) return ['P7B', `${pkcs7} -inform DER`]
+  if (beginsWith('\u0006\t*')) return ['P7B', `${pkcs7} -inform DER`]
   return ['DER', `openssl ${tool} -inform DER -in FILE`]
 }

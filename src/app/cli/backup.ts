@@ -476,7 +476,10 @@ function skipSafetyBackup(cause: unknown, { isForced }: RestoreArgs, print: Prin
   // No flag helps beside a running server.
   if (cause instanceof DatabaseInUseError) throw cause
   const problem = `the current data could not be backed up: ${errorMessage(cause)}`
-  if (isForced === true) return void print(`warning: ${problem}`)
+  if (isForced === true) {
+    print(`warning: ${problem}`)
+    return undefined
+  }
   const advice = 'Nothing was restored. To replace that data without a backup, add --force'
   // The error keeps its code, which decides the exit code.
   if (cause instanceof Error) cause.message = `${problem}\n${advice}`

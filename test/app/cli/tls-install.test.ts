@@ -125,7 +125,8 @@ describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
       issue root ''; issue own ''; issue r10 root; issue r11 root
       issue old r10; issue new r10 -addext extendedKeyUsage=serverAuth; issue moved r11
       issue client r10 -addext extendedKeyUsage=clientAuth
-      openssl x509 -in r10 -CA root -CAkey root.key -days 0 -out expired`)
+      openssl req -x509 -key r10.key -subj /CN=r10 |
+        openssl x509 -CA root -CAkey root.key -days 0 -out expired`)
   })
   afterAll(() => folder.remove())
 

@@ -1,7 +1,10 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { emptyEtcd } from '../../support/etcd-fixture.ts'
+import { EtcdClient } from '../../../src/adapters/etcd/client.ts'
+import { ALL_CAIRN_KEYS } from '../../../src/adapters/etcd/keys.ts'
+import { TXN } from '../../../src/adapters/etcd/proto/kv.ts'
+import { accessTo } from '../../support/etcd-fixture.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
@@ -28,7 +31,9 @@ test.skipIf(!hasEtcd)(`a stopped member's restore saves the replaced data ${NO_E
     expect([code, stdout]).toEqual([0, expect.stringContaining(source)])
     const path = resolve(folder, /backed up in (.*)/.exec(stdout)?.[1] ?? '')
     expect(readFileSync(path, 'utf8')).toContain('only-copy')
-    await emptyEtcd(etcd.url)
+    using client = new EtcdClient(accessTo(etcd.url))
+    const success = [{ delete: ALL_CAIRN_KEYS.from, to: ALL_CAIRN_KEYS.to }]
+    await client.call(TXN, { compare: [], success, failure: [] })
   }
 
   // The replica can no longer be copied.

@@ -14,9 +14,11 @@ async function runAgainst(listener: RequestListener, ...words: readonly string[]
 test('an import that would conflict with itself is not repeated', async () => {
   let uploads = 0
   const refuse: RequestListener = ({ method }, response) => {
-    if (method !== 'POST') return void response.end('{}')
-    uploads++
-    response.writeHead(503, { 'cairn-reason': 'late' }).end('no')
+    if (method === 'POST') {
+      uploads++
+      response.writeHead(503, { 'cairn-reason': 'late' })
+    }
+    response.end('{}')
   }
   const { stderr } = await runAgainst(refuse, 'config', 'import', import.meta.filename)
   expect([uploads, stderr]).toEqual([1, expect.stringContaining('may have imported some')])

@@ -25,6 +25,7 @@ test('sums query rates by name over all members, each using its own time window'
   join(wire, B, 10, { 'cart.nacos.': 90, 'www.example.': 10 })
   expect(await wire.live(a.list(GRANT))).toEqual({
     seconds: 100,
+    uncountedPerSecond: 0,
     names: [
       { name: 'cart.nacos.', perSecond: 10 },
       { name: 'orders.nacos.', perSecond: 5 },

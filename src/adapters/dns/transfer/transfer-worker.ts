@@ -15,7 +15,7 @@ class TransferWorker {
   readonly #server: TransferServer
   readonly #notifier: ZoneNotifier
   #isReportScheduled = false
-  #zoneReport: NodeJS.Immediate | undefined
+  #haveZonesChanged = false
 
   constructor({ keys, secondaries, transfersMax, serialsFile }: TransferData) {
     this.#serialsFile = serialsFile
@@ -57,8 +57,10 @@ class TransferWorker {
 
   /** Stores the announced versions and reports the stuck zones, once per event-loop tick. */
   #reportZones(): void {
-    this.#zoneReport ??= setImmediate(() => {
-      this.#zoneReport = undefined
+    if (this.#haveZonesChanged) return
+    this.#haveZonesChanged = true
+    setImmediate(() => {
+      this.#haveZonesChanged = false
       writeSerialsFile(this.#serialsFile, this.#zones.announced)
       post({ kind: 'stuck', zones: this.#zones.stuck })
     })

@@ -17,7 +17,7 @@ export function findChainDefect(
   const [leaf] = chain
   // Node leaves this undefined for a certificate that permits every usage.
   const usages: readonly string[] | undefined = leaf.keyUsage
-  if (usages?.some((usage) => SERVER_USAGES.has(usage)) === false)
+  if (usages !== undefined && !usages.some((usage) => SERVER_USAGES.has(usage)))
     return 'the certificate is not for servers: its extended key usage lacks serverAuth'
   if (findIssuers(leaf, chain).some((issuer) => isValid(issuer, now))) return undefined
   const [outdated] = findIntermediates(leaf, chain)

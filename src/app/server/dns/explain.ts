@@ -50,7 +50,8 @@ export function createExplainHandler(
   )
   const explainOne: Explain = (question, grant) => {
     const explanation = explainVisible(deps, question, grant)
-    if (!isUnexplained(explanation)) return explanation
+    const isUnknownYet = explanation.location.kind === 'not_ready'
+    if (!isUnexplained(explanation) && !isUnknownYet) return explanation
     const miss = suggestName(question.name, dns.zone, snapshot(), {
       aliases: aliases.labels,
       nameOf: (ref) => aliases.nameOf(ref),
@@ -61,6 +62,8 @@ export function createExplainHandler(
         return view !== undefined && !explainer.views.includes(view)
       },
     })
+    // The service may still appear, so a similar one is only mentioned.
+    if (isUnknownYet) return { ...explanation, hint: joinHints(explanation.hint, miss ?? {}) }
     const isElsewhere = explanation.location.kind === 'elsewhere'
     return { ...explanation, ...(miss ?? (isElsewhere && { hint: NO_UPSTREAM_HINT })) }
   }

@@ -47,10 +47,10 @@ export function withForwardedAnswer(
   }
 }
 
-/** Returns why a forwarded name has no answer, followed by the suggested service, if any. */
+/** Returns why a name has no answer, followed by the suggested service, if any. */
 export function joinHints(
   cause: string | undefined,
-  { suggestion, hint }: Explanation,
+  { suggestion, hint }: Pick<Explanation, 'suggestion' | 'hint'>,
 ): string | undefined {
   return [cause, suggestion && hint].filter(Boolean).join('; ') || undefined
 }

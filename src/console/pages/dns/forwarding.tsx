@@ -55,6 +55,7 @@ function Server(props: ServerProps) {
     <tr>
       <td>
         <span class="mono">{server}</span>
+        {tookMs !== null && <small class="quiet under">{number(tookMs, 1)} ms</small>}
         {suffixes.length > 0 && <small class="quiet under">{texts.only(suffixes)}</small>}
       </td>
       <td>
@@ -69,7 +70,6 @@ function Server(props: ServerProps) {
           </small>
         )}
       </td>
-      <td class="num">{tookMs !== null && `${number(tookMs, 1)} ms`}</td>
     </tr>
   )
 }

@@ -4,7 +4,7 @@ import type { RegistryService } from '../../registry/state.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { findMetadataErrors } from '../../routing/metadata-errors.ts'
 import { pushPair } from './node-block.ts'
-import { summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
+import { partOf, summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
 
 /**
  * Appends the strings with which `_why` describes a name's routing, preceded by their total length.
@@ -24,20 +24,37 @@ export function buildRoutingNotes(
   if (settings.metadata.size === 0) return void builder.skip(2)
   const { route, step } = plan
   const errors = findMetadataErrors(settings.metadata, 'service')
+  const isSplit = route.split.length > 0
+  const texts = new Map<number, string>()
   const append = (instances: readonly Instance[]): void => {
     const at = builder.skip(2)
     if (name !== undefined) pushPair(builder, 'name=', name)
     if (route.steps !== DEFAULT_ROUTE.steps) {
       pushPair(builder, 'step=', `${step < 0 ? 'none' : step + 1}/${route.steps.length}`)
     }
-    const percents =
-      summarizeRoute(plan, instances, name)?.split.map(({ current }) => current) ?? []
-    if (percents.length > 0) pushPair(builder, 'split=', percents.join('/'))
+    if (isSplit) pushPair(builder, 'split=', formatShares(instances, plan, texts))
     if (errors.length > 0) pushPair(builder, 'invalid=', errors.map(({ key }) => key).join(','))
     builder.setU16(at, builder.length - at - 2)
   }
   append(chosen[0] ?? [])
-  const isSplit = route.split.length > 0
   builder.setU16(builder.skip(2), Number(isSplit))
   if (isSplit) for (const instances of chosen.with(0, [])) append(instances)
+}
+
+/**
+ * Formats the current percentages of a split. They depend only on which parts have an instance,
+ * unless parts with 0% answer, so `texts` caches them by a bit mask of those parts.
+ */
+function formatShares(
+  instances: readonly Instance[],
+  plan: RoutePlan<Instance>,
+  texts: Map<number, string>,
+): string {
+  const parts = instances.reduce((mask, instance) => mask | (1 << partOf(instance, plan)), 0)
+  const known = texts.get(parts)
+  if (known !== undefined) return known
+  const split = summarizeRoute(plan, instances, undefined)?.split ?? []
+  const text = split.map(({ current }) => current).join('/')
+  if (split.every(({ percent, current }) => percent > 0 || current === 0)) texts.set(parts, text)
+  return text
 }

@@ -32,8 +32,8 @@ test('records DNS statistics in 10 s steps, oldest first', () => {
   history.observeDelay(3e-5)
   clock.pass(14_000)
   expect(history.steps).toEqual([
-    { answers: 20, failed: 0, took: zeros(19), delays: zeros(21) },
-    { answers: 50, failed: 10, took: [0, 50, ...zeros(17)], delays: [0, 0, 1, ...zeros(18)] },
+    { answers: 20, failed: 0, took: zeros(25), delays: zeros(21) },
+    { answers: 50, failed: 10, took: [0, 50, ...zeros(23)], delays: [0, 0, 1, ...zeros(18)] },
   ])
   expect(history.answersPerSecond).toBe(5)
   expect(clock.now() - history.lastAt).toBe(4_000)

@@ -1,3 +1,4 @@
+import type { WriteSize } from '../../core/cluster/raft-status.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -8,13 +9,18 @@ import { TXN } from './proto/kv.ts'
 
 /** Writes also time out during an election, which is over sooner. */
 const STALLED_MS = 5_000
-/** Timeouts that are further apart do not belong to one series. */
+/** Timeouts that are further apart do not begin a stall. */
 const GAP_MS = 15_000
 const PROBE_PAUSE_MS = millis(1_000)
 /** A write with more characters may not fit in one packet, so it can fail while others pass. */
 const SMALL_LENGTH_MAX = 500
+/** More than a jumbo frame holds. */
+const LARGE_PROBE_LENGTH = 10_000
 
-type WriteSize = 'small' | 'large'
+interface TimeoutSeries {
+  readonly first: number
+  readonly last: number
+}
 
 /**
  * Tells whether this member's writes keep timing out. A connection to an etcd with a leader does
@@ -25,8 +31,10 @@ export class WriteMonitor implements Disposable {
   readonly #clock: Pick<EngineClock, 'now' | 'after'>
   readonly #member: string
   /** The times of the timeouts since a write of that size last succeeded. */
-  readonly #timeouts = new Map<WriteSize, { readonly first: number; readonly last: number }>()
+  readonly #timeouts = new Map<WriteSize, TimeoutSeries>()
   #nextProbe: Disposable | undefined
+  /** The number of filler characters in the next probe. */
+  #padding = 0
   #isDisposed = false
 
   constructor(
@@ -40,10 +48,7 @@ export class WriteMonitor implements Disposable {
   }
 
   get isStalled(): boolean {
-    const now = this.#clock.now()
-    return this.#timeouts
-      .values()
-      .some(({ first, last }) => last - first >= STALLED_MS && now - last < GAP_MS)
+    return this.#timeouts.values().some(isLasting)
   }
 
   /** Records the outcome of a write of `length` characters, and passes that outcome on. */
@@ -61,11 +66,12 @@ export class WriteMonitor implements Disposable {
   }
 
   /**
-   * Repeats a write without effect until etcd responds, so that a stall stays known while no client
-   * writes. The write is small, because a lost large one blocks the writes behind it.
+   * Sends a write without effect, and then small ones until etcd responds, so that the state stays
+   * known while no client writes. A large write that is lost blocks the writes behind it.
    */
-  probe(): void {
+  probe(size: WriteSize = 'small'): void {
     if (this.#isDisposed) return
+    if (size === 'large') this.#padding = LARGE_PROBE_LENGTH
     this.#nextProbe ??= this.#clock.after(PROBE_PAUSE_MS, () => void this.#sendProbe())
   }
 
@@ -77,24 +83,32 @@ export class WriteMonitor implements Disposable {
   #recordTimeout(size: WriteSize): void {
     const now = this.#clock.now()
     const series = this.#timeouts.get(size)
-    const first = series !== undefined && now - series.last < GAP_MS ? series.first : now
+    const continues = series !== undefined && (isLasting(series) || now - series.last < GAP_MS)
+    const first = continues ? series.first : now
     this.#timeouts.set(size, { first, last: now })
     this.probe()
   }
 
   async #sendProbe(): Promise<void> {
     // Deleting an absent key needs a quorum, but creates no revision.
-    const success = [{ delete: writeKey(this.#member, 'probe') }]
+    const key = writeKey(this.#member, 'probe')
+    const value = '.'.repeat(this.#padding)
+    const request = { compare: [{ key, value }], success: [], failure: [{ delete: key }] }
+    this.#padding = 0
     let mustRepeat = false
     try {
-      await this.observe(0, this.#client.call(TXN, { compare: [], success, failure: [] }))
+      await this.observe(value.length, this.#client.call(TXN, request))
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
       mustRepeat = isUnanswered(error) || error.code === 'unavailable'
     }
     this.#nextProbe = undefined
-    if (mustRepeat) this.probe()
+    if (mustRepeat || this.#padding > 0) this.probe()
   }
+}
+
+function isLasting({ first, last }: TimeoutSeries): boolean {
+  return last - first >= STALLED_MS
 }
 
 function isUnanswered(error: unknown): boolean {

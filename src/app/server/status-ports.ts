@@ -137,7 +137,7 @@ function createClusterPort(sources: StatusSources): StatusPorts['cluster'] {
     store: () => storage.shared?.store.stats(),
     isReplicaBlocked: () => storage.shared?.replica.isBlocked === true,
     areWritesStalled: () => storage.shared?.writeMonitor.isStalled === true,
-    probeWrites: () => storage.shared?.writeMonitor.probe(),
+    probeWrites: (size) => storage.shared?.writeMonitor.probe(size),
     readRaft: () => raft.read(),
     readCaState: () => readCaState(settings),
     digests: () => sharedSettings.digests(),

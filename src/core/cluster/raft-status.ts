@@ -34,6 +34,9 @@ export interface StoreStatus {
   readonly isCompactionRefused: boolean
 }
 
+/** A small write fits in one packet, so it passes a path with an MTU fault. */
+export type WriteSize = 'small' | 'large'
+
 /** The validity period of a certificate, in wall-clock ms. */
 export interface CertificateValidity {
   readonly startsAt?: number | undefined
@@ -123,4 +126,12 @@ export function hasQuorumWithout({ members }: RaftView, stopped: RaftMember | un
   const voters = members.filter(({ isLearner }) => !isLearner)
   const remaining = voters.filter((member) => ACTIVE_ROLES.has(member.role) && member !== stopped)
   return 2 * remaining.length > voters.length
+}
+
+/**
+ * Returns the size of a test write. The TLS handshakes behind a view have large packets too. If
+ * they fail, a large write would tell nothing new, and would block the small ones that still pass.
+ */
+export function chooseProbeSize(view: RaftView): WriteSize {
+  return view.leader !== undefined && hasQuorumWithout(view, undefined) ? 'large' : 'small'
 }

@@ -6,6 +6,7 @@ import {
 } from '../../core/cluster/floating-address.ts'
 import { assessCluster, type ClusterAssessment } from '../../core/cluster/health.ts'
 import { livenessAfter } from '../../core/cluster/members.ts'
+import { chooseProbeSize } from '../../core/cluster/raft-status.ts'
 import { splitAddress } from '../../core/nacos/encode-members.ts'
 import { findUpstreamFaults, type ServerFault } from '../../core/cluster/server-faults.ts'
 import { listPeersLastSeen } from '../views/peer-last-seen.ts'
@@ -87,8 +88,9 @@ export class ClusterHealthMonitor {
       const host = splitAddress(address)[0].replace(/^\[|\]$/g, '')
       return { name, host, state, version, report: said.find((report) => report.name === name) }
     })
-    // Only this member's own attempt shows whether a peer's stall is that of the whole cluster.
-    if (servers.some(({ report }) => report?.areWritesStalled)) cluster.probeWrites()
+    // Only an attempt shows whether a stall has ended, or affects this member too.
+    if (servers.some(({ report }) => report?.areWritesStalled))
+      cluster.probeWrites(chooseProbeSize(raft))
     const isStandalone = cluster.store() === undefined
     const behind = this.#lag.update(said, clock.now())
     const now = clock.wall()

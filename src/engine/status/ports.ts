@@ -6,7 +6,7 @@ import type {
   TlsMode,
 } from '../../core/cluster/facts.ts'
 import type { MemberView } from '../../core/cluster/members.ts'
-import type { RaftView, StoreStatus } from '../../core/cluster/raft-status.ts'
+import type { RaftView, StoreStatus, WriteSize } from '../../core/cluster/raft-status.ts'
 import type { ConditionFacts, KnownMember } from '../../core/cluster/server-condition.ts'
 import type {
   ForwardingFacts,
@@ -93,7 +93,7 @@ interface ClusterPort {
   isReplicaBlocked(): boolean
   areWritesStalled(): boolean
   /** Finds out soon whether writes are stalled, even if no client writes. */
-  probeWrites(): void
+  probeWrites(size: WriteSize): void
   readRaft(): Promise<RaftView>
   /** Returns undefined if the process cannot open any file now. */
   readCaState(): MemberReport['ca'] | undefined

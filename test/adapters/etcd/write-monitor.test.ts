@@ -34,14 +34,17 @@ test('a stall outlasts an election, and then lasts without clients until etcd wr
   expect(call).toHaveBeenCalledOnce()
 })
 
-test('small writes do not hide that large ones fail', async () => {
+test('neither small writes nor time hide that large ones fail', async () => {
   const { monitor, fail, passSeconds } = createMonitor()
   await fail(3_000)
   await passSeconds(6)
   await fail(3_000)
   await monitor.observe(10, Promise.resolve())
+  await passSeconds(100)
+  await fail(3_000)
   expect(monitor.isStalled).toBe(true)
-  await monitor.observe(3_000, Promise.resolve())
+  monitor.probe('large')
+  await passSeconds(1)
   expect(monitor.isStalled).toBe(false)
 })
 

@@ -30,6 +30,8 @@ test.skipIf(!HAS_CHROMIUM)(
       const old = page.getByRole('row', { name: '10.0.0.1:80' })
       await old.waitFor()
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
+      // The page reads its data again once the stream is open, and the menu's counts last.
+      await page.waitForResponse('**/cairn/v1/me')
       const paths = recordRequests(page)
       await before.stop()
       await page.getByText(/^Disconnected since \d\d:\d\d:\d\d\. Reconnecting…$/).waitFor()

@@ -178,7 +178,7 @@ test.skipIf(!HAS_CHROMIUM)(
         history.replaceState(...args)
         setTimeout(() => document.execCommand('insertText', false, 'd'))
       }; undefined`)
-      await page.locator('input[data-key="/"]').fill('or')
+      await page.getByRole('searchbox', { name: 'Filter services' }).fill('or')
       await page.waitForURL(/search=ord$/)
     })
   },

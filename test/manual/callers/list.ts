@@ -17,6 +17,8 @@ export interface Caller {
   readonly pickHost?: (nacos: Nacos) => Promise<string>
   readonly usesNacos?: true
   readonly ignoresWeights?: true
+  /** The points by which the caller may miss an even share, if that is more than usual. */
+  readonly evenTolerance?: number
   /** True if requests fail while Cairn is down. */
   readonly needsCairn?: true
   /** The time that the caller needs to follow a change, if that is more than `DELAY_MS`. */
@@ -109,9 +111,16 @@ export const CALLERS: readonly Caller[] = [
   proxyCaller('nginx, SRV', {
     ...NGINX,
     name: 'nginx-srv',
-    command: [`${NEW_NGINX}/sbin/nginx`, ...NGINX.command.slice(1)],
+    // This build's default group does not exist in Debian.
+    command: [`${NEW_NGINX}/sbin/nginx`, '-g', 'user nobody nogroup;', ...NGINX.command.slice(1)],
   }),
-  { ...proxyCaller('nginx, older', NGINX), ignoresWeights: true, needsCairn: true },
+  // The order of a fresh answer follows the weights, which shows at few requests per second.
+  {
+    ...proxyCaller('nginx, older', NGINX),
+    ignoresWeights: true,
+    evenTolerance: 45,
+    needsCairn: true,
+  },
   { ...proxyCaller('Caddy', CADDY), needsCairn: true },
   ...JAVA_VERSIONS.map(javaCaller),
   { name: 'Go', command: (port) => [GO_CALLER, String(port)], usesNacos: true },

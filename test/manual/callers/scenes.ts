@@ -86,8 +86,9 @@ export class Scenes {
   #expectShare(scene: string, percentOf: (caller: Caller) => number): Promise<void> {
     return this.#printScene(scene, async (caller) => {
       const expected = percentOf(caller)
+      const even = { ...EVEN, tolerance: caller.evenTolerance ?? EVEN.tolerance }
       const { requests, tolerance } =
-        { 0: EXCLUSIVE, 50: EVEN, 100: EXCLUSIVE }[expected] ?? WEIGHTED
+        { 0: EXCLUSIVE, 50: even, 100: EXCLUSIVE }[expected] ?? WEIGHTED
       await sleep(caller.delayMs ?? DELAY_MS)
       let hits = 0
       for (let i = 0; i < requests; i++) if ((await this.#site.call(caller)) === SECOND) hits++

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { encodeClientHosts } from '../../../src/core/nacos/client-list.ts'
 import { listQueryOf, type InstanceListQuery } from '../../../src/core/nacos/parse-service.ts'
@@ -119,10 +119,12 @@ describe('a routed list', () => {
     expect(list(serve(fleet, rules))).toBe('1*0.5 2*2')
   })
 
-  test('is filtered by cluster after routing, which never empties it', () => {
-    const west = (split: string): string =>
-      list(serve(fleet, { ...ROUTED, 'dns.split': split }, 1), { clustersText: 'west' })
-    expect([west('version=v2:10'), west('version=v2:0')]).toEqual(['2*1111', '!2*2'])
+  test.each([
+    ['version=v2:10', '2*1111'],
+    ['version=v2:0', '!2*2'],
+  ])('is filtered by cluster after routing, which never empties it (%s)', (split, expected) => {
+    const dns = serve(fleet, { ...ROUTED, 'dns.split': split }, 1)
+    expect(list(dns, { clustersText: 'west' })).toBe(expected)
   })
 
   test('has no healthy instance without a primary, whatever the protect threshold', () => {

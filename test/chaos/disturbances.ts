@@ -216,6 +216,8 @@ function endOfCalm(disturbed: readonly Period[], start: number, ms: number): num
 }
 
 function isolates(fault: Fault, member: site.MemberName, drawn: site.Site): boolean {
+  // The member may remain etcd's leader, whose changes then reach any follower late.
+  if (fault.kind === 'mtu' || fault.kind === 'loss') return true
   if ('peers' in fault) {
     // A cut between some members affects both ends.
     const isPartial = fault.peers.length < site.membersOf(drawn).length - 1

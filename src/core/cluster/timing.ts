@@ -28,6 +28,8 @@ export const OWNERS_SETTLE_MS = 25_000
 
 // Stalls
 
+/** A longer gap between two ticks is a stall, in which the server has read no request. */
+export const TICK_GAP_MAX_MS = 500
 /**
  * Requests that may have waited longer than this are rejected, because Nacos clients time out after
  * 3 s.

@@ -1,4 +1,4 @@
-import { DEAD_MS, REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
+import { DEAD_MS, REQUEST_WAIT_MAX_MS, TICK_GAP_MAX_MS } from '../../core/cluster/timing.ts'
 import { HeartbeatLags } from '../../core/distro/heartbeat-lags.ts'
 import { LeaseClock } from '../../core/health/lease-clock.ts'
 import { CLOSED_TIMES, isDisconnectedLease, type InstanceLease } from '../../core/health/lease.ts'
@@ -7,11 +7,6 @@ import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EnginePorts } from '../ports.ts'
 import { LoadMonitor } from '../time/load-monitor.ts'
 
-/**
- * If a tick is later than this, the process is assumed to have stalled, and the delay does not
- * count toward heartbeat timeouts.
- */
-const STALL_MS = millis(500)
 /** Leases are extended after a process stall. Extensions shorter than this are not logged. */
 const WARN_MS = 1_000
 
@@ -43,7 +38,7 @@ export class LeaseTime {
     this.#ports = ports
     this.#isExpiryOn = isExpiryOn
     this.#startedAt = ports.clock.now()
-    this.#clock = new LeaseClock(this.#startedAt, STALL_MS)
+    this.#clock = new LeaseClock(this.#startedAt, millis(TICK_GAP_MAX_MS))
     this.load = new LoadMonitor(ports)
   }
 
@@ -85,7 +80,7 @@ export class LeaseTime {
     const { heartbeatsMs, reconnectsMs } = this.load.sample()
     const isOverloaded = this.load.overload !== undefined
     // The lease clock runs on in a long event-loop iteration that handles requests.
-    const leastMs = isLoading && isOverloaded ? Infinity : now - from - STALL_MS
+    const leastMs = isLoading && isOverloaded ? Infinity : now - from - TICK_GAP_MAX_MS
     this.lags.advance(Math.max(heartbeatsMs, leastMs), from, now)
     this.reconnects.record(Math.max(reconnectsMs, leastMs), from, now)
     if (isOverloaded && this.lags.own.isBehind) this.lags.own.lostAt = now

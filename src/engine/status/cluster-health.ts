@@ -148,8 +148,10 @@ export class ClusterHealthMonitor {
   }
 
   #report(): MemberReport {
-    const { self, cluster, listeners } = this.#deps
+    const { self, cluster, listeners, engine } = this.#deps
     const store = cluster.store()
+    // The last test of the listeners may have run just before the overload was recognized.
+    if (engine.load.overload !== undefined) this.#listenerFailure = undefined
     const socketError = this.#selfTest.socketError ?? this.#listenerFailure
     this.#caState = cluster.readCaState() ?? this.#caState
     return {

@@ -6,7 +6,7 @@ import {
   serverFault,
   type ServerFault,
 } from '../../core/cluster/server-faults.ts'
-import { SHORT_OF_CPU } from '../../core/cluster/problem-kinds/server.ts'
+import { SHORT_OF_CPU, SHORT_OF_DESCRIPTORS } from '../../core/cluster/problem-kinds/server.ts'
 import { isBackupOverdue } from './backup-deadline.ts'
 import type { ConditionReader } from './condition.ts'
 import type { BridgeFacts, StatusPorts } from './ports.ts'
@@ -72,8 +72,10 @@ function* readFailingJobs(
   if (engine.registry.snapshot.memory >= engine.limits.memoryMax)
     yield serverFault('registry_full', 'naming.memory_max')
   const { overload } = engine.load
-  if (overload !== undefined)
-    yield serverFault('overloaded', '', overload.isStarved ? SHORT_OF_CPU : '')
+  if (overload !== undefined) {
+    const cpuDetail = overload.isStarved ? SHORT_OF_CPU : ''
+    yield serverFault('overloaded', '', socketError ? SHORT_OF_DESCRIPTORS : cpuDetail)
+  }
   const explainsRefusals = condition.explainsRefusals || overload !== undefined
   const lasting = requestErrors.sample({ ...condition, explainsRefusals }) ?? socketError
   if (lasting !== undefined) yield serverFault('requests_failing', '', lasting)

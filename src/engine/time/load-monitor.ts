@@ -1,12 +1,10 @@
-import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
+import { REQUEST_WAIT_MAX_MS, TICK_GAP_MAX_MS } from '../../core/cluster/timing.ts'
 import type { EnginePorts, QueueReading } from '../ports.ts'
 
 /** Delays must add up to this time before they count as overload. One stall never does. */
 const OVERLOAD_MS = 10_000
 /** The rate at which time without delays cancels earlier delays. */
 const RECOVERY_RATE = 0.25
-/** A longer gap between two samples is a delay, because no request was read meanwhile. */
-const GAP_MAX_MS = 500
 
 const NO_QUEUES: QueueReading = { heartbeatsMs: 0, reconnectsMs: 0, cpuShare: 1, isStarved: false }
 
@@ -38,7 +36,7 @@ export class LoadMonitor {
     return this.#isShortOfCpu
   }
 
-  /** Reads the queues, and relieves them. Call it several times within `GAP_MAX_MS`. */
+  /** Reads the queues, and relieves them. Call it several times within `TICK_GAP_MAX_MS`. */
   sample(): QueueReading {
     const { clock, queues } = this.#ports
     const reading = queues?.read() ?? NO_QUEUES
@@ -46,8 +44,8 @@ export class LoadMonitor {
     const gapMs = now - this.#sampledAt
     this.#sampledAt = now
     const lagMs = Math.max(reading.heartbeatsMs, reading.reconnectsMs)
-    this.#isShortOfCpu = reading.isStarved && Math.max(lagMs, gapMs) > GAP_MAX_MS
-    if (lagMs >= REQUEST_WAIT_MAX_MS || gapMs > GAP_MAX_MS)
+    this.#isShortOfCpu = reading.isStarved && Math.max(lagMs, gapMs) > TICK_GAP_MAX_MS
+    if (lagMs >= REQUEST_WAIT_MAX_MS || gapMs > TICK_GAP_MAX_MS)
       this.#addDelay(Math.min(gapMs, REQUEST_WAIT_MAX_MS), reading)
     else this.#recover(gapMs)
     if (lagMs > 0) queues?.relieve(this.#overload !== undefined)

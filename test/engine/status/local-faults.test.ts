@@ -143,3 +143,12 @@ test('a service with a merged batch registration is reported', async () => {
   const server = new StatusFixture({ engine: { connections: { mergedBatches } } })
   expect(await server.problems()).toEqual(['instances_merged prod/G/a'])
 })
+
+test('an idle server that cannot accept connections blames descriptors, not the CPU', async () => {
+  const overload = { heartbeatsMs: 3_000, reconnectsMs: 0, cpuShare: 0.01, isStarved: true }
+  const fixture = new StatusFixture({
+    engine: { load: { overload } },
+    dns: { querySelf: async () => ({ socketError: 'EMFILE' }) },
+  })
+  expect(await fixture.problems()).toContain('overloaded short of descriptors')
+})

@@ -166,9 +166,9 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '请调高该设置并重启，或查找误注册的客户端：',
   ],
   overloaded: [
-    '{members} 过载：CPU 时间不足以及时读取请求。',
+    '{members} 过载：CPU 时间或文件描述符不足，无法及时读取请求。',
     '请求会超时。存活的实例不会被移除，但已停止的实例也可能保留。',
-    '请在该节点上查找占用 CPU 的程序或请求过多的客户端：',
+    '请在该节点上查找占用 CPU 的程序或请求过多的客户端；若文件描述符不足，请调高 LimitNOFILE：',
   ],
   requests_failing: [
     '发往 {members} 的请求持续失败：{detail}',

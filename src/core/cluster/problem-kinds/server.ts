@@ -10,6 +10,8 @@ export const NO_SERVER_IN_FILE = 'the file names no server'
 export const FORWARDING_LOOP = 'forwarding loop'
 /** The detail of an overload that the host causes, rather than the number of requests. */
 export const SHORT_OF_CPU = 'short of CPU time'
+/** The detail of an overload in which connections wait because the server cannot accept them. */
+export const SHORT_OF_DESCRIPTORS = 'short of descriptors'
 
 export type ServerProblemCode =
   | 'disk_full'
@@ -155,8 +157,15 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       severity: 'critical',
       summary: '{instance} is overloaded: requests time out, and dead instances may stay in DNS.',
     },
-    describe: ({ on, detail }) =>
-      detail === SHORT_OF_CPU
+    describe: ({ on, detail }) => {
+      if (detail === SHORT_OF_DESCRIPTORS) {
+        return {
+          message: `The server on ${on} is overloaded, because it has no free file descriptor.`,
+          advice: `Raise LimitNOFILE on ${on}, and restart the server`,
+          command: 'sudo systemctl edit cairn',
+        }
+      }
+      return detail === SHORT_OF_CPU
         ? {
             message: `The server on ${on} is overloaded, because it gets too little CPU time.`,
             advice: `Look for busy programs, a CPU quota, swapping or stolen time (st) on ${on}`,
@@ -166,7 +175,8 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
             message: `The server on ${on} is overloaded by more requests than one core can serve.`,
             advice: `Stop a flooding client, or spread the clients. To list connections on ${on}`,
             command: 'ss -tn',
-          },
+          }
+    },
   },
   requests_failing: {
     label: 'Requests keep failing',

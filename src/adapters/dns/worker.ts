@@ -1,3 +1,8 @@
+/**
+ * A DNS thread. It opens the listeners, and passes each query through a `QueryHandler` to the
+ * `Responder`, which answers from the table in shared memory or from the forwarder. The main thread
+ * compiles that table and sends settings, but no query waits for it.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { parentPort, workerData } from 'node:worker_threads'
 import { systemErrorCode } from '../../kernel/errors.ts'

@@ -1,4 +1,7 @@
-/** The hooks that every request passes, whether or not it has a route. */
+/**
+ * The hooks that every request passes, whether or not it has a route: admission control, the fair
+ * scheduler and the security checks. The route's endpoint then parses, authorizes and handles it.
+ */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { HEARTBEAT_ROUTES } from './admission/http-admission.ts'
 import type { HttpDeps } from './dependencies.ts'

@@ -1,3 +1,8 @@
+/**
+ * The Distro protocol. `#onChange` turns a local commit into a versioned record, which `#flush`
+ * sends to all peers. `#onMessage` receives theirs, and `mergeRecord` decides which one wins.
+ * `#tick` sends the status reports, and the digests that let anti-entropy repair lost messages.
+ */
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import { hasDecision } from '../../core/distro/decision-versions.ts'

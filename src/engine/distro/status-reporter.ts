@@ -1,3 +1,8 @@
+/**
+ * Status reports make hash-sharded expiry possible. A heartbeat may reach any member, but the
+ * service's owner (`ownerOf`) expires the instance. Each member therefore reports the heartbeats
+ * that it has received, and its expiry decisions as an owner. Reports also show who is alive.
+ */
 import { recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import type { ReportedHeartbeat, MemberReport, ExpiryDecision } from '../../core/distro/messages.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'

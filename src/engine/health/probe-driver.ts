@@ -1,3 +1,8 @@
+/**
+ * The life of a health check: `#tick` queues the checks that are due, `#probe` hands one to the
+ * prober, and `#onResult` takes its result. `healthChangeOf` decides whether the streak of results
+ * changes the instance's health, and `#commitResult` commits that change.
+ */
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { CheckAllowance } from '../../core/health/check-allowance.ts'

@@ -1,3 +1,8 @@
+/**
+ * The path of a durable write: `write` lets its caller decide on the local state, and commits the
+ * result on the condition that those keys are unchanged. In a cluster, etcd replicates the commit
+ * through Raft. `#onEvent` then applies it on every member, including this one.
+ */
 import { ANONYMOUS, type AccountName } from '../../core/auth/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'

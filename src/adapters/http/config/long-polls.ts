@@ -1,3 +1,8 @@
+/**
+ * The config long poll of Nacos 1.x. A client sends the MD5 of each config that it holds. If one is
+ * outdated, the response names it at once. Otherwise the request waits in `ConfigListeners` until
+ * `notifyChange` or the timeout ends it. The client fetches the contents separately.
+ */
 import { SEEN_MD5_HEADER } from '../../../core/config/state.ts'
 import { truncateClientText } from '../../../core/nacos/body.ts'
 import {

@@ -20,7 +20,27 @@ const ISOLATED = [
   // This forces garbage collections, which are slow on a heap that other tests have filled.
   'test/app/remote/fetch-backup.test.ts',
 ]
-/** `npm run test:dgram` selects its test files explicitly. */
+/** The end-to-end tests that `npm run test:dgram` repeats with the other UDP engine. */
+const DNS_E2E = [
+  'limits/bad-input',
+  'dns/big-service',
+  'dns/cookie',
+  'dns/dns-dig',
+  'dns/dns-libc',
+  'dns/dns-programs',
+  'dns/dns-untrusted',
+  'dns/dns-workers',
+  'dns/dns-zone',
+  'dns/dot-doh',
+  'server/features',
+  'dns/explain',
+  'dns/forward',
+  'dns/locality',
+  'clients/nacos-client',
+  'dns/rrl',
+  'dns/transfer',
+  'dns/zones',
+].map((name) => `test/e2e/${name}*.test.ts`)
 const HAS_OTHER_ENGINE = process.env['TESTS_DNS_ENGINE'] !== undefined
 const ROOT = `${import.meta.dirname}/`
 const PROGRAM = `${ROOT}test/support/built-program.ts`
@@ -121,7 +141,7 @@ const SHORT_PROJECTS = [
   {
     ...withServers,
     name: 'e2e',
-    include: [E2E],
+    include: process.env['TESTS'] === 'dns' ? DNS_E2E : [E2E],
     exclude: HAS_OTHER_ENGINE ? [] : [LONG, ...LONG_FILES, ...CLUSTER_FILES],
     // These tests do nearly all their work in child processes.
     isolate: false,

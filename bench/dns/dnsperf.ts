@@ -15,7 +15,7 @@ export async function runDnsperf(load: DnsLoad, core: number): Promise<DnsMeasur
   const directory = mkdtempSync(join(tmpdir(), 'cairn-bench-'))
   try {
     const file = join(directory, 'queries')
-    const questions = questionsOf(load.mix, load.names)
+    const questions = questionsOf(load.mix, load.names, load.instances, load.firstName)
     const types: Readonly<Record<number, string>> = { 1: 'A', 33: 'SRV' }
     writeFileSync(file, questions.map((q) => `${q.name} ${types[q.type] ?? 'A'}\n`).join(''))
     const command = (seconds: number): string[] => commandOf(load, core, file, seconds)

@@ -41,7 +41,7 @@ async function main(load: DnsLoad): Promise<void> {
 }
 
 function measureUdp(libc: Libc, load: DnsLoad): DnsMeasurement {
-  const questions = questionsOf(load.mix, load.names, load.instances)
+  const questions = questionsOf(load.mix, load.names, load.instances, load.firstName)
   // Where weights differ, an answer may hold fewer records: that is how DNS expresses weights.
   const least = load.churn === undefined ? undefined : { answers: 1 }
   const packets = buildPackets(questions.map((question) => Object.assign(question, least)))

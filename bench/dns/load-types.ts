@@ -22,6 +22,8 @@ export interface DnsLoad {
   readonly cores?: readonly number[]
   readonly mix: Mix
   readonly names: number
+  /** The number of the first name; 1 by default. */
+  readonly firstName?: number
   /** Records that are expected for each name. */
   readonly instances?: number
   readonly seconds: number

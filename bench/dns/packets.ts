@@ -74,9 +74,10 @@ export function questionsOf(
   mix: Mix,
   names: number,
   instances: number = INSTANCES,
+  first: number = 1,
 ): BenchQuestion[] {
   const questions: BenchQuestion[] = []
-  for (let i = 1; i <= names; i++) questions.push(...questionsAbout(mix, i, instances))
+  for (let i = first; i < first + names; i++) questions.push(...questionsAbout(mix, i, instances))
   return questions
 }
 

@@ -110,7 +110,7 @@ async function runKnot(zones: readonly Zone[], options: KnotOptions): Promise<Dn
   const file = join(directory, 'knot.conf')
   writeFileSync(file, `${config.join('\n')}\n`)
   const subject = await BenchProcess.start({
-    name: 'knot',
+    name: 'Knot DNS',
     cores: options.cores,
     readyWithinMs: READY_WITHIN_MS,
     command: [findProgram('knotd') ?? 'knotd', '-c', file],

@@ -1,0 +1,96 @@
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { buildServer } from './built-server.ts'
+import { compareChecks } from './headline/checks.ts'
+import { BASELINE, CAIRN, Comparison, showProgress } from './headline/comparison.ts'
+import { compareDns } from './headline/dns.ts'
+import { compareRegistries } from './headline/registry.ts'
+import { describeMachine, pinSelf } from './process.ts'
+
+const USAGE = `Usage: npm run bench -- [OPTION...]
+Measures the headline figures of docs/performance.md, and prints them as Markdown tables.
+Compares with the peers that are installed: knotd, unbound, coredns and haproxy.
+
+  --baseline DIR   also measures the build in DIR, such as another checkout's dist
+  --nacos COMMAND  also measures Nacos. The shell command starts in an empty directory, stays in
+                   the foreground, and serves 127.0.0.1:8848 and 9848 without authentication.
+  --dist DIR       measures this build instead of building the checkout
+  --only REGEXP    measures only the rows that match, such as 'heartbeat|SRV'
+  --rounds 5       how often each server takes its turn in each row
+  --seconds 2      the length of a turn
+  --tiny           uses small loads and no warm-up, to test the benchmark itself`
+
+const PARTS = {
+  'DNS answers': compareDns,
+  'Nacos clients': compareRegistries,
+  'Health checks': compareChecks,
+}
+
+function refuse(message: string): never {
+  console.error(message)
+  process.exit(2)
+}
+
+function parseCount(text: string): number {
+  return /^[1-9]\d*$/.test(text) ? Number(text) : refuse(`not a positive integer: ${text}`)
+}
+
+function findBuild(directory: string): string {
+  const path = resolve(process.env['INIT_CWD'] ?? '.', directory)
+  const build = [join(path, 'dist'), path].find((each) => existsSync(join(each, 'main.js')))
+  return build ?? refuse(`${path} has no build: run "npm run build" in that checkout`)
+}
+
+const { values } = parseArgs({
+  options: {
+    baseline: { type: 'string' },
+    nacos: { type: 'string' },
+    dist: { type: 'string' },
+    only: { type: 'string', default: '' },
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '2' },
+    tiny: { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
+  },
+})
+if (values.help) {
+  console.log(USAGE)
+  process.exit(0)
+}
+if (process.platform !== 'linux' || availableParallelism() < 2)
+  refuse('the benchmark needs Linux and two cores')
+const options = {
+  nacos: values.nacos,
+  only: new RegExp(values.only, 'i'),
+  rounds: parseCount(values.rounds),
+  seconds: parseCount(values.seconds),
+  isTiny: values.tiny,
+}
+const baseline = values.baseline && findBuild(values.baseline)
+showProgress('Preparing the build')
+using build = await buildServer(values.dist && findBuild(values.dist))
+const builds = new Map([[CAIRN, build.command]])
+if (baseline) builds.set(BASELINE, join(baseline, 'cairn'))
+const folder = mkdtempSync(join(tmpdir(), 'cairn-bench-'))
+process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+await pinSelf()
+
+const sections: string[] = []
+for (const [title, compare] of Object.entries(PARTS)) {
+  const comparison = new Comparison({ ...options, builds, folder })
+  // One failed part must not cost the results of the others.
+  await compare(comparison).catch((error: unknown) => {
+    console.error(error)
+    comparison.note('This part failed, so its table is incomplete. See the error above.')
+    process.exitCode = 1
+  })
+  if (!comparison.isEmpty) sections.push(`## ${title}\n\n${comparison.format()}`)
+}
+if (sections.length === 0) refuse(`no row matches ${values.only}`)
+showProgress('Finished')
+const method = `Medians and ranges of ${options.rounds} rounds of ${options.seconds} s`
+console.log([`${describeMachine()}. ${method}.`, ...sections].join('\n\n'))
+// A part that failed may have left a server running, which is killed on exit.
+setImmediate(() => process.exit())

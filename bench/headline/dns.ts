@@ -1,0 +1,91 @@
+import { generate } from '../dns/generator.ts'
+import type { DnsLoad, DnsMeasurement } from '../dns/load-types.ts'
+import { NativeTools } from '../dns/native.ts'
+import { writePackets } from '../dns/packets-file.ts'
+import { buildPackets, INSTANCES, questionsOf, type Mix } from '../dns/packets.ts'
+import { SERVER_CORE, sleep } from '../process.ts'
+import type { Comparison } from './comparison.ts'
+import { startDnsServers } from './dns-servers.ts'
+
+interface DnsRow {
+  readonly row: string
+  readonly mix: Mix
+  /** Queries per second. Without a rate, each client asks again as soon as it has a response. */
+  readonly rate?: number
+  readonly isUncached?: boolean
+}
+
+const ROWS: readonly DnsRow[] = [
+  { row: 'A at saturation', mix: 'a' },
+  { row: 'SRV at saturation', mix: 'srv' },
+  { row: 'From a zone file, 10,000 per second', mix: 'static', rate: 10_000 },
+  { row: 'Cached, 10,000 per second', mix: 'cache', rate: 10_000 },
+  { row: 'Forwarded, 1,000 per second', mix: 'cache', rate: 1_000, isUncached: true },
+]
+/** Enough queries for V8 to compile a path. */
+const WARM_UP_QUERIES = 30_000
+/** A server that was suspended first runs its overdue timers. */
+const RESUME_MS = 200
+const LEAD_SECONDS = 0.2
+
+/** Measures the CPU time per answer. Only the server under measurement runs. */
+export async function compareDns(comparison: Comparison): Promise<void> {
+  const { only, isTiny, builds } = comparison.options
+  const rows = ROWS.filter(({ row }) => only.test(row))
+  if (rows.length === 0) return
+  await using stack = new AsyncDisposableStack()
+  const native = stack.use(await NativeTools.make())
+  if (!native) comparison.note('Without a C compiler, the generator may not saturate a server.')
+  const names = isTiny ? 100 : 2_000
+  const setup = { names, instances: INSTANCES, workers: 1, cores: [SERVER_CORE] }
+  const contenders = await startDnsServers(
+    comparison,
+    { ...setup, hasStatic: true, withCounters: false },
+    stack,
+  )
+  let unusedName = names + 1
+  const takeNewNames = (count: number): Pick<DnsLoad, 'names' | 'firstName'> => {
+    unusedName += count
+    return { names: count, firstName: unusedName - count }
+  }
+  for (const { row, mix, rate, isUncached = false } of rows) {
+    const able = contenders.filter(({ canForward }) => canForward || mix !== 'cache')
+    await comparison.takeTurns(row, able, {
+      warmUpSeconds: ({ server }) =>
+        builds.has(server.name) ? WARM_UP_QUERIES / (rate ?? 10_000) : 1,
+      measure: async ({ server, dnsPort }, seconds) => {
+        server.resume()
+        await sleep(RESUME_MS)
+        const load: DnsLoad = {
+          ...(isUncached ? takeNewNames((rate ?? 0) * (seconds + 1)) : { names }),
+          // 128 queries fit into a receive buffer of the default size.
+          ...(rate === undefined ? { window: 8, isSpread: true } : { window: 256, rate }),
+          sockets: 16,
+          port: dnsPort,
+          pid: server.pid,
+          mix,
+          seconds,
+          warmupSeconds: LEAD_SECONDS,
+        }
+        const { cpu, answered, sent, lost, skipped, faults, disturbed } = await ask(load, native)
+        server.pause()
+        const failed = Object.values(faults).reduce((sum, count) => sum + count, lost + skipped)
+        return {
+          figures: [{ row, value: cpu.run / 1_000 / answered, unit: ' µs' }],
+          failedShare: failed / (sent + skipped),
+          // The upstream server's work is no disturbance.
+          disturbed: isUncached ? 0 : disturbed,
+        }
+      },
+    })
+    // The servers get different numbers of uncached names, so memory is read before those.
+    if (mix === 'cache' && !isUncached) comparison.recordMemory('Memory', contenders)
+  }
+}
+
+function ask(load: DnsLoad, native: NativeTools | undefined): Promise<DnsMeasurement> {
+  if (native === undefined) return generate(load)
+  const packets = `${native.directory}/packets`
+  writePackets(packets, buildPackets(questionsOf(load.mix, load.names, INSTANCES, load.firstName)))
+  return generate({ ...load, native: { blast: native.blast, packets } })
+}

@@ -1,0 +1,70 @@
+import { once } from 'node:events'
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { freeHttpPort } from '../../test/support/free-port.ts'
+import { BenchProcess, findFreePort, SERVER_CORE } from '../process.ts'
+import type { Contender } from './comparison.ts'
+
+export interface StartedCairn extends Contender {
+  readonly httpPort: number
+  readonly dnsPort: number
+}
+
+interface CairnPlan {
+  readonly folder: string
+  readonly flags?: readonly string[]
+  /** The contents of zone files, by their names. */
+  readonly zones?: Readonly<Record<string, string>>
+  readonly core?: number
+}
+
+/** Starts a build on free ports of loopback, without the settings of an installed Cairn. */
+export async function startBuild(
+  name: string,
+  command: string,
+  { folder, flags = [], zones = {}, core = SERVER_CORE }: CairnPlan,
+): Promise<StartedCairn> {
+  const directory = mkdtempSync(`${folder}/cairn-`)
+  const httpPort = await freeHttpPort()
+  const dnsPort = await findFreePort()
+  for (const [file, text] of Object.entries({ ...zones, 'cairn.toml': '' }))
+    writeFileSync(`${directory}/${file}`, text)
+  const server = await BenchProcess.start({
+    name,
+    cores: [core],
+    command: [
+      command,
+      'server',
+      `--config=${directory}/cairn.toml`,
+      `--server.data-dir=${directory}/data`,
+      `--dns.zones-dir=${directory}`,
+      `--http.port=${httpPort}`,
+      `--dns.port=${dnsPort}`,
+      ...flags,
+    ],
+    isReady: async () => (await fetch(`http://127.0.0.1:${httpPort}/readyz`)).ok,
+  })
+  return { server, httpPort, dnsPort }
+}
+
+/** Starts a program on one core, and waits until it accepts TCP connections. */
+export function startProgram(
+  name: string,
+  port: number,
+  command: readonly string[],
+  core: number = SERVER_CORE,
+): Promise<BenchProcess> {
+  return BenchProcess.start({ name, command, cores: [core], isReady: () => isListening(port) })
+}
+
+export async function isListening(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1')
+  try {
+    await once(socket, 'connect')
+    return true
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
+  }
+}

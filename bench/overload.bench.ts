@@ -5,10 +5,9 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { formCluster, Member } from '../test/support/members.ts'
 import { buildServer, readMemoryMib } from './built-server.ts'
-import { until } from './checks/fixture.ts'
 import { Observer } from './overload/observer.ts'
 import { send, Site, type SiteInstance } from './overload/site.ts'
-import { describeMachine, pinSelf, readCpu, run, SERVER_CORE, sleep } from './process.ts'
+import { describeMachine, pinSelf, readCpu, run, SERVER_CORE, sleep, until } from './process.ts'
 
 const USAGE = `Usage: overload.bench.ts [OPTION...] SCENE...
 Do live instances stay, and dead ones leave, while a server is slow? Exits with 1 if not.

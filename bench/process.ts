@@ -271,3 +271,14 @@ export async function run(command: readonly string[], withinMs = 60_000): Promis
   if (code !== 0) throw new Error(`${command.join(' ')} exited with ${code}: ${errors || out}`)
   return out
 }
+
+/** Waits until the condition holds and returns the elapsed seconds. */
+export async function until(condition: () => Promise<boolean>, maxSeconds = 60): Promise<number> {
+  const start = performance.now()
+  const seconds = (): number => (performance.now() - start) / 1_000
+  while (!(await condition())) {
+    if (seconds() > maxSeconds) throw new Error(`not within ${maxSeconds} s`)
+    await sleep(50)
+  }
+  return seconds()
+}

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Member } from '../../test/support/members.ts'
-import { readCpu, readRss, sleep } from '../process.ts'
-import { until } from '../checks/fixture.ts'
+import { readCpu, readRss, sleep, until } from '../process.ts'
 
 const READY_WITHIN_MS = 300_000
 const REQUEST_TIMEOUT_MS = 10_000

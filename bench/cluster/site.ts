@@ -1,9 +1,8 @@
 import { Resolver } from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../checks/fixture.ts'
-import { startListener } from '../checks/listener.ts'
-import { BenchProcess, run, sleep } from '../process.ts'
+import { startListener } from './listener.ts'
+import { BenchProcess, run, sleep, until } from '../process.ts'
 import { FleetClient, instanceAddress, INSTANCES_PER_SERVICE, serviceName } from './fleet.ts'
 import type { BenchMember } from './members.ts'
 

@@ -167,10 +167,6 @@ export interface CairnOptions {
   readonly certificate?: Certificate
   /** The upstream server for forwarded names. */
   readonly forward?: string
-  /** False disables the history. */
-  readonly hasHistory?: boolean
-  /** Settings file content, for settings that have no flag. */
-  readonly toml?: string
 }
 
 export async function startCairn(options: CairnOptions = {}): Promise<Cairn> {
@@ -186,7 +182,7 @@ export async function startCairn(options: CairnOptions = {}): Promise<Cairn> {
     writeFileSync(join(directory, `${zone.apex}zone`), writeZone(zone))
   }
   const file = join(directory, 'cairn.toml')
-  writeFileSync(file, options.toml ?? '')
+  writeFileSync(file, '')
   const settings = {
     config: file,
     'http.port': httpPort,
@@ -202,7 +198,6 @@ export async function startCairn(options: CairnOptions = {}): Promise<Cairn> {
     'dns.warm_up': '0s',
     // The instance addresses do not exist or belong to others.
     'health.checks': 'false',
-    ...(options.hasHistory === false ? { 'history.size': '0B' } : {}),
     ...(forward === undefined ? {} : { 'dns.forward': forward }),
     ...(dotPort === undefined ? {} : { 'dns.dot_port': dotPort }),
     ...(certificate === undefined

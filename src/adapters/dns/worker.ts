@@ -1,7 +1,7 @@
 /**
- * A DNS thread. It opens the listeners, and passes each query through a `QueryHandler` to the
- * `Responder`, which answers from the table in shared memory or from the forwarder. The main thread
- * compiles that table and sends settings, but no query waits for it.
+ * A DNS thread. It opens the listeners, and offers each query to the `FastPath`. Other queries go
+ * through a `QueryHandler` to the `Responder`, and from there to the forwarder if necessary. Both
+ * read the table that the main thread compiles into shared memory.
  */
 import { setImmediate } from 'node:timers/promises'
 import { parentPort, workerData } from 'node:worker_threads'

@@ -1,7 +1,7 @@
 /**
  * The Distro protocol. `#onChange` turns a local commit into a versioned record, which `#flush`
  * sends to all peers. `#onMessage` receives theirs, and `mergeRecord` decides which one wins.
- * `#tick` sends the status reports, and the digests that let anti-entropy repair lost messages.
+ * `#report` sends the status reports, and `#sendDigest` lets anti-entropy repair lost messages.
  */
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'

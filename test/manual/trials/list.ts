@@ -125,6 +125,11 @@ export const TRIALS: readonly Trial[] = [
     ],
   })),
   {
+    name: 'benchmarks',
+    isOnHost: true,
+    command: ({ next }) => [`${next.clone}/test/manual/benchmarks.ts`],
+  },
+  {
     name: 'deploy',
     command: ({ next, tree }) => ['cluster/deploy.ts', next.deb, tree('keepalived')],
   },

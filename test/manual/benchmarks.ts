@@ -55,6 +55,7 @@ const RUNS: readonly TinyRun[] = [
   { command: 'hostile/run.ts --count 20 --size 100 --seed 1', figure: /of the budget: \d/ },
   { command: 'hostile/load.ts --connections 20 --beating 10 --seconds 2', figure: /p99: \d/i },
   { command: 'hostile/fairness.ts', figure: /[1-9]\d* registrations, p50 \d/ },
+  { command: 'hostile/small-host.ts --seconds 2 --count 20', figure: /^[^:\n]+: [1-9]\d*, /m },
 ]
 
 enterNamespaces()

@@ -22,6 +22,7 @@ export const PAGES_WITH_TABLES: readonly string[] = [
   'docs/reference/service-files.md',
   'docs/reference/health-checks.md',
   'docs/reference/problems.md',
+  'docs/reference/settings.md',
 ]
 
 const ALERT_RULES = 'grafana/alerts/cairn.rules.yml'

@@ -6,6 +6,8 @@ import { POLICY_KEYS, type ValueForm } from '../../src/core/registry/policy-keys
 import { toSentence } from './service-file-schema.ts'
 import { FORMER_SPELLINGS } from '../../src/app/cli/aliases.ts'
 import { COMMAND_NAMES, COMMANDS } from '../../src/app/cli/command-table.ts'
+import { MEMBER_RELOADABLE_SETTINGS, RELOADABLE_SETTINGS } from '../../src/app/server/reload.ts'
+import { listSettings } from '../../src/app/settings/list.ts'
 
 // A table in the manual that follows the line `<!-- generated:NAME -->` has one row for each row of
 // a table in the code. Its first columns are generated. The page keeps its header and any further
@@ -58,8 +60,17 @@ function problemRows(area: ProblemArea): readonly (readonly string[])[] {
     })
 }
 
+function settingRows(): readonly (readonly string[])[] {
+  return listSettings({ name: 'vm1', cores: 2 }).map(({ key, defaultText, doc }) => {
+    const isReloadable = RELOADABLE_SETTINGS.has(key) || MEMBER_RELOADABLE_SETTINGS.includes(key)
+    const meaning = doc.replaceAll(/[*<]/g, '\\$&')
+    return [code(key), code(defaultText), isReloadable ? 'Reload' : 'Restart', meaning]
+  })
+}
+
 const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
   commands: COMMAND_NAMES.toSorted().flatMap(commandRows),
+  settings: settingRows(),
   'former-commands': FORMER_SPELLINGS.map((row) => row.map((words) => code(`cairn ${words}`))),
   'check-types': Object.entries(CHECK_TYPES).map(([name, { healthyIf, options }]) => {
     return [code(name.toLowerCase()), healthyIf, options.map(code).join(', ')]

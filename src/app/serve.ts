@@ -6,7 +6,7 @@ import { formatBanner } from './server/banner.ts'
 import { currentCluster } from './cluster/member-list.ts'
 import { requireListenAddresses } from './server/listen-addresses.ts'
 import { openStorage } from './server/storage.ts'
-import { Reloader } from './server/reload.ts'
+import { MEMBER_RELOADABLE_SETTINGS, Reloader } from './server/reload.ts'
 import type { RunningServer } from './server/server.ts'
 import { connectSystemd } from './server/systemd.ts'
 import type { Settings } from './settings/settings.ts'
@@ -117,7 +117,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
   // Node writes the cache only on a clean exit, but the next start may follow a power failure.
   flushCompileCache()
   const { loadZones, reload: apply } = server
-  const extraReloadable = server.cluster === undefined ? [] : ['cluster.members', 'cluster.etcd']
+  const extraReloadable = server.cluster === undefined ? [] : MEMBER_RELOADABLE_SETTINGS
   const reloader = new Reloader({ rows, log, read, loadZones, apply, status, extraReloadable })
   started.resolve(server.loaded.then(() => status?.ready('Serving')).then(() => reloader))
   const signal = await stopping.promise

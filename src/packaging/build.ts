@@ -7,7 +7,7 @@ import { bundleConsole } from '../adapters/bundler/bundle-console.ts'
 import about from '../../package.json' with { type: 'json' }
 import { completionScript } from '../app/cli/completion.ts'
 import { COMMANDS } from '../app/cli/command-table.ts'
-import { listDocumentation } from './documentation.ts'
+import { readDocumentation } from './documentation.ts'
 import { readGitCommit } from '../app/build.ts'
 import { leanBuiltins, omitUnused, singleChunk } from './lean-bundle.ts'
 import { licencesOf } from './licences.ts'
@@ -162,7 +162,7 @@ for (const { path, contents } of outputFiles) emit(basename(path), contents)
 for (const file of COPIED_FILES) emit(basename(file), readFileSync(resolve(ROOT, file)))
 // `cairn prometheus rules` reads this copy, because a system may leave out the documentation.
 emit(ALERT_RULES, readFileSync(join(ROOT, ALERT_RULES)))
-for (const file of listDocumentation(ROOT)) emit(join('doc', file), readFileSync(join(ROOT, file)))
+for (const [path, content] of readDocumentation(ROOT)) emit(join('doc', path), content)
 const pages = await bundleConsole()
 for (const [name, content] of pages.files) emit(join('console', name), content)
 chmodSync(join(OUT_DIR, 'cairn'), 0o755)

@@ -1,4 +1,7 @@
-import { globSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+
+const RELATIVE_LINK = /\[([^\]]+)\]\(([\w./@-]+)(?:#[\w-]+)?\)/g
 
 /** The manual and the files that it links to or tells operators to copy. */
 const PATTERNS: readonly string[] = [
@@ -16,9 +19,23 @@ const PATTERNS: readonly string[] = [
 ]
 
 /**
- * Returns the documentation files that the packages include, relative to `root`. The paths are
+ * Yields the documentation that the packages include, with paths relative to `root`. The paths are
  * sorted to keep the build hash reproducible.
  */
-export function listDocumentation(root: string): readonly string[] {
-  return globSync(PATTERNS, { cwd: root }).toSorted()
+export function* readDocumentation(root: string): Iterable<[path: string, content: Buffer]> {
+  const paths = globSync(PATTERNS, { cwd: root }).toSorted()
+  for (const path of paths) {
+    const content = readFileSync(join(root, path))
+    yield [path, path.endsWith('.md') ? withoutDeadLinks(content, path, paths) : content]
+  }
+}
+
+/** Replaces each link to a file that only the repository has with its text and that file's path. */
+function withoutDeadLinks(page: Buffer, path: string, shipped: readonly string[]): Buffer {
+  const rewrite = (link: string, text: string, relative: string): string => {
+    const target = join(dirname(path), relative)
+    const isShipped = shipped.some((file) => file === target || dirname(file) === target)
+    return isShipped ? link : `${text} (\`${target}\` in the repository)`
+  }
+  return Buffer.from(page.toString().replaceAll(RELATIVE_LINK, rewrite))
 }

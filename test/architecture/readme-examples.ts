@@ -74,5 +74,6 @@ export function withPorts(script: string, { http, dns }: ServerPorts): string {
   return script
     .replaceAll(/\b(?:8848|3306)\b/g, String(http))
     .replaceAll(/\b9848\b/g, String(http + 1_000))
+    .replaceAll(/(?<=^dig .*@127\.0\.0\.1) (?!-p )/gm, ' -p 5300 ')
     .replaceAll(/\b5300\b/g, String(dns))
 }

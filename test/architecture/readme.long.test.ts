@@ -36,7 +36,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
   const usesCheckout = markdown.includes('<!-- test:start')
   const start = usesCheckout ? START : PROGRAM
   const examples = parseExamples(
-    usesCheckout ? markdown : markdown.replaceAll(/(?<=^|\| )\.\/cairn(?= )/gm, () => PROGRAM),
+    usesCheckout ? markdown : markdown.replaceAll(/(?<=^|\| )cairn(?= )/gm, () => PROGRAM),
   )
   const of = (kind: Example['kind']) => examples.filter((example) => example.kind === kind)
 

@@ -57,3 +57,11 @@ for (const colorScheme of ['light', 'dark'] as const) {
   const file = new URL(`../../.github/console-${colorScheme}.png`, import.meta.url)
   await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })
 }
+await page.emulateMedia({ colorScheme: 'light' })
+for (const [name, text] of Object.entries({ Overview: 'orders', Hosts: '10.2.3.21' })) {
+  await page.getByRole('link', { name }).first().click()
+  await page.getByRole('heading', { name }).first().waitFor()
+  await page.getByText(text).first().waitFor()
+  const file = new URL(`../../docs/console-${name.toLowerCase()}.png`, import.meta.url)
+  await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })
+}

@@ -5,14 +5,13 @@ import { fileURLToPath } from 'node:url'
 const READMES = [
   '../../docs/dns/integrations.md',
   '../../docs/dns/resolvers.md',
-  '../../docs/dns/kubernetes.md',
   '../../docs/dns/load-balancers.md',
   '../../docs/operations/proxies.md',
   '../../README.md',
 ]
 /** Cairn's address and port as written in the recipes. */
 const ADDRESS = /\b10\.0\.0\.53\b/g
-const PORT = /\b5300\b/g
+const PORT = /(?<=10\.0\.0\.53(?:[:#@]| port |, port_value: ))53\b|\b5300\b/g
 
 /** Where `recipe-programs.sh` unpacks programs. A `Machine` overlays them on /usr and /etc. */
 export const UNPACKED: string = fileURLToPath(
@@ -25,7 +24,7 @@ export function recipe(name: string, address: string, port: number): string {
   const all = READMES.map((path) => readFileSync(new URL(path, import.meta.url), 'utf8'))
   const [, text] = block.exec(all.join('\n')) ?? []
   if (text === undefined) throw new Error(`no recipe ${name}`)
-  return `${text.replaceAll(ADDRESS, address).replaceAll(PORT, String(port))}\n`
+  return `${text.replaceAll(PORT, String(port)).replaceAll(ADDRESS, address)}\n`
 }
 
 /** Returns whether a server is installed in /usr/sbin, which is not on every user's PATH. */

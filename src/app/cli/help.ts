@@ -165,5 +165,7 @@ Flags:
   --server URL,...   servers to connect to (or CAIRN_SERVER); default: this host
 
 For a command's arguments and flags, run cairn help COMMAND [SUBCOMMAND].
+The manual begins at docs/README.md, in /usr/share/doc/cairn or in a clone.
+The tarball and the npm package have it in their directory doc.
 `
 }

@@ -17,6 +17,9 @@ export const RELOADABLE_SETTINGS: ReadonlySet<string> = new Set([
   'dns.resolv_conf',
 ])
 
+/** These also take effect on reload, but only on a server that is already a cluster's member. */
+export const MEMBER_RELOADABLE_SETTINGS: readonly string[] = ['cluster.members', 'cluster.etcd']
+
 /** The settings that were read, or else the text of their errors. */
 type ReadResult =
   | Pick<SettingsResult, 'settings' | 'rows' | 'warnings'>

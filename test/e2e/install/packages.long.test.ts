@@ -69,18 +69,17 @@ async function serves(command: string): Promise<void> {
   expect(spawnSync(command, ['health', '--server', url]).status).toBe(1)
 }
 
-/** Checks that the documentation is present and that only links for developers are broken. */
+/** Checks that the documentation is present and that no link is broken. */
 function expectDocumentation(directory: string): void {
   expect(readdirSync(directory, { recursive: true })).toEqual(
     expect.arrayContaining([
-      'docs/install/systemd.md',
+      'docs/install/packages.md',
       'grafana/alerts/cairn.rules.yml',
       'grafana/dashboards/cairn-overview.json',
       'grafana/provisioning/dashboards/cairn.yaml',
     ]),
   )
-  const forDevelopers = /^docs\/internals\/|\/(?:bench|test)\/|CONTRIBUTING\.md/
-  expect(checkLinks(directory).filter((error) => !forDevelopers.test(error))).toEqual([])
+  expect(checkLinks(directory)).toEqual([])
 }
 
 /** Checks that Node can load the copy of libatomic in a program directory. */

@@ -5,6 +5,8 @@ import { ADDRESS, ADDRESS_2, CAN_CREATE_MACHINE, Machine } from '../../support/m
 import { hasProgram, hasServer, recipe } from '../../support/recipe.ts'
 import { eventually } from '../../support/server.ts'
 
+const RESOLV_CONF = recipe('resolv-conf', ADDRESS, 53).replace('10.0.0.2', ADDRESS_2)
+
 const RESOLVED = '/usr/lib/systemd/systemd-resolved'
 const hasResolved = CAN_CREATE_MACHINE && hasProgram(RESOLVED)
 const hasMusl = CAN_CREATE_MACHINE && ['/usr/bin/musl-gcc', '/usr/bin/gcc'].every(hasProgram)
@@ -29,14 +31,14 @@ if (!CAN_CREATE_MACHINE) {
 
 test.skipIf(!CAN_CREATE_MACHINE)('resolv.conf: getent and curl find services', async () => {
   await using machine = await Machine.start('--dns.port=53')
-  machine.write('/etc/resolv.conf', recipe('resolv-conf', ADDRESS, 53))
+  machine.write('/etc/resolv.conf', RESOLV_CONF)
   await machine.followsChanges()
   await isFoundByCurl(machine)
 })
 
 test.skipIf(!hasMusl)('resolv.conf: a musl program finds services', async () => {
   await using machine = await Machine.start('--dns.port=53')
-  machine.write('/etc/resolv.conf', recipe('resolv-conf', ADDRESS, 53))
+  machine.write('/etc/resolv.conf', RESOLV_CONF)
   machine.write('/run/find.c', FIND)
   machine.succeeds('musl-gcc', '-static', '-o', '/run/find', '/run/find.c')
   await machine.followsChanges(['/run/find'])
@@ -47,7 +49,7 @@ test.skipIf(!CAN_CREATE_MACHINE || !hasServer('dnsmasq', '--version'))(
   async () => {
     await using machine = await Machine.start('--dns.port=53', '--dns.warm-up=10m')
     await using _ = machine.run(...otherServer('--host-record=orders.nacos,10.30.0.2'))
-    machine.write('/etc/resolv.conf', recipe('resolv-conf', ADDRESS, 53))
+    machine.write('/etc/resolv.conf', RESOLV_CONF)
     await eventually(() => expect(machine.addresses('orders.nacos')).toEqual(['10.30.0.2']))
     machine.call('POST', 'serviceName=orders&ip=10.20.0.1&port=80')
     await eventually(() => expect(machine.addresses('orders.nacos')).toEqual(['10.20.0.1']))

@@ -144,7 +144,7 @@ export async function undrain(site: ChoreSite, provider: Provider): Promise<void
 }
 
 export async function retireWeb(site: ChoreSite, host: WebHost): Promise<void> {
-  const page = 'services/remove'
+  const page = 'services/ordinary-programs'
   await drain(site, host)
   site.enter(host, site.manual.quote(page, 'systemctl disable --now cairn-register@nginx'))
   site.enter(host, 'systemctl stop nginx')

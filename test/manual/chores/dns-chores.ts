@@ -27,7 +27,7 @@ async function editZone(site: ChoreSite, serial: number, address: string): Promi
   await site.judge.follow('zone', address, () => {
     saveZone(site, serial, address)
     output = site.enter('a', site.manual.quote('dns/zone-files', 'cairn server --check-config'))
-    const sync = site.manual.quote('operations/cluster-health', 'cairn cluster sync a')
+    const sync = site.manual.quote('operations/cluster', 'cairn cluster sync a')
     for (const member of ['b', 'c']) output += site.enter(member, sync)
   })
   return output

@@ -9,10 +9,7 @@ const NAMED_MS = 60_000
 
 export function restartMember(site: ChoreSite, member: Name): void {
   const steps = ['systemctl restart cairn', 'cairn cluster status --wait']
-  site.enter(
-    member,
-    steps.map((step) => site.manual.quote('operations/cluster-health', step)).join('\n'),
-  )
+  site.enter(member, steps.map((step) => site.manual.quote('operations/cluster', step)).join('\n'))
 }
 
 export function restartMembers(site: ChoreSite): void {

@@ -13,7 +13,7 @@ import type { Chore } from './chore.ts'
 import { CALLERS } from './judge.ts'
 import { PROVIDERS, type ChoreSite } from './site.ts'
 
-const CANARY = 'services/canary'
+const CANARY = 'dns/routing'
 /** The other callers ignore splits, as the manual says. */
 const SPLIT_CALLERS = ['haproxy', 'plain'] as const
 /** The time that the manual allows for the last cached answers. */

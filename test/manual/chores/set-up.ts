@@ -41,7 +41,7 @@ function formCluster(site: ChoreSite): void {
   })
   site.write('a', 'etc/cairn/conf.d/transfers.toml', transfers)
   site.do('a', `echo nameserver ${site.upstream} >/etc/resolv.conf`)
-  site.enter('a', manual.readBlock('install/systemd', '10-network.toml'))
+  site.enter('a', manual.readBlock('install/packages', '10-network.toml'))
   runBlock(site, manual.readBlock('operations/cluster', 'cairn cluster init'))
   runBlock(site, manual.readBlock('operations/cluster-clients', 'cairn cluster float'))
 }
@@ -62,7 +62,7 @@ async function startApplications(site: ChoreSite): Promise<void> {
 }
 
 function startProxies(site: ChoreSite): void {
-  const edits = { ':5300': '', 'listen 8080': 'listen 8090' }
+  const edits = { 'listen 8080': 'listen 8090' }
   const nginx = site.manual.readBlock('dns/load-balancers', 'set $orders', edits)
   site.write('app', 'etc/nginx/conf.d/orders.conf', nginx)
   site.do('app', 'systemctl start nginx')
@@ -72,14 +72,14 @@ function startProxies(site: ChoreSite): void {
 function startNameServers(site: ChoreSite): void {
   const program = execFileSync('which', [COREDNS], { encoding: 'utf8' }).trim()
   copyFileSync(program, site.pathOn('app', 'usr/bin/coredns'))
-  const edits = { '10.0.0.53:5300': MEMBERS.join(' ') }
-  site.write('app', 'etc/Corefile', site.manual.readBlock('dns/kubernetes', 'nacos:53', edits))
+  const edits = { '10.0.0.53:53': MEMBERS.join(' ') }
+  site.write('app', 'etc/Corefile', site.manual.readBlock('dns/resolvers', 'nacos:53', edits))
   site.do(
     'app',
     'systemd-run coredns -conf /etc/Corefile; echo nameserver 127.0.0.1 >/etc/resolv.conf',
   )
   const knot = site.manual.readBlock('dns/zone-files', 'master: cairn', {
-    '@5300': '',
+    '@53': '',
     '192.0.2.53': `[${MEMBERS.join(', ')}]`,
   })
   const own = `server:\n  listen: ${APP}@5353\nlog:\n- target: syslog\n  any: info\n`

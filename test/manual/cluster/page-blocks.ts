@@ -10,7 +10,7 @@ export interface Block {
 /** Returns the shell blocks of a page in docs/operations, in order. */
 export function readBlocks(page: string): readonly Block[] {
   const text = readFileSync(new URL(`../../../docs/operations/${page}`, import.meta.url), 'utf8')
-  return text.split(/^## /m).flatMap((section) => {
+  return text.split(/^###? /m).flatMap((section) => {
     const heading = section.slice(0, section.indexOf('\n'))
     return [...section.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, script = '']) => {
       return { heading, script }

@@ -6,14 +6,16 @@ import { Machines, retry } from './machines.ts'
 import { readBlocks, runBlock } from './page-blocks.ts'
 import { expectAnswer, NAMES, register, logStep } from './set-up.ts'
 
-const PAGES = ['cluster.md', 'cluster-certificates.md', 'cluster-recovery.md', 'cluster-layouts.md']
+const PAGES = ['cluster.md', 'cluster-certificates.md', 'cluster-recovery.md']
+const REFERENCES = ['../reference/member-files.md', '../reference/older-releases.md']
+const TRIED_AS_CHORES = ['Restart members', 'Change a shared setting or zone']
 const ADDRESSES = { a: 1, b: 2, c: 3, d: 4, e: 5, w: 6 } as const
 type Host = keyof typeof ADDRESSES
 
 using machines = new Machines()
 const installed = machines.install()
-const blocks = [...PAGES, '../reference/member-files.md'].flatMap(readBlocks)
-const unused = new Set(blocks)
+const blocks = [...PAGES, ...REFERENCES].flatMap(readBlocks)
+const unused = new Set(blocks.filter(({ heading }) => !TRIED_AS_CHORES.includes(heading)))
 let writes = 0
 
 /** Runs the first unused block below `heading`, or else its last block, and returns the output. */
@@ -121,7 +123,7 @@ awaitHolder(machines, [...NAMES, 'd'])
 // As in a cluster that 0.3.0 has made, only the first host has the key, beside its settings.
 for (const name of NAMES) machines.do(name, 'mv /var/lib/cairn/cluster/ca.key .')
 machines.do('a', 'mkdir /etc/cairn/cluster; cp ca.key /etc/cairn/cluster')
-assert.match(follow('Upgrade'), /a, b, c hold the CA key/)
+assert.match(follow('Share the CA key'), /a, b, c hold the CA key/)
 
 assert.equal(doorsOpenToD(), 'client\nraft\npeer\n'.repeat(3))
 follow('Replace the CA')

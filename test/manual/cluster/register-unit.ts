@@ -13,8 +13,7 @@ import { readRecipe } from './page-blocks.ts'
 import { logStep } from './set-up.ts'
 
 const GUIDE = 'docs/services/ordinary-programs.md'
-const ANSIBLE_GUIDE = 'docs/services/ansible.md'
-const ADDRESSES = { cairn: '10.0.0.53', a: '10.0.0.11', b: '10.0.0.12' } as const
+const ADDRESSES = { cairn: '10.0.0.1', a: '10.0.0.11', b: '10.0.0.12' } as const
 const WEB_HOSTS = ['a', 'b'] as const
 const RESOLVER = '10.0.0.100'
 const ROUNDS = 10
@@ -36,7 +35,7 @@ for (const [name, address] of Object.entries(ADDRESSES)) {
   machines.do(name, 'dpkg -i /p.deb; rm /p.deb')
 }
 machines.do('cairn', `echo 'nameserver ${RESOLVER}' >/etc/resolv.conf`)
-machines.do('cairn', recipe('serve-network', 'docs/install/systemd.md'))
+machines.do('cairn', recipe('serve-network', 'docs/install/packages.md'))
 const [key = ''] = /cairn_\S+/.exec(machines.do('cairn', recipe('account'))) ?? []
 const ENVIRONMENT = `CAIRN_SERVER=http://${ADDRESSES.cairn}:8848 CAIRN_KEY=${key}`
 for (const host of WEB_HOSTS) machines.do(host, recipe('register-nginx').replace('YOUR-KEY', key))
@@ -220,8 +219,8 @@ async function names(): Promise<void> {
 async function ansible(): Promise<void> {
   execFileSync('dpkg-deb', ['-x', cliPackage, join(work, 'cli')])
   writeFileSync(join(work, 'services/all.toml'), recipe('all-programs'))
-  writeFileSync(join(work, 'apply.yml'), recipe('ansible-apply', ANSIBLE_GUIDE))
-  writeFileSync(join(work, 'unit.yml'), recipe('ansible-unit', ANSIBLE_GUIDE))
+  writeFileSync(join(work, 'apply.yml'), recipe('ansible-apply'))
+  writeFileSync(join(work, 'unit.yml'), recipe('ansible-unit'))
   writeFileSync(join(work, 'nginx.toml'), machines.do('b', `cat ${FILE}`))
   writeFileSync(join(work, 'hosts'), `[web]\n${ADDRESSES.b} ansible_user=admin\n`)
   const play = (args: string): string => {

@@ -64,7 +64,7 @@ export class Site extends LoggedHosts {
   async bootMembers(image: string): Promise<void> {
     for (const name of NAMES) await this.machines.add(name, HOSTS[name], 'systemd', image)
     this.do('a', `echo 'nameserver ${OPERATOR}' >/etc/resolv.conf`)
-    this.do('a', readRecipe('docs/install/systemd.md', 'serve-network'))
+    this.do('a', readRecipe('docs/install/packages.md', 'serve-network'))
     const keyFrom = (script: string): string => /cairn_\S+/.exec(this.do('a', script))?.[0] ?? ''
     this.#keys.apps = keyFrom(readRecipe(PROGRAMS, 'account'))
     this.#keys.ops = keyFrom('cairn user key ops')

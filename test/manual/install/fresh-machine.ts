@@ -17,7 +17,7 @@ import { emptyPanels, makeTraffic, seriesOf } from '../../support/board-metrics.
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const HERE = fileURLToPath(import.meta.url)
 const PORTS = { http: 8848, grpc: 9848, dns: 53 }
-const INSTALL_PAGE = 'docs/install/systemd.md'
+const INSTALL_PAGE = 'docs/install/packages.md'
 const COMMAND_TIMEOUT_MS = 30_000
 const PROMETHEUS = 9090
 /** The address of the machine, as set in `fresh-machine.sh`. */

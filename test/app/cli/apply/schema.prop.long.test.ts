@@ -12,7 +12,7 @@ import { CHECK_OPTIONS } from '../../../../src/core/registry/checkers/check-opti
 import { TYPES_BY_NAME } from '../../../../src/core/registry/checkers/check-types.ts'
 import { POLICY_KEYS } from '../../../../src/core/registry/policy-keys.ts'
 import { asObject, type JsonObject } from '../../../../src/kernel/json.ts'
-import { listDocumentation } from '../../../../src/packaging/documentation.ts'
+import { readDocumentation } from '../../../../src/packaging/documentation.ts'
 
 // The parser is the oracle. Every place of a service file gets every kind of value, so a new row
 // of a table is tested without a change to this file.
@@ -109,7 +109,7 @@ const { value } = fc.letrec((tie) => ({
 }))
 
 test('the schema is shipped, accepts the example of the manual, and the manual has all keys', () => {
-  expect(listDocumentation(ROOT)).toContain(SCHEMA_PATH)
+  expect(Array.from(readDocumentation(ROOT), ([path]) => path)).toContain(SCHEMA_PATH)
   const example = parseToml('a.toml', /```toml\n([^]*?)```/.exec(MANUAL)?.[1] ?? '', 'data')
   expect('tables' in example && isValid(example.tables)).toBe(true)
   for (const name of [...SERVICE_KEYS, ...INSTANCE_KEYS])

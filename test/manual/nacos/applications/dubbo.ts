@@ -9,7 +9,7 @@ export const DUBBO_JARS: string = `${CACHE}dubbo-3.3`
 /** The line that a consumer prints after a successful call. */
 export const HELLO: string = 'hello Dubbo'
 const ROLE = 'client@public'
-/** The permissions of the role `dubbo` in docs/operations/roles.md. */
+/** The permissions of the role `dubbo` in docs/operations/authentication.md. */
 const RESOURCES = ['mapping:config/*', 'dubbo:config/*:provider:*', 'dubbo:config/*:consumer:*']
 
 /** A provider and a consumer, whose registry is `nacos://` and the address of the server. */

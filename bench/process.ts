@@ -102,13 +102,13 @@ export class BenchProcess implements AsyncDisposable {
   readonly pid: number
   readonly readyMs: number
   readonly #child: ChildProcess
-  readonly #output: { said: string }
+  readonly #output: { text: string }
   readonly #directories: string[] = []
 
   private constructor(
     name: string,
     child: ChildProcess,
-    output: { said: string },
+    output: { text: string },
     readyMs: number,
   ) {
     if (child.pid === undefined) throw new Error(`${name} did not start`)
@@ -128,9 +128,9 @@ export class BenchProcess implements AsyncDisposable {
       env: { ...process.env, ...launch.env },
     })
     killOnExit(child)
-    const output = { said: '' }
+    const output = { text: '' }
     const listen = (chunk: Buffer): void => {
-      output.said = (output.said + chunk.toString()).slice(-4_000)
+      output.text = (output.text + chunk.toString()).slice(-4_000)
     }
     child.stdout.on('data', listen)
     child.stderr.on('data', listen)
@@ -143,7 +143,7 @@ export class BenchProcess implements AsyncDisposable {
         const fault = isOver
           ? `exited with ${child.exitCode ?? child.signalCode}`
           : 'did not become ready'
-        throw new Error(`${launch.name} ${fault}:\n${output.said}`)
+        throw new Error(`${launch.name} ${fault}:\n${output.text}`)
       }
       await sleep(20)
     }
@@ -152,7 +152,7 @@ export class BenchProcess implements AsyncDisposable {
 
   /** The end of what the process has written to its standard output and standard error. */
   get output(): string {
-    return this.#output.said
+    return this.#output.text
   }
 
   get isRunning(): boolean {
@@ -173,7 +173,7 @@ export class BenchProcess implements AsyncDisposable {
   resume(): void {
     const { exitCode, signalCode } = this.#child
     if (exitCode !== null || signalCode !== null) {
-      throw new Error(`${this.name} exited (${exitCode ?? signalCode}):\n${this.#output.said}`)
+      throw new Error(`${this.name} exited (${exitCode ?? signalCode}):\n${this.#output.text}`)
     }
     signalTree(this.pid, 'SIGCONT')
   }

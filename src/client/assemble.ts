@@ -16,13 +16,10 @@ import type { ConfigConnection, NamingConnection } from './transport.ts'
 import { WatchedConfigs } from './watched-configs.ts'
 import type { ClientRuntime } from './runtime.ts'
 
-/**
- * One of the client's two server connections (naming or config). `link` keeps it connected, and
- * `limits` applies the request timeout.
- */
+/** One of the client's two server connections (naming or config). `link` keeps it connected. */
 export interface ClientChannel<C extends NamingConnection | ConfigConnection> {
   readonly link: Reconnector<C>
-  readonly limits: RequestTimeout
+  readonly requestTimeout: RequestTimeout
 }
 
 export interface ClientComponents {
@@ -50,10 +47,10 @@ export function assembleClient(settings: ClientSettings, runtime: ClientRuntime)
   ): ClientChannel<C> => {
     // Each connection rotates through the servers independently. With a shared rotation, one could
     // hit the same dead server every time.
-    const directory = new ServerRotation(settings, runtime)
-    const link = new Reconnector<C>({ runtime, servers: directory, ...deps })
-    const onTimeout = (): Error => timeoutError(settings, link.state, directory.lastTried)
-    return { link, limits: new RequestTimeout(runtime, settings.timeout, onTimeout) }
+    const servers = new ServerRotation(settings, runtime)
+    const link = new Reconnector<C>({ runtime, servers, ...deps })
+    const onTimeout = (): Error => timeoutError(settings, link.state, servers.lastTried)
+    return { link, requestTimeout: new RequestTimeout(runtime, settings.timeout, onTimeout) }
   }
 
   const recent = new PendingChanges(runtime)

@@ -246,7 +246,9 @@ export class Nacos {
     subscriptions.close()
     watched.close()
     const release = this.#runtime.hold()
-    await naming.limits.run((signal) => registrations.removeAll(signal)).catch(() => undefined)
+    await naming.requestTimeout
+      .run((signal) => registrations.removeAll(signal))
+      .catch(() => undefined)
     naming.link.close()
     configs.link.close()
     for (const registration of this.#keepAlives.keys()) this.#release(registration)
@@ -260,7 +262,7 @@ export class Nacos {
    */
   async #call<T, C extends NamingConnection | ConfigConnection>(
     operation: string,
-    { link, limits }: ClientChannel<C>,
+    { link, requestTimeout }: ClientChannel<C>,
     signal: AbortSignal | undefined,
     run: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
@@ -268,7 +270,7 @@ export class Nacos {
     const startedAt = this.#runtime.now()
     let failure: unknown
     try {
-      return await limits.run(run, this.#closeController.signal, signal)
+      return await requestTimeout.run(run, this.#closeController.signal, signal)
     } catch (error) {
       failure = error
       throw error

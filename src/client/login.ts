@@ -94,8 +94,8 @@ export class PasswordLogin implements TokenProvider {
     const { timeout } = this.#settings
     const onTimeout = (): Error => new Error(`no response within ${timeout / 1_000} s`)
     try {
-      const limits = new RequestTimeout(this.#runtime, timeout, onTimeout)
-      return await limits.run((signal) => this.#requestToken(server, signal))
+      const requestTimeout = new RequestTimeout(this.#runtime, timeout, onTimeout)
+      return await requestTimeout.run((signal) => this.#requestToken(server, signal))
     } catch (error) {
       const failure = toError(error)
       const since = this.#runtime.now()

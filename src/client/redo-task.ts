@@ -16,7 +16,7 @@ interface Waiter {
 
 export interface RedoTaskDeps<C extends TransportConnection> {
   readonly link: Reconnector<C>
-  readonly limits: RequestTimeout
+  readonly requestTimeout: RequestTimeout
   readonly runtime: ClientRuntime
   /**
    * Called when the server rejects a registration or subscription that it had accepted before. The
@@ -99,7 +99,7 @@ export class RedoTask<C extends TransportConnection> {
   }
 
   async #sendLoop(): Promise<void> {
-    const { link, limits } = this.#deps
+    const { link, requestTimeout } = this.#deps
     this.#cancelRetry()
     while (!this.#closed.signal.aborted) {
       const { connection } = link
@@ -111,7 +111,7 @@ export class RedoTask<C extends TransportConnection> {
       }
       if (this.#confirmed.version === version && this.#confirmed.connection === connection) break
       try {
-        await limits.run((signal) => this.#send(connection, signal), this.#closed.signal)
+        await requestTimeout.run((signal) => this.#send(connection, signal), this.#closed.signal)
         this.#confirmed = { version, connection }
         this.#isRejected = false
         for (const waiter of this.#waiters) if (waiter.version <= version) waiter.resolve()

@@ -80,11 +80,14 @@ export class ServerRotation {
     if (hasList) this.#fetchedAt = this.#runtime.now()
     try {
       const url = new URL(endpoint)
-      const limits = new RequestTimeout(
+      const requestTimeout = new RequestTimeout(
         this.#runtime,
         hasList ? REFRESH_TIMEOUT_MS : FETCH_TIMEOUT_MS,
       )
-      const { status, text } = await limits.run((signal) => requestUrl(url, {}, signal), signal)
+      const { status, text } = await requestTimeout.run(
+        (signal) => requestUrl(url, {}, signal),
+        signal,
+      )
       if (status !== 200) {
         throw new Error(`${redactCredentials(endpoint)} returned HTTP ${status}`)
       }

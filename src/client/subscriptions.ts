@@ -161,12 +161,12 @@ export class ClientSubscriptions {
   }
 
   #begin(subscription: Subscription): void {
-    const { limits, runtime, recall } = this.#deps
+    const { requestTimeout, runtime, recall } = this.#deps
     const restored = Promise.withResolvers<void>()
     const cancel = runtime.after(recall.afterMs, () => {
       if (recall.run(subscription.service)) restored.resolve()
     })
-    const confirmed = limits
+    const confirmed = requestTimeout
       .run((signal) => subscription.task.change(signal))
       .then(() => this.#awaitNonEmpty(subscription))
     subscription.firstList = Promise.race([confirmed, restored.promise]).then(
@@ -211,13 +211,13 @@ export class ClientSubscriptions {
   }
 
   #evictUnused(now: number): void {
-    const { link, limits } = this.#deps
+    const { link, requestTimeout } = this.#deps
     for (const subscription of this.#byKey.values()) {
       const isUsed = subscription.watchers.size > 0 || now - subscription.usedAt < UNUSED_MS
       if (isUsed || subscription.firstList !== undefined) continue
       this.#end(subscription)
       const { connection } = link
-      limits
+      requestTimeout
         .run(async (signal) => connection?.unsubscribe(subscription.service, signal))
         .catch(() => undefined)
     }

@@ -119,7 +119,7 @@ export class WatchedConfigs {
   }
 
   #read({ read }: WatchedConfig): Promise<void> {
-    return this.#deps.limits.run((signal) => read.change(signal))
+    return this.#deps.requestTimeout.run((signal) => read.change(signal))
   }
 
   /**
@@ -167,7 +167,7 @@ export class WatchedConfigs {
     if (this.#all.get(groupedKeyOf(watched.config)) !== watched) return
     this.#all.delete(groupedKeyOf(watched.config))
     const { connection } = this.#deps.link
-    this.#deps.limits
+    this.#deps.requestTimeout
       .run(async (signal) => connection?.unlisten(watched.config, signal))
       .catch(() => undefined)
   }

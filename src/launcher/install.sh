@@ -47,10 +47,10 @@ blame() {
 fetch() {
   folder=$1
   shift
-  said=$(cd "$folder" && "$@" --ignore-scripts --no-audit --no-fund --no-update-notifier \
+  output=$(cd "$folder" && "$@" --ignore-scripts --no-audit --no-fund --no-update-notifier \
     --loglevel=http --fetch-retry-mintimeout=1000 --fetch-retry-maxtimeout=5000 2>&1) ||
-    blame "$folder" "$said"
-  case "$said" in *TAR_ENTRY_ERROR*) blame "$folder" "$said" ;; esac
+    blame "$folder" "$output"
+  case "$output" in *TAR_ENTRY_ERROR*) blame "$folder" "$output" ;; esac
 }
 
 fetch_runtime() {
@@ -63,9 +63,9 @@ fetch_runtime() {
   else
     say "first start: fetching Node 26 ($runtime_mb MB) ..."
   fi
-  said=$(mkdir -p "$rt" 2>&1 && cp "$pins"/package*.json "$rt/" 2>&1) || blame "$root" "$said"
+  output=$(mkdir -p "$rt" 2>&1 && cp "$pins"/package*.json "$rt/" 2>&1) || blame "$root" "$output"
   fetch "$rt" npm ci
-  [ -x "$bin" ] || blame "$rt" "$said"
+  [ -x "$bin" ] || blame "$rt" "$output"
   cp "$rt/package-lock.json" "$rt/$stamp"
 }
 

@@ -30,8 +30,12 @@ test('a change is sent regardless of how many microtasks after the previous one 
   for (let turns = 0; turns < 30; turns++) {
     let [value, sent] = [0, 0]
     const send = async (): Promise<void> => void (sent = value)
-    const limits = new RequestTimeout(fixture, 1_000)
-    const task = new RedoTask({ link, limits, runtime: fixture, onRetry: ignore }, 'test', send)
+    const requestTimeout = new RequestTimeout(fixture, 1_000)
+    const task = new RedoTask(
+      { link, requestTimeout, runtime: fixture, onRetry: ignore },
+      'test',
+      send,
+    )
     value = 1
     const first = task.change(NEVER)
     for (let n = 0; n < turns; n++) await Promise.resolve()

@@ -15,10 +15,10 @@ export class RemoteConfigWatcher implements Pick<
   'watch' | typeof Symbol.dispose
 > {
   readonly #link: Reconnector<ConfigConnection>
-  readonly #limits: RequestTimeout
+  readonly #timeout: RequestTimeout
 
   constructor({ settings, access, runtime }: NacosConnectionDeps, listener: ConfigMirrorListener) {
-    this.#limits = new RequestTimeout(runtime, settings.timeout)
+    this.#timeout = new RequestTimeout(runtime, settings.timeout)
     const transportDeps = { settings, access, clock: runtime }
     const changed = ({ group, dataId }: ConfigKey): void => {
       listener.changed({ group: parseConfigGroup(group), dataId: parseDataId(dataId) })
@@ -41,8 +41,8 @@ export class RemoteConfigWatcher implements Pick<
   }
 
   async watch(configs: Parameters<ConfigMirrorSource['watch']>[0]): Promise<void> {
-    const connection = await this.#limits.run((signal) => this.#link.get(signal))
-    await this.#limits.run((signal) => connection.listen(configs, signal))
+    const connection = await this.#timeout.run((signal) => this.#link.get(signal))
+    await this.#timeout.run((signal) => connection.listen(configs, signal))
   }
 
   [Symbol.dispose](): void {

@@ -32,12 +32,12 @@ interface CachedConfig {
 /** Reads and publishes the configs of one remote namespace over gRPC. Connects on first use. */
 export class NacosConfigs implements RemoteConfigs {
   readonly #link: Reconnector<ConfigConnection>
-  readonly #limits: RequestTimeout
+  readonly #timeout: RequestTimeout
   /** Cached config contents. An entry is evicted when the server reports a change. */
   readonly #cache = new Map<string, CachedConfig>()
 
   constructor({ settings, access, runtime }: NacosConnectionDeps) {
-    this.#limits = new RequestTimeout(runtime, settings.timeout)
+    this.#timeout = new RequestTimeout(runtime, settings.timeout)
     const transport = grpcTransport({ settings, access, clock: runtime })
     const changed = (config: ConfigKey): void => void this.#cache.delete(groupedKeyOf(config))
     this.#link = new Reconnector<ConfigConnection>({
@@ -107,8 +107,8 @@ export class NacosConfigs implements RemoteConfigs {
     run: (connection: ConfigConnection, signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     try {
-      const connection = await this.#limits.run((signal) => this.#link.get(signal))
-      return await this.#limits.run((signal) => run(connection, signal))
+      const connection = await this.#timeout.run((signal) => this.#link.get(signal))
+      return await this.#timeout.run((signal) => run(connection, signal))
     } catch (error) {
       throw mapNacosError(error)
     }

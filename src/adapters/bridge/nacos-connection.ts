@@ -31,7 +31,7 @@ export class NacosConnection implements RemoteConnection {
   readonly #lists: ListCorrector
   readonly #parser = new ListParser()
   readonly #link: Reconnector<NamingConnection>
-  readonly #limits: RequestTimeout
+  readonly #timeout: RequestTimeout
   /** Subscribed services by `group@@name`. */
   readonly #services = new Map<string, ServiceRef>()
 
@@ -44,7 +44,7 @@ export class NacosConnection implements RemoteConnection {
       const errors = [...catalogErrors]
       listener.listed(ref, this.#parser.parse(ref, instances, errors), errors)
     })
-    this.#limits = new RequestTimeout(runtime, settings.timeout)
+    this.#timeout = new RequestTimeout(runtime, settings.timeout)
     const transportDeps = { settings, access, clock: runtime }
     this.#link = new Reconnector<NamingConnection>({
       runtime,
@@ -86,7 +86,7 @@ export class NacosConnection implements RemoteConnection {
     this.#lists.forget(ref)
     this.#parser.forget(ref)
     const { connection } = this.#link
-    await this.#limits.run(async (signal) => connection?.unsubscribe(ref, signal))
+    await this.#timeout.run(async (signal) => connection?.unsubscribe(ref, signal))
   }
 
   async announce(ref: ServiceRef, exported: readonly ExportedInstance[]): Promise<void> {
@@ -110,8 +110,8 @@ export class NacosConnection implements RemoteConnection {
     run: (connection: NamingConnection, signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
     try {
-      const connection = await this.#limits.run((signal) => this.#link.get(signal))
-      await this.#limits.run((signal) => run(connection, signal))
+      const connection = await this.#timeout.run((signal) => this.#link.get(signal))
+      await this.#timeout.run((signal) => run(connection, signal))
     } catch (error) {
       throw mapNacosError(error)
     }

@@ -83,7 +83,7 @@ class PolledNaming implements NamingConnection {
   readonly #inner: NamingConnection
   readonly #deps: TransportDeps
   readonly #listener: NamingConnectionListener
-  readonly #limits: RequestTimeout
+  readonly #timeout: RequestTimeout
   /** Services to poll, in polling order. */
   readonly #services = new Map<string, ServiceKey>()
   #stop: (() => void) | undefined
@@ -93,7 +93,7 @@ class PolledNaming implements NamingConnection {
     this.#inner = inner
     this.#deps = deps
     this.#listener = listener
-    this.#limits = new RequestTimeout(deps.clock, deps.settings.timeout)
+    this.#timeout = new RequestTimeout(deps.clock, deps.settings.timeout)
   }
 
   get server(): NacosServerAddress {
@@ -164,7 +164,7 @@ class PolledNaming implements NamingConnection {
       this.#services.delete(key)
       this.#services.set(key, service)
       try {
-        await this.#limits.run((signal) => this.#fetchList(service, signal))
+        await this.#timeout.run((signal) => this.#fetchList(service, signal))
       } catch (error) {
         if (this.#isClosed) return
         this.close()

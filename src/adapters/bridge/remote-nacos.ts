@@ -51,7 +51,7 @@ export class RemoteNacos implements Disposable {
   readonly #settings: ClientSettings
   readonly #runtime: ClientRuntime
   readonly #access: TokenProvider
-  readonly #directory: ServerRotation
+  readonly #servers: ServerRotation
   /**
    * The connections that `queryConfig` uses to read remote configs, by namespace. Each is opened on
    * first use.
@@ -76,7 +76,7 @@ export class RemoteNacos implements Disposable {
     }
     this.#runtime = runtime
     this.#access = new PasswordLogin(this.#settings, runtime)
-    this.#directory = new ServerRotation(this.#settings, runtime)
+    this.#servers = new ServerRotation(this.#settings, runtime)
   }
 
   connect(
@@ -147,7 +147,7 @@ export class RemoteNacos implements Disposable {
 
   async #connectNext(signal: AbortSignal): Promise<HttpClientConnection> {
     const deps = { settings: this.#settings, access: this.#access, clock: this.#runtime }
-    return new HttpClientConnection(await this.#directory.next(signal), '', deps, NOOP_LISTENER)
+    return new HttpClientConnection(await this.#servers.next(signal), '', deps, NOOP_LISTENER)
   }
 }
 

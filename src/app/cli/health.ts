@@ -24,7 +24,7 @@ type HealthContext = Pick<ClientCommandContext, 'url' | 'servers' | 'write' | 'w
 interface ProbeResult {
   readonly isReady: boolean
   /** The message to print: the response body or a connection error. */
-  readonly said: string
+  readonly message: string
 }
 
 /**
@@ -33,9 +33,9 @@ interface ProbeResult {
  */
 export async function runHealth(context: HealthContext): Promise<number> {
   const { write, writeStderr } = context
-  const { isReady, said } = await probeReadiness(context)
-  if (isReady) write(said)
-  else writeStderr(said)
+  const { isReady, message } = await probeReadiness(context)
+  if (isReady) write(message)
+  else writeStderr(message)
   return isReady ? 0 : 1
 }
 
@@ -52,13 +52,13 @@ export async function awaitHealth(
   const deadline = performance.now() + seconds * 1_000
   let successes = 0
   for (;;) {
-    const { isReady, said } = await probeReadiness(context)
+    const { isReady, message } = await probeReadiness(context)
     const { url } = context
     const isLocal = new URL(url).origin === new URL(localServerUrl(settings)).origin
-    const problem = isReady ? await probeDns(isLocal ? url : undefined, settings) : said
+    const problem = isReady ? await probeDns(isLocal ? url : undefined, settings) : message
     successes = problem === undefined ? successes + 1 : 0
     if (successes === REQUIRED_SUCCESSES) {
-      write(said)
+      write(message)
       return 0
     }
     if (problem !== undefined && performance.now() > deadline) {
@@ -75,7 +75,7 @@ async function probeReadiness({ url, servers }: HealthContext): Promise<ProbeRes
   try {
     return await (servers?.run(fetchReadiness, options) ?? fetchReadiness(url))
   } catch (error) {
-    return { isReady: false, said: `cairn: ${errorMessage(error)}\n` }
+    return { isReady: false, message: `cairn: ${errorMessage(error)}\n` }
   }
 }
 
@@ -85,7 +85,7 @@ async function fetchReadiness(url: string): Promise<ProbeResult> {
     const response = await fetchWithKey(routeUrl(url, '/readyz?verbose'), { signal })
     const text = await response.text()
     if (!/(?:^|\n)(?:ok|not ready)$/.test(text)) throw foreignResponseError(response.status, url)
-    return { isReady: response.ok, said: `${text}\n` }
+    return { isReady: response.ok, message: `${text}\n` }
   } catch (error) {
     if (error instanceof CairnError) throw error
     throw new CairnError('unavailable', `cannot connect to ${new URL(url).origin}`)

@@ -46,8 +46,8 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
     ...deps,
     self: queries.self,
     loads: async () => {
-      const { said, silent } = await aggregator.collect()
-      return silent.some((name) => membership.living.includes(name)) ? undefined : said
+      const { values, silent } = await aggregator.collect()
+      return silent.some((name) => membership.living.includes(name)) ? undefined : values
     },
     addressOf: (member) => view.members().find(({ name }) => name === member)?.address ?? '',
   })

@@ -96,8 +96,8 @@ function formatValue(field: string, value: string): string {
 /** Translates a name's status as the server records it, such as `down (no_primary)`. */
 function statusOf(text: string): string {
   const { none, statuses } = editTexts()
-  const words = new Map([...statuses, ...Object.entries(statusTexts().reasons)])
-  return text.replaceAll(/\w+/g, (word) => words.get(word) ?? word) || none
+  const translations = new Map([...statuses, ...Object.entries(statusTexts().reasons)])
+  return text.replaceAll(/\w+/g, (word) => translations.get(word) ?? word) || none
 }
 
 function labelOf(field: string): string {

@@ -39,7 +39,7 @@ export interface ExpiryDecision extends NamedVersion {
 }
 
 /** A member's periodic liveness report, which also carries heartbeats and expiry decisions. */
-export interface MemberReport extends LagReport {
+export interface StatusReport extends LagReport {
   readonly kind: 'report'
   readonly origin: MemberName
   readonly start: number
@@ -102,7 +102,7 @@ export interface ReportedCheck {
 }
 
 export type DistroMessage =
-  | MemberReport
+  | StatusReport
   | { readonly kind: 'records'; readonly records: readonly WireRecord[] }
   /** A checksum of all the sender's records, combined from the checksums of the hash buckets. */
   | { readonly kind: 'digest'; readonly digest: number }
@@ -341,7 +341,7 @@ function readState(reader: ByteReader): ReportedCheck['state'] {
   throw malformed(`unknown state ${state}`)
 }
 
-function writeReport(writer: ByteWriter, report: MemberReport): void {
+function writeReport(writer: ByteWriter, report: StatusReport): void {
   writer.text(report.origin)
   writer.uint(report.start)
   writer.uint(report.sequence)
@@ -363,7 +363,7 @@ function writeReport(writer: ByteWriter, report: MemberReport): void {
   if (report.lossAgeMs !== undefined) writer.uint(report.lossAgeMs)
 }
 
-function readReport(reader: ByteReader): MemberReport {
+function readReport(reader: ByteReader): StatusReport {
   return {
     kind: 'report',
     origin: parseMemberName(reader.text()),

@@ -12,7 +12,7 @@ import {
   encodeDistroMessage,
   type ReportedHeartbeat,
   type DistroMessage,
-  type MemberReport,
+  type StatusReport,
   type WireRecord,
 } from '../../core/distro/messages.ts'
 import { GONE, OPEN } from '../../core/distro/record.ts'
@@ -435,7 +435,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.records.accept(records, 'news')
   }
 
-  #onReport(from: MemberName, report: MemberReport, bytes: Uint8Array): void {
+  #onReport(from: MemberName, report: StatusReport, bytes: Uint8Array): void {
     const { membership, peers, health } = this.#deps
     const { origin, start, sequence, heartbeats, decisions } = report
     // A report that was queued during a stall is older than it appears.

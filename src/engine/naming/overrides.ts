@@ -102,10 +102,10 @@ export class InstanceOverrides implements Disposable {
     const endsAt = wall + (forMs ?? defaultMs)
     const until = endsAt === Infinity ? undefined : millis(endsAt)
     const { metadata, ...rest } = makePatch({ ...before, metadata: NO_METADATA })
-    const words = overrideEntries({ ...rest, metadata: metadata && [...metadata] }).map(
+    const assignments = overrideEntries({ ...rest, metadata: metadata && [...metadata] }).map(
       ([field]) => field,
     )
-    const terms = { scope, until, fields: words }
+    const terms = { scope, until, fields: assignments }
     const change = (instance: OwnInstance): InstancePatch => ({ ...makePatch(instance), terms })
     // The durable write can fail, so it goes first.
     if (scope === 'address') {

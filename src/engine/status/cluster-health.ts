@@ -76,7 +76,7 @@ export class ClusterHealthMonitor {
 
   async read(): Promise<ClusterAssessment> {
     const { self, clock, engine, cluster } = this.#deps
-    const [raft, { said }, services] = await Promise.all([
+    const [raft, { values: reports }, services] = await Promise.all([
       cluster.readRaft(),
       this.#waitBriefly(
         Promise.all([this.#readUpstreams().catch(ignoreExpected), this.#testDns()]),
@@ -86,13 +86,13 @@ export class ClusterHealthMonitor {
     const servers = cluster.members().map(({ name: listed, address, state, version }) => {
       const name = listed || self
       const host = splitAddress(address)[0].replace(/^\[|\]$/g, '')
-      return { name, host, state, version, report: said.find((report) => report.name === name) }
+      return { name, host, state, version, report: reports.find((report) => report.name === name) }
     })
     // Only an attempt shows whether a stall has ended, or affects this member too.
     if (servers.some(({ report }) => report?.areWritesStalled))
       cluster.probeWrites(chooseProbeSize(raft))
     const isStandalone = cluster.store() === undefined
-    const behind = this.#lag.update(said, clock.now())
+    const behind = this.#lag.update(reports, clock.now())
     const now = clock.wall()
     const health = assessCluster({ now, raft, servers, services, isStandalone, behind })
     if (isForwardingWorse(self, servers)) this.#forwardsWorseSince ??= clock.now()

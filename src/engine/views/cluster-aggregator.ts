@@ -7,7 +7,7 @@ const CACHE_TTL_MS = 1_000
 
 /** The values returned by all reachable members, and the names of members that did not reply. */
 export interface AggregatedReplies<Value> {
-  readonly said: readonly Value[]
+  readonly values: readonly Value[]
   readonly silent: readonly MemberName[]
 }
 
@@ -43,7 +43,7 @@ export class ClusterAggregator<Value> {
   async collect(): Promise<AggregatedReplies<Value>> {
     const replies = await this.#queryPeers()
     const others = replies?.answers.map((text) => this.#parse(JSON.parse(text))) ?? []
-    return { said: [this.#local(), ...others], silent: replies?.silent ?? [] }
+    return { values: [this.#local(), ...others], silent: replies?.silent ?? [] }
   }
 
   #queryPeers(): Promise<ClusterReplies> | undefined {

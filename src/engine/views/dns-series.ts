@@ -86,18 +86,18 @@ export class DnsSeries {
   }
 
   async read(_grant: Grant<ReadMetrics>, minutes: number): Promise<DnsSeriesResult> {
-    const { said, silent } = await this.#aggregator.collect()
+    const { values, silent } = await this.#aggregator.collect()
     const { clock, history } = this.#deps
     const stepCount = Math.min((minutes * 60) / STEP_SECONDS, STEPS_MAX)
     // Members' steps are not aligned in time, so they are summed by position from the latest.
     const steps = Array.from({ length: stepCount }, (_, i) => {
-      return said.map((series) => series.at(i - stepCount) ?? null).reduce(addSteps, null)
+      return values.map((series) => series.at(i - stepCount) ?? null).reduce(addSteps, null)
     })
     const total = steps.reduce(addSteps, null) ?? EMPTY_STEP
     const sinceLast = clock.now() - history.lastAt
     const timeBefore = (count: number): number =>
       clock.wall() - sinceLast - count * STEP_SECONDS * 1_000
-    const lengths = said.map(({ length }) => Math.min(length, stepCount))
+    const lengths = values.map(({ length }) => Math.min(length, stepCount))
     const shortest = Math.min(...lengths)
     return {
       from: timeBefore(stepCount),

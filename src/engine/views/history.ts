@@ -107,7 +107,7 @@ export class ClusterHistory implements Disposable {
   ): Promise<HistoricalService> {
     const { namespace, group, name } = action.service
     const names = nameFilterOf(namespace, group, name)
-    const { said: replies, silent } = await this.#queryAll({ about: 'service', names, at })
+    const { values: replies, silent } = await this.#queryAll({ about: 'service', names, at })
     const states = replies.flatMap(({ member, what }) => ('state' in what ? { member, what } : []))
     const withService = states.filter(({ what }) => serviceExisted(what))
     // Members that were not running, or whose history has expired, are ignored in the merge.
@@ -156,9 +156,9 @@ export class ClusterHistory implements Disposable {
     const { at, skip } = until
     const marginMs = this.#deps.queries === undefined ? 0 : SAME_CHANGE_WINDOW_MS
     const bounds = { until: at, limit: limit + skip, marginMs }
-    const { said, silent } = await this.#queryAll({ about: 'changes', ...filter, ...bounds })
+    const { values, silent } = await this.#queryAll({ about: 'changes', ...filter, ...bounds })
     const lists: MemberResult<ChangeList>[] = []
-    for (const { member, what } of said) {
+    for (const { member, what } of values) {
       if (!('from' in what)) continue
       lists.push({ member, what: { from: what.from, changes: await this.#decode(what.records) } })
     }
@@ -181,7 +181,7 @@ export class ClusterHistory implements Disposable {
   }
 
   async #queryAll(query: HistoryQuery): Promise<{
-    readonly said: readonly MemberResult<HistoryResult>[]
+    readonly values: readonly MemberResult<HistoryResult>[]
     readonly silent: readonly MemberName[]
   }> {
     const { queries } = this.#deps
@@ -191,7 +191,7 @@ export class ClusterHistory implements Disposable {
     ])
     const replies = others?.answers.flatMap(parseReply) ?? []
     const member = queries?.self ?? ''
-    return { said: [{ member, what: own }, ...replies], silent: others?.silent ?? [] }
+    return { values: [{ member, what: own }, ...replies], silent: others?.silent ?? [] }
   }
 
   #queryLocal(query: HistoryQuery): Promise<HistoryResult> {

@@ -40,18 +40,18 @@ export class TopNamesView {
   }
 
   async list(_grant: Grant<ListNamespaces>): Promise<TopNamesResult> {
-    const { said, silent } = await this.#aggregator.collect()
+    const { values, silent } = await this.#aggregator.collect()
     const sums = new Map<string, number>()
-    for (const { seconds, names } of said) {
+    for (const { seconds, names } of values) {
       for (const { name, count } of names) sums.set(name, (sums.get(name) ?? 0) + count / seconds)
     }
     const names = Array.from(sums, ([name, perSecond]) => ({ name, perSecond }))
     return {
-      seconds: Math.max(...said.map(({ seconds }) => seconds)),
+      seconds: Math.max(...values.map(({ seconds }) => seconds)),
       names: names
         .toSorted((a, b) => b.perSecond - a.perSecond || (a.name < b.name ? -1 : 1))
         .slice(0, NAMES_MAX),
-      uncountedPerSecond: said.reduce(
+      uncountedPerSecond: values.reduce(
         (sum, { uncounted = 0, seconds }) => sum + uncounted / seconds,
         0,
       ),

@@ -21,10 +21,10 @@ export function loginEndpoint(
     parse: (request) => ({
       username: optionalParam(request.params, 'username'),
       password: optionalParam(request.params, 'password'),
-      words: request,
+      request,
     }),
     access: open,
-    async handle({ username, password, words: request }, { client }) {
+    async handle({ username, password, request }, { client }) {
       // When many clients start at once, password checks can queue for longer than the idle
       // timeout. If the client disconnects, the check continues and its result serves the next
       // login.

@@ -10,10 +10,10 @@ import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply } from './json-replies.ts'
 import { nameStatusToJson } from './service-list.ts'
 
-type ProblemCode = ServerProblem['code'] | DegradedService['code']
+type OverviewCode = ServerProblem['code'] | DegradedService['code']
 
 /** Severity of each problem code. The order of the keys is the sort order, most severe first. */
-const LEVELS: Readonly<Record<ProblemCode, 'bad' | 'warn'>> = {
+const LEVELS: Readonly<Record<OverviewCode, 'bad' | 'warn'>> = {
   no_majority: 'bad',
   no_instance: 'bad',
   no_healthy: 'bad',
@@ -32,7 +32,7 @@ const ORDER = Object.keys(LEVELS)
  * Codes of the server problems that every user may see. Other server problems are shown only to
  * administrators.
  */
-const PUBLIC_CODES: ReadonlySet<ProblemCode> = new Set<ProblemCode>(['no_majority', 'open'])
+const PUBLIC_CODES: ReadonlySet<OverviewCode> = new Set<OverviewCode>(['no_majority', 'open'])
 
 /**
  * Returns the endpoint for the console's overview: current problems, such as a full disk or a
@@ -62,7 +62,7 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
         .toSorted((a, b) => ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
         .slice(0, limit)
       const count = concerns.length + troubled.length
-      const counts: Partial<Record<ProblemCode, number>> = {}
+      const counts: Partial<Record<OverviewCode, number>> = {}
       for (const { code } of [...concerns, ...troubled]) counts[code] = (counts[code] ?? 0) + 1
       const canaries = running.length === 0 ? undefined : running.slice(0, limit)
       return jsonReply({

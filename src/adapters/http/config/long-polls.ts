@@ -34,17 +34,14 @@ const HOLD_MIN_MS = 10_000
  */
 const HOLD_MAX_MS = 600_000
 
-/**
- * A parsed long-poll request for config changes. The `words` field holds the original HTTP request,
- * which stays open until a config changes or the poll times out.
- */
+/** A parsed long poll. Its request stays open until a config changes or the poll times out. */
 interface LongPollRequest extends ConfigWatchList<ListenedConfig> {
   /**
    * How long to keep the request open while waiting for a config change. Undefined if the client
    * does not long-poll; such a client gets the result immediately, in response headers.
    */
   readonly holdMs: Millis | undefined
-  readonly words: ApiRequest
+  readonly request: ApiRequest
 }
 
 /**
@@ -65,12 +62,12 @@ export function longPollEndpoint(
       configs: watched.map(({ ref }) => ref),
     }),
     // Java 1.x clients retry immediately after a denial, so delay the response.
-    async delayDenial({ holdMs = 0, words }, error) {
+    async delayDenial({ holdMs = 0, request }, error) {
       if (holdMs === 0) return false
       return new Promise((resolve) => {
         const ms = millis(Math.min(holdMs, DENIAL_DELAY_MAX_MS))
         const waiting = access.delayedDenials.wait(error, ms, resolve)
-        words.hold(() => waiting[Symbol.dispose]())
+        request.hold(() => waiting[Symbol.dispose]())
       })
     },
     handle(poll, grant) {
@@ -92,7 +89,7 @@ function parseLongPoll(request: ApiRequest): LongPollRequest {
     ...(seenMd5 === undefined ? {} : { seenMd5 }),
   }
   const watched = parseListenedConfigs(optionalParam(request.params, 'Listening-Configs'))
-  return { reader, watched, holdMs: parseHoldTime(request), words: request }
+  return { reader, watched, holdMs: parseHoldTime(request), request }
 }
 
 function parseHoldTime(request: ApiRequest): Millis | undefined {
@@ -105,7 +102,7 @@ function parseHoldTime(request: ApiRequest): Millis | undefined {
 
 function waitForChange(
   watches: ConfigListeners,
-  { reader, watched, words }: LongPollRequest,
+  { reader, watched, request }: LongPollRequest,
   holdMs: Millis,
   grant: Grant<ListenConfigs>,
 ): Promise<HttpReply> {
@@ -113,7 +110,7 @@ function waitForChange(
     const waiting = watches.wait(grant, { reader, watched }, holdMs, (changed) => {
       resolve(changedReply(changed === undefined ? [] : [changed]))
     })
-    words.hold(() => waiting[Symbol.dispose]())
+    request.hold(() => waiting[Symbol.dispose]())
   })
 }
 

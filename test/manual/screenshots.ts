@@ -58,9 +58,9 @@ for (const colorScheme of ['light', 'dark'] as const) {
   await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })
 }
 await page.emulateMedia({ colorScheme: 'light' })
-for (const [name, text] of Object.entries({ Overview: 'orders', Hosts: '10.2.3.21' })) {
+for (const [name, text] of Object.entries({ Hosts: '10.2.4.1', Overview: 'orders' })) {
   await page.getByRole('link', { name }).first().click()
-  await page.getByRole('heading', { name }).first().waitFor()
+  await page.reload()
   await page.getByText(text).first().waitFor()
   const file = new URL(`../../docs/console-${name.toLowerCase()}.png`, import.meta.url)
   await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })

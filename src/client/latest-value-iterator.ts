@@ -58,7 +58,8 @@ export class LatestValueIterator<T> implements AsyncIterableIterator<T, undefine
   next(): Promise<Result<T>> {
     if (this.#stop === undefined && !this.#isDone) this.#begin()
     const { promise, resolve, reject } = Promise.withResolvers<Result<T>>()
-    const [value, failure] = [this.#value, this.#failure]
+    const value = this.#value
+    const failure = this.#failure
     this.#value = undefined
     this.#failure = undefined
     if (failure !== undefined) reject(failure.error)

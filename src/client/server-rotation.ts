@@ -18,7 +18,8 @@ const LIST_TTL_MS = 30_000
  * refreshes. The refresh timeout is short so that an unresponsive address server cannot make a
  * connection attempt time out.
  */
-const [FETCH_TIMEOUT_MS, REFRESH_TIMEOUT_MS] = [4_000, 500]
+const FETCH_TIMEOUT_MS = 4_000
+const REFRESH_TIMEOUT_MS = 500
 
 /**
  * Selects registry servers in round-robin order. If a Nacos address server is configured (the

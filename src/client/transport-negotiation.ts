@@ -47,7 +47,8 @@ export function createNegotiator<C extends TransportConnection>(
     const delayMs = proven === undefined ? FALLBACK_DELAY_MS : Infinity
     const { promise, resolve, reject } = Promise.withResolvers<C>()
     const failures: unknown[] = []
-    let [started, isSettled] = [0, false]
+    let started = 0
+    let isSettled = false
     let cancelTimer = NOOP
 
     const tryNext = (): void => {

@@ -26,7 +26,8 @@ export function parseDuration(
 ): number | undefined {
   const bare = NUMBER.exec(text)
   if (bare !== null) return toMs(bare, defaultUnitMs)
-  let [total, length] = [0, 0]
+  let total = 0
+  let length = 0
   for (const term of text.matchAll(TERMS)) {
     const ms = toMs(term, UNITS.get(term[3]?.toLowerCase() ?? '') ?? Number.NaN)
     if (ms === undefined) return undefined

@@ -41,7 +41,8 @@ export function readSettingsDirectory(
   let bytes = 0
   const visit = (directory: string): void => {
     for (const name of asOwner(join(root, directory), (alias) => readdirSync(alias)).toSorted()) {
-      const [path, absolute] = [join(directory, name), join(root, directory, name)]
+      const path = join(directory, name)
+      const absolute = join(root, directory, name)
       const stats = statIfPresent(absolute)
       const isSupported = stats?.isFile() === true || lstatSync(absolute).isDirectory()
       if (stats === undefined || !isSupported || excludedIds.has(fileId(stats))) {

@@ -43,14 +43,16 @@ export async function writeBackup(
     lines++
     onEntry?.(entry)
   })
-  const [name, tempName] = [basename(path), `${basename(path)}.part`]
+  const name = basename(path)
+  const tempName = `${basename(path)}.part`
   const inDirectory = <T>(action: (alias: string) => Promise<T>): Promise<T> =>
     asOwnerAsync(dirname(path), action)
   const removeTemp = (alias: string): Promise<void> => rm(join(alias, tempName), { force: true })
   try {
     await inDirectory(removeTemp)
     await using file = await inDirectory((alias) => open(join(alias, tempName), 'wx', 0o600))
-    const [written, stored] = [createHash('sha256'), createHash('sha256')]
+    const written = createHash('sha256')
+    const stored = createHash('sha256')
     for await (const chunk of encryptBackup(verified, recipients)) {
       written.update(chunk)
       await file.appendFile(chunk)

@@ -20,7 +20,8 @@ export class ListParser {
     errors: string[],
   ): readonly RemoteInstance[] {
     const id = serviceId(ref)
-    const [previous, current] = [this.#persistent.get(id), new Map<string, RemoteInstance>()]
+    const previous = this.#persistent.get(id)
+    const current = new Map<string, RemoteInstance>()
     const listed = instances.flatMap((instance) => {
       const parsed = parseInstance(instance, errors)
       if (instance.persistent !== true) return parsed ?? []

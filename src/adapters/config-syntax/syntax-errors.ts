@@ -57,7 +57,8 @@ function checkJson(text: string): ContentSyntaxError | undefined {
   const message = jsonError(text)
   if (message === undefined) return undefined
   // V8 does not always report a position, so binary-search for the longest valid JSON prefix.
-  let [good, bad] = [0, text.length]
+  let good = 0
+  let bad = text.length
   while (bad - good > 1) {
     const middle = (good + bad) >> 1
     if (isJsonPrefix(text.slice(0, middle))) good = middle

@@ -31,7 +31,8 @@ export function joinContinuationLines(
   const start = findOutermostValue(document, at)
   if (start === undefined) return undefined
   const rest = text.slice(start)
-  let [joined, depth] = ['', 0]
+  let joined = ''
+  let depth = 0
   for (const { 0: token, index } of rest.matchAll(TOKEN)) {
     joined += rest.slice(joined.length, index)
     joined += token.startsWith('#') ? ' '.repeat(token.length) : token

@@ -16,7 +16,8 @@ export class QuotaCache {
 
   /** Returns the quota in bytes. If the metrics are unavailable, returns the last known value. */
   async read(url: string, tls: EtcdTls): Promise<number | undefined> {
-    const [cached, at] = [this.#entries.get(url), performance.now()]
+    const cached = this.#entries.get(url)
+    const at = performance.now()
     if (cached !== undefined && at - cached.at < CACHE_TTL_MS) return cached.bytes
     const bytes = (await readQuota(url, tls)) ?? cached?.bytes
     this.#entries.set(url, bytes === undefined ? { at } : { bytes, at })

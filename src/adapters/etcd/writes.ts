@@ -20,7 +20,8 @@ const IDS_MAX = 1_000
  */
 const UNCERTAIN_MAX = 10_000
 
-const [APPLIED, FENCED] = ['made', 'refused']
+const APPLIED = 'made'
+const FENCED = 'refused'
 
 /**
  * Commits one member's writes idempotently. Each is an etcd transaction that also stores the

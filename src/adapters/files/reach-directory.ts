@@ -44,7 +44,8 @@ function canReach(user: SystemUser, directory: string): boolean {
 
 async function mount(directory: string, stack: AsyncDisposableStack): Promise<string> {
   const keeper = spawn('/bin/sh', ['-c', MOUNT_SCRIPT, 'sh', directory], { detached: true })
-  const [closed, errors] = [once(keeper, 'close'), text(keeper.stderr)]
+  const closed = once(keeper, 'close')
+  const errors = text(keeper.stderr)
   stack.defer(async () => {
     keeper.stdin.destroy()
     await closed

@@ -110,7 +110,8 @@ export class PeerFrameReader {
   }
 
   #add(lane: number, payload: Buffer, isLast: boolean): void {
-    const [fragments, max] = [this.#fragments[lane], LANE_BYTES_MAX[lane]]
+    const fragments = this.#fragments[lane]
+    const max = LANE_BYTES_MAX[lane]
     if (fragments === undefined || max === undefined)
       throw invalid(`unknown peer message priority: ${lane}`)
     const length = (this.#lengths[lane] ?? 0) + payload.length

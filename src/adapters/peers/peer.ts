@@ -12,7 +12,8 @@ import type { DuplicateMembers, MemberProcessAddress } from './duplicates.ts'
 
 const DIAL_TIMEOUT_MS = millis(3_000)
 /** Initial and maximum reconnect delay. The delay doubles after each failure, with ±50% jitter. */
-const [BACKOFF_MS, BACKOFF_MAX_MS] = [100, 2_000]
+const BACKOFF_MS = 100
+const BACKOFF_MAX_MS = 2_000
 /**
  * Delay before first connecting to a peer whose name sorts before this member's name. The peer
  * connects without delay, so the two rarely connect at the same time.

@@ -17,7 +17,8 @@ const EXCHANGE_MS = 30_000
  * Maximum number of open requests from one address, and in total. Callers with and without a
  * trusted certificate have separate totals, so strangers cannot displace members.
  */
-const [PER_ADDRESS_MAX, OPEN_MAX] = [4, 32]
+const PER_ADDRESS_MAX = 4
+const OPEN_MAX = 32
 
 export interface Caller {
   readonly address: string

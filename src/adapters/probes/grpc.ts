@@ -11,7 +11,8 @@ const RESPONSE_BYTES_MAX = 65_536
 /** A gRPC message starts with a compression flag and a 32-bit length. */
 const PREFIX_BYTES = 5
 /** Protobuf tags of field 1: `service` in the request and `status` in the response. */
-const [SERVICE_TAG, STATUS_TAG] = [0x0a, 0x08]
+const SERVICE_TAG = 0x0a
+const STATUS_TAG = 0x08
 const SERVING = 1
 
 /** Calls `grpc.health.v1.Health/Check` on a new connection. Only SERVING passes. */

@@ -138,7 +138,9 @@ function logIn(
  * `PROTOCOL` is the expected protocol version. `CAPABILITIES_OFFSET` is the distance in bytes from
  * the NUL that ends the server version string to the capability flags.
  */
-const [HEAD_BYTES, PROTOCOL, CAPABILITIES_OFFSET] = [4, 10, 1 + 4 + 8 + 1]
+const HEAD_BYTES = 4
+const PROTOCOL = 10
+const CAPABILITIES_OFFSET = 1 + 4 + 8 + 1
 const CLIENT_SSL = 1 << 11
 
 /**

@@ -44,7 +44,9 @@ export async function scheduleDaily(
  * due an hour later.
  */
 export function lastDue({ hour, minute }: TimeOfDay, now: Date): Date {
-  const [year, month, day] = [now.getFullYear(), now.getMonth(), now.getDate()]
+  const year = now.getFullYear()
+  const month = now.getMonth()
+  const day = now.getDate()
   const today = new Date(year, month, day, hour, minute)
   return today <= now ? today : new Date(year, month, day - 1, hour, minute)
 }

@@ -40,7 +40,8 @@ export function decodeWriteColumns(columns: WriteColumns): readonly SqliteWrite[
   const { keys, values, expectedKeys, revisions } = columns
   const changes = keys.map((key, i) => ({ key, value: values[i] }))
   const expected = expectedKeys.map((key, i) => ({ key, revision: revision(revisions[i] ?? 0) }))
-  let [change, expectation] = [0, 0]
+  let change = 0
+  let expectation = 0
   return columns.changes.map((count, i) => ({
     changes: changes.slice(change, (change += count)),
     expect: expected.slice(expectation, (expectation += columns.expectations[i] ?? 0)),

@@ -99,7 +99,8 @@ class OpenSshRemote implements RemoteHost {
   run(command: string, { input, onLine }: RemoteRunOptions = {}): Promise<RemoteResult> {
     const { promise, resolve } = Promise.withResolvers<RemoteResult>()
     const child = spawn('ssh', [...this.#args, command], { stdio: 'pipe' })
-    let [stdout, stderr] = ['', '']
+    let stdout = ''
+    let stderr = ''
     const read = lineReader(onLine ?? (() => undefined))
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       stdout += text

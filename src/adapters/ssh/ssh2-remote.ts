@@ -50,7 +50,8 @@ function collectOutput(
   { input, onLine }: RemoteRunOptions,
   resolve: (result: RemoteResult) => void,
 ): void {
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   let code: number | undefined
   const read = lineReader(onLine ?? (() => undefined))
   channel.setEncoding('utf8').on('data', (text: string) => {

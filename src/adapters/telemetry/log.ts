@@ -50,7 +50,8 @@ const AUDIT_EVENTS: ReadonlySet<string> = new Set(['audit', 'login_failed'])
 export function createLog(options: LogOptions, sink?: LogSink): Log {
   let droppedLines = 0
   const out = sink ?? standardError((lines) => (droppedLines += lines))
-  let [text, eventTime] = ['', 0]
+  let text = ''
+  let eventTime = 0
   const append = (line: string): void => void (text += line)
   const lines = { write: options.isText ? (line: string) => append(formatLine(line)) : append }
   const logger = pino(

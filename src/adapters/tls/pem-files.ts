@@ -44,7 +44,8 @@ type TextReader = (path: string, encoding: 'utf8') => string
 
 /** Reads a certificate chain and its key. Throws `invalid_argument` if TLS cannot use them. */
 export function readKeyPair(certFile: PemFile, keyFile: PemFile, read?: TextReader): KeyPair {
-  const [pem, key] = [readPem(certFile, read), readPem(keyFile, read)]
+  const pem = readPem(certFile, read)
+  const key = readPem(keyFile, read)
   const chain = parseCertificates(certFile, pem)
   const [leaf] = chain.certificates
   const both = `${label(certFile)} and ${label(keyFile)}`

@@ -34,7 +34,8 @@ export function describeRestoredDrains(
   backup: DrainedHosts,
   replaced: DrainedHosts,
 ): readonly string[] {
-  const [after, before] = [new Set(backup.values()), new Set(replaced.values())]
+  const after = new Set(backup.values())
+  const before = new Set(replaced.values())
   return Array.from(after.symmetricDifference(before), (host) => {
     const text = after.has(host)
       ? `brought back the drain of ${host}. To end it: ${formatCommand('host undrain', [host])}`

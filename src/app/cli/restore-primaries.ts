@@ -24,12 +24,14 @@ export function planRestoredPrimaries(
   backup: BackupSummary,
   replaced: BackupSummary,
 ): RestoredPrimaries {
-  const [records, current] = [readRecords(backup), readRecords(replaced)]
+  const records = readRecords(backup)
+  const current = readRecords(replaced)
   const changes: EntryChange[] = []
   const warnings: string[] = []
   let uncheckedCount = 0
   for (const key of new Set([...records.keys(), ...current.keys()])) {
-    const [saved, known] = [records.get(key), current.get(key)]
+    const saved = records.get(key)
+    const known = current.get(key)
     const record = saved === undefined ? known : restoredRecord(saved, known, Date.now())
     if (record === undefined || !backup.services.has(serviceKeyOf(key))) continue
     changes.push({ key, value: JSON.stringify(record) })

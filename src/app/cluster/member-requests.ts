@@ -75,7 +75,8 @@ export async function findUnreachable(
 
 /** Returns the identity that is prepared for the new CA, or undefined if there is none. */
 export function readNextIdentity(paths: MemberPaths): PeerIdentity | undefined {
-  const [cert, key] = [readIfPresent(paths.nextCert), readIfPresent(paths.nextKey)]
+  const cert = readIfPresent(paths.nextCert)
+  const key = readIfPresent(paths.nextKey)
   if (cert === undefined || key === undefined) return undefined
   return { ca: readIdentity(paths).ca, cert, key }
 }

@@ -80,7 +80,8 @@ export class RemoteResponse {
 
 /** Sends a request and follows redirects. Rejects with an I/O error or the signal's reason. */
 export async function sendHttp(url: URL, init: RemoteRequest): Promise<RemoteResponse> {
-  let [target, request] = [url, init]
+  let target = url
+  let request = init
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     const response = new RemoteResponse(target, await exchange(target, request))
     const { status, headers } = response
@@ -168,7 +169,8 @@ function watchSilence(
 ): void {
   const stepMs = liveness?.ms ?? IDLE_TIMEOUT_MS
   const done = new AbortController()
-  let [silentMs, bytesRead] = [0, socket.bytesRead]
+  let silentMs = 0
+  let bytesRead = socket.bytesRead
   // If a slow reader of the body has paused the socket, the server is not at fault.
   const isSilent = (): boolean => socket.bytesRead === bytesRead && !socket.isPaused()
   const judge = async (): Promise<void> => {

@@ -227,7 +227,8 @@ export async function findContextPath(
 ): Promise<NacosHttpSession> {
   const { origin, pathname } = new URL(url)
   if (pathname !== '/') return open(url)
-  const [usual, root] = [open(`${origin}/nacos`), open(origin)]
+  const usual = open(`${origin}/nacos`)
+  const root = open(origin)
   if ((await probeApi(usual)) !== 'absent') return usual
   return (await probeApi(root)) === 'present' ? root : usual
 }

@@ -70,7 +70,8 @@ export class DnsTimeSeries implements Disposable {
   }
 
   #step(): void {
-    const [total, now] = [this.#total(), this.#clock.now()]
+    const total = this.#total()
+    const now = this.#clock.now()
     const elapsed = now - this.#lastAt
     const missed = Math.round(elapsed / STEP_MS) - 1
     for (let i = 0; i < Math.min(missed, STEPS_MAX); i++) this.#steps.push(null)
@@ -82,7 +83,8 @@ export class DnsTimeSeries implements Disposable {
 
   #total(): DnsStep {
     const counters = this.#counters()
-    let [answers, failed] = [0, 0]
+    let answers = 0
+    let failed = 0
     for (const [, , rcode, count] of readResponses(counters)) {
       answers += count
       if (rcode === 'SERVFAIL') failed += count

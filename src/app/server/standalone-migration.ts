@@ -77,7 +77,8 @@ async function canStartAlone(store: SqliteStore, { server, access }: Settings): 
 }
 
 async function fillReplica(store: SqliteStore, replica: StoreReplica): Promise<void> {
-  let [isFirst, last] = [true, 1]
+  let isFirst = true
+  let last = 1
   for (const range of syncRanges('state')) {
     for await (const [, { entries }] of pagesOf(store, range)) {
       await replica.loadPage(entries, isFirst)

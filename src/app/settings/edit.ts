@@ -67,7 +67,8 @@ export function editSettings(path: string, text: string, edits: SettingChanges):
     (current, [key, value]) => edit(current, key, value),
     text,
   )
-  const [before, after] = [parseToml(path, text), parseToml(path, edited)]
+  const before = parseToml(path, text)
+  const after = parseToml(path, edited)
   if ('what' in before) throw invalid(`${before.where} ${before.what}`)
   const expected = Object.entries(edits).reduce<unknown>(
     (tables, [key, value]) => withValue(tables, key.split('.'), parseValue(value)),
@@ -108,12 +109,14 @@ function remove(text: string, key: string): string {
 
 function add(text: string, key: string, value: string): string {
   const at = key.lastIndexOf('.')
-  const [section, name] = [key.slice(0, at), key.slice(at + 1)]
+  const section = key.slice(0, at)
+  const name = key.slice(at + 1)
   const spans = locateValues(text)
   const header = spans.get(section)
   if (header === undefined)
     return `${text.trimEnd()}\n\n[${section}]\n${name} = ${value}\n`.trimStart()
-  const [before, after] = [text.slice(0, header.to), text.slice(header.to)]
+  const before = text.slice(0, header.to)
+  const after = text.slice(header.to)
   const end = /^\[/m.exec(after)?.index ?? after.length
   const inside = after.slice(0, end)
   const replaced = inside.replace(new RegExp(`^# ?${name} = .*$`, 'm'), () => `${name} = ${value}`)

@@ -72,7 +72,8 @@ export function unpackBundle(packed: string): SharedBundle {
   if (outside !== undefined) {
     throw invalid(`the copied file ${JSON.stringify(outside)} is outside dns.zones_dir`)
   }
-  const [values, contents] = [asTexts(json.values), asTexts(json.contents)]
+  const values = asTexts(json.values)
+  const contents = asTexts(json.contents)
   const key = Object.keys({ ...values, ...contents }).find((name) => !SETTING_KEY.test(name))
   if (key !== undefined) throw invalid(`${JSON.stringify(key)} is not a setting`)
   return {

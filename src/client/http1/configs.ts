@@ -22,7 +22,8 @@ const LONG_POLL_HEADERS = { 'long-pulling-timeout': String(LONG_POLL_MS) }
  * A server briefly rejects reads of a just-published config with HTTP status 409. The client then
  * retries after 200 ms.
  */
-const [BUSY_STATUS, BUSY_RETRY_MS] = [409, 200]
+const BUSY_STATUS = 409
+const BUSY_RETRY_MS = 200
 
 type ListenEntry = Parameters<ConfigConnection['listen']>[0][number]
 

@@ -3,7 +3,8 @@ import type { NacosHttpRequest } from '../http.ts'
 import type { HttpClientConnection } from './connection.ts'
 
 /** The default heartbeat interval, and the shortest interval that the server may request. */
-const [INTERVAL_MS, INTERVAL_MS_MIN] = [5_000, 500]
+const INTERVAL_MS = 5_000
+const INTERVAL_MS_MIN = 500
 
 /** Sends the heartbeats of one instance at the interval that the server requests. */
 export class HeartbeatSender {

@@ -20,7 +20,9 @@ const PATH = '/v1/ns/instance'
  * The default interval for polling an instance list, and the bounds on the interval that the server
  * requests.
  */
-const [POLL_MS, POLL_MS_MIN, POLL_MS_MAX] = [3_000, 500, 10_000]
+const POLL_MS = 3_000
+const POLL_MS_MIN = 500
+const POLL_MS_MAX = 10_000
 
 /** Tests whether a listed instance was registered by another client. */
 export type IsForeignInstance = (instance: Instance) => boolean

@@ -111,7 +111,8 @@ function mergePublishes(changes: readonly ChangeRow[]): readonly ChangeRow[] {
   const rows: ChangeRow[] = []
   const names = new Set<string>()
   for (const [i, change] of changes.entries()) {
-    const [before, last] = [changes[i - 1], rows.at(-1)]
+    const before = changes[i - 1]
+    const last = rows.at(-1)
     const isContinuation =
       before !== undefined && isNear(before, change) && isSameBatch(before, change)
     if (!isContinuation) names.clear()

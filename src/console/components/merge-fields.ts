@@ -3,7 +3,8 @@ export type Fields<Value> = Readonly<Record<string, Value>>
 
 /** Returns the fields whose values differ, including those that only one side has. */
 export function changedFields<Value>(from: Fields<Value>, to: Fields<Value>): readonly string[] {
-  const [before, after] = [new Map(Object.entries(from)), new Map(Object.entries(to))]
+  const before = new Map(Object.entries(from))
+  const after = new Map(Object.entries(to))
   return [...new Set([...before.keys(), ...after.keys()])].filter(
     (field) => JSON.stringify(before.get(field)) !== JSON.stringify(after.get(field)),
   )

@@ -54,7 +54,8 @@ export function useEdit<Version, Value>(
   /** The latest version that the user has been told about. */
   const seen = useRef(version)
   const save: Edit<Version, Value>['save'] = async (edited, write) => {
-    const [base, before] = [fieldsOf(loaded), fieldsOf(seen.current)]
+    const base = fieldsOf(loaded)
+    const before = fieldsOf(seen.current)
     try {
       return await write(mergeFields(base, edited, before), seen.current)
     } catch (error) {

@@ -20,7 +20,8 @@ export function persistentChanges(
   before: readonly RemoteInstance[],
   after: readonly RemoteInstance[],
 ): readonly PersistentChange[] {
-  const [previous, current] = [byKey(before), byKey(after)]
+  const previous = byKey(before)
+  const current = byKey(after)
   return [...new Set([...previous.keys(), ...current.keys()])].flatMap((key) => {
     const instance = current.get(key)
     const patch = instance && patchBetween(previous.get(key), instance)

@@ -23,7 +23,8 @@ export function isListStale(
 }
 
 /** Lower and upper bound of the interval at which each instance list is refetched. */
-const [RENEW_MIN_MS, RENEW_MAX_MS] = [300_000, 3_300_000]
+const RENEW_MIN_MS = 300_000
+const RENEW_MAX_MS = 3_300_000
 /**
  * The refetch interval grows by this time for each remote instance list, which spreads out the
  * requests.
@@ -43,7 +44,8 @@ export function refetchIntervalMs(lists: number): number {
  * Intervals for polling a remote namespace's service names: `BUSY_MS` if services were recently
  * added or removed, otherwise `IDLE_MS`.
  */
-const [BUSY_MS, IDLE_MS] = [3_000, 8_000]
+const BUSY_MS = 3_000
+const IDLE_MS = 8_000
 /** A namespace counts as stable after this long without a service being added or removed. */
 const BUSY_FOR_MS = 60_000
 /**

@@ -40,7 +40,8 @@ export function findCertificateProblems(facts: ClusterFacts): readonly Problem[]
 export function findCaProblems({ servers }: ClusterFacts): readonly Problem[] {
   const namesWith = (state: MemberReport['ca']): readonly string[] =>
     servers.filter(({ report }) => report?.ca === state).map(({ name }) => name)
-  const [replacing, keyless] = [namesWith('replacing'), namesWith('missing_key')]
+  const replacing = namesWith('replacing')
+  const keyless = namesWith('missing_key')
   if (replacing.length > 0)
     return [createProblem('ca_replacement_unfinished', { members: replacing })]
   // The key can be shared only after the upgrade.

@@ -20,7 +20,8 @@ export interface RebalanceRound {
 }
 
 /** The deviations from the equal share at which a pass starts and ends. */
-const [START_DEVIATION, END_DEVIATION] = [0.15, 0.05]
+const START_DEVIATION = 0.15
+const END_DEVIATION = 0.05
 /** The part of a member's clients that one round moves. */
 const BATCH_SHARE = 0.05
 /** The time for which the same members must have run, so that a rolling restart comes first. */

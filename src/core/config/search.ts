@@ -73,7 +73,8 @@ const EXCERPT_LEAD = 40
 export function findMatchingLine(content: string, text: string): ContentLine | undefined {
   const at = content.indexOf(text)
   if (at === -1) return undefined
-  let [line, start] = [1, 0]
+  let line = 1
+  let start = 0
   let end = content.indexOf('\n')
   for (; end !== -1 && end < at; end = content.indexOf('\n', start)) {
     line++

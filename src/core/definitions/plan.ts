@@ -222,7 +222,8 @@ class Planner {
       const isOverruled = isSplit(entry) && this.#overruled.has(digestOf(entry))
       if (isOverruled) this.#notes.push(OVERRULED_NOTE)
       const after = isOverruled ? settings : setPolicy(settings, entry)
-      const [from, to] = [policyValue(settings, key), policyValue(after, key)]
+      const from = policyValue(settings, key)
+      const to = policyValue(after, key)
       const isNewPassword = policyPassword(settings, key) !== policyPassword(after, key)
       const isChanged = isNewPassword || JSON.stringify(from) !== JSON.stringify(to)
       if (isChanged || owner !== undefined) this.#claim(entry, isNewPassword)
@@ -239,7 +240,8 @@ class Planner {
 
   #claim(entry: PolicyEntry, isNewPassword: boolean): void {
     const { owner, isForce } = this.#request
-    const [key, digest] = [policyKeyOf(entry), digestOf(entry)]
+    const key = policyKeyOf(entry)
+    const digest = digestOf(entry)
     const rivals: string[] = []
     for (const [name, claims] of this.#claims) {
       if (name === owner) claims.set(key, digest)
@@ -294,7 +296,8 @@ class Planner {
       return instance.metadata.get(OWNER_KEY) === owner && !listed.has(instance.key)
     })
     for (const instance of unlisted) {
-      const [name, from] = [nameOf(instance), describe(instance)]
+      const name = nameOf(instance)
+      const from = describe(instance)
       if (isPrune) this.#differences.push({ action: 'remove', kind: 'instance', name, from })
       else this.#noteUnlisted(name)
     }

@@ -68,7 +68,8 @@ export class ByteWriter {
   /** Copies text behind the end. Returns false if it is not ASCII. */
   #copyAscii(value: string): boolean {
     const { length } = value
-    const [buffer, at] = [this.#buffer, this.#size]
+    const buffer = this.#buffer
+    const at = this.#size
     if (length > SHORT_LENGTH) {
       return ENCODER.encodeInto(value, buffer.subarray(at, at + length)).read === length
     }

@@ -260,7 +260,9 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
     }
     case CODES.found: {
       const origin = parseMemberName(reader.text())
-      const [at, part, parts] = [reader.uint(), reader.uint(), reader.uint()]
+      const at = reader.uint()
+      const part = reader.uint()
+      const parts = reader.uint()
       const found = reader.list(() => {
         return { path: reader.text(), stamp: reader.uint(), state: readState(reader) }
       })
@@ -397,7 +399,9 @@ function writeRecord(writer: ByteWriter, record: WireRecord): void {
 function readRecord(reader: ByteReader): WireRecord {
   const path = reader.text()
   const { at, by, stage } = readVersion(reader)
-  const [member, start, since] = [reader.name(), reader.uint(), reader.uint()]
+  const member = reader.name()
+  const start = reader.uint()
+  const since = reader.uint()
   const holder = member === '' ? undefined : { member: parseMemberName(member), start, since }
   return { path, at, by, stage, holder, ageMs: reader.uint(), value: reader.text() }
 }

@@ -29,7 +29,8 @@ export interface BlockHeader {
 export function buildBlockHeader(records: Uint8Array): BlockHeader {
   const reader = new RecordReader(records)
   const hashes = new Set<number>()
-  let [from, to] = [Infinity, 0]
+  let from = Infinity
+  let to = 0
   let baseEnd: number = BASE_END.NONE
   while (reader.next()) {
     const { at, namesFrom, namesTo } = reader

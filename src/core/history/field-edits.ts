@@ -31,7 +31,8 @@ export function editsOf(change: AppliedChange): readonly FieldEdit[] | undefined
 }
 
 function instanceEdits(before: Instance, after: Instance): readonly FieldEdit[] {
-  const [from, to] = [describeDrains(before), describeDrains(after)]
+  const from = describeDrains(before)
+  const to = describeDrains(after)
   return [
     ...valueEdit('weight', before.weight, after.weight),
     // The start of the first drain and the end of the last are events of their own.
@@ -51,7 +52,8 @@ function serviceEdits(before: ServiceSettings, after: ServiceSettings): readonly
     ...checkEdits('check', before.check, after.check),
     ...metadataEdits('metadata', before.metadata, after.metadata),
     ...[...clusters].flatMap((name) => {
-      const [from, to] = [before.clusters.get(name), after.clusters.get(name)]
+      const from = before.clusters.get(name)
+      const to = after.clusters.get(name)
       const check = checkEdits(`clusters.${name}.check`, ownCheckerOf(from), ownCheckerOf(to))
       return check.concat(metadataEdits(`clusters.${name}.metadata`, from?.metadata, to?.metadata))
     }),
@@ -74,7 +76,8 @@ function checkEdits(field: string, before?: Checker, after?: Checker): readonly 
   const from = new Map<string, unknown>(Object.entries(before))
   const to = new Map<string, unknown>(Object.entries(after))
   return [...new Set([...from.keys(), ...to.keys()])].flatMap((option) => {
-    const [a, b] = [from.get(option), to.get(option)]
+    const a = from.get(option)
+    const b = to.get(option)
     const name = `${field}.${option}`
     return isNumberOrFlag(a) && isNumberOrFlag(b) ? valueEdit(name, a, b) : secretEdit(name, a, b)
   })
@@ -91,7 +94,8 @@ function metadataEdits(
 ): readonly FieldEdit[] {
   const edits: FieldEdit[] = []
   for (const key of new Set([...before.keys(), ...after.keys()])) {
-    const [from, to] = [before.get(key), after.get(key)]
+    const from = before.get(key)
+    const to = after.get(key)
     if (from === to) continue
     const compare = POLICY_KEY.test(key) ? valueEdit : secretEdit
     edits.push(...compare(`${field}.${key}`, from, to))

@@ -137,7 +137,8 @@ export class RecordReader {
     const host = this.namesTo
     const cluster = host + 4 + view.getUint16(host, true)
     const end = cluster + 2 + view.getUint16(cluster, true)
-    let [a, b] = [this.#flags & RECORD_FLAG.EPHEMERAL, 0x811c_9dc5]
+    let a = this.#flags & RECORD_FLAG.EPHEMERAL
+    let b = 0x811c_9dc5
     for (let i = host; i < end; i++) {
       const byte = this.#buffer[i] ?? 0
       a = Math.imul(a ^ byte, 0x0100_0193)

@@ -251,7 +251,8 @@ export function hasSameHistoryFields(a: Instance, b: Instance): boolean {
   const isSame = a.weight === b.weight && a.copiedFrom === b.copiedFrom && a.far === b.far
   if (!isSame || instanceStatusOf(a) !== instanceStatusOf(b) || a.failure !== b.failure)
     return false
-  const [{ override: first }, { override: second }] = [a, b]
+  const { override: first } = a
+  const { override: second } = b
   if (first === second || (!isSet(first) && !isSet(second))) return true
   const isSameReported =
     first?.said.weight === second?.said.weight && first?.said.enabled === second?.said.enabled

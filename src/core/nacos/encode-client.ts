@@ -58,7 +58,8 @@ export function subscriberEncoder(ref: ServiceRef): (client: NamingClient) => st
 }
 
 function serviceFields(ref: ServiceRef): string {
-  const [namespace, group] = [jsonString(ref.namespace), jsonString(ref.group)]
+  const namespace = jsonString(ref.namespace)
+  const group = jsonString(ref.group)
   return (
     `"namespace":${namespace},"namespaceId":${namespace},"group":${group},"groupName":${group},` +
     `"serviceName":${jsonString(ref.name)}`

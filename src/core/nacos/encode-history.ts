@@ -45,7 +45,8 @@ export function historyPairJson(
   after: string,
 ): string {
   const { id, ref, at, app, channel } = version
-  const [original, updated] = [version.before, version.after]
+  const original = version.before
+  const updated = version.after
   const { publishType, grayName } = channelFields(channel, undefined)
   return JSON.stringify({
     id: String(id),

@@ -56,7 +56,8 @@ function parseNamed(
     const fields = fieldMapOf(item)
     if (fields === undefined) throw incorrect()
     const text = (name: string): string => scalarText(fields.get(name)) ?? ''
-    const [ephemeral, cluster] = [text('ephemeral'), text('clusterName')]
+    const ephemeral = text('ephemeral')
+    const cluster = text('clusterName')
     return {
       ref,
       kind: kind ?? parseKind(ephemeral),

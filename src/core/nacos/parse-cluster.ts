@@ -93,7 +93,8 @@ function readNacosFields(fields: Fields): Checker | undefined {
   }
   if (type !== 'HTTP' && type !== 'HTTPS') return undefined
   const expected = parseInteger(read('expectedResponseCode') || '200')
-  const [path, headers] = [parsePath(read('path')), parseHeaders(read('headers'))]
+  const path = parsePath(read('path'))
+  const headers = parseHeaders(read('headers'))
   const isValid = expected >= 100 && expected <= 599 && path !== undefined && headers !== undefined
   return isValid ? { type, path, headers, expected } : undefined
 }

@@ -26,7 +26,8 @@ export function parseMetadataChange(text: string, limits: MetadataLimits): Metad
     const form = '{"serviceName":…,"from":{…},"to":{…}}'
     throw new CairnError('invalid_argument', `expected a JSON body: ${form}`)
   }
-  const [namespace, group] = [body.text('namespaceId'), body.text('groupName')]
+  const namespace = body.text('namespaceId')
+  const group = body.text('groupName')
   const ref = serviceRefOf(namespace, group, body.text('serviceName'))
   const instance = body.object('instance')
   return {

@@ -168,7 +168,8 @@ export function parseServicePageQuery(
     defaults !== undefined && optionalParam(params, name) === ''
       ? defaults[name]
       : parseInteger(requiredParam(params, name))
-  const [pageNo, pageSize] = [read('pageNo'), read('pageSize')]
+  const pageNo = read('pageNo')
+  const pageSize = read('pageSize')
   const group = optionalParam(params, 'groupName')
   return {
     namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),

@@ -31,7 +31,8 @@ export function parseWeights(text: string): SetWeightsRequest {
   const body = JsonBody.parse(text)
   const weights = body?.objects('weights') ?? []
   if (body === undefined || weights.length === 0) throw incorrect()
-  const [namespace, group] = [body.text('namespaceId'), body.text('groupName')]
+  const namespace = body.text('namespaceId')
+  const group = body.text('groupName')
   const ref = serviceRefOf(namespace, group, body.text('serviceName'))
   return { ref, weights: weights.map((item) => parseWeightChange(ref, item)) }
 }

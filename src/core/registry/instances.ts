@@ -83,7 +83,8 @@ export function canonicalHostOf(instance: Instance): string {
 }
 
 /** Estimated memory per character, and overhead per metadata entry. */
-const [CHARACTER_BYTES, PAIR_BYTES] = [2, 64]
+const CHARACTER_BYTES = 2
+const PAIR_BYTES = 64
 
 function indexBytesOf(instance: Instance | undefined): number {
   if (instance === undefined) return 0

@@ -52,7 +52,8 @@ export function selectLocality<Item extends Located>(
   rankOf: (instance: Item) => number,
 ): FailoverSide {
   if (!instances.some(({ far }) => far === true)) return 'any'
-  let [localRank, remoteRank] = [Infinity, Infinity]
+  let localRank = Infinity
+  let remoteRank = Infinity
   for (const instance of instances) {
     if (instance.far === true) remoteRank = Math.min(remoteRank, rankOf(instance))
     else localRank = Math.min(localRank, rankOf(instance))

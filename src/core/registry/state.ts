@@ -101,7 +101,9 @@ export function metadataLengthOf(service: RegistryService | undefined): number {
 }
 
 /** Estimated memory per service (including DNS state), per instance and per character. */
-const [SERVICE_BYTES, INSTANCE_BYTES, CHARACTER_BYTES] = [1_900, 1_100, 2]
+const SERVICE_BYTES = 1_900
+const INSTANCE_BYTES = 1_100
+const CHARACTER_BYTES = 2
 
 /** Estimates a service's memory use in bytes, excluding the DNS table. */
 export function estimateServiceMemory(service: RegistryService | undefined): number {

@@ -334,7 +334,8 @@ function rolesOfOthers(input: RoleInput, rivals: readonly Rival[]): Map<Instance
   for (const candidate of candidates) {
     const { key, address, seen } = candidate
     if (seen?.role === undefined || seen.expiresAt <= now) continue
-    const [until, isMarked] = [seen.expiresAt, record.superseded.includes(address)]
+    const until = seen.expiresAt
+    const isMarked = record.superseded.includes(address)
     if (seen.role === 'primary' && isMarked) roles.set(key, { role: 'superseded', until })
     if (seen.role === 'replica' && findObstacle(candidate, record, candidates) === undefined) {
       roles.set(key, { role: 'replica', until })

@@ -90,7 +90,8 @@ function thin(samples: readonly Sample[], now: number): readonly Sample[] {
   if (samples.length <= SAMPLES_MAX) return samples
   if (now - (samples[1]?.at ?? now) > MAX_LAG_MAX_MS) return samples.slice(1)
   const shares = samples.map((_, index) => {
-    const [previous, next] = [samples[index - 1], samples[index + 1]]
+    const previous = samples[index - 1]
+    const next = samples[index + 1]
     return previous && next ? (next.at - previous.at) / (now - previous.at + 1) : Infinity
   })
   return samples.toSpliced(shares.indexOf(Math.min(...shares)), 1)

@@ -57,7 +57,8 @@ export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): Prima
   const { primary, superseded, onTrial = [] } = record
   if (superseded.length + onTrial.length === 0) return record
   const { candidates, recordSince } = input
-  const [marks, trials] = [new Set(superseded), new Set(onTrial)]
+  const marks = new Set(superseded)
+  const trials = new Set(onTrial)
   for (const replica of candidates) {
     const { address, seen } = replica
     if (seen?.role !== 'replica' || seen.startedAt < recordSince) continue

@@ -151,7 +151,8 @@ function exclusionStatus<Item extends Routable>(
   tier: number,
   { route, statusOf, roleOf }: RouteInput<Item>,
 ): number {
-  const [status, role] = [statusOf(item), roleOf(item)]
+  const status = statusOf(item)
+  const role = roleOf(item)
   if (!isHealthy(status)) return status
   if (role === 'superseded') return INSTANCE_STATUS.SUPERSEDED
   if (role === 'contested') return INSTANCE_STATUS.CONTESTED

@@ -59,7 +59,8 @@ export function encodeVacancies(items: readonly (readonly [ServiceRef, Vacancy])
 export function decodeVacancies(text: string): readonly (readonly [ServiceRef, Vacancy])[] {
   return asObjects(parseJson(text)).flatMap((item) => {
     const { key, vacancy: json } = asObject(item)
-    const [ref, vacancy] = [readRef(asString(key), VACANCIES), readVacancy(json)]
+    const ref = readRef(asString(key), VACANCIES)
+    const vacancy = readVacancy(json)
     return ref === undefined || vacancy === undefined ? [] : [[ref, vacancy] as const]
   })
 }

@@ -107,10 +107,8 @@ export class Bridge implements Disposable {
     this.#remote = remote
     this.#deps = deps
     this.#subscribers = new RemoteSubscribers(remote)
-    const [imports, exports] = [
-      new BridgeServiceFilter(options.take),
-      new BridgeServiceFilter(options.give),
-    ]
+    const imports = new BridgeServiceFilter(options.take)
+    const exports = new BridgeServiceFilter(options.give)
     this.#options = { ...options, imports, exports }
     this.#names = new ServiceNamePoller(remote, deps.clock, {
       namespaces: options.namespaces,

@@ -154,7 +154,8 @@ export class Bridges implements Disposable {
   read(): readonly BridgeStatus[] {
     return Array.from(this.#sections.values(), ({ bridge, options: { name } }) => {
       const { copies } = this.#deps
-      const [services, instances] = [copies.serviceCountOf(name), copies.countOf(name)]
+      const services = copies.serviceCountOf(name)
+      const instances = copies.countOf(name)
       const holder = bridge === undefined ? this.ownerOf(name) : undefined
       return { name, holder, services, instances, ...(bridge?.read() ?? IDLE_STATUS) }
     })

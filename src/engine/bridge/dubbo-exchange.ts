@@ -42,11 +42,13 @@ export class DubboExchange {
     remoteMappings: ReadonlyMap<DataId, string>,
     localNames: Iterable<DataId>,
   ): Promise<void> {
-    const [local, remote] = [this.#local, this.#remote]
+    const local = this.#local
+    const remote = this.#remote
     for (const dataId of new Set([...remoteMappings.keys(), ...localNames])) {
       const config = { group: DUBBO_MAPPING_GROUP, dataId }
       await this.#attempt(async () => {
-        const [localText, remoteText] = [await local.side.read(config), remoteMappings.get(dataId)]
+        const localText = await local.side.read(config)
+        const remoteText = remoteMappings.get(dataId)
         await mergeMapping(config, local, localText, remoteText)
         await mergeMapping(config, remote, remoteText, localText)
       })

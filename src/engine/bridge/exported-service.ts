@@ -22,7 +22,8 @@ const MIN_INTERVAL_MS = 500
 /** Delay before a rejected export is retried. */
 const RETRY_MS = 30_000
 /** Initial and maximum backoff after an export gets no response. The delay doubles each time. */
-const [BACKOFF_MS, BACKOFF_MAX_MS] = [1_000, 8_000]
+const BACKOFF_MS = 1_000
+const BACKOFF_MAX_MS = 8_000
 /** How long remote instance lists may still contain a deregistered instance. */
 const LINGER_MS = 3_000
 /** How long remote lists may lack an accepted export, and how often the export is then repeated. */
@@ -217,7 +218,8 @@ export class ExportedService {
     const instances = this.#sendable(this.#desired(), startedAt)
     const until = startedAt + LINGER_MS
     for (const instance of this.#written) this.#lingering.set(instanceAddress(instance), until)
-    const [epoch, hadExports] = [this.#epoch, this.#written.length > 0]
+    const epoch = this.#epoch
+    const hadExports = this.#written.length > 0
     const listBefore = this.#remoteList
     this.#sentAt = startedAt
     this.#isWriting = this.#isUnconfirmed = true

@@ -60,7 +60,8 @@ export class MemberStateMachine {
   }
 
   get #names(): StateNames {
-    const [state, now] = [this.current, this.#deps.clock.now()]
+    const state = this.current
+    const now = this.#deps.clock.now()
     return { phase: phaseOf(state, now), contact: contactOf(state, now), cause: state.loadCause }
   }
 

@@ -15,7 +15,8 @@ import { HEARTBEAT_REPEAT_MS } from '../../core/cluster/timing.ts'
  * Maximum numbers of heartbeats and of expiry decisions per status report. They limit a report to
  * about 200 KB, or 650 KB with long member names.
  */
-const [HEARTBEATS_MAX, DECISIONS_MAX] = [25_000, 8_000]
+const HEARTBEATS_MAX = 25_000
+const DECISIONS_MAX = 8_000
 
 /** Builds the status reports that this member broadcasts every two seconds. */
 export class StatusReporter {

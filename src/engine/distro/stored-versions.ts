@@ -59,7 +59,8 @@ export function readReplicas(
   clock: EngineClock,
 ): readonly ReplicaRecord[] {
   const replicas: ReplicaRecord[] = []
-  const [now, wall] = [clock.now(), clock.wall()]
+  const now = clock.now()
+  const wall = clock.wall()
   let location: ParsedInstanceKey | undefined
   for (const [entry, value] of page) {
     if (!entry.startsWith(RECORD_VERSION_PREFIX)) continue

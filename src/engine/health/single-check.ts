@@ -49,7 +49,8 @@ export class SingleCheck {
 
   #start(check: HealthCheck): void {
     const { clock, prober } = this.#deps
-    const [startedAt, at] = [clock.now(), clock.wall()]
+    const startedAt = clock.now()
+    const at = clock.wall()
     const withTimes = (result: ProbeResult): CheckResult => {
       return { ...result, at, tookMs: Math.round(clock.now() - startedAt) }
     }

@@ -91,7 +91,8 @@ export class AddressRules {
     const { registry, durable, builder, collisions, expiryClock } = this.#deps
     const ref = grant.action.service
     return durable.write(grant, () => {
-      const [service, stored] = [findService(registry.snapshot, ref), this.#stored(grant, key)]
+      const service = findService(registry.snapshot, ref)
+      const stored = this.#stored(grant, key)
       const rule = change(stored)
       if (service === undefined || rule === stored) return { changes: [], outcome: false }
       const settings: ServiceSettings = {

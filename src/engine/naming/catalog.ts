@@ -87,7 +87,8 @@ export class Catalog {
     const names = entry?.names
     if (names === undefined) return { total: 0, items: [] }
     const fold = (text: string): string => (ignoresCase ? text.toLowerCase() : text)
-    const [group, name] = [fold(filter.group), fold(filter.name)]
+    const group = fold(filter.group)
+    const name = fold(filter.name)
     if (group === '' && name === '' && !isBusy) {
       const from = (page.pageNo - 1) * page.pageSize
       return { total: names.size, items: names.slice(from, from + page.pageSize) }
@@ -108,7 +109,8 @@ export class Catalog {
    */
   clients(_grant: Grant<AdminAction>, max: number): readonly string[] {
     const result: string[] = []
-    const [connected, subscribed] = [this.#connections.clients, this.#subscriptions.clients]
+    const connected = this.#connections.clients
+    const subscribed = this.#subscriptions.clients
     for (const ids of [connected.keys(), subscribed.keys(), this.#publishers.ids]) {
       // Skip ids already collected from the earlier sources.
       const seen = result.length === 0 ? undefined : new Set(result)

@@ -174,7 +174,8 @@ export class ClientConnections implements HolderStatus, Disposable {
 
   /** Returns for how long a departed connection has been closed. Undefined for any other. */
   departureOf(connection: ConnectionId): ConnectionSilence | undefined {
-    const [departure, now] = [this.#departed.get(connection), this.#clock.now()]
+    const departure = this.#departed.get(connection)
+    const now = this.#clock.now()
     if (departure === undefined) return undefined
     const { time } = this.#deps.health
     // A cluster's clients have other members to turn to while this one is stalled.

@@ -198,7 +198,8 @@ export class HostDrains {
       for (const [id, namespace] of this.#deps.registry.snapshot.namespaces) {
         if (!grant.mayEnter(id)) continue
         await visitServices(this.#scans, namespace, undefined, (service) => {
-          const [{ ref }, keys] = [service, select(service)]
+          const { ref } = service
+          const keys = select(service)
           if (keys.length === 0 || !(mayRead(grant, ref) || grant.toWrite(ref))) return
           for (const key of keys) targets.push({ ref, key })
         })

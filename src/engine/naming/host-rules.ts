@@ -88,7 +88,8 @@ export class HostRules {
     const by = grant.account
     const key = hostRuleKey({ host, by })
     return durable.write(grant, () => {
-      const [scopes, at] = [grant.serviceScopes('write'), clock.wall()]
+      const scopes = grant.serviceScopes('write')
+      const at = clock.wall()
       const old = this.#byKey.get(key)?.rule
       const isCovered =
         old && ruleExpiry.isLive(old) && scopes.every((one) => containsScope(old.scopes, one))

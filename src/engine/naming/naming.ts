@@ -279,7 +279,8 @@ export class Naming {
         precondition?.()
         return existing
       })
-    const [persistent, ephemeral] = [ofKind('persistent'), ofKind('ephemeral')]
+    const persistent = ofKind('persistent')
+    const ephemeral = ofKind('ephemeral')
     if (persistent.length === 0 || ephemeral.length === 0) return change(keys)
     // Persistent writes can fail, so they go first.
     return (async () => {

@@ -131,7 +131,8 @@ export class InstanceOverrides implements Disposable {
   ): MaybePromise<readonly Instance[]> {
     const change = (): MaybePromise<readonly Instance[]> =>
       this.#naming.patchMany(grant, [key], makePatch)
-    const [before, rule] = [this.#findOwn(grant, key), this.#rules.find(grant, key)]
+    const before = this.#findOwn(grant, key)
+    const rule = this.#rules.find(grant, key)
     if (rule === undefined || before === undefined) return change()
     const remaining = pruneAddressOverride(
       rule,

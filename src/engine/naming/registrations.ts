@@ -5,7 +5,8 @@ import { isUsable } from '../../core/registry/registration.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 
 /** Estimated memory of a waiting registration, and of each character of its metadata. */
-const [WAITING_BYTES, CHARACTER_BYTES] = [1_000, 2]
+const WAITING_BYTES = 1_000
+const CHARACTER_BYTES = 2
 
 /** A connection usually has one instance in a service, and one key needs no `Set`. */
 type Keys = InstanceKey | Set<InstanceKey>

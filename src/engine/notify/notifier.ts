@@ -248,7 +248,8 @@ export class WebhookNotifier implements Disposable {
   }
 
   #remind(): void {
-    const [after, until] = [this.#remindedAt, this.#deps.clock.wall()]
+    const after = this.#remindedAt
+    const until = this.#deps.clock.wall()
     // The wall clock may have been set back.
     if (Math.abs(until - after) < REMIND_MS) return
     this.#remindedAt = until

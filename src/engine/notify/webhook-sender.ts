@@ -124,7 +124,9 @@ export class WebhookSender {
 
   get stats(): WebhookStats {
     const { dropped, waiting } = this.#outbox
-    const [name, sent, failed] = [this.#webhook.name, this.#sent, this.#failed]
+    const name = this.#webhook.name
+    const sent = this.#sent
+    const failed = this.#failed
     const fault =
       this.#webhook.isOff === true
         ? { at: this.#start, text: WEBHOOK_DISABLED_MESSAGE }

@@ -313,10 +313,8 @@ export class ServiceSubscriptions {
     const id = serviceId(ref)
     let watched = this.#byService.get(id)
     if (watched === undefined) {
-      const [subscriptions, renewed] = [
-        new Set<ActiveSubscription>(),
-        new Set<ActiveSubscription>(),
-      ]
+      const subscriptions = new Set<ActiveSubscription>()
+      const renewed = new Set<ActiveSubscription>()
       watched = { id, ref, subscriptions, renewed, dueAt: -PUSH_INTERVAL_MS, isDue: false }
       this.#byService.set(id, watched)
     }

@@ -361,7 +361,8 @@ export class RoleDriver implements Disposable {
     if (instance === undefined || (own === undefined && instance.healthy)) return
     const check = probes.find(ref, key)?.check
     if (check === undefined) return
-    const [now, input] = [clock.now(), this.#ruleInputOf(ref)]
+    const now = clock.now()
+    const input = this.#ruleInputOf(ref)
     const seen = results.merge(key, input.now)
     const { streak, change } = decideHealth({
       instance,

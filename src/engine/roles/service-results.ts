@@ -60,7 +60,8 @@ export class ServiceResults {
   /** Returns what the members together know of an instance. */
   merge(key: InstanceKey, now: number, pace?: CheckPace): Observation | undefined {
     const all = this.#all(key, now).map((seen) => (pace ? limitExpiry(seen, pace) : seen))
-    const [merged, own] = [mergeObservations(all, now), this.own.get(key)]
+    const merged = mergeObservations(all, now)
+    const own = this.own.get(key)
     if (own !== undefined && merged !== undefined) this.own.set(key, restartLockout(own, merged))
     return merged
   }

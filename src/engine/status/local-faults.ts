@@ -106,7 +106,8 @@ function findBridgeFaults(bridge: BridgeFacts): readonly ServerFault[] {
     const reason = closed[0]?.reason ?? namesError ?? 'no response'
     return [serverFault('bridge_disconnected', name, reason)]
   }
-  const [[serviceError], [configError]] = [bridge.serviceErrors(), bridge.configErrors()]
+  const [serviceError] = bridge.serviceErrors()
+  const [configError] = bridge.configErrors()
   const hasError = (namesError ?? serviceError ?? configError) !== undefined
   return hasError || closed.length + leftOut > 0 ? [serverFault('bridge_incomplete', name)] : []
 }

@@ -57,7 +57,8 @@ export class GuardedClock implements ExpiryClock {
    * persist.
    */
   update(): GuardedClockState {
-    const [wall, monotonic] = [this.#clock.wall(), this.#clock.now()]
+    const wall = this.#clock.wall()
+    const monotonic = this.#clock.now()
     const elapsed = monotonic - this.#updatedAt
     this.#updatedAt = monotonic
     const time = this.#state.time + elapsed

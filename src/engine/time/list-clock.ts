@@ -27,7 +27,8 @@ export class ListClock {
 
   now(): Millis {
     const { clock, telemetry } = this.#ports
-    const [wall, monotonic] = [clock.wall(), clock.now()]
+    const wall = clock.wall()
+    const monotonic = clock.now()
     this.#time = Math.max(wall, this.#time + SLOW_RATE * (monotonic - this.#readAt))
     this.#readAt = monotonic
     const leadMs = this.#time - wall

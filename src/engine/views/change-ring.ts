@@ -52,18 +52,17 @@ export class ChangeRing {
   /** Returns the change with this sequence number, or undefined if it is not in the buffer. */
   find(number: number): RecentChange | undefined {
     const slot = number % CAPACITY
-    const [subject, what, names] = [
-      this.#subjects[slot],
-      this.#changeTypes[slot],
-      this.#names[slot],
-    ]
+    const subject = this.#subjects[slot]
+    const what = this.#changeTypes[slot]
+    const names = this.#names[slot]
     const isRetained = number >= this.first && number < this.#next
     if (!isRetained || subject === undefined || what === undefined || names === undefined)
       return undefined
     const { namespace, group, name } = names
     const [at = 0, ip = '', port = 0] = [this.#at[slot], this.#hosts[slot], this.#ports[slot]]
     const instance = ip === '' ? undefined : { ip, port }
-    const [by, edits] = [this.#authors[slot], this.#edits[slot]]
+    const by = this.#authors[slot]
+    const edits = this.#edits[slot]
     return { at, subject, what, namespace, group, name, instance, by, edits }
   }
 }

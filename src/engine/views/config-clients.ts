@@ -124,7 +124,8 @@ export class ConfigClientsView {
   #appsByAddress(): ReadonlyMap<string, string | undefined> {
     const programs = new Map<string, string | undefined>()
     for (const client of this.#deps.connections.clients.values()) {
-      const [ip, program] = [client.reportedIp ?? client.ip, client.agent]
+      const ip = client.reportedIp ?? client.ip
+      const program = client.agent
       const isAmbiguous = programs.has(ip) && programs.get(ip) !== program
       programs.set(ip, isAmbiguous || program === '' ? undefined : program)
     }

@@ -148,7 +148,8 @@ export class HistoryWriter implements Disposable {
   onRoles(ref: ServiceRef): void {
     const service = findService(this.#deps.registry.snapshot, ref)
     if (service === undefined || this.#pulse === undefined) return
-    const [id, roles] = [serviceId(ref), rolesOf(service)]
+    const id = serviceId(ref)
+    const roles = rolesOf(service)
     const before = this.#roles.get(id)
     if (roles === undefined) this.#roles.delete(id)
     else this.#roles.set(id, roles)

@@ -129,7 +129,8 @@ export class HostViews {
       const edit = (one: Instance): Instance => (isOnHost(one) ? { ...one, enabled: false } : one)
       const impact = listNamesAtRisk(this.#deps, service, { edit })
       for (const instance of local.slice(0, limit - instances.length)) {
-        const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
+        const state = instanceStateOf(instance)
+        const reason = stateReasonOf(instance, wall)
         const role = allRolesOf(service)?.get(instance.key)
         const rule =
           this.#deps.hostRules.find(ref, instance) ?? findAddressOverride(rules, instance.key)

@@ -72,7 +72,8 @@ function classifyUpdate(
   after: Instance,
   isRequested: boolean,
 ): ChangeType | undefined {
-  const [from, to] = [describeDrains(before), describeDrains(after)]
+  const from = describeDrains(before)
+  const to = describeDrains(after)
   if (from !== to || before.drain !== after.drain) {
     if (to === '') return 'undrained'
     return from === '' ? 'draining' : 'changed'

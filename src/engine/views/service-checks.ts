@@ -91,7 +91,8 @@ export class ServiceChecksView {
     if (service === undefined || !grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
     const conditions: InstanceCondition[] = []
     for (const instance of service.instances.list) {
-      const [cause, role] = [causeOfInstance(instance), rolesOf(service)?.get(instance.key)]
+      const cause = causeOfInstance(instance)
+      const role = rolesOf(service)?.get(instance.key)
       const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
       if (cause !== undefined || role !== undefined || isUnchecked)
         conditions.push({ instance, cause, role, isUnchecked })

@@ -208,7 +208,8 @@ function createServiceMatcher(
   const needle = text.trim().toLowerCase()
   if (needle === '') return () => true
   const equals = text.indexOf('=')
-  const [key, value] = [text.slice(0, equals).trim(), text.slice(equals + 1).trim()]
+  const key = text.slice(0, equals).trim()
+  const value = text.slice(equals + 1).trim()
   const hasPair = (metadata: Metadata): boolean =>
     equals > 0 && metadata.get(key)?.startsWith(value) === true
   // Require a separator, or a short text would match every address.

@@ -147,7 +147,8 @@ export class WorkerForwarding {
    * stale if only its servers change.
    */
   setRouting(routing: ForwardRouting): void {
-    const [before, after] = [indexServers(this.#routing), indexServers(routing)]
+    const before = indexServers(this.#routing)
+    const after = indexServers(routing)
     this.#routing = routing
     this.forwardedNames.isEnabled = routing.isEnabled
     this.#rebuildRoutes()

@@ -59,7 +59,9 @@ export const MEMBER_STATUS: EtcdMethod<void, EtcdStatus> = {
   path: '/etcdserverpb.Maintenance/Status',
   encode: encodeEmpty,
   decode(bytes) {
-    let [version, leader, isFull] = ['', '', false]
+    let version = ''
+    let leader = ''
+    let isFull = false
     const numbers = new Map<number, number>()
     ProtoReader.read(bytes, (field, reader) => {
       if (field === 2) version = reader.text()
@@ -105,7 +107,9 @@ function decodeMembers(bytes: Uint8Array, membersField: number): readonly EtcdMe
 }
 
 function readMember(reader: ProtoReader): EtcdMember {
-  let [id, name, isLearner] = ['', '', false]
+  let id = ''
+  let name = ''
+  let isLearner = false
   const [peerUrls, clientUrls]: [string[], string[]] = [[], []]
   reader.message((field) => {
     if (field === 1) id = reader.id()

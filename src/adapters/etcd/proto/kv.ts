@@ -59,7 +59,9 @@ export const RANGE: EtcdMethod<RangeRequest, RangeResponse> = {
   encode: ProtoWriter.of(writeRange),
   decode(bytes) {
     const entries: KeyValue[] = []
-    let [revision, hasMore, count] = [0, false, 0]
+    let revision = 0
+    let hasMore = false
+    let count = 0
     ProtoReader.read(bytes, (field, reader) => {
       if (field === 1) revision = readRevision(reader)
       else if (field === 2) entries.push(readKeyValue(reader))
@@ -78,7 +80,8 @@ export const TXN: EtcdMethod<TxnRequest, TxnResponse> = {
   }),
   decode(bytes) {
     const results: (readonly KeyValue[])[] = []
-    let [revision, hasSucceeded] = [0, false]
+    let revision = 0
+    let hasSucceeded = false
     ProtoReader.read(bytes, (field, reader) => {
       if (field === 1) revision = readRevision(reader)
       else if (field === 2) hasSucceeded = reader.number() === 1
@@ -96,7 +99,9 @@ export const COMPACT: EtcdMethod<number, void> = {
 }
 
 export function readKeyValue(reader: ProtoReader): KeyValue {
-  let [key, value, revision] = ['', '', 0]
+  let key = ''
+  let value = ''
+  let revision = 0
   reader.message((field) => {
     if (field === 1) key = reader.text()
     else if (field === 3) revision = reader.number()

@@ -45,8 +45,12 @@ export const encodeWatch: (request: WatchRequest) => Uint8Array = ProtoWriter.of
 
 export function decodeWatch(bytes: Uint8Array): EtcdWatchResponse {
   const events: WatchEvent[] = []
-  let [revision, compactRevision, reason] = [0, 0, '']
-  let [isCreated, isCanceled, isFragment] = [false, false, false]
+  let revision = 0
+  let compactRevision = 0
+  let reason = ''
+  let isCreated = false
+  let isCanceled = false
+  let isFragment = false
   ProtoReader.read(bytes, (field, reader) => {
     if (field === 1) revision = readRevision(reader)
     else if (field === 3) isCreated = reader.number() === 1

@@ -123,7 +123,8 @@ function readEndpoints(
   version: AuthApiVersion,
 ): readonly AnyEndpoint[] {
   const list = listEndpoint(path, version, (params, grant) => {
-    const [isRole, isUser] = [nameFilter(params, 'role'), nameFilter(params, 'username')]
+    const isRole = nameFilter(params, 'role')
+    const isUser = nameFilter(params, 'username')
     return listBindings(deps, grant).filter(
       ({ role, username }) => isRole(role) && isUser(username),
     )

@@ -23,7 +23,8 @@ import { jsonReply } from './json-replies.ts'
 import { noServiceError } from './instance-params.ts'
 
 /** A definition is parsed and compared on the main thread, so its size is limited. */
-const [BODY_BYTES_MAX, VALUES_MAX] = [4 * 1_024 * 1_024, 100_000]
+const BODY_BYTES_MAX = 4 * 1_024 * 1_024
+const VALUES_MAX = 100_000
 
 /** Returns the endpoints behind `cairn apply` and `cairn export`. */
 export function definitionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -98,7 +99,8 @@ type ApplyParams = Omit<DefinitionRequest, 'definition' | 'limits'> & {
 }
 
 function parsePut(params: RequestParams): ApplyParams {
-  const [owner, isPrune] = [optionalOwner(params), booleanParam(params, 'prune', false)]
+  const owner = optionalOwner(params)
+  const isPrune = booleanParam(params, 'prune', false)
   const isForce = booleanParam(params, 'force', false)
   const text = requiredParam(params, 'definition')
   if (isPrune && owner === undefined) throw invalid('prune=true requires the "owner" parameter')

@@ -240,7 +240,8 @@ function createDetailsLookup(
 ): (row: Pick<InstanceRowReader, 'host' | 'port' | 'cluster'>) => InstanceDetails {
   if (service === undefined) return () => NO_DETAILS
   const ref = refOf(service)
-  const [overridden, imported] = [overrides.list(grant, ref), bridges.list(grant, ref)]
+  const overridden = overrides.list(grant, ref)
+  const imported = bridges.list(grant, ref)
   const conditions = serviceChecks.conditions(grant, ref)
   if (overridden.length + imported.length + conditions.length === 0) return () => NO_DETAILS
   const conditionByKey = new Map(

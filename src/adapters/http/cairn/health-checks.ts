@@ -148,7 +148,8 @@ function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
   return endpoint({
     route: 'POST /service/check/test',
     parse({ params }) {
-      const [ip, port] = [optionalParam(params, 'ip'), optionalParam(params, 'port')]
+      const ip = optionalParam(params, 'ip')
+      const port = optionalParam(params, 'port')
       if ((ip === '') !== (port === '')) throw invalid('send both ip and port, or neither')
       return {
         ref: parseServiceRef(params),

@@ -181,7 +181,8 @@ function pastInstanceToJson({
 }: MergedPastAnswer): PastInstanceJson {
   const { ip: host, port, cluster, weight, since: at, copiedFrom, failure: error } = instance
   const cause = causeOfStatus(instance.standing, instance.isDisconnected === true)
-  const [text, since] = [describeReason(reason, cause, { error, copiedFrom }), isoDate(at)]
+  const text = describeReason(reason, cause, { error, copiedFrom })
+  const since = isoDate(at)
   const override = pastOverrideToJson(instance)
   const answered = { host, port, cluster, weight, in: isReturned, reason, text, since }
   return { ...answered, cause, error, override, copiedFrom, members }

@@ -47,7 +47,8 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
         return instances.get(address)?.[0]?.key ?? []
       })
       const { isCurrent, statuses } = await serviceChecks.get(grant, listKeys)
-      const [service, record] = [naming.find(grant) ?? found, recordOf()]
+      const service = naming.find(grant) ?? found
+      const record = recordOf()
       const servers = listAddresses(record, instances).map((address) => {
         const keys = instances.get(address)?.map(({ key }) => key) ?? []
         const role = keys.map((key) => rolesOf(service)?.get(key)).find(Boolean)

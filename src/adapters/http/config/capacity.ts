@@ -72,7 +72,8 @@ function parseQuotaScope(params: RequestParams, { dialect }: ConfigApiVersion): 
 }
 
 function parseQuota(params: RequestParams) {
-  const [quota, maxSize] = [optionalParam(params, 'quota'), optionalParam(params, 'maxSize')]
+  const quota = optionalParam(params, 'quota')
+  const maxSize = optionalParam(params, 'maxSize')
   if (quota === '' && maxSize === '') throw invalid('quota or maxSize is required')
   return {
     ...(quota === '' ? {} : { configsMax: parseLimit(quota) }),

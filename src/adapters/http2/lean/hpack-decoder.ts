@@ -68,7 +68,8 @@ export class HpackDecoder {
     this.path = ''
     this.isValid = true
     this.contentLength = -1
-    let [resizes, size] = [0, 0]
+    let resizes = 0
+    let size = 0
     while (this.#at < bytes.length) {
       const byte = bytes[this.#at] ?? 0
       if (byte >= 128) size += this.#addField(this.#table.at(this.#readInteger(7)))

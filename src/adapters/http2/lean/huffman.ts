@@ -18,7 +18,8 @@ function buildTree(): Int16Array {
   const links = new Int16Array(1_024)
   const symbols = Array.from(LENGTHS, (letter, byte) => [letter.charCodeAt(0) - 60, byte] as const)
   let nodes = 1
-  let [code, previous] = [0, 0]
+  let code = 0
+  let previous = 0
   for (const [length, byte] of symbols.toSorted((a, b) => a[0] - b[0] || a[1] - b[1])) {
     code *= 2 ** (length - previous)
     previous = length
@@ -43,7 +44,10 @@ export function decodeHuffman(
   to: number,
   into: Uint8Array,
 ): number {
-  let [node, depth, isPadding, length] = [0, 0, true, 0]
+  let node = 0
+  let depth = 0
+  let isPadding = true
+  let length = 0
   for (let at = from; at < to; at++) {
     const byte = bytes[at] ?? 0
     for (let bit = 7; bit >= 0; bit--) {

@@ -37,7 +37,8 @@ export function readRaw(socket: Socket, listener: SocketListener): void {
   // Data that was already buffered while checking the first byte for TLS.
   const early: unknown = socket.read()
   const { onread } = handle
-  let [before, isFull] = [socket.bytesRead, false]
+  let before = socket.bytesRead
+  let isFull = false
   handle.useUserBuffer(INPUT)
   handle.onread = (bytes) => {
     const total = socket.bytesRead

@@ -68,7 +68,9 @@ export class Http2WriteBuffer {
 
   /** Writes all buffered frames now. */
   flush(): void {
-    const [bytes, used, writes] = [this.#bytes, this.#used, this.#writes]
+    const bytes = this.#bytes
+    const used = this.#used
+    const writes = this.#writes
     this.#used = 0
     this.#writes = []
     for (const [i, { way: target, from }] of writes.entries()) {

@@ -57,7 +57,8 @@ function entryPattern(key: string): RegExp {
 }
 
 function generate(file: MemberFile, self: MemberSetting, paths: MemberPaths): string {
-  const [client, peer] = [JSON.stringify(clientUrl(self)), JSON.stringify(peerUrl(self))]
+  const client = JSON.stringify(clientUrl(self))
+  const peer = JSON.stringify(peerUrl(self))
   const initial = file.voters.map((voter) => `${voter.name}=${peerUrl(voter)}`).join(',')
   const tls = `
   cert-file: ${JSON.stringify(paths.cert)}

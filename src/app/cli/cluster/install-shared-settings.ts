@@ -229,7 +229,8 @@ function describeChange(
   before: readonly EffectiveSetting[],
   after: readonly EffectiveSetting[],
 ): readonly string[] {
-  const [old, row] = [rowOf(before, key), rowOf(after, key)]
+  const old = rowOf(before, key)
+  const row = rowOf(after, key)
   if (row === undefined) {
     return before.some(({ formerKey }) => formerKey === key) ? [] : [`[${key}] removed`]
   }

@@ -8,7 +8,8 @@ import type { ClusterSection } from '../../settings/sections/cluster.ts'
  * The multicast groups of the advertisements. They are link-local, like VRRP's own, but reserved
  * for experiments (RFC 4727). A router with the same virtual router ID therefore never hears them.
  */
-const [GROUP_V4, GROUP_V6] = ['224.0.0.254', 'ff02::114']
+const GROUP_V4 = '224.0.0.254'
+const GROUP_V6 = 'ff02::114'
 
 type Interfaces = NodeJS.Dict<readonly Pick<NetworkInterfaceInfo, 'address' | 'cidr'>[]>
 

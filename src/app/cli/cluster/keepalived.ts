@@ -64,7 +64,8 @@ export async function superviseKeepalived(
   const exit = once(keepalived, 'exit').then(() => false)
   // After an unexpected error, keepalived would keep the address at an outdated priority.
   process.once('exit', () => keepalived.kill())
-  let [priority, ceiling] = [SILENT_PRIORITY, Number.POSITIVE_INFINITY]
+  let priority = SILENT_PRIORITY
+  let ceiling = Number.POSITIVE_INFINITY
   const apply = (reported: number): void => {
     priority = Math.min(reported, ceiling)
     setPriority(priority)

@@ -7,14 +7,13 @@ import { asObject, asString, parseJson } from '../../../kernel/json.ts'
 import type { FloatingState } from '../../cluster/floating-address.ts'
 
 /** With the 0.7 s that VRRP needs, the address leaves a frozen server within 1.5 s. */
-const [PROBE_INTERVAL_MS, UNANSWERED_MAX] = [250, 2]
+const PROBE_INTERVAL_MS = 250
+const UNANSWERED_MAX = 2
 /** 255 would mean that the host owns the address (RFC 5798 §5.2.4). */
 const PRIORITY_MAX = 254
 /** A header with one question, and the end of a question for an SOA record (RFC 1035 §4.1). */
-const [QUERY_HEAD, QUERY_TAIL] = [
-  Buffer.from('000000000001000000000000', 'hex'),
-  Buffer.from('0000060001', 'hex'),
-]
+const QUERY_HEAD = Buffer.from('000000000001000000000000', 'hex')
+const QUERY_TAIL = Buffer.from('0000060001', 'hex')
 
 /**
  * Follows the VRRP priority of the local server. The server reports its condition, but cannot

@@ -12,7 +12,8 @@ import { etcdFile } from './join.ts'
 /** Allows for a server that loads a large registry, and ends the wait for an etcd without peers. */
 const SYSTEMCTL_MS = 300_000
 /** The address and the settings of the service that Debian's etcd-server package starts. */
-const [STOCK_URL, STOCK_SETTINGS] = ['http://127.0.0.1:2379', '/etc/default/etcd']
+const STOCK_URL = 'http://127.0.0.1:2379'
+const STOCK_SETTINGS = '/etc/default/etcd'
 
 /** Returns true if the settings are those of cairn.service, so commands may control the units. */
 export function hasUnits({ home }: Pick<ClusterHost, 'home'>): boolean {

@@ -37,7 +37,8 @@ const VERBS = [
   'replace-ca',
 ] as const
 
-const [TOKEN_LIFETIME_MS, TOKEN_LIFETIME_MAX_MS] = [3_600_000, 7 * 86_400_000]
+const TOKEN_LIFETIME_MS = 3_600_000
+const TOKEN_LIFETIME_MAX_MS = 7 * 86_400_000
 
 type ClusterFlag =
   | ScopeFlag
@@ -250,11 +251,13 @@ export function parseClusterCommand(
   if (verb === 'share-ca') return { verb }
   if (verb === 'rescue') return { verb, discard }
   if (verb === 'status') {
-    const [strict, wait] = [isOn(flags, 'strict'), isOn(flags, 'wait')]
+    const strict = isOn(flags, 'strict')
+    const wait = isOn(flags, 'wait')
     return { verb, output, strict, wait }
   }
   if (verb === 'replace-ca') {
-    const [file, finish] = [positionals[0], isOn(flags, 'finish')]
+    const file = positionals[0]
+    const finish = isOn(flags, 'finish')
     if (finish && file !== undefined) return 'usage: cairn cluster replace-ca [FILE | --finish]'
     return { verb, file, finish }
   }
@@ -277,7 +280,8 @@ function parseTokenRequest(
   servers: readonly string[],
   flags: FlagValues<ClusterFlag>,
 ): ClusterArgs | string {
-  const [witness, expires] = [flags.get('witness'), flags.get('expires')]
+  const witness = flags.get('witness')
+  const expires = flags.get('expires')
   const names = servers.concat(witness ?? [])
   if (names.length === 0) return 'usage: cairn cluster token NAME ...'
   const bad = names.find((name) => tryParse(() => parseMemberName(name)) === undefined)
@@ -294,7 +298,8 @@ function parseJoin(
   flags: FlagValues<ClusterFlag>,
   discard: boolean,
 ): ClusterArgs | string {
-  const [token, tokenFile] = [flags.get('token'), flags.get('token-file')]
+  const token = flags.get('token')
+  const tokenFile = flags.get('token-file')
   if (token === undefined && tokenFile === undefined) return { verb: 'join', file: target, discard }
   if (token !== undefined && tokenFile !== undefined) return 'use either --token or --token-file'
   const { host = '', port } = splitHostAndPort(target) ?? {}

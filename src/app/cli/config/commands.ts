@@ -420,7 +420,8 @@ async function upload(
   await warnOfCipherConfigs(bytes, writeStderr)
   const { succCount, skipCount, failData, unrecognizedData } = result
   const [existing] = asObjects<RawImportItem>(failData)
-  const [imported, skipped] = [Number(succCount), Number(skipCount)]
+  const imported = Number(succCount)
+  const skipped = Number(skipCount)
   if (existing !== undefined) {
     const name = `${asString(existing.group)}/${asString(existing.dataId)}`
     const rest = `stopped after importing ${imported} configs`

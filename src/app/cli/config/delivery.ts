@@ -80,7 +80,8 @@ export class DeliveryWait {
     const md5 = this.#md5 ?? (await this.#survey()).md5
     const deadline = now() + timeoutMs
     const reconnectedAt = Math.min(now() + RECONNECT_MS, deadline)
-    let [progress, wasComplete] = ['', false]
+    let progress = ''
+    let wasComplete = false
     for (;;) {
       await this.#clock.sleep(POLL_MS)
       const { listeners, isWhole, md5: published } = await this.#survey()

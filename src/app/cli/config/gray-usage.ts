@@ -53,7 +53,8 @@ function parseSelector(
   action: Action,
   flags: FlagValues<GrayFlag>,
 ): GraySelector | string | undefined {
-  const [tag, ips] = [flags.get('tag')?.trim(), flags.get('ips')]
+  const tag = flags.get('tag')?.trim()
+  const ips = flags.get('ips')
   const isBeta = ips !== undefined || isOn(flags, 'beta')
   // The server reads an empty tag as the formal release.
   if (tag === '') return '--tag cannot be empty'

@@ -8,7 +8,8 @@ const OPTIONS = { context: 3, maxEditLength: 2_000 }
  * too many changes, one hunk replaces the whole text.
  */
 export function formatHunks(before: string, after: string): string {
-  const [from, to] = [before.replaceAll('\r\n', '\n'), after.replaceAll('\r\n', '\n')]
+  const from = before.replaceAll('\r\n', '\n')
+  const to = after.replaceAll('\r\n', '\n')
   const hunks = structuredPatch('', '', from, to, undefined, undefined, OPTIONS)?.hunks
   return (hunks ?? [replaceWhole(from, to)]).map(formatHunk).join('')
 }
@@ -21,7 +22,8 @@ export function describeLineEnds(text: string): string | undefined {
 }
 
 function replaceWhole(from: string, to: string): StructuredPatchHunk {
-  const [removed, added] = [markLines('-', from), markLines('+', to)]
+  const removed = markLines('-', from)
+  const added = markLines('+', to)
   const lines = [...removed.blocks, ...added.blocks]
   return { oldStart: 1, oldLines: removed.count, newStart: 1, newLines: added.count, lines }
 }

@@ -10,7 +10,8 @@ import type { ConfigArgs } from './usage.ts'
 
 const LONG_POLL_MS = 30_000
 /** A server ends a poll half a second before its timeout, but holds it for at least 10 s. */
-const [POLL_MARGIN_MS, POLL_MIN_MS] = [600, 10_000]
+const POLL_MARGIN_MS = 600
+const POLL_MIN_MS = 10_000
 /** Time allowed for a response, in addition to the duration of a long poll. */
 const RESPONSE_MS = 10_000
 export const PAUSE_MS = 1_000

@@ -72,7 +72,8 @@ export class WatchedFile {
   }
 
   async #write(content: string, md5: string): Promise<Exclude<UpdateOutcome, 'command_failed'>> {
-    const [{ file, check }, { run, now, writeStderr }] = [this.#options, this.#deps]
+    const { file, check } = this.#options
+    const { run, now, writeStderr } = this.#deps
     this.#rejected = undefined
     using staged = stageFile(file, content)
     if (staged === undefined) return 'unchanged'
@@ -88,7 +89,8 @@ export class WatchedFile {
   }
 
   async #reload(md5: string, failures: number): Promise<void> {
-    const [{ command, isOnce }, { run, now, writeStderr }] = [this.#options, this.#deps]
+    const { command, isOnce } = this.#options
+    const { run, now, writeStderr } = this.#deps
     // While the command runs, and after it has failed, the program may have any version or none.
     this.#appliedMd5 = ''
     this.#setMarker(false)

@@ -58,7 +58,8 @@ export function parseDoctorCommand(
   const address = flags.get('dns-server')
   const dnsServer = address === undefined ? undefined : splitHostAndPort(address)
   if (address !== undefined && dnsServer === undefined) return '--dns-server must be HOST[:PORT]'
-  const [username, password] = [flags.get('username'), env['NACOS_PASSWORD']]
+  const username = flags.get('username')
+  const password = env['NACOS_PASSWORD']
   if (username !== undefined && !password) return '--username requires NACOS_PASSWORD'
   const login = username === undefined || !password ? undefined : { username, password }
   return { name, dnsServer, outside, login, output: args.output }

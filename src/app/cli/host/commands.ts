@@ -24,7 +24,8 @@ async function list(
   )
   const { compare } = new Intl.Collator('en', { numeric: true })
   const rows = asObjects<HostListResponse['hosts'][number]>(hosts).map((host) => {
-    const [healthy, unhealthy] = [Number(host.well), Number(host.unhealthy)]
+    const healthy = Number(host.well)
+    const unhealthy = Number(host.unhealthy)
     // JSON and YAML keep their released meaning, in which a host's drain counts as disabled.
     const offDrained = output === 'table' ? Number(host.offDrained ?? 0) : 0
     const drained = Number(host.draining) + offDrained

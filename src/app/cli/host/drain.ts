@@ -35,7 +35,8 @@ const MIXED_WARNING =
 export async function drainHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
   const { url, writeStderr } = context
   const [ip = ''] = args.positionals
-  const [keeps, allowsEmpty] = [isOn(args.flags, 'keep'), isOn(args.flags, 'allow-empty')]
+  const keeps = isOn(args.flags, 'keep')
+  const allowsEmpty = isOn(args.flags, 'allow-empty')
   if (allowsEmpty && !keeps) throw invalid('--allow-empty needs --keep')
   const host = await fetchHost(args, url, keeps)
   if (host.instances.length + host.kept.length + host.rules.length === 0 && !allowsEmpty) {

@@ -36,10 +36,8 @@ export async function fetchHost(
   mayBeEmpty = false,
 ): Promise<Host> {
   const response = asObject<HostResponse>(await getCairnApi(url, 'host', { ip, limit: LIMIT }))
-  const [instances, count] = [
-    asObjects<HostInstanceJson>(response.instances),
-    Number(response.count),
-  ]
+  const instances = asObjects<HostInstanceJson>(response.instances)
+  const count = Number(response.count)
   const kept = asObjects<HostAddressJson>(response.kept)
   const rules = asObjects<HostRuleJson>(response.rules)
   if (count + kept.length + rules.length === 0 && !mayBeEmpty) throw notFoundError('host', ip)

@@ -127,7 +127,8 @@ class AccountCopier {
   }
 
   async roles(item: RawAuthRecord): Promise<Outcome> {
-    const [username, role] = [checkUserName(asString(item.username)), this.#roleOf(item)]
+    const username = checkUserName(asString(item.username))
+    const role = this.#roleOf(item)
     // Nacos keeps the roles of a deleted user.
     if (!this.#initial.sourceUsers.has(username)) {
       this.#report.warn(`role ${role} of user ${username} is skipped: Nacos has no such user`)
@@ -148,7 +149,8 @@ class AccountCopier {
   }
 
   async permissions(item: RawAuthRecord): Promise<Outcome> {
-    const [role, resource] = [this.#roleOf(item), asString(item.resource)]
+    const role = this.#roleOf(item)
+    const resource = asString(item.resource)
     if (FOREIGN_RESOURCE.test(resource)) {
       this.#report.warn(`permission ${resource} of role ${role} has no equivalent in Cairn`)
       return 'skipped'
@@ -187,7 +189,8 @@ class AccountCopier {
     const imported = this.#initial.users.filter((user) => user.imported === true)
     const roles = this.#seenRoles.union(new Set(imported.flatMap((user) => asStrings(user.roles))))
     for (const item of this.#initial.permissions) {
-      const [role, name] = [asString(item.role), nameOf('permissions', item)]
+      const role = asString(item.role)
+      const name = nameOf('permissions', item)
       if (!roles.has(role) || this.#seenPermissions.has(name)) continue
       const right = [role, asString(item.resource), asString(item.action)]
       this.#report.warnOfSurplus(`permission ${name}`, formatCommand('role disallow', right))

@@ -21,8 +21,10 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   const response = asObject<CanaryResponse>(
     await callCairnApi(context.url, 'PUT', 'service/canary', form),
   )
-  const [split, previous] = [asString(response.split), asString(response.previous)]
-  const [changed, owners] = [response.changed === true, asStrings(response.owners)]
+  const split = asString(response.split)
+  const previous = asString(response.previous)
+  const changed = response.changed === true
+  const owners = asStrings(response.owners)
   const change = split === '' ? 'removed the split' : `set split to ${split}`
   const line = changed ? `${change} (was ${previous})` : `the split is ${split}; nothing changed`
   if (output === 'table') context.write(`${sanitizeForTerminal(line)}\n`)

@@ -8,7 +8,8 @@ import type { Unvalidated } from '../../../kernel/json.ts'
 
 const POLL_MS = 1_000
 /** The changes to read in one poll, and in a second request if all of those are new. */
-const [POLLED, BURST_MAX] = [100, 10_000]
+const POLLED = 100
+const BURST_MAX = 10_000
 
 interface HistoryFeed {
   /** The number of past changes to print first. */

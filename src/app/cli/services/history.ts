@@ -267,7 +267,9 @@ function describeEvent({ what, weight, weightBefore, edits }: Unvalidated<PastCh
 }
 
 function describeEdit(edit: Unvalidated<FieldEdit>): string {
-  const [field, from, to] = [asString(edit.field), asString(edit.from), asString(edit.to)]
+  const field = asString(edit.field)
+  const from = asString(edit.from)
+  const to = asString(edit.to)
   if (field === 'more') return `${to} more`
   if (field === 'drain') return `still drained: ${to}`
   if (from === '') return to === '' ? `${field} changed` : `${field} set to ${to}`

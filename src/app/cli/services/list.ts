@@ -287,7 +287,8 @@ function longestLiteral(pattern: string): string {
  * matches as a substring.
  */
 function matches(name: string, pattern: string): boolean {
-  const [text, glob] = [name.toLowerCase(), pattern.toLowerCase()]
+  const text = name.toLowerCase()
+  const glob = pattern.toLowerCase()
   return glob.includes('*') ? matchesGlob(text, parseGlob(glob)) : text.includes(glob)
 }
 

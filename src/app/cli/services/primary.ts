@@ -47,8 +47,10 @@ async function namePrimary(
   const response = asObject<NamePrimaryResponse>(
     await callCairnApi(url, 'PUT', 'service/primary', form),
   )
-  const [service, primary] = [asString(response.service), asString(response.primary)]
-  const [changed, superseded] = [response.changed === true, asStrings(response.superseded)]
+  const service = asString(response.service)
+  const primary = asString(response.primary)
+  const changed = response.changed === true
+  const superseded = asStrings(response.superseded)
   if (args.output === 'json') write(formatJson(response))
   else if (args.output === 'yaml')
     write(formatRows([{ service, primary, changed, superseded }], 'yaml'))
@@ -119,7 +121,8 @@ function commandFor({ name, flags }: ServiceArgs): string {
 
 /** Returns a summary of the state, followed by the lines that tell the operator what to do. */
 function describeState(response: Unvalidated<PrimaryResponse>, command: string): readonly string[] {
-  const [service, primary] = [asString(response.service), asString(response.recordedPrimary)]
+  const service = asString(response.service)
+  const primary = asString(response.recordedPrimary)
   const since = typeof response.since === 'string' ? ` since ${response.since}` : ''
   const named = typeof response.namedBy === 'string' ? `, named by ${response.namedBy}` : ''
   const hasSuperseded = asObjects<PrimaryServerJson>(response.servers).some(

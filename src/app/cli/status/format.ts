@@ -9,7 +9,8 @@ import type { ServiceRef } from '../../../core/registry/state.ts'
 import { formatScopedCommand } from '../../../kernel/command-line.ts'
 
 /** These limits keep the report on one screen. Further problems get one line each. */
-const [EXPLAINED_MAX, NAMES_MAX] = [3, 8]
+const EXPLAINED_MAX = 3
+const NAMES_MAX = 8
 const LABEL_WIDTH = 9
 const INDENT = ' '.repeat(LABEL_WIDTH)
 const HEADLINES = {
@@ -124,10 +125,8 @@ export function suggestionOf({ command, services }: Unvalidated<ClusterProblemJs
   const [, verb] = /^cairn (history|primary) '?-/.exec(asString(command)) ?? []
   const ref = asObjects<ServiceRef>(services).find(({ name }) => asString(name).startsWith('-'))
   if (verb === undefined || ref === undefined) return sanitizeForTerminal(asString(command))
-  const [name, group, namespace] = [
-    asString(ref.name),
-    asString(ref.group),
-    asString(ref.namespace),
-  ]
+  const name = asString(ref.name)
+  const group = asString(ref.group)
+  const namespace = asString(ref.namespace)
   return formatScopedCommand(verb, { name, group, namespace })
 }

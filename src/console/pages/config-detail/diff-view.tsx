@@ -127,7 +127,8 @@ function rowsNearChanges(rows: readonly DiffRow[]): readonly DiffRow[] {
  * separator at such a gap.
  */
 function isAfterGap(rows: readonly DiffRow[], i: number): boolean {
-  const [row, before] = [rows[i], rows[i - 1]]
+  const row = rows[i]
+  const before = rows[i - 1]
   return row?.kind === 'same' && before?.kind === 'same' && row.a !== (before.a ?? 0) + 1
 }
 

@@ -39,10 +39,12 @@ export function diffTexts(before: string, after: string): TextDiff {
   const end = isEnded ? -1 : undefined
   const linesOf = (text: string): readonly string[] =>
     text === '' ? [] : splitTextLines(text).slice(0, end)
-  const [a, b] = [linesOf(before), linesOf(after)]
+  const a = linesOf(before)
+  const b = linesOf(after)
   const changes = diffLineHunks(a, b)
   const rows: DiffRow[] = []
-  let [atA, atB] = [0, 0]
+  let atA = 0
+  let atB = 0
   const addUnchanged = (until: number): void => {
     while (atA < until) rows.push({ kind: 'same', a: atA++, b: atB++, ...NO_MARKS })
   }
@@ -123,7 +125,8 @@ function expandToWords(line: string, from: number, to: number): CharRange {
  * share must.
  */
 function isSimilar(first: string, second: string): boolean {
-  const [a, b] = [first.trim(), second.trim()]
+  const a = first.trim()
+  const b = second.trim()
   if (a === b) return true
   const short = Math.min(a.length, b.length)
   let start = 0

@@ -168,7 +168,8 @@ function replaceText(view: EditorView, content: string): void {
   const next = view.state.toText(content)
   const doc = view.state.doc
   const short = Math.min(doc.length, next.length)
-  const [a, b] = [doc.toString(), next.toString()]
+  const a = doc.toString()
+  const b = next.toString()
   let from = 0
   while (from < short && a[from] === b[from]) from++
   let end = 0

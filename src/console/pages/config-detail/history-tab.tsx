@@ -23,7 +23,8 @@ const NOW = 'now'
 export function HistoryTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { query } = currentRoute.value
-  const [from, to] = [query.get('from'), query.get('to')]
+  const from = query.get('from')
+  const to = query.get('to')
   if (editor.versions.length === 0) {
     return <section class="panel empty-page">{texts.noHistory}</section>
   }

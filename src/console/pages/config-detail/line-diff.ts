@@ -35,7 +35,8 @@ export function diffLineHunks(a: readonly string[], b: readonly string[]): reado
     letters.set(line, letter)
     return letter
   }
-  const [textA, textB] = [a.map(letterOf).join(''), b.map(letterOf).join('')]
+  const textA = a.map(letterOf).join('')
+  const textB = b.map(letterOf).join('')
   const all = { fromA: 0, toA: a.length, fromB: 0, toB: b.length }
   return letters.size > DISTINCT_LINES_MAX ? [all] : diff(textA, textB, LIMITS)
 }

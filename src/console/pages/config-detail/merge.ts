@@ -19,7 +19,9 @@ interface SideHunk {
  * user to resolve.
  */
 export function mergeThreeWay(base: string, mine: string, theirs: string): readonly MergeSection[] {
-  const [lines, my, their] = [splitTextLines(base), splitTextLines(mine), splitTextLines(theirs)]
+  const lines = splitTextLines(base)
+  const my = splitTextLines(mine)
+  const their = splitTextLines(theirs)
   const parts: MergeSection[] = []
   let at = 0
   for (const group of groupOverlapping(hunksOf(lines, my, true), hunksOf(lines, their, false))) {
@@ -59,7 +61,8 @@ function groupOverlapping(
   theirs: readonly SideHunk[],
 ): readonly (readonly SideHunk[])[] {
   const groups: SideHunk[][] = []
-  let [from, to] = [-1, -1]
+  let from = -1
+  let to = -1
   const inOrder = [...mine, ...theirs].toSorted(
     ({ change: a }, { change: b }) => a.fromA - b.fromA || a.toA - b.toA,
   )
@@ -89,7 +92,8 @@ function sideOf(
   to: number,
 ): readonly string[] | undefined {
   const own = group.filter((step) => step.isMine === isMine).map(({ change }) => change)
-  const [first, last] = [own[0], own.at(-1)]
+  const first = own[0]
+  const last = own.at(-1)
   if (first === undefined || last === undefined) return undefined
   return text.slice(first.fromB - (first.fromA - from), last.toB + (to - last.toA))
 }

@@ -73,7 +73,8 @@ export async function restoreHost(ip: string, refetch: () => void): Promise<void
   const response = await apiSend<WholeHostDrainResponse>('DELETE', HOST_DRAIN_API, { ip })
   refetch()
   const { all, done, failure } = await readOutcome(ip, response)
-  const [draining, offline] = [done.filter(hasOwnDrain).length, all.filter(isDisabled).length]
+  const draining = done.filter(hasOwnDrain).length
+  const offline = all.filter(isDisabled).length
   const text = sentences(
     texts.restored(done.filter((one) => isOnline(one) && one.drain === null).length),
     failure,
@@ -107,7 +108,8 @@ export async function confirmAndBringOnline(
   refetch: () => void,
 ): Promise<void> {
   const texts = hostTexts()
-  const [title, text] = [texts.onlineTitle(offline.length), texts.onlineText(namesOf(offline))]
+  const title = texts.onlineTitle(offline.length)
+  const text = texts.onlineText(namesOf(offline))
   if (!(await confirmDialog({ title, text, confirmText: texts.restore }))) return
   const { done, error } = await runBulkJob(texts.restoring, offline, (instance) => {
     const { namespace: namespaceId, group: groupName, name: serviceName } = instance

@@ -48,7 +48,8 @@ export async function confirmAndClearOverride(
   const { removeOverrideTitle, removeOverrideText } = detailTexts()
   const { removeOverride: confirmText, overrideRemoved } = serviceTexts()
   const address = formatInstanceEndpoint(instance)
-  const [title, text] = [removeOverrideTitle(address), removeOverrideText(lines.join('; '))]
+  const title = removeOverrideTitle(address)
+  const text = removeOverrideText(lines.join('; '))
   if (!(await confirmDialog({ title, text, confirmText }))) return
   const request = apiSend('DELETE', OVERRIDE_API, instanceParamsOf(serviceId, instance))
   if (await toastOnError(request)) toast(overrideRemoved(address))
@@ -116,7 +117,8 @@ export class InstanceActions {
   /** Returns an instance to traffic. Asks first if that ends its host's drain, or two reasons. */
   async returnToService(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    const [isOff, isDrained] = [isDisabled(instance), hasOwnDrain(instance)]
+    const isOff = isDisabled(instance)
+    const isDrained = hasOwnDrain(instance)
     if (!instance.isHostDrained && !(isOff && isDrained))
       return isOff ? this.setEnabled(instance, true) : this.undrain(instance)
     const address = formatInstanceEndpoint(instance)
@@ -125,7 +127,8 @@ export class InstanceActions {
       isDrained && texts.hasOwnDrain,
       instance.isHostDrained && texts.hasHostDrain,
     ]
-    const [title, text] = [texts.returnTitle(address), reasons.filter(Boolean).join(' ')]
+    const title = texts.returnTitle(address)
+    const text = reasons.filter(Boolean).join(' ')
     if (!(await confirmDialog({ title, text, confirmText: texts.returnToService }))) return
     if (await this.#run(sendReturn(this.#serviceId, instance))) toast(texts.isOnline(address))
   }

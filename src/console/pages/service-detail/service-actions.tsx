@@ -37,7 +37,8 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
   // Instances of one service usually share their port.
   const [usualPort] = useState(service.instances[0]?.port)
   const save = async (values: FormValues): Promise<void> => {
-    const [ip, port] = [(values['ip'] ?? '').trim(), Number(values['port'])]
+    const ip = (values['ip'] ?? '').trim()
+    const port = Number(values['port'])
     const clusterName = (values['cluster'] ?? '').trim() || 'DEFAULT'
     const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
     const added = await apiSend<RegisterResponse>('PUT', 'cairn/v1/instance', {

@@ -39,7 +39,8 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
     const { name = '', group = '', addresses = '', protectThreshold } = values
     const navigate = deferredGoTo()
     const instances = parseAddresses(addresses)
-    const [groupName, serviceName] = [group.trim(), name.trim()]
+    const groupName = group.trim()
+    const serviceName = name.trim()
     const id = { namespaceId: namespaceId.value, groupName, serviceName }
     const isNew = created.current !== JSON.stringify(id)
     await apiSend(isNew ? 'POST' : 'PUT', 'nacos/v3/admin/ns/service', {

@@ -67,7 +67,8 @@ function hill(y: number, i: number): string {
 function outline([x, y, width, height]: Stone, seed: number): string {
   const point = (i: number): readonly [number, number] => {
     const angle = (i / POINTS) * Math.PI * 2
-    const [c, s] = [Math.cos(angle), Math.sin(angle)]
+    const c = Math.cos(angle)
+    const s = Math.sin(angle)
     const uneven =
       1 + 0.05 * Math.sin(angle + seed * 2.1) + 0.035 * Math.sin(2 * angle + seed * 1.3)
     return [

@@ -11,7 +11,8 @@ import type { AnswerRecord, UpstreamResponse } from './parse-response.ts'
  */
 const NO_SOA_TTL = 5
 /** Offsets in the RDATA of an RRSIG (RFC 4034 §3.1). */
-const [LABELS_AT, SIGNER_AT] = [3, 18]
+const LABELS_AT = 3
+const SIGNER_AT = 18
 
 export interface ScrubRules {
   /** Whether to trust the upstream's AD bit. */

@@ -3,7 +3,8 @@ import { BLOCK, BLOCK_FLAG, BLOCK_KIND, NODE, SECTION, SERVICE } from './layout.
 const SLOTS = 1 << 16
 
 /** Positions after the slots: the current epoch, and that of the latest query. */
-const [CURRENT, LATEST] = [SLOTS, SLOTS + 1]
+const CURRENT = SLOTS
+const LATEST = SLOTS + 1
 const HASHES_BYTES = SLOTS * Int32Array.BYTES_PER_ELEMENT
 
 export const EMPTY_ANSWERS_BYTES: number =

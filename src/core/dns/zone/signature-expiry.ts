@@ -3,7 +3,8 @@ import { TYPE } from '../protocol.ts'
 import type { ZoneRecord } from './diagnostics.ts'
 
 /** Offsets in the RDATA of an RRSIG (RFC 4034 §3.1). */
-const [EXPIRATION_AT, INCEPTION_AT] = [8, 12]
+const EXPIRATION_AT = 8
+const INCEPTION_AT = 12
 /** A signature is near its end in this last share of its validity, but for at most a week. */
 const WARNING_SHARE = 0.2
 const WARNING_MAX_MS = 7 * 86_400_000

@@ -16,7 +16,8 @@ const NACOS_3_FIELD = '"allIps":false,'
 const tailOf = (isProtectedNow: boolean): string =>
   `,"checksum":"","allIPs":false,${NACOS_3_FIELD}` +
   `"reachProtectionThreshold":${isProtectedNow},"valid":true}`
-const [TAIL, PROTECTED_TAIL] = [tailOf(false), tailOf(true)]
+const TAIL = tailOf(false)
+const PROTECTED_TAIL = tailOf(true)
 
 /**
  * Encodes a service's instance list for gRPC clients. `at` must increase with each state, because

@@ -80,7 +80,8 @@ export function parseListen(body: JsonBody): BatchListenRequest {
     .objects('configListenContexts')
     .flatMap((context): readonly ListenedConfig[] => {
       try {
-        const [md5, tenant] = [context.shortText('md5'), context.shortText('tenant')]
+        const md5 = context.shortText('md5')
+        const tenant = context.shortText('tenant')
         return [{ ref: parseGrpcConfigRef(context), md5, tenant }]
       } catch (error) {
         if (error instanceof CairnError) return []

@@ -30,7 +30,8 @@ export const STATUSES_MAX = 16
 /** A larger duration needs a unit, because its author may have meant milliseconds. */
 const BARE_SECONDS_MAX = 300
 /** RFC 9110 §5.5, without `|`, which separates headers in Nacos' form. */
-const [HEADER_NAME, HEADER_VALUE] = [/^[\w!#$%&'*+.^`~-]+$/, /^[\t -{}~]*$/]
+const HEADER_NAME = /^[\w!#$%&'*+.^`~-]+$/
+const HEADER_VALUE = /^[\t -{}~]*$/
 const NO_CONTROLS = /^\P{Cc}*$/u
 /** SNI does not allow IP addresses (RFC 6066 §3). */
 const SERVER_NAME = /^(?![\d.]+$)[\w-]+(?:\.[\w-]+)*$/

@@ -39,7 +39,10 @@ function parse(text: string): MemberFile {
     if (typeof value !== 'string') throw missingFieldError(name)
     return value
   }
-  const [name, ca, cert, key] = [read('name'), read('ca'), read('cert'), read('key')]
+  const name = read('name')
+  const ca = read('ca')
+  const cert = read('cert')
+  const key = read('key')
   const state = read('state') === 'existing' ? 'existing' : 'new'
   const caKey = parsed['caKey'] === undefined ? undefined : read('caKey')
   return { name, state, ...parseClusterPlan(parsed), ca, caKey, cert, key }
@@ -48,7 +51,8 @@ function parse(text: string): MemberFile {
 function validate({ name, ca, cert, key, voters }: MemberFile, now: Date): string | undefined {
   if (!voters.some((voter) => voter.name === name))
     return `${name} is not in the file's member list`
-  const [own, authority] = [new X509Certificate(cert), new X509Certificate(ca)]
+  const own = new X509Certificate(cert)
+  const authority = new X509Certificate(ca)
   if (!own.checkPrivateKey(createPrivateKey(key)))
     return "the member's key does not match its certificate"
   if (!own.verify(authority.publicKey))

@@ -94,10 +94,10 @@ async function startHaproxy(command: string, fleet: Fleet): Promise<BenchProcess
     'global\n maxconn 100\n nbthread 1\n spread-checks 50',
     'defaults\n timeout connect 500ms\n timeout client 5s\n timeout server 5s',
     type === 'http' ? ' option httpchk GET /' : '',
-    ...services.flatMap((instances, i) => [
-      `backend s${i}`,
-      ...instances.map((address, n) => ` server i${n} ${address} check inter ${INTERVAL_MS}`),
-    ]),
+    ...services.map((instances, i) => {
+      const servers = instances.map((address, n) => ` server i${n} ${address} check`)
+      return `backend s${i}\n default-server inter ${INTERVAL_MS}\n${servers.join('\n')}`
+    }),
     `frontend ready\n bind 127.0.0.1:${port}\n`,
   ]
   writeFileSync(`${folder}/haproxy.cfg`, settings.join('\n'))

@@ -8,14 +8,14 @@ import { expectAnswer, NAMES, register, logStep } from './set-up.ts'
 
 const PAGES = ['cluster.md', 'cluster-certificates.md', 'cluster-recovery.md']
 const REFERENCES = ['../reference/member-files.md', '../reference/older-releases.md']
-const TRIED_AS_CHORES = ['Restart members', 'Change a shared setting or zone']
+const TRIED_AS_CHORES = new Set(['Restart members', 'Change a shared setting or zone'])
 const ADDRESSES = { a: 1, b: 2, c: 3, d: 4, e: 5, w: 6 } as const
 type Host = keyof typeof ADDRESSES
 
 using machines = new Machines()
 const installed = machines.install()
 const blocks = [...PAGES, ...REFERENCES].flatMap(readBlocks)
-const unused = new Set(blocks.filter(({ heading }) => !TRIED_AS_CHORES.includes(heading)))
+const unused = new Set(blocks.filter(({ heading }) => !TRIED_AS_CHORES.has(heading)))
 let writes = 0
 
 /** Runs the first unused block below `heading`, or else its last block, and returns the output. */

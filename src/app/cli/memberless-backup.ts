@@ -32,7 +32,13 @@ export async function backUpWithoutMember(
   const { dataDir, target, print } = backup
   const store = await currentStore(client)
   using scratch = makeScratchDirectory(join(tmpdir(), 'cairn-backup-'))
-  const replica = await copyReplica(join(dataDir, REPLICA_DB_FILE), scratch.path)
+  const replica = await copyReplica(join(dataDir, REPLICA_DB_FILE), scratch.path).catch(
+    (error: unknown) => {
+      // A replica keeps changing while it follows etcd. Beside an empty etcd, it is the only copy.
+      if (error instanceof StoreChangedError && store !== undefined) return undefined
+      throw error
+    },
+  )
   if (replica !== undefined && (store === undefined || !mayReplaceStore(store, replica.store))) {
     const gap = replica.isComplete ? '' : ', which lacks the contents of some configs'
     print(`etcd has lost its data; saving this member's replica instead${gap}`)
@@ -45,7 +51,7 @@ export async function backUpWithoutMember(
 
 /**
  * Copies a replica, which a running member keeps locked. Returns undefined if the replica has no
- * readable data, or keeps changing because it follows etcd.
+ * readable data.
  */
 async function copyReplica(
   path: string,
@@ -58,8 +64,7 @@ async function copyReplica(
       revision === 0 ? undefined : { store: storeId(id), isComplete: archiveNext === undefined },
     )
   } catch (error) {
-    const hasChanged = error instanceof StoreChangedError
-    if (hasChanged || isDamagedError(error) || isMissingStore(error)) return undefined
+    if (isDamagedError(error) || isMissingStore(error)) return undefined
     throw error
   }
 }

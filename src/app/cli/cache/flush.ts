@@ -6,18 +6,17 @@ import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows } from '../format-output.ts'
 import type { CommandArgs } from '../define-command.ts'
-import { confirm, warn } from '../changes.ts'
+import { warn } from '../changes.ts'
 
 /** Runs `cairn cache flush` and returns the exit code. */
 export async function flushCache(
-  { positionals: [name = '.'], output, mayAsk }: CommandArgs,
+  { positionals: [name = '.'], output }: CommandArgs,
   context: CommandContext,
 ): Promise<number> {
   const { url, write, writeStderr } = context
   if (name.trim() === '') throw invalid('NAME is empty; omit it to flush all names')
   if (await isForwardingDown(url, name)) {
     warn(context, 'forwarding is down: without their stale answers, names fail until it works')
-    await confirm({ mayAsk }, context, 'Continue?')
   }
   const response = asObject<CacheFlushResponse>(
     await callCairnApi(url, 'DELETE', 'dns/cache', { name }),

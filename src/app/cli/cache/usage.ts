@@ -1,4 +1,4 @@
-import { defineCommand, OUTPUT_FLAG, switchFlag } from '../define-command.ts'
+import { defineCommand, OUTPUT_FLAG } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export const CACHE_NOUN: CommandUsage = defineCommand({
@@ -9,7 +9,6 @@ export const CACHE_NOUN: CommandUsage = defineCommand({
     flush: {
       synopsis: '[NAME]',
       summary: 'drop NAME and the names below it, or all names; exit 1 if a member is missed',
-      flags: { yes: switchFlag('do not ask if forwarding is down') },
     },
   },
   notes: `  A flush reaches all members. It also drops the stale answers that Cairn serves

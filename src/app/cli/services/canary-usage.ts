@@ -3,7 +3,6 @@ import {
   defineCommand,
   parseArguments,
   SCOPE_FLAGS,
-  switchFlag,
   type CommandArgs,
   OUTPUT_FLAG,
   type ScopeFlag,
@@ -15,11 +14,7 @@ export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag> = d
   name: 'canary',
   summary: 'end a canary: promote, rollback, finish',
   subcommands: {
-    promote: {
-      synopsis: 'SERVICE [SELECTOR]',
-      summary: 'send all lookups to the canary',
-      flags: { yes: switchFlag('do not ask if a site would get no healthy instance') },
-    },
+    promote: { synopsis: 'SERVICE [SELECTOR]', summary: 'send all lookups to the canary' },
     rollback: { synopsis: 'SERVICE [SELECTOR]', summary: 'send no lookups to the canary' },
     finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
   },

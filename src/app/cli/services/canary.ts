@@ -7,15 +7,14 @@ import type { CanaryArgs } from './canary-usage.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
-import { confirmOutages, fetchImpact } from './impact.ts'
+import { fetchImpact, warnOfOutages } from './impact.ts'
 
 /** Runs `cairn canary`, and returns the exit code. */
 export async function runCanary(args: CanaryArgs, context: ClientCommandContext): Promise<number> {
   const { action, selector, output } = args
   const service = await resolveService(args, context)
   const risks = await fetchImpact(service, context.url, { decision: action, selector })
-  // A rollback is urgent, so it only warns.
-  await confirmOutages({ mayAsk: args.mayAsk && action === 'promote' }, context, risks)
+  warnOfOutages(context, risks)
   const params = serviceParams(service)
   const form = { ...params, decision: action, selector }
   const response = asObject<CanaryResponse>(

@@ -12,6 +12,12 @@ import { serviceParams } from './instance-params.ts'
 import { hasCode, mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
 
+interface Risk {
+  readonly warning: string
+  /** False for a site's risk: scripts from before 0.8.0 expect no question, even on a terminal. */
+  readonly needsConfirmation: boolean
+}
+
 /**
  * Returns a warning for each DNS name that a change would harm. Returns none if the
  * caller may not read the service or the server cannot tell, which must not prevent the change.
@@ -20,7 +26,7 @@ export async function fetchImpact(
   args: Parameters<typeof serviceParams>[0],
   url: string,
   change: Form,
-): Promise<readonly string[]> {
+): Promise<readonly Risk[]> {
   const params = serviceParams(args)
   if (!(await mayReadService(url, params))) return []
   try {
@@ -47,15 +53,19 @@ export function describeImpact({
   namesAtRisk,
   namesOnZeroShare,
   sitesAtRisk,
-}: Unvalidated<ImpactResponse>): readonly string[] {
-  return [
+}: Unvalidated<ImpactResponse>): readonly Risk[] {
+  const nameWarnings = [
     ...asStrings(namesAtRisk).map((name) => `${name} would have no healthy instance`),
     ...asStrings(namesOnZeroShare).map(
       (name) => `all lookups of ${name} would go to a version that the split gives 0%`,
     ),
+  ]
+  return [
+    ...nameWarnings.map((warning) => ({ warning, needsConfirmation: true })),
     ...asObjects<SiteRiskJson>(sitesAtRisk).map(({ name, site, reason }) => {
       const answer = reason === 'site_on_canary' ? 'only the canary' : 'no healthy instance'
-      return `clients in ${asString(site)} would get ${answer} for ${asString(name)}`
+      const warning = `clients in ${asString(site)} would get ${answer} for ${asString(name)}`
+      return { warning, needsConfirmation: false }
     }),
   ]
 }
@@ -69,18 +79,18 @@ export function instanceEdit(
   return { instances: JSON.stringify([{ ...target, ...edit }]) }
 }
 
-export function warnOfOutages(context: ClientCommandContext, risks: readonly string[]): void {
-  for (const risk of new Set(risks)) warn(context, risk)
+export function warnOfOutages(context: ClientCommandContext, risks: readonly Risk[]): void {
+  for (const warning of new Set(risks.map((risk) => risk.warning))) warn(context, warning)
 }
 
-/** Prints the warnings of `fetchImpact`, and asks if there are any. */
+/** Prints the warnings of `fetchImpact`, and asks if a whole name is at risk. */
 export async function confirmOutages(
   args: Pick<ServiceArgs, 'mayAsk'>,
   context: ClientCommandContext,
-  risks: readonly string[],
+  risks: readonly Risk[],
 ): Promise<void> {
   warnOfOutages(context, risks)
-  if (risks.length > 0) await confirm(args, context, 'Continue?')
+  if (risks.some((risk) => risk.needsConfirmation)) await confirm(args, context, 'Continue?')
 }
 
 /** Warns that the service files of `owners` declare `subject`. */

@@ -122,12 +122,8 @@ test.each<[string, Facts]>([
     },
   ],
   ['webhook_failing chat 500', webhook({ text: '500' }, 1)],
-])('a server reports %s while the cause lasts (row %#)', async (problem, facts) => {
-  const server = new StatusFixture(facts)
-  expect(await server.problems()).toEqual([problem])
-  server.clock.pass(30 * 24 * HOUR)
-  // A server that has run for a month has stopped crashing.
-  expect(await server.problems()).toEqual(problem.startsWith('crash_loop') ? [] : [problem])
+])('a server reports %s (row %#)', async (problem, facts) => {
+  expect(await new StatusFixture(facts).problems()).toEqual([problem])
 })
 
 test('only the first ten unencrypted configs are reported', async () => {

@@ -167,7 +167,8 @@ export class Vacancies {
     if (wall - lastUseOf(vacancy) < RETENTION_MS) return false
     const { registry, clock, queries } = this.#deps
     // A member relies on its peers instead, because it may have missed the service's deletion.
-    const awaitsClients = queries === undefined && clock.now() - this.#createdAt < RETURN_MS
+    const isAlone = (queries?.others.length ?? 0) === 0
+    const awaitsClients = isAlone && clock.now() - this.#createdAt < RETURN_MS
     if (awaitsClients && vacancy.demandedAt !== undefined) return false
     return vacancy.loss !== 'expired' || findService(registry.snapshot, ref) === undefined
   }

@@ -398,16 +398,17 @@ test('later demand on a member that missed a deletion does not undo the deletion
 })
 
 test.each([
-  [true, 'down in_demand'],
-  [false, 'stopped no_instances'],
-])('after a long stop of the server, with clients: %s, a service is %s', (hasClients, text) => {
+  ['server', true, 'down in_demand'],
+  ['server', false, 'stopped no_instances'],
+  ['only member', true, 'down in_demand'],
+])('after a long stop of the %s, with clients: %s, a service is %s', (kind, hasClients, text) => {
   const clock = new SimClock()
   const copy = new MemoryEphemeralStore()
   const first = vanished('deregistered', new StatusFixture(clock, copy))
   keepAsking(first)
   first.statuses[Symbol.dispose]()
   clock.pass(2 * HOUR)
-  const second = new StatusFixture(clock, copy)
+  const second = new StatusFixture(clock, copy, kind === 'server' ? undefined : [])
   clock.pass(60_000)
   if (hasClients) second.queried.add('orders')
   clock.pass(600_000)

@@ -171,6 +171,20 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} are drained or disabled.
           runbook_url: docs/operations/alerts.md#cairnservicedrained
+      - alert: CairnSiteUnserved
+        expr: |
+          max by (job, namespace, group, service) (
+            sum without (instance, status, reason) (cairn_name_status{reason="site_unserved"})
+              / sum without (instance, status, reason) (cairn_name_status)
+          ) > 0.5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The clients of a site get no healthy instance of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}.
+          runbook_url: docs/operations/alerts.md#cairnsiteunserved
       - alert: CairnManyUnhealthy
         expr: |
           min by (job, namespace) (

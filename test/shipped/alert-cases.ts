@@ -114,6 +114,13 @@ const SERVICES: readonly AlertCase[] = [
     minute: 16,
     summary: 'All instances of pay in Production are drained or disabled.',
   },
+  {
+    alert: 'CairnSiteUnserved',
+    firing: [`cairn_name_status{${PAY},status="degraded",reason="site_unserved"} 1`, PROD],
+    quiet: [`cairn_name_status{${PAY},status="degraded",reason="site_on_canary"} 1`],
+    labels: PAY,
+    summary: 'The clients of a site get no healthy instance of pay in Production.',
+  },
   simple(
     'CairnManyUnhealthy',
     ['cairn_instances{namespace="7f3c",state="unhealthy"}', 12, 5],

@@ -134,11 +134,15 @@ function judgeName(
   const { faults, leftToStandbys } = judgeSites(watched(service.instances.list), input)
   const memory = leftToStandbys.length > 0 && { sitesLeftToStandbys: leftToStandbys }
   if (faults.length === 0 || !isUp(verdict)) return { ...verdict, ...memory }
-  const reasons = [...new Set(faults.map(({ reason }) => reason)), ...verdict.reasons]
+  const siteReasons = SITE_REASONS.filter((code) => faults.some(({ reason }) => reason === code))
+  const reasons = [...siteReasons, ...verdict.reasons]
   // Metrics show only the first reason, so a site must not displace a danger to a database.
   const ranked = reasons.toSorted((a, b) => Number(URGENT.has(b)) - Number(URGENT.has(a)))
   return { status: 'degraded', reasons: ranked, sites: faults, ...memory }
 }
+
+/** Most important first. */
+const SITE_REASONS: readonly StatusReason[] = ['site_unserved', 'site_on_canary']
 
 const URGENT: ReadonlySet<StatusReason> = new Set([
   'checks_cut_off',

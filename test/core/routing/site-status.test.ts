@@ -88,3 +88,8 @@ test.each([
     expect(explainer.explain(query).splitShares?.join('/')).toBe(shares)
   }
 })
+
+test('an unserved site is the first reason, which alerts read, whatever its name', () => {
+  const [{ reasons }] = deriveStatuses(buildService('only', 'v=2:1', 'east+v2 west+dead'), CONTEXT)
+  expect(reasons).toEqual(['site_unserved', 'site_on_canary', 'some_unhealthy'])
+})

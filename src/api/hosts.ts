@@ -99,4 +99,6 @@ export interface HostInstanceJson extends Pick<
   readonly isKeptOffline?: true | undefined
   /** Present if the instance is drained with its host. */
   readonly hasHostDrainKey?: true | undefined
+  /** Present if the service has `nacos_routing`, so that every drain reaches Nacos clients. */
+  readonly isNacosRouted?: true | undefined
 }

@@ -63,10 +63,19 @@ export class ServiceCache {
   update(list: readonly Instance[], timestamp: number): void {
     if (timestamp < this.#listTimestamp) return
     const seen = new Set(list.map(endpointKeyOf))
-    this.#unconfirmed = this.#unconfirmed.filter((instance) => !seen.has(endpointKeyOf(instance)))
+    // A routed list omits a superseded primary, which must get no writes in the grace period.
+    const hasPrimary = list.some(isHealthyPrimary)
+    this.#unconfirmed = this.#unconfirmed.filter(
+      (instance) =>
+        !seen.has(endpointKeyOf(instance)) && !(hasPrimary && isHealthyPrimary(instance)),
+    )
     this.#listTimestamp = timestamp
     this.#list = list
   }
+}
+
+function isHealthyPrimary({ healthy, metadata }: Instance): boolean {
+  return healthy && metadata['cairn.role'] === 'primary'
 }
 
 /** Returns true if two instance lists are equal, ignoring order. */

@@ -68,3 +68,18 @@ test('an error is delivered once, and then iteration ends', async () => {
   await expect(values.next()).rejects.toThrow('no')
   expect((await values.next()).done).toBe(true)
 })
+
+test('a primary that was replaced during a disconnect gets no grace period', () => {
+  const fields = { ip: '10.0.0.1', cluster: 'DEFAULT', weight: 1, healthy: true, enabled: true }
+  const primary = { ...fields, port: 1, metadata: { 'cairn.role': 'primary' } }
+  const replica = { ...fields, port: 2, metadata: { 'cairn.role': 'replica' } }
+  const successor = { ...primary, port: 3 }
+  const cache = new ServiceCache()
+  cache.update([primary, replica], 1)
+  cache.onDisconnect(0)
+  cache.onReconnect(0)
+  cache.update([], 1)
+  expect(cache.list(1)).toEqual([primary, replica])
+  cache.update([successor], 2)
+  expect(cache.list(1)).toEqual([successor, replica])
+})

@@ -13,6 +13,7 @@ import { createVisibilityFilter } from './visibility.ts'
 import { visitServices } from '../naming/visit-services.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
+import { hasNacosRouting } from '../../core/routing/routed-list.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { listNamesAtRisk } from './names-at-risk.ts'
@@ -48,6 +49,7 @@ export interface HostInstanceView extends Impact<string> {
   readonly isLast: boolean
   /** True if the host's drain also covers the next instance at this address. */
   readonly isKept: boolean
+  readonly isNacosRouted: boolean
 }
 
 interface HostView {
@@ -142,6 +144,7 @@ export class HostViews {
           ...condition,
           isLast,
           isKept: rule !== undefined,
+          isNacosRouted: hasNacosRouting(service.settings),
           ...impact,
         })
       }

@@ -17,8 +17,8 @@ export interface Caller {
   readonly pickHost?: (nacos: Nacos) => Promise<string>
   readonly usesNacos?: true
   readonly ignoresWeights?: true
-  /** The points by which the caller may miss an even share, if that is more than usual. */
-  readonly evenTolerance?: number
+  /** True if shares lie between the weights and equal shares, depending on the request rate. */
+  readonly dilutesWeights?: true
   /** True if requests fail while Cairn is down. */
   readonly needsCairn?: true
   /** The time that the caller needs to follow a change, if that is more than `DELAY_MS`. */
@@ -115,12 +115,7 @@ export const CALLERS: readonly Caller[] = [
     command: [`${NEW_NGINX}/sbin/nginx`, '-g', 'user nobody nogroup;', ...NGINX.command.slice(1)],
   }),
   // The order of a fresh answer follows the weights, which shows at few requests per second.
-  {
-    ...proxyCaller('nginx, older', NGINX),
-    ignoresWeights: true,
-    evenTolerance: 45,
-    needsCairn: true,
-  },
+  { ...proxyCaller('nginx, older', NGINX), dilutesWeights: true, needsCairn: true },
   { ...proxyCaller('Caddy', CADDY), needsCairn: true },
   ...JAVA_VERSIONS.map(javaCaller),
   { name: 'Go', command: (port) => [GO_CALLER, String(port)], usesNacos: true },

@@ -86,15 +86,18 @@ export class Scenes {
   #expectShare(scene: string, percentOf: (caller: Caller) => number): Promise<void> {
     return this.#printScene(scene, async (caller) => {
       const expected = percentOf(caller)
-      const even = { ...EVEN, tolerance: caller.evenTolerance ?? EVEN.tolerance }
       const { requests, tolerance } =
-        { 0: EXCLUSIVE, 50: even, 100: EXCLUSIVE }[expected] ?? WEIGHTED
+        { 0: EXCLUSIVE, 50: EVEN, 100: EXCLUSIVE }[expected] ?? WEIGHTED
       await sleep(caller.delayMs ?? DELAY_MS)
       let hits = 0
       for (let i = 0; i < requests; i++) if ((await this.#site.call(caller)) === SECOND) hits++
       const percent = (hits * 100) / requests
-      if (Math.abs(percent - expected) > tolerance) throw new Error(`${percent}%, not ${expected}%`)
-      return `${percent}%`
+      const isDiluted = caller.dilutesWeights === true && tolerance > 0
+      const bounds = isDiluted ? [expected, 50] : [expected]
+      const wanted = `${bounds.join('% to ')}%`
+      if (percent < Math.min(...bounds) - tolerance || percent > Math.max(...bounds) + tolerance)
+        throw new Error(`${percent}%, not ${wanted}`)
+      return isDiluted ? `${percent}% (may be ${wanted})` : `${percent}%`
     })
   }
 

@@ -370,8 +370,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'an instance stays healthy without its connection',
     seed: 1,
     file: CONNECTIONS,
-    find: 'const fields = { healthy: false, ',
-    put: 'const fields = { ',
+    find: 'const fields = {\n      healthy: false,',
+    put: 'const fields = {',
   },
   {
     name: 'an instance is removed a minute after a disconnect although its client reconnected',

@@ -87,6 +87,7 @@ function instanceToJson(
     ...impactToJson(status, zone),
     isKeptOffline: isKeptOffline || undefined,
     hasHostDrainKey: isHostDrained(instance) || instance.metadata.has(HOST_MARK) || undefined,
+    isNacosRouted: status.isNacosRouted || undefined,
     isUnchecked: status.isUnchecked || undefined,
     isDrained: isDisabledByDrain(instance) || undefined,
     reason: reason ?? null,

@@ -41,13 +41,12 @@ export async function confirmDrain(
       (row) => row.isInDns === true || (coversNacos && row.isInNacos === true),
     )
     if (served.length > 0 && (await isEnded?.()) === true) return false
-    const slow = new Set(rows.flatMap((row) => asStrings(row.subscribers)))
+    const slow = subscribersOf(coversNacos ? rows : [])
     if (served.length + slow.size > 0 && performance.now() < deadline) continue
     const missed = asStrings(response.missedMembers)
     for (const name of missed)
       warn(context, `member ${name} did not confirm the drain; it is unreachable or older`)
-    if (slow.size > 0)
-      warn(context, `these Nacos subscribers did not confirm the drain: ${[...slow].join(', ')}`)
+    warnOfUnconfirmed(context, slow)
     if (served.length === 0) return missed.length === 0
     const byMember = Map.groupBy(served, ({ member }) =>
       member === '' ? 'the server' : `member ${asString(member)}`,
@@ -58,6 +57,30 @@ export async function confirmDrain(
     )
     throw new CairnError('conflict', `${faults.join('; ')}; see cairn status`)
   }
+}
+
+/**
+ * Waits until the subscribers that follow routing have a drain. They get it only when the instance
+ * leaves DNS answers, so call this after that time.
+ */
+export async function confirmRoutedDrain(
+  context: ClientCommandContext,
+  { ip, includes }: Pick<DrainedInstances, 'ip' | 'includes'>,
+): Promise<void> {
+  for (const deadline = performance.now() + WAIT_MAX_MS; ; await sleep(POLL_MS)) {
+    const response = await fetchTraffic(context.url, ip)
+    const slow = subscribersOf(asObjects<HostTrafficJson>(response?.instances).filter(includes))
+    if (slow.size === 0 || performance.now() >= deadline) return warnOfUnconfirmed(context, slow)
+  }
+}
+
+function subscribersOf(rows: readonly Unvalidated<HostTrafficJson>[]): ReadonlySet<string> {
+  return new Set(rows.flatMap((row) => asStrings(row.subscribers)))
+}
+
+function warnOfUnconfirmed(context: ClientCommandContext, slow: ReadonlySet<string>): void {
+  if (slow.size === 0) return
+  warn(context, `these Nacos subscribers did not confirm the drain: ${[...slow].join(', ')}`)
 }
 
 /** Completes the sentence about what `--wait` has waited for. */

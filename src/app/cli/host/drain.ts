@@ -24,7 +24,7 @@ import {
   type HostOutcome,
 } from './host-state.ts'
 import { drainEach, undrainEach } from './old-servers.ts'
-import { confirmDrain, describeExpiry } from './confirm-drain.ts'
+import { confirmDrain, confirmRoutedDrain, describeExpiry } from './confirm-drain.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 
 const MIXED_WARNING =
@@ -65,7 +65,7 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
     const until = sanitizeForTerminal(outcome.keptUntil)
     writeStderr(`--keep lasts until ${until}; repeat this command to renew it\n`)
   }
-  for (const one of host.instances.filter(({ copiedFrom }) => copiedFrom !== undefined))
+  for (const one of importsOf(host).filter(({ isNacosRouted }) => isNacosRouted !== true))
     warn(context, `${nameOf(one)} is imported, so Nacos clients keep using it`)
   if (outcome.isMixed === true) warn(context, MIXED_WARNING)
   const exitCode = reportFailures(outcome, context)
@@ -85,23 +85,33 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
   return 0
 }
 
+function importsOf({ instances }: Host): readonly HostInstance[] {
+  return instances.filter(({ copiedFrom }) => copiedFrom !== undefined)
+}
+
 /** Returns true if every member has confirmed the drain. Throws if an instance is still served. */
 async function waitForDrain(
   args: HostArgs,
   context: ClientCommandContext,
   { instances, clearInMs }: HostOutcome,
 ): Promise<boolean> {
+  const [ip = ''] = args.positionals
   const ids = new Set(instances.map(idOf))
   const isConfirmed = await confirmDrain(context, {
-    ip: args.positionals[0] ?? '',
+    ip,
     coversNacos: true,
     includes: (row) => ids.has(idOf(row)),
   })
   await sleep(Number(clearInMs ?? 0))
   const host = await fetchHost(args, context.url, true)
   const back = host.instances.find((instance) => instance.drain === null && isOnline(instance))
-  if (back === undefined) return isConfirmed
-  throw new CairnError('conflict', `${nameOf(back)} is not drained; DNS may return it`)
+  if (back !== undefined)
+    throw new CairnError('conflict', `${nameOf(back)} is not drained; DNS may return it`)
+  const routed = importsOf(host).filter(({ isNacosRouted }) => isNacosRouted === true)
+  const routedIds = new Set(routed.map(idOf))
+  if (routedIds.size > 0)
+    await confirmRoutedDrain(context, { ip, includes: (row) => routedIds.has(idOf(row)) })
+  return isConfirmed
 }
 
 /** Runs `cairn host undrain`. */

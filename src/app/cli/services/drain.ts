@@ -16,10 +16,10 @@ import { warn } from '../changes.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { isOn } from '../flags.ts'
-import { confirmDrain, describeExpiry } from '../host/confirm-drain.ts'
+import { confirmDrain, confirmRoutedDrain, describeExpiry } from '../host/confirm-drain.ts'
 import type { HostInstance } from '../host/host-state.ts'
 import { hasHostDrain } from './instance-state.ts'
-import { warnOfIgnoredDrain } from './subscriber-warnings.ts'
+import { isNacosRouted, warnOfIgnoredDrain } from './subscriber-warnings.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -65,21 +65,29 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
     warn(context, `the instance is disabled, so it gets no traffic; ${advice}`)
   }
   if (method === 'POST' && !isOn(flags, 'nacos')) await warnOfSubscribers(args, context)
-  else if (method === 'POST' && nacos !== true) {
-    const cause =
-      nacos === false
-        ? 'it is imported; disable it in its own registry'
-        : 'the server is too old for --nacos; use cairn instance set with --enabled false'
-    throw new CairnError('conflict', `Nacos clients keep using the instance, because ${cause}`)
-  }
+  else if (method === 'POST' && nacos !== true) await requireRouting(args, context.url, response)
   if (!isOn(flags, 'wait')) return 0
   const isConfirmed = await confirmOnMembers(args, context, response)
   if (await waitForCaches(args, context, response)) {
+    if (nacos !== true && (await isNacosRouted(context.url, serviceParams(args)))) {
+      const includes = (one: HostInstance): boolean => isTarget(one, response, flags.get('cluster'))
+      await confirmRoutedDrain(context, { ip: asString(ip), includes })
+    }
     writeText(`${instance} ${describeExpiry(isConfirmed)}\n`)
     return 0
   }
   context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
   return 1
+}
+
+/** Throws unless routing hides an instance from Nacos clients, where `--nacos` could not. */
+async function requireRouting(args: ServiceArgs, url: string, { nacos }: RawDrain): Promise<void> {
+  if (nacos === false && (await isNacosRouted(url, serviceParams(args)))) return
+  const cause =
+    nacos === false
+      ? 'it is imported; disable it in its own registry'
+      : 'the server is too old for --nacos; use cairn instance set with --enabled false'
+  throw new CairnError('conflict', `Nacos clients keep using the instance, because ${cause}`)
 }
 
 function confirmOnMembers(

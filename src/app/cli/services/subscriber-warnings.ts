@@ -44,6 +44,16 @@ export async function warnOfIgnoredDrain(
   warn(context, `${subscribers} can still use the instance; to prevent that, ${advice}`)
 }
 
+/** Returns true if a service's Nacos clients are known to follow its routing. */
+export async function isNacosRouted(url: string, params: Form): Promise<boolean> {
+  const service = await findService(url, { ...params, limit: '1' }).catch(ignore)
+  return hasRoutingKey(service?.metadata)
+}
+
+function hasRoutingKey(metadata: unknown): boolean {
+  return asObject(metadata)[POLICY_KEYS.nacos_routing.key] === 'true'
+}
+
 async function countUnrouted(url: string, params: Form): Promise<UnroutedSubscribers | undefined> {
   const service = await findService(url, { ...params, limit: '1' })
   if (service === undefined) return undefined
@@ -52,7 +62,6 @@ async function countUnrouted(url: string, params: Form): Promise<UnroutedSubscri
     asObject<ServiceClientsResponse>(response).clients,
   )
   const bridges = clients.filter(({ app }) => app === BRIDGE_APP_NAME).length
-  const isRouted = asObject(service.metadata)[POLICY_KEYS.nacos_routing.key] === 'true'
-  const applications = isRouted ? 0 : clients.length - bridges
+  const applications = hasRoutingKey(service.metadata) ? 0 : clients.length - bridges
   return { dnsName: asString(service.dns), applications, bridges }
 }

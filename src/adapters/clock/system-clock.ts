@@ -3,6 +3,9 @@ import { assert } from '../../kernel/assert.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 
+/** Periodic timers start at multiples of this time, so that several share one wake-up. */
+const GRID_MS = 100
+
 /** Longest delay of a Node timer (signed 32-bit ms). Longer waits chain several timers. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
@@ -68,7 +71,7 @@ export class SystemClock implements EngineClock {
    */
   every(periodMs: Millis, run: () => void): Disposable {
     assert(Number.isFinite(periodMs) && periodMs > 0, 'the period must be positive')
-    const start = this.now()
+    const start = periodMs < GRID_MS ? this.now() : Math.ceil(this.now() / GRID_MS) * GRID_MS
     return new Alarm(this, start + periodMs, () => {
       run()
       const periodsElapsed = Math.floor((this.now() - start) / periodMs)

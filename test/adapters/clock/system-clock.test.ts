@@ -120,3 +120,14 @@ test('a wall clock change is not mistaken for a suspend', () => {
   }
   expect(clock.now() - start).toBe(4_000)
 })
+
+test('periodic timers that start at different times share their wake-ups', () => {
+  const clock = new SystemClock()
+  const wakeUps = new Set<number>()
+  using _fast = clock.every(millis(100), () => wakeUps.add(clock.now()))
+  vi.advanceTimersByTime(37)
+  const slow = vi.fn(() => wakeUps.add(clock.now()))
+  using _slow = clock.every(millis(500), slow)
+  vi.advanceTimersByTime(963)
+  expect([slow.mock.calls.length, wakeUps.size]).toEqual([1, 10])
+})

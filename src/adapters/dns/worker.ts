@@ -193,7 +193,9 @@ class DnsWorker {
     // The kernel would keep delivering queries to a socket that is open but not served.
     batch?.closeUnclaimed()
     this.#keeper.retain(this.#open)
-    this.#forwarding.setListenAddresses({ addresses, port: bound.dns })
+    // The program that holds a failed address, such as libvirt's dnsmasq, may be an upstream.
+    const served = addresses.filter((each) => !failed.some(({ address }) => address === each))
+    this.#forwarding.setListenAddresses({ addresses: served, port: bound.dns })
     post({ kind: 'listening', ports: bound, failed })
   }
 

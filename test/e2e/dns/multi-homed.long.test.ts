@@ -165,7 +165,7 @@ test.skipIf(!canUnshare)('on port 53, listeners, forwarding and ns1 follow the h
     setpriv --pdeathsig=KILL ${process.execPath} -e "${held}" &
     until ss -Hltn | grep -q 10.98.0.1; do sleep 0.1; done
   `
-  const flags = ['--server.listen=0.0.0.0', '--dns.port=53', '--dns.forward=127.0.0.1:9']
+  const flags = ['--server.listen=0.0.0.0', '--dns.port=53', '--dns.forward=10.98.0.1']
   await using server = await Host.start(setUp, ...flags)
   const host = new Host(server)
   const ask = (client: string): string => host.inside(`dig -b ${client} @192.0.2.5 ns1.nacos`)
@@ -175,6 +175,8 @@ test.skipIf(!canUnshare)('on port 53, listeners, forwarding and ns1 follow the h
       expect(ask('100.64.0.200')).toMatch(pattern)
     })
   expect(await server.logged('dns_address_not_bound')).toMatchObject({ address: '10.98.0.1' })
+  // That name server remains an upstream server.
+  expect(server.log.filter(({ how }) => how === 'is_own')).toEqual([])
   for (const client of ['192.0.2.5', '100.64.0.200']) expect(ask(client)).toMatch(/rd;.*ANSWER: 2/)
 
   host.inside(`ip link add vpn type veth peer name vpn-peer; ip addr add 100.64.0.1/24 dev vpn

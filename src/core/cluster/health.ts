@@ -164,7 +164,9 @@ function findStall({ raft, servers }: ClusterFacts): Problem | undefined {
   if (stalled.length === 0 || leader === undefined) return undefined
   const seesQuorum = hasQuorumWithout(raft, undefined)
   const isLeaderApart = leader.role === 'unreachable' ? seesQuorum : !seesQuorum
-  if (!isLeaderApart && 2 * stalled.length <= servers.length) return undefined
+  // Seen from a minority, a server that seems to be down may well be writing.
+  const writers = seesQuorum ? servers.filter(({ state }) => state !== 'DOWN') : servers
+  if (!isLeaderApart && 2 * stalled.length <= writers.length) return undefined
   return createProblem('writes_stalled', { members: [etcdNameOf(leader)] })
 }
 

@@ -146,6 +146,18 @@ test.each<[string, Changes, string, readonly string[]]>([
     'failing 0',
     ['writes_stalled a', 'member_down b', 'member_down c'],
   ],
+  [
+    'timeouts on the only running server beside a witness',
+    { a: STALLED, b: OFF, c: { server: null } },
+    'failing 0',
+    ['writes_stalled a', 'member_down b'],
+  ],
+  [
+    'timeouts on a follower that reaches nobody',
+    { a: OFF, b: OFF, c: STALLED },
+    'degraded 0',
+    ['member_down a', 'member_down b'],
+  ],
   ["a leader's blocked client port", { a: NO_ETCD }, 'degraded 0', ['etcd_down a']],
   ['a bad path to a follower', { c: { ...NO_ETCD, ...STALLED } }, 'degraded 0', ['etcd_down c']],
   [

@@ -31,6 +31,9 @@ inhibit_rules:
     target_matchers:
       - alertname =~ "Cairn(MemberCannotWrite|EtcdNearlyFull|RaftLag|RolesUnknown|HttpErrors|BackupFailed)"
     equal: [job]
+  - source_matchers: [alertname = CairnWritesStalled]
+    target_matchers: ['alertname =~ "Cairn(RaftLag|HttpErrors|BackupFailed)"']
+    equal: [job]
   - source_matchers: [alertname = CairnNoMajority]
     target_matchers: [alertname = CairnMemberDead]
     equal: [job]

@@ -302,10 +302,10 @@ groups:
           summary: 'Requests to {{ $labels.instance }} keep failing for a reason on that server.'
           runbook_url: docs/operations/alerts.md#cairnrequestsfailing
       - alert: CairnMemberDead
-        # It does not start while the quorum is lost, and losing the quorum does not resolve it.
+        # It does not start while the quorum is lost or CairnWritesStalled fires, and neither resolves it.
         expr: |
           cairn:member_down unless on (job) cairn:no_quorum
-            unless on (job) cairn_cluster_problems{problem="writes_stalled"} > 0
+            unless on (job) ALERTS{alertname="CairnWritesStalled", alertstate="firing"}
             or cairn:member_down and on (job, member) ALERTS{alertname="CairnMemberDead", alertstate="firing"}
         for: 1m
         labels: { severity: '{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}' }
@@ -336,13 +336,16 @@ groups:
           summary: '{{ $labels.instance }} cannot use etcd, so it rejects writes to configs and persistent instances.'
           runbook_url: docs/operations/alerts.md#cairnmembercannotwrite
       - alert: CairnEtcdDown
+        # CairnWritesStalled keeps it from starting, but does not resolve it.
         expr: |
           min by (job, member) (
             (cairn_cluster_problems{problem="etcd_down"} > 0 unless on (job, instance) cairn:cut_off)
               * on (job, instance) group_left cairn_cluster_tolerated_failures
           )
             unless on (job) cairn:no_quorum
-            unless on (job) cairn_cluster_problems{problem="writes_stalled"} > 0
+            unless on (job, member) (cairn_cluster_problems{problem="etcd_down"}
+              and on (job) ALERTS{alertname="CairnWritesStalled", alertstate="firing"}
+              unless on (job, member) ALERTS{alertname="CairnEtcdDown", alertstate="firing"})
             unless on (job, member) cairn:member_down
             unless on (job, member) label_replace(cairn:disk_full, "member", "$1", "instance", "(.+)")
         for: 1m

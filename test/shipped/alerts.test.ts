@@ -19,6 +19,7 @@ const NOTICE = notice(HAS_PROMTOOL, 'promtool')
 
 const DB = 'namespace="prod",group="shop",service="db"'
 const C_IS_DOWN = onMembers(problem('member_down', 'member="c"'), 1, 1)
+const STALL = problem('writes_stalled', 'member="a"')
 const SERVFAILS = 'cairn_dns_responses_total{rcode="SERVFAIL"} 0+9x20'
 const FAILED_DB = [
   `cairn_service_down{${DB}} 1`,
@@ -132,6 +133,38 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     ],
     'CairnMemberDead critical',
     'CairnNoMajority critical',
+  ],
+  [
+    'a bad path to the leader stalls writes',
+    [
+      ...membersUp(3, 0),
+      ...onMembers(STALL, 1, 1, 1),
+      ...onMembers(problem('member_down', 'member="a"'), 0, '0 1x9', '0 1x9'),
+      `${problem('etcd_down', 'member="b"')} 0 1x9`,
+    ],
+    'CairnWritesStalled critical',
+  ],
+  [
+    'writes stall after a host has failed',
+    [...membersUp(2, 0), ...C_IS_DOWN, `${STALL} 0x4 1x9`],
+    'CairnMemberDead critical',
+    'CairnWritesStalled critical',
+  ],
+  [
+    'writes stall after an etcd has failed',
+    [...membersUp(3, 0), `${problem('etcd_down', 'member="c"')} 1`, `${STALL} 0x4 1x9`],
+    'CairnEtcdDown critical',
+    'CairnWritesStalled critical',
+  ],
+  [
+    'a host is still off when a stall ends',
+    [...membersUp(2, 0), ...C_IS_DOWN, `${STALL} 1x4 0x9`],
+    'CairnMemberDead critical',
+  ],
+  [
+    'a host is off, and stalls are too short for their alert',
+    [...membersUp(2, 0), ...C_IS_DOWN, `${STALL} ${'1 0 '.repeat(5)}1`],
+    'CairnMemberDead critical',
   ],
   [
     'a dead host takes a service down',

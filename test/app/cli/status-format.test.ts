@@ -31,6 +31,15 @@ test('a large outage fits the terminal, with names, ages and a safe command', ()
   )
 })
 
+test.each([
+  ['shop', 'shop'],
+  ['shop.api', 'shop.api --namespace public'],
+])('the suggested command finds the service %s', (name, args) => {
+  const names = REPORT.names.map((service) => ({ ...service, name, namespace: 'public' }))
+  const text = formatStatus({ ...REPORT, names }, { width: 100, hasColor: false, now: 0 })
+  expect(text.split('\n')).toContain(`For the instances: cairn why ${args}`)
+})
+
 test('colour marks the status', () => {
   expect(formatStatus(REPORT, { width: 100, hasColor: true, now: 0 })).toContain('\u001B[31mdown')
 })

@@ -102,8 +102,15 @@ function formatNames({ names, services }: StatusReport, screen: Screen): readonl
     `${heading}REASON`,
     ...rows,
     ...(more > 0 ? [`For ${more} more: cairn service list`] : []),
-    `For the instances: ${formatScopedCommand('why', first)}`,
+    `For the instances: ${formatWhyCommand(first)}`,
   ]
+}
+
+/** Without a namespace or group, `why` would read `shop.api` as a DNS name, and `a:1` as a host. */
+function formatWhyCommand(service: TroubledName): string {
+  const isPlainLabel = /^[\w-]+$/.test(service.name)
+  const flags = isPlainLabel ? {} : { namespace: service.namespace }
+  return formatScopedCommand('why', service, [], flags)
 }
 
 function labelOf({ name, group, namespace, namespaceName, extraName }: TroubledName): string {

@@ -122,6 +122,7 @@ test('a promotion that leaves a site without addresses warns, and degrades the n
   await api.register('web', '172.17.0.1', 80, '&ephemeral=false&clusterName=sh')
   const { stderr } = await runCairn(['canary', 'promote', 'web', `--server=${server.url}`])
   expect(stderr).toContain('clients in sh would get no healthy instance for web.nacos')
+  expect(stderr).toMatch(/^first start the new version .*\nstop the old instances/m)
   await eventually(async () => {
     const text = await api.call('GET', '/cairn/v1/dns/explain?name=web.nacos&client=127.2.0.1')
     expect(JSON.parse(text)).toMatchObject({

@@ -30,6 +30,10 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   else context.write(formatRows([{ changed, split, previous, owners }], output))
   if (action !== 'finish') {
     const version = action === 'promote' ? 'the old instances' : 'the canary'
+    if (risks.length > 0) {
+      const wanted = action === 'promote' ? 'new' : 'old'
+      context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
+    }
     context.writeStderr(`stop ${version}, and then remove the split with cairn canary finish\n`)
     await warnOfIgnoredRouting(params, context)
   }

@@ -101,7 +101,7 @@ async function changePolicy(
   ) {
     await warnOfSelectors(args, context)
   }
-  if (args.policy.get('route') || args.policy.get('split')) {
+  if (args.policy.get('route') || args.policy.get('split') || args.policy.has('nacos_routing')) {
     await warnOfIgnoredRouting(serviceParams(args), context)
   }
   return 0

@@ -1,6 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { run } from './process.ts'
 
 export interface Build extends Disposable {
@@ -10,7 +10,8 @@ export interface Build extends Disposable {
 
 /** Builds the server into a temporary directory, unless `dist` names an existing build. */
 export async function buildServer(dist: string | undefined): Promise<Build> {
-  if (dist !== undefined) return { command: join(dist, 'cairn'), [Symbol.dispose]: () => undefined }
+  if (dist !== undefined)
+    return { command: resolve(dist, 'cairn'), [Symbol.dispose]: () => undefined }
   const folder = mkdtempSync(join(tmpdir(), 'cairn-build-'))
   await run([process.execPath, 'src/packaging/build.ts', folder])
   // The command looks for Node.js next to itself.

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
  *
  * The kernel's per-thread `schedstat` is exact to the nanosecond, `/proc/PID/stat` only to a tick
  * (10 ms). All threads count, a control-plane thread as much as a data-plane one. A thread that
- * ends between two readings takes its time with it; servers do not end threads while they serve.
+ * ends between two readings counts as idle between them.
  */
 
 export const root: string = fileURLToPath(new URL('..', import.meta.url))
@@ -53,20 +53,33 @@ export interface CpuReading {
   readonly wait: number
 }
 
-export function readCpu(pid: number): CpuReading {
+export interface ProcessCpu extends CpuReading {
+  readonly threads: ReadonlyMap<string, CpuReading>
+}
+
+export function readCpu(pid: number): ProcessCpu {
   let run = 0
   let wait = 0
+  const threads = new Map<string, CpuReading>()
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
     const [ran, waited] = readThread(`/proc/${pid}/task/${thread}/schedstat`)
+    if (ran > 0) threads.set(thread, { run: ran, wait: waited })
     run += ran
     wait += waited
   }
-  return { run, wait }
+  return { run, wait, threads }
 }
 
-export function cpuSince(pid: number, before: CpuReading): CpuReading {
-  const now = readCpu(pid)
-  return { run: now.run - before.run, wait: now.wait - before.wait }
+/** Subtracts per thread, because a total loses the whole life of each thread that a JVM retires. */
+export function cpuSince(pid: number, before: ProcessCpu): CpuReading {
+  let run = 0
+  let wait = 0
+  for (const [thread, now] of readCpu(pid).threads) {
+    const earlier = before.threads.get(thread)
+    run += now.run - (earlier?.run ?? 0)
+    wait += now.wait - (earlier?.wait ?? 0)
+  }
+  return { run, wait }
 }
 
 /** Resident set in MB (10^6 bytes). */

@@ -2,6 +2,7 @@ import {
   CLIENT_CORE,
   type CpuReading,
   cpuSince,
+  type ProcessCpu,
   processTree,
   readBusy,
   readCpu,
@@ -40,8 +41,8 @@ export async function measureUndisturbed<T extends Metered>(
 export class Meter {
   readonly #pids: readonly number[]
   readonly #cores: readonly number[]
-  readonly #server: readonly CpuReading[]
-  readonly #own: CpuReading
+  readonly #server: readonly ProcessCpu[]
+  readonly #own: ProcessCpu
   readonly #busy: readonly number[]
   readonly #start = performance.now()
 

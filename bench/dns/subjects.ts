@@ -103,7 +103,7 @@ export async function startDns(name: SubjectName, stage: DnsServerSetup): Promis
 }
 
 /** Starts Cairn and registers all names. `flags` are passed to Node. */
-export async function startPopulated(
+async function startPopulated(
   stage: DnsServerSetup,
   engine: 'batch' | 'dgram',
   flags: readonly string[] = [],

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { encodeGrpcFrame } from '../../src/adapters/grpc/frame.ts'
 import { decodePayload } from '../../src/core/nacos/grpc/payload.ts'
-import { GRPC_FRAME_HEADER_BYTES } from '../../src/kernel/grpc-framing.ts'
+import { GrpcFrameDecoder } from '../../src/kernel/grpc-framing.ts'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 /** Types and flags of frames (RFC 9113 §6). */
@@ -17,7 +17,7 @@ const POST = Buffer.of(0x83, 0x86, 0x01, 1, 0x78)
 const GRPC = Buffer.from('\x0f\x10\x10application/grpc\x00\x02te\x08trailers')
 /** Nacos accepts instances only on a connection with these labels. */
 const SETUP = '{"abilityTable":{},"labels":{"source":"sdk","module":"naming"}}'
-/** Concurrent requests. The server allows 100. */
+/** Concurrent requests. */
 const AT_ONCE = 50
 
 function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
@@ -41,13 +41,18 @@ export class RawGrpc {
   #stream = 1
   #isSetUp = false
   #ended = 0
-  /** Whether the client acknowledges short pushes, as real clients do. */
+  /** Whether the client acknowledges pushes, as real clients do. */
   acknowledgesPushes = false
   /** Called for each push that the client has acknowledged. */
   onPush: ((type: string, body: string) => void) | undefined
   onClose: (() => void) | undefined
   /** The callbacks of `request`, by stream. */
   readonly #requests = new Map<number, (response: Buffer | undefined) => void>()
+  /** A DATA frame can hold several pushes, or a part of one. */
+  readonly #pushes = new GrpcFrameDecoder(
+    { messageBytesMax: Number.POSITIVE_INFINITY, reserve: () => undefined },
+    (push) => this.#acknowledge(push),
+  )
   #wake: () => void = () => undefined
 
   private constructor(socket: Socket) {
@@ -166,7 +171,7 @@ export class RawGrpc {
       if (type === PING) this.#socket.write(frame(PING, 1, 0, this.#bytes.subarray(at + HEAD, end)))
       if (type === DATA && this.#bytes.readUInt32BE(at + 5) === 1) {
         this.#isSetUp = true
-        if (this.acknowledgesPushes) this.#acknowledge(this.#bytes.subarray(at + HEAD, end))
+        if (this.acknowledgesPushes) this.#pushes.push(this.#bytes.subarray(at + HEAD, end))
       }
       if (type === DATA && this.#requests.size > 0) {
         this.#requests.get(this.#bytes.readUInt32BE(at + 5))?.(this.#bytes.subarray(at + HEAD, end))
@@ -178,8 +183,8 @@ export class RawGrpc {
     this.#wake()
   }
 
-  #acknowledge(push: Buffer): void {
-    const { type, body } = decodePayload(push.subarray(GRPC_FRAME_HEADER_BYTES))
+  #acknowledge(push: Uint8Array): void {
+    const { type, body } = decodePayload(push)
     const { requestId } = JSON.parse(body) as { readonly requestId?: string }
     const answer = JSON.stringify({ requestId, resultCode: 200 })
     this.#socket.write(

@@ -60,6 +60,8 @@ const RUNS: readonly TinyRun[] = [
 
 enterNamespaces()
 process.chdir(root)
+// Under `npm run trials`, relative paths would start in the checkout instead of its clone.
+delete process.env['INIT_CWD']
 for (const file of readdirSync('bench').filter((name) => name.endsWith('.bench.ts'))) {
   const isListed = RUNS.some(({ command }) => command.startsWith(file))
   assert.ok(isListed, `add bench/${file} to ${import.meta.filename}`)

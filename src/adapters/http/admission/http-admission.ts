@@ -46,6 +46,13 @@ interface KernelWaits {
 
 const UNKNOWN_WAITS: KernelWaits = { acceptedUntil: -Infinity, readDataAgeMs: () => 0 }
 
+/**
+ * A request carries its own age, because a write can outlive its connection. In a WeakMap, the age
+ * would keep the request and its response alive until the next full garbage collection.
+ */
+const AGE: unique symbol = Symbol('age')
+type AgedRequest = IncomingMessage & { [AGE]?: RequestAge }
+
 interface AdmissionStats {
   readonly connections: number
   readonly responseBytes: number
@@ -66,8 +73,6 @@ export class HttpAdmission {
   readonly #responses: ResponseBudget
   readonly #rejections = new Map<RejectionCause, number>(CAUSES.map((cause) => [cause, 0]))
   readonly #kernel: KernelWaits
-  /** By request, because a write can outlive its connection. */
-  readonly #ages = new WeakMap<IncomingMessage, RequestAge>()
   #bodyBytes = 0
   /** Buffered request body bytes of clients without any permissions. Included in `#bodyBytes`. */
   #unprivilegedBytes = 0
@@ -120,7 +125,7 @@ export class HttpAdmission {
    * connection is sent. A request without a body also waits for the fair scheduler; see `schedule`.
    */
   admitRequest(
-    request: IncomingMessage,
+    request: AgedRequest,
     response: ServerResponse,
     route: string,
     start: () => void,
@@ -132,7 +137,7 @@ export class HttpAdmission {
     const lastStall = this.#stalls.lastStall()
     this.#connections.markBusy(connection, response)
     if (!READ_METHODS.has(request.method ?? ''))
-      this.#ages.set(request, this.#watch(connection, response, lastStall))
+      request[AGE] = this.#watch(connection, response, lastStall)
     const key = schedulerKey(connection, request, route)
     if (response.socket === null) this.#queue(connection, key, response, start)
     else if (hasBody(request)) start()
@@ -145,8 +150,8 @@ export class HttpAdmission {
   }
 
   /** Returns what decides whether a request is stale. GET and HEAD requests never are. */
-  ageOf(request: IncomingMessage): RequestAge {
-    return this.#ages.get(request) ?? NEVER_STALE
+  ageOf(request: AgedRequest): RequestAge {
+    return request[AGE] ?? NEVER_STALE
   }
 
   #watch(

@@ -68,6 +68,7 @@ test('a namespace has a TTL, a number of answers, or both', () => {
       '[dns.namespace_answers]\nProd = "all"\ndev = "auto"\n',
   )
   expect(answerPolicy(settings)).toEqual({
+    sites: new Set(),
     ttl: 2,
     answers: 0,
     locality: 'prefer',

@@ -73,7 +73,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.route('**/cairn/v1/dns/forwarding', async (route) => {
         const counts = { tookMs: 1, answers: 1, errors: 0, silences: 0 }
         const servers = [{ server: EVIL, state: 'well', ...counts }]
-        const routes = [{ suffix: EVIL, servers: [EVIL] }]
+        const routes = [{ suffix: EVIL, servers: [EVIL], down: [] }]
         await route.fulfill({
           json: { routes, servers, cache: { hits: 0, misses: 0, entries: 0 } },
         })

@@ -22,11 +22,16 @@ const FILES = globSync('*/inputs.jsonl', { cwd: import.meta.dirname })
   .toSorted()
   .toReversed()
 
-describe.each(sampleOf(FILES, 1))('%s', (file) => {
-  const scenarios = readFileSync(join(import.meta.dirname, file), 'utf8')
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line) as Scenario<Step & Outcome>)
+/** Each distinct scenario, with the newest file that has it. */
+const FILE_OF_LINE = new Map<string, string>()
+for (const file of sampleOf(FILES, 1)) {
+  const text = readFileSync(join(import.meta.dirname, file), 'utf8')
+  for (const line of text.trimEnd().split('\n')) FILE_OF_LINE.getOrInsert(line, file)
+}
+
+describe.each([...Map.groupBy(FILE_OF_LINE, ([, file]) => file)])('%s', (_file, lines) => {
+  const scenarios = lines
+    .map(([line]) => JSON.parse(line) as Scenario<Step & Outcome>)
     .filter((_, n) => IS_LONG || n % 18 === 0)
 
   test.each(scenarios)('$title is accepted and gives the same answers', async (scenario) => {

@@ -21,6 +21,8 @@ test.each(globSync('*/listings.txt', { cwd: import.meta.dirname }))(
   async (path) => {
     const released = readFileSync(join(import.meta.dirname, path), 'utf8')
     const current = await replayListings(released)
-    expect(findBreaks(released, current, CORRECTIONS[dirname(path)])).toEqual([])
+    const breaks = findBreaks(released, current, CORRECTIONS[dirname(path)])
+    // The summary of `.ci/run` repeats only the first line of an error.
+    expect(breaks, JSON.stringify(breaks, ['command', 'current'])).toEqual([])
   },
 )

@@ -29,7 +29,8 @@ a member does not have its share of the connections ± 20% five minutes after th
 const LIST_INTERVAL_MS = 50
 const BALANCE_WITHIN_MS = 300_000
 const REGISTER_WITHIN_MS = 600_000
-const [PUBLISHERS, PUBLISH_MS] = [32, 10_000]
+const PUBLISHERS = 32
+const PUBLISH_MS = 10_000
 
 const { values: options } = parseArgs({
   options: {
@@ -217,7 +218,8 @@ class ClusterBench {
 async function publish(member: BenchMember): Promise<string> {
   const startedAt = performance.now()
   const latencies: number[] = []
-  let [sent, failed] = [0, 0]
+  let sent = 0
+  let failed = 0
   const publisher = async (): Promise<void> => {
     for (let at = startedAt; at - startedAt < PUBLISH_MS; at = performance.now()) {
       const body = new URLSearchParams({

@@ -33,7 +33,8 @@ function countWakeUps(pid: number): number {
 
 async function measure({ pid }: TestServer, startMs: number): Promise<Figures> {
   await sleep((Number(values.seconds) - WINDOW_SECONDS) * 1_000)
-  const [wakeUps, cpu] = [countWakeUps(pid), readCpu(pid).run]
+  const wakeUps = countWakeUps(pid)
+  const cpu = readCpu(pid).run
   await sleep(WINDOW_SECONDS * 1_000)
   return {
     'RSS, MiB': readMemoryMib(pid, 'VmRSS'),

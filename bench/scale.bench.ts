@@ -29,9 +29,11 @@ type Figures = Record<string, number>
 async function registerAll(server: ProbedServer, fleet: Fleet, count: number): Promise<Figures> {
   const changesBefore = await server.metric('cairn_registry_changes_total')
   await server.stalls()
-  const [started, cpuBefore] = [performance.now(), server.cpuSeconds]
+  const started = performance.now()
+  const cpuBefore = server.cpuSeconds
   const slowestMs = await fleet.register(count)
-  const [seconds, cpu] = [(performance.now() - started) / 1_000, server.cpuSeconds - cpuBefore]
+  const seconds = (performance.now() - started) / 1_000
+  const cpu = server.cpuSeconds - cpuBefore
   const { stallMs, stallCpuMs, collectionMs } = await server.stalls()
   const changes = (await server.metric('cairn_registry_changes_total')) - changesBefore
   return {

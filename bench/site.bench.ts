@@ -21,7 +21,9 @@ of failure have left DNS on all members. Needs etcd, redis-server, dnsperf and n
 /** Starts to measure a member. The result describes its cost since then. */
 function meter(member: BenchMember): () => string {
   const etcd = member.etcdPid ?? NaN
-  const [startedAt, server, store] = [performance.now(), member.cpuSeconds, readCpu(etcd).run]
+  const startedAt = performance.now()
+  const server = member.cpuSeconds
+  const store = readCpu(etcd).run
   const share = (seconds: number): string =>
     `${((seconds * 100_000) / (performance.now() - startedAt)).toFixed(1)}%`
   return () =>
@@ -40,7 +42,8 @@ async function main(): Promise<number> {
       help: { type: 'boolean' },
     },
   })
-  const [tenths, seconds] = [Number(values.tenths), Number(values.seconds)]
+  const tenths = Number(values.tenths)
+  const seconds = Number(values.seconds)
   const isIsolated = Object.keys(networkInterfaces()).join() === 'lo'
   const isValid = [tenths, seconds].every((value) => Number.isInteger(value) && value > 0)
   if (values.help === true || !isIsolated || !isValid) {

@@ -6,7 +6,9 @@ import { sleep } from '../process.ts'
 export const INSTANCES_PER_SERVICE = 5
 const GRPC_PORT = 9848
 /** The Java client's request timeout, redo interval, and idle time before a health check. */
-const [TIMEOUT_MS, REDO_MS, IDLE_MS] = [3_000, 3_000, 5_000]
+const TIMEOUT_MS = 3_000
+const REDO_MS = 3_000
+const IDLE_MS = 5_000
 const HEALTH_CHECK_TRIES = 3
 const HEALTH_CHECK = encodeGrpcFrame('HealthCheckRequest', '{"headers":{},"requestId":"1"}')
 

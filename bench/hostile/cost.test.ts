@@ -18,7 +18,8 @@ test('no request costs more than 5 ms of CPU time per 10 KB', async () => {
   await using server = await startLarge(SIZE)
   const target = targetOf(server)
   const rng = new SeededRng(9)
-  const [requests, questions] = [new HttpRequests(rng), new DnsBursts(rng)]
+  const requests = new HttpRequests(rng)
+  const questions = new DnsBursts(rng)
   const tooExpensive: string[] = []
   const check = async (request: HostileRequest): Promise<void> => {
     const { name, bytes, ms, share } = await costOf(target, request)

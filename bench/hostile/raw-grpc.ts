@@ -6,7 +6,12 @@ import { GrpcFrameDecoder } from '../../src/kernel/grpc-framing.ts'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 /** Types and flags of frames (RFC 9113 §6). */
-const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 8]
+const DATA = 0
+const HEADERS = 1
+const RST_STREAM = 3
+const SETTINGS = 4
+const PING = 6
+const WINDOW_UPDATE = 8
 const END_STREAM = 1
 const END_HEADERS = 4
 const HEAD = 9

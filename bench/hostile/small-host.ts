@@ -29,7 +29,8 @@ const { values } = parseArgs({
     dist: { type: 'string' },
   },
 })
-const [mib, seconds] = [Number(values.mib), Number(values.seconds)]
+const mib = Number(values.mib)
+const seconds = Number(values.seconds)
 const INSTANCES = 20_000
 /** The registry has six times this many instances. Valid requests deregister a few. */
 const SIZE = 3_400
@@ -59,7 +60,8 @@ function flood(kind: (typeof FLOOD_KINDS)[number]): Load {
 
 async function sendRequests(server: TestServer): Promise<string> {
   const rng = new SeededRng(7)
-  const [requests, queries] = [new HttpRequests(rng), new DnsBursts(rng)]
+  const requests = new HttpRequests(rng)
+  const queries = new DnsBursts(rng)
   const target = targetOf(server)
   for (const request of [...FIXED_REQUESTS, ...NAME_VARIANT_QUERIES]) await request.send(target)
   for (let i = 0; i < Number(values.count); i++) {

@@ -13,7 +13,8 @@ function mainThreadMs({ pid }: TestServer): number {
 
 test('144,000 AXFR requests of an allowed client use little main-thread time', async () => {
   await using server = await startWithTransfers()
-  const [before, started] = [mainThreadMs(server), performance.now()]
+  const before = mainThreadMs(server)
+  const started = performance.now()
   const limited = await floodWithTransfers(server, REQUESTS)
   const seconds = (performance.now() - started) / 1000
   expect(limited).toBeGreaterThan(REQUESTS - 100 * (seconds + 1))

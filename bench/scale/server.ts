@@ -43,7 +43,8 @@ export class ProbedServer implements AsyncDisposable {
 
   /** Resolves once the server responds to its liveness probe. */
   static async start({ program, directory, instances }: ServerPlan): Promise<ProbedServer> {
-    const [http, grpc] = [await findFreePort(), await findFreePort()]
+    const http = await findFreePort()
+    const grpc = await findFreePort()
     const report = join(directory, 'probe.json')
     const ports = [`--http.port=${http}`, `--grpc.port=${grpc}`, '--dns.port=0']
     const flags = [`--server.data-dir=${join(directory, 'data')}`, '--health.checks=false']

@@ -15,7 +15,8 @@ export class ShiftedClock implements Disposable {
   #slot = 0
 
   constructor() {
-    const [library, offsets] = [join(this.#folder, 'clock.so'), join(this.#folder, 'offsets')]
+    const library = join(this.#folder, 'clock.so')
+    const offsets = join(this.#folder, 'offsets')
     const source = join(import.meta.dirname, 'shifted-clock.c')
     execFileSync('cc', ['-O2', '-shared', '-fPIC', '-o', library, source, '-ldl'])
     this.#file = openSync(offsets, 'w')

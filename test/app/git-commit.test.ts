@@ -22,7 +22,8 @@ test.skipIf(!HAS_GIT)(
   'the commit is read from a branch, packed refs, a worktree and a detached HEAD',
   () => {
     using dir = mkdtempDisposableSync(join(tmpdir(), 'cairn-git-'))
-    const [clone, worktree] = [join(dir.path, 'clone'), join(dir.path, 'worktree')]
+    const clone = join(dir.path, 'clone')
+    const worktree = join(dir.path, 'worktree')
     git(dir.path, 'init', 'clone')
     const first = commit(clone, 'first')
     expect(readGitCommit(clone)).toBe(first)

@@ -33,7 +33,8 @@ export class CheckedHosts {
     const replica = await primary.startReplica(redisAt(site.DATABASE_HOSTS[1]))
     const delayMs = SLOWNESS * site.timingOf(run.site, 'web').timeoutMs
     const web = createServer(({ socket }, response) => {
-      const [host, faults] = [site.identifyHost(socket.localAddress ?? ''), [...run.activeFaults]]
+      const host = site.identifyHost(socket.localAddress ?? '')
+      const faults = [...run.activeFaults]
       const fails = faults.some((each) => each.kind === 'hosts-fail' && each.hosts.includes(host))
       const respond = (): void => void response.writeHead(fails ? 503 : 200).end()
       if (faults.some(({ kind }) => kind === 'hosts-slow')) setTimeout(respond, delayMs)
@@ -77,7 +78,8 @@ export async function runDrains(run: Run, random: SimRandom): Promise<void> {
     return run.now()
   }
   for (let start = await idle(); !run.isOver; start = await idle()) {
-    const [service, address] = [random.pick(site.WEB_SERVICES), random.pick(site.WEB_HOSTS)]
+    const service = random.pick(site.WEB_SERVICES)
+    const address = random.pick(site.WEB_HOSTS)
     const isWhole = random.pick([false, true])
     const ip = registeredHost(run, address)
     const route = isWhole

@@ -12,7 +12,8 @@ const CRASH_MS = {
   grpc: { absent: 0, removed: 60_000 },
 } as const
 /** From "How long instances stay" in docs/reference/cluster.md. */
-const [RECONNECT_MS, MEMBER_TROUBLE_MS] = [320_000, 120_000]
+const RECONNECT_MS = 320_000
+const MEMBER_TROUBLE_MS = 120_000
 
 /** From `graceMs` after `start` until `end`, answers must show the address in this state. */
 export interface Expectation extends Period {
@@ -67,7 +68,8 @@ function whileLive(
         .filter((healedAt) => time <= healedAt + PROPAGATION_MS)
       departures.push(...delayed, disturbances.nextLonePause(time))
     }
-    const [last, end] = [leases.at(-1), Math.min(time + LEASE_MS, stop, ...departures)]
+    const last = leases.at(-1)
+    const end = Math.min(time + LEASE_MS, stop, ...departures)
     if (last !== undefined && time <= last.end) last.end = end
     else leases.push({ start: time, end })
   }
@@ -151,7 +153,8 @@ function webExpectations(history: History, service: string): readonly Expectatio
       return stateAt(address, time) !== stateAt(address, times[i - 1] ?? 0)
     })
     return changes.flatMap((start, i) => {
-      const [state, end] = [stateAt(address, start), changes[i + 1] ?? Infinity]
+      const state = stateAt(address, start)
+      const end = changes[i + 1] ?? Infinity
       const reason = `the web hosts that were down: ${downAt(start).join(', ') || 'none'}`
       if (state === undefined) return []
       return {

@@ -188,7 +188,8 @@ export class Host {
   }
 
   #setTracer(program: Program): void {
-    const [pid, syncMs] = [this.member.pidOf(program), this.#find('slow-disk')?.syncMs]
+    const pid = this.member.pidOf(program)
+    const syncMs = this.#find('slow-disk')?.syncMs
     const failure = program === 'server' ? this.#find('call') : undefined
     const injections = [
       ...(syncMs === undefined ? [] : [`fsync,fdatasync:delay_enter=${syncMs}ms`]),
@@ -216,7 +217,8 @@ export class Host {
 /** Records each second in which a server waited for a core for more than half of the time. */
 export async function recordOverloads(run: Run, hosts: readonly Host[]): Promise<void> {
   while (!run.isOver) {
-    const [start, before] = [run.now(), hosts.map((host) => host.readCpuWaitMs())]
+    const start = run.now()
+    const before = hosts.map((host) => host.readCpuWaitMs())
     await sleep(1_000)
     const waits = hosts.map((host, i) => host.readCpuWaitMs() - (before[i] ?? 0))
     const end = run.now()

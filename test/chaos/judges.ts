@@ -264,7 +264,8 @@ function wrongPeriods(
     if (isWrong) groups.at(-1)?.push(verdict)
   }
   return groups.flatMap((group) => {
-    const [first, last] = [group[0], group.at(-1)]
+    const first = group[0]
+    const last = group.at(-1)
     if (!first || !last || last.start - first.start < toleranceMs) return []
     const details = [...new Set([first, last])].map(
       (each) => `${formatTime(each.start)} ${each.text}`,

@@ -10,7 +10,8 @@ import { sh, type Network } from '../support/network.ts'
 import type { Run } from './history.ts'
 import * as site from './site.ts'
 
-const [NXDOMAIN, REFUSED] = [3, 5]
+const NXDOMAIN = 3
+const REFUSED = 5
 
 interface Response {
   readonly rcode?: number

@@ -25,7 +25,8 @@ export async function buildPreviousRelease(): Promise<string> {
   const search = ['-G^const PREVIOUS_RELEASE', '--', 'src/core/cluster/upgrade-path.ts']
   const { stdout } = await execute('git', ['log', '-1', '--format=%P', ...search], { cwd: ROOT })
   if (stdout.trim() === '') throw new Error('the previous release needs the whole Git history')
-  const [source, program] = [join(tmpdir(), 'previous-source'), join(tmpdir(), 'previous')]
+  const source = join(tmpdir(), 'previous-source')
+  const program = join(tmpdir(), 'previous')
   mkdirSync(source)
   await execute('git', ['archive', '-o', `${source}.tar`, stdout.trim()], { cwd: ROOT })
   await execute('tar', ['-xf', `${source}.tar`, '-C', source])

@@ -9,7 +9,8 @@ import { CALL_FAILURES, formatCall } from './system-calls.ts'
 /** TCP retransmits for up to two minutes, so a fault can have effects for that long. */
 const AFTERMATH_MS = 120_000
 /** How many findings of one group are printed with their history, and how many at all. */
-const [DETAILED_MAX, LISTED_MAX] = [1, 5]
+const DETAILED_MAX = 1
+const LISTED_MAX = 5
 
 interface ExplainedFinding extends Finding {
   readonly before: readonly Fault[]

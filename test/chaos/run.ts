@@ -82,7 +82,8 @@ function readOptions() {
 function readSchedule(options: ReturnType<typeof readOptions>): Schedule {
   if (options.replay !== undefined) return readReplay(options.replay)
   const seed = Number(options.seed ?? Math.floor(Math.random() * 1e9))
-  const [minutes, clients] = [Number(options.minutes ?? 10), Number(options.clients ?? 40)]
+  const minutes = Number(options.minutes ?? 10)
+  const clients = Number(options.clients ?? 40)
   if (!Number.isInteger(seed)) throw new Error('--seed needs an integer')
   if (!(minutes > 0 && clients > 0)) throw new Error('--minutes and --clients must be positive')
   const site = drawSite(seed, options.site?.split(','))
@@ -104,7 +105,8 @@ function readReplay(path: string): Schedule {
 /** Returns the items that a comma-separated list names. The list may also be `all` or `none`. */
 function select<T>(list: string, items: readonly T[], nameOf: (item: T) => string): readonly T[] {
   if (list === 'all') return items
-  const [wanted, known] = [list === 'none' ? [] : list.split(','), items.map(nameOf)]
+  const wanted = list === 'none' ? [] : list.split(',')
+  const known = items.map(nameOf)
   const unknown = wanted.find((name) => !known.includes(name))
   if (unknown === undefined) return items.filter((item) => wanted.includes(nameOf(item)))
   const isOfOtherSite = FAULT_KINDS.some((kind) => kind === unknown)

@@ -108,7 +108,9 @@ const WITNESS_KINDS = new Set<FaultKind>(['kill', 'pause', 'freeze', 'cut', 'rej
 const UNFIT_FOR_PREVIOUS = new Set<FaultKind>(['hosts-gone', 'dead-domain', 'database-slow'])
 const FIRST_FAULT_MS = 15_000
 /** A failing call lasts longer than the 10 s between two runs of most background jobs. */
-const [CALL_MS, CALL_PAUSE_MS, RESTART_MS] = [12_000, 4_000, 20_000]
+const CALL_MS = 12_000
+const CALL_PAUSE_MS = 4_000
+const RESTART_MS = 20_000
 /** A call that users need fails for longer than the status may stay silent. */
 const FELT_CALL_MS = 20_000
 
@@ -185,10 +187,8 @@ export function scheduleCalls(options: ScheduleOptions, calls: readonly CallFail
   const members = serversOf(options.site).slice(-1)
   let next = FIRST_FAULT_MS
   const faults = calls.map(({ call, error }): Fault => {
-    const [start, end] = [
-      next,
-      next + (SYSTEM_CALLS[call]?.neededBy.length ? FELT_CALL_MS : CALL_MS),
-    ]
+    const start = next
+    const end = next + (SYSTEM_CALLS[call]?.neededBy.length ? FELT_CALL_MS : CALL_MS)
     next = end + (isFatal({ call, error }) ? RESTART_MS : CALL_PAUSE_MS)
     return { kind: 'call', call, error, members, start, end }
   })
@@ -207,7 +207,8 @@ function drawFault(
   member: MemberName,
   site: Site,
 ): FaultDetails & Pick<Fault, 'members'> {
-  const [members, all] = [[member], membersOf(site)]
+  const members = [member]
+  const all = membersOf(site)
   const peers = all.filter((name) => name !== member)
   const rejection = random.pick<Rejection>(['reject', 'reset'])
   const route = random.pick<Route>(['blackhole', 'unreachable', 'prohibit'])

@@ -13,7 +13,8 @@ const LONE_WRITERS = 30
 /** Writers that share a key, for each kind of data. */
 const RIVAL_WRITERS = 3
 /** The checker's cost grows with a key's writes, and exponentially with its unknown results. */
-const [WRITES_PER_KEY, UNKNOWN_PER_KEY] = [40, 6]
+const WRITES_PER_KEY = 40
+const UNKNOWN_PER_KEY = 6
 /** Makes the databases grow, so that a full disk soon fails a write. */
 const PADDING = '.'.repeat(4_000)
 const REFUSAL = /nothing was (?:changed|written)|cannot accept changes now/
@@ -161,7 +162,8 @@ export class Writers {
   async #write(slot: Slot, prefersGrpc: boolean, idleMsMax: number): Promise<void> {
     const run = this.#run
     const random = this.#random.fork(String(this.#writers++))
-    const [http, grpc] = [new HttpClient(run), new GrpcSession(run, random)]
+    const http = new HttpClient(run)
+    const grpc = new GrpcSession(run, random)
     while (!run.isOver) {
       const { register } = slot
       const { resource, id } = register
@@ -199,7 +201,8 @@ export class Writers {
     while (!this.#run.isOver) {
       await sleep(1_000)
       if (untried.length === 0) untried = this.#run.members
-      const [member, start] = [this.#random.pick(untried), this.#run.now()]
+      const member = this.#random.pick(untried)
+      const start = this.#run.now()
       const registers = this.#slots.map(({ register }) => register)
       const isSynchronized = await this.#synchronize(member)
       untried = isSynchronized ? [] : untried.filter((other) => other !== member)

@@ -32,7 +32,9 @@ test('servers are used round-robin, and a preferred server comes next', async ()
 })
 
 test('an address server is polled every 30 s, and the last valid list is kept', async () => {
-  let [status, list, requests] = [200, 'a:1\nb:2\n', 0]
+  let status = 200
+  let list = 'a:1\nb:2\n'
+  let requests = 0
   const running = createServer((_, response) => {
     requests += 1
     response.writeHead(status).end(list)

@@ -46,7 +46,8 @@ function portsOf(list: readonly Instance[] | undefined): string | undefined {
 }
 
 test('an instance is registered, picked, and removed when its client closes', async () => {
-  const [provider, consumer] = [client(), client()]
+  const provider = client()
+  const consumer = client()
   const instance = { port: 80, ip: '10.0.0.1', weight: 3, metadata: { zone: 'a' } }
   const me = await provider.register('orders', { ...instance, cluster: 'c' })
   expect(me).toMatchObject({ ip: '10.0.0.1', port: 80 })

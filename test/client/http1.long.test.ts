@@ -137,7 +137,9 @@ const writes = (): number => requests.filter((line) => line.startsWith('POST')).
 
 test('an unchanged instance is not re-registered with the others', async () => {
   const naming = await transport.openNaming(server, listener, NEVER)
-  const [first, second, third] = [at('10.0.0.1'), at('10.0.0.2'), at('10.0.0.3')]
+  const first = at('10.0.0.1')
+  const second = at('10.0.0.2')
+  const third = at('10.0.0.3')
   await naming.setInstances(ORDERS, [first], NEVER)
   await naming.setInstances(ORDERS, [first, second], NEVER)
   await naming.setInstances(ORDERS, [first, second, third], NEVER)

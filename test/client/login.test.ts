@@ -84,7 +84,8 @@ test.for([
     })
     .catch((error: unknown) => error)
   const store = new ClientSnapshotStore(dir.path, () => undefined)
-  const [snapshots, key] = [new ConfigSnapshots(store, ''), { group: 'g', dataId: 'a' }]
+  const snapshots = new ConfigSnapshots(store, '')
+  const key = { group: 'g', dataId: 'a' }
   snapshots.save(key, 'kept')
   expect(snapshots.recover(key, error)).toBe(text)
   await store.flush()

@@ -67,7 +67,8 @@ test('without a server a call times out, names the server and logs one line', as
 
 test('a replacement server gets all registrations, and watchers see no empty list', async () => {
   const old = start('a')
-  const [clientA, clientB] = [client('a'), client('a')]
+  const clientA = client('a')
+  const clientB = client('a')
   await after(0, clientA.register('orders', { port: 80 }))
   await after(0, clientA.register('orders', { port: 81 }))
   await after(0, clientB.register('orders', { port: 82 }))
@@ -92,7 +93,8 @@ test('a replacement server gets all registrations, and watchers see no empty lis
 
 test('an instance that does not return after a restart is removed after a grace period', async () => {
   const old = start('a')
-  const [clientA, clientB] = [client('a'), client('a')]
+  const clientA = client('a')
+  const clientB = client('a')
   await after(0, clientA.register('orders', { port: 80 }))
   await after(0, clientB.register('orders', { port: 82 }))
   const received = collect(clientA.watch('orders'))
@@ -109,7 +111,8 @@ test('an instance that does not return after a restart is removed after a grace 
 
 test('with three servers and one killed, no pick fails', async () => {
   const servers = ['a', 'b', 'c'].map(start)
-  const [clientA, clientB] = [client('a,b,c'), client('a,b,c')]
+  const clientA = client('a,b,c')
+  const clientB = client('a,b,c')
   for (const server of servers) {
     // Cluster members have the same instances.
     server.list = () => [{ ...INSTANCE, port: 80 }]
@@ -160,7 +163,8 @@ test('when the last instance is removed, watchers get an empty list and pick fai
 })
 
 test('no instance is lost when a server redirects its clients', async () => {
-  const [a, b] = [start('a'), start('b')]
+  const a = start('a')
+  const b = start('b')
   const nacos = client('a,b')
   await after(0, nacos.register('orders', { port: 80 }))
   const [from, to] = a.list(ORDERS).length > 0 ? [a, b] : [b, a]
@@ -290,7 +294,8 @@ test('a call fails over in time if the first server does not respond', async () 
 
 test('repeated server failures do not shrink a list', async () => {
   let server = start('a')
-  const [clientA, clientB] = [client('a'), client('a')]
+  const clientA = client('a')
+  const clientB = client('a')
   await after(0, clientA.register('orders', { port: 80 }))
   const received = collect(clientB.watch('orders'))
   await fixture.pass(20_000)

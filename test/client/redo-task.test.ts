@@ -28,7 +28,8 @@ test('a change is sent regardless of how many microtasks after the previous one 
   await fixture.pass(0)
   await opening
   for (let turns = 0; turns < 30; turns++) {
-    let [value, sent] = [0, 0]
+    let value = 0
+    let sent = 0
     const send = async (): Promise<void> => void (sent = value)
     const requestTimeout = new RequestTimeout(fixture, 1_000)
     const task = new RedoTask(

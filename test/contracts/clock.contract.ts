@@ -28,7 +28,8 @@ export function clockContract(name: string, make: () => ClockUnderTest): void {
 
     test('wall time is a current date and advances with now', async () => {
       const { clock, pass } = make()
-      const [wall, now] = [clock.wall(), clock.now()]
+      const wall = clock.wall()
+      const now = clock.now()
       expect(new Date(wall).getUTCFullYear()).toBeGreaterThanOrEqual(2026)
       await pass(20)
       expect(Math.abs(clock.wall() - wall - (clock.now() - now))).toBeLessThan(50)

@@ -32,7 +32,8 @@ test('an unreadable entry does not prevent restoring the others', async () => {
 })
 
 test('a persistent instance that another member removes during the load stays removed', async () => {
-  const [orders, saved] = [ref('orders'), instance(1, { kind: 'persistent' })]
+  const orders = ref('orders')
+  const saved = instance(1, { kind: 'persistent' })
   const clock = new SimClock()
   const registry = new Registry(new SimZones(new Digest(), clock))
   registry.commit([{ kind: 'instance_put', ref: orders, after: saved, reason: 'restored' }])

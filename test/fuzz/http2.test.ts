@@ -43,7 +43,8 @@ test('arbitrary frames cause no crash and do not affect other clients', () => {
   const frames = split(dialog())
   const rng = new SeededRng(11)
   const tries = runCount(250_000, 2_000)
-  let [count, id] = [0, 1]
+  let count = 0
+  let id = 1
   while (count < tries) {
     const client = server.connect()
     let at = rng.u32() % 3 === 0 ? 0 : rng.u32() % frames.length

@@ -9,11 +9,9 @@ interface TestConnection {
 
 test('picks the longest idle connection of the largest client, or of a given client', () => {
   const connections = new ConnectionsByClient<TestConnection>()
-  const [b1, a1, a2] = [
-    { client: 'b', usedAt: 1 },
-    { client: 'a', usedAt: 2 },
-    { client: 'a', usedAt: 3 },
-  ]
+  const b1 = { client: 'b', usedAt: 1 }
+  const a1 = { client: 'a', usedAt: 2 }
+  const a2 = { client: 'a', usedAt: 3 }
   for (const connection of [b1, a1, a2]) connections.add(connection)
   expect(connections.longestIdle()).toBe(a1)
   a1.usedAt = 4

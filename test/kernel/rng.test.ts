@@ -5,7 +5,8 @@ const DRAWS = 100_000
 
 describe('the seeded random number generator', () => {
   test('is deterministic for a given seed', () => {
-    const [a, b] = [new SeededRng(42), new SeededRng(42)]
+    const a = new SeededRng(42)
+    const b = new SeededRng(42)
     for (let i = 0; i < 1_000; i++) expect(a.u32()).toBe(b.u32())
   })
 

@@ -111,7 +111,8 @@ test('every spelling of a UTC offset takes effect', () => {
       const at = NOW - ago * 60_000
       const [date, time] = new Date(at + quarters * 900_000).toISOString().slice(0, 16).split('T')
       const sign = quarters < 0 ? '-' : '+'
-      const [hours, minutes] = [Math.floor(Math.abs(quarters) / 4), (Math.abs(quarters) % 4) * 15]
+      const hours = Math.floor(Math.abs(quarters) / 4)
+      const minutes = (Math.abs(quarters) % 4) * 15
       const zones = [`${sign}${pad(hours)}:${pad(minutes)}`, `${sign}${pad(hours)}${pad(minutes)}`]
       if (minutes === 0) zones.push(`${sign}${pad(hours)}`, `${sign}${hours}`, `UTC${sign}${hours}`)
       const texts = zones.flatMap((zone) =>

@@ -58,7 +58,8 @@ function splitCommands(transcript: string) {
 
 function keepsResult(released: string, current: string): boolean {
   if (EXIT.exec(released)?.[0] !== EXIT.exec(current)?.[0]) return false
-  const [before, after] = [released.replace(EXIT, ''), current.replace(EXIT, '')]
+  const before = released.replace(EXIT, '')
+  const after = current.replace(EXIT, '')
   const json = parseJsonOutput(before)
   return json === undefined ? keepsLines(before, after) : keepsFields(json, parseJsonOutput(after))
 }

@@ -67,7 +67,8 @@ function randomScenarios(): readonly Scenario[] {
   return sample(runs, { seed: 1, numRuns: RANDOM_SCENARIOS, unbiased: true }).map((all, n) => {
     const steps = all.map(({ listed, flags }) => {
       const tables = listed.map(({ name, labels, pair: { key, value }, use, policy }) => {
-        const [net, selector] = [`10.0.${services.indexOf(name)}`, `${key}=${value}`]
+        const net = `10.0.${services.indexOf(name)}`
+        const selector = `${key}=${value}`
         const selected = { address: `${net}.2:80`, metadata: { [key]: value } }
         const table = {
           ...policy,

@@ -95,7 +95,8 @@ describe.each(TESTED)('compatibility with release %s:', (release) => {
     const refused: unknown[] = []
     for (const [section, table] of Object.entries(parse(text))) {
       for (const [leaf, value] of Object.entries(table)) {
-        const [key, settingValue] = [`${section}.${leaf}`, plain(value)]
+        const key = `${section}.${leaf}`
+        const settingValue = plain(value)
         const { env, flag } = envAndFlagOf(key)
         for (const command of [
           runOnce([], { [env]: settingValue }),

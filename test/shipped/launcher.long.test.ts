@@ -99,10 +99,8 @@ test('running tests adds the development packages to the runtime packages', () =
 })
 
 test('the runtime is installed outside src, and an earlier one is moved without a download', () => {
-  const [former, current] = [
-    join(folder, 'src/launcher/runtime/node_modules'),
-    join(folder, '.cache/runtime/node_modules'),
-  ]
+  const former = join(folder, 'src/launcher/runtime/node_modules')
+  const current = join(folder, '.cache/runtime/node_modules')
   launch('src/main.ts')
   expect(existsSync(former)).toBe(false)
   renameSync(current, former)

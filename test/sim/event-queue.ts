@@ -55,7 +55,8 @@ export class EventQueue {
     for (;;) {
       const left = 2 * i + 1
       const right = left + 1
-      const [a, b] = [this.#heap[left], this.#heap[right]]
+      const a = this.#heap[left]
+      const b = this.#heap[right]
       const child = a !== undefined && b !== undefined && isBefore(b, a) ? right : left
       if (!this.#swapIfBefore(child, i)) return
       i = child
@@ -63,7 +64,8 @@ export class EventQueue {
   }
 
   #swapIfBefore(lower: number, upper: number): boolean {
-    const [a, b] = [this.#heap[lower], this.#heap[upper]]
+    const a = this.#heap[lower]
+    const b = this.#heap[upper]
     if (a === undefined || b === undefined || !isBefore(a, b)) return false
     this.#heap[lower] = b
     this.#heap[upper] = a

@@ -23,7 +23,8 @@ describe('a simulated standalone member', () => {
   )
 
   test.runIf(IS_LONG)('the same seed reproduces the run event by event', async () => {
-    const [first, second] = [await runSeed(42), await runSeed(42)]
+    const first = await runSeed(42)
+    const second = await runSeed(42)
     expect(second).toEqual(first)
     expect(first.events).toBeGreaterThan(1_000)
   })
@@ -104,7 +105,8 @@ describe('the invariants', () => {
 
 describe('the trace digest', () => {
   test('distinguishes traces that differ only in line boundaries', () => {
-    const [a, b] = [new Digest(), new Digest()]
+    const a = new Digest()
+    const b = new Digest()
     a.add('ab')
     a.add('c')
     b.add('a')

@@ -19,7 +19,8 @@ export function makeClusterCertificates(
   request(ca, caKey, 'cluster', days, ['-addext', 'basicConstraints=critical,CA:TRUE'])
   return new Map(
     names.map((name) => {
-      const [cert, key] = [join(folder, `${name}.crt`), join(folder, `${name}.key`)]
+      const cert = join(folder, `${name}.crt`)
+      const key = join(folder, `${name}.key`)
       const names = `subjectAltName=DNS:${name},DNS:localhost,IP:127.0.0.1`
       const use = 'extendedKeyUsage=serverAuth,clientAuth'
       request(cert, key, name, days, ['-CA', ca, '-CAkey', caKey, '-addext', names, '-addext', use])

@@ -107,7 +107,8 @@ export async function startEtcds(
 ): Promise<readonly EtcdProcess[]> {
   const places: EtcdAddress[] = []
   for (const name of names) {
-    const [client, peer] = [await freePort(), await freePort()]
+    const client = await freePort()
+    const peer = await freePort()
     places.push({ name, client: `http://127.0.0.1:${client}`, peer: `http://127.0.0.1:${peer}` })
   }
   const etcds = places.map((place) => new EtcdProcess(place, flags))

@@ -6,7 +6,8 @@ import { createServer } from 'node:net'
  * Port range for tests. It lies above the server's default ports and below the kernel's ephemeral
  * range (32,768), so accidental collisions are avoided.
  */
-const [FIRST, END] = [20_000, 32_000]
+const FIRST = 20_000
+const END = 32_000
 /** Distance of the gRPC port (above) and the member port (below) from the HTTP port. */
 const OFFSET = 1_000
 /**

@@ -22,13 +22,15 @@ function options(mode: CopyOptions['mode'], pause = (): void => undefined): Copy
 }
 
 test('missing entries are added and existing entries are kept', async () => {
-  const [from, to] = [await storeOf({ a: '1', b: '1' }), await storeOf({ b: '2', c: '2' })]
+  const from = await storeOf({ a: '1', b: '1' })
+  const to = await storeOf({ b: '2', c: '2' })
   expect(await copyEntries(from, to, options('add'))).toBe(1)
   expect(textsOf(to)).toEqual({ a: '1', b: '2', c: '2' })
 })
 
 test('a store is replaced by another one, and a second time nothing is written', async () => {
-  const [from, to] = [await storeOf({ a: '1', b: '1' }), await storeOf({ b: '2', z: '2' })]
+  const from = await storeOf({ a: '1', b: '1' })
+  const to = await storeOf({ b: '2', z: '2' })
   expect(await copyEntries(from, to, options('replace'))).toBe(3)
   expect(textsOf(to)).toEqual({ a: '1', b: '1' })
   expect(await copyEntries(from, to, options('replace'))).toBe(0)
@@ -37,13 +39,15 @@ test('a store is replaced by another one, and a second time nothing is written',
 test('many entries and large entries are written in several batches', async () => {
   const texts: Record<string, string> = { long: 'x'.repeat(1_000_000), longer: 'é'.repeat(400_000) }
   for (let i = 0; i < 2_500; i++) texts[`key/${i}`] = String(i)
-  const [from, to] = [await storeOf(texts), await storeOf({ 'key/7': 'mine', 'key/9999': 'x' })]
+  const from = await storeOf(texts)
+  const to = await storeOf({ 'key/7': 'mine', 'key/9999': 'x' })
   await copyEntries(from, to, options('replace'))
   expect(textsOf(to)).toEqual(texts)
 })
 
 test('copying retries while the store is unavailable', async () => {
-  const [from, to] = [await storeOf({ a: '1' }), new MemoryStore()]
+  const from = await storeOf({ a: '1' })
+  const to = new MemoryStore()
   to.fault = new CairnError('unavailable', 'no leader')
   let pauses = 0
   const heal = (): void => {
@@ -55,7 +59,8 @@ test('copying retries while the store is unavailable', async () => {
 })
 
 test('an entry that changes concurrently is checked again', async () => {
-  const [from, to] = [await storeOf({ a: '1' }), new MemoryStore()]
+  const from = await storeOf({ a: '1' })
+  const to = new MemoryStore()
   const read = to.read.bind(to)
   let isFirst = true
   to.read = async (range) => {

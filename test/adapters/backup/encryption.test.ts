@@ -22,7 +22,8 @@ const NAME = 'cairn-2026-12-01T03-17-00Z.backup'
 
 function setUp() {
   const dir = newTempDir()
-  const [key, path] = [join(dir, 'key'), join(dir, NAME)]
+  const key = join(dir, 'key')
+  const path = join(dir, NAME)
   execFileSync('age-keygen', ['-o', key], { stdio: 'ignore' })
   const recipient = execFileSync('age-keygen', ['-y', key], { encoding: 'utf8' }).trim()
   const write = (plain: string) =>

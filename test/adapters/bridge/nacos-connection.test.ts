@@ -5,7 +5,8 @@ import { TestRuntime } from '../../client/fixture.ts'
 import { ref } from '../../core/registry/build.ts'
 
 test('an unanswered request fails with a Cairn timeout error', async () => {
-  const [runtime, orders] = [new TestRuntime(), ref('orders')]
+  const runtime = new TestRuntime()
+  const orders = ref('orders')
   using nacos = new RemoteNacos(
     { url: 'nacos.invalid', username: '', password: '', ca: '' },
     runtime,

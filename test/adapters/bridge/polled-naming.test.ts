@@ -17,7 +17,8 @@ interface Polled {
 }
 
 async function open(): Promise<Polled> {
-  const [fixture, server] = [new TestRuntime(), new TestServer()]
+  const fixture = new TestRuntime()
+  const server = new TestServer()
   const settings = parseClientOptions('10.0.0.5')
   const [at] = parseServers('10.0.0.5').servers
   if (at === undefined) throw new Error('no server')

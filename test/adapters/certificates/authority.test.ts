@@ -52,7 +52,8 @@ test('a certificate is valid for three years, its authority for twenty', async (
 })
 
 test('two members connect over TLS, and a member of another cluster is rejected', async () => {
-  const [ours, others] = [await createAuthority(NOW), await createAuthority(NOW)]
+  const ours = await createAuthority(NOW)
+  const others = await createAuthority(NOW)
   const a = await issueCertificate(ours, { name: 'a', hosts: ['127.0.0.1'] }, NOW)
   const b = await issueCertificate(ours, { name: 'b', hosts: ['10.0.0.2'] }, NOW)
   const outsider = await issueCertificate(others, { name: 'b', hosts: ['10.0.0.2'] }, NOW)

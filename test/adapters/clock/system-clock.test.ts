@@ -87,7 +87,8 @@ test('no timer fires after disposal, even if disposed in its own callback', () =
 test('with real timers the clock advances and agrees with the wall clock', async () => {
   vi.useRealTimers()
   const clock = new SystemClock()
-  const [before, wall] = [clock.now(), clock.wall()]
+  const before = clock.now()
+  const wall = clock.wall()
   await new Promise<void>((resolve) => {
     clock.after(millis(20), resolve)
   })

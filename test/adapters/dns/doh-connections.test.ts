@@ -4,7 +4,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { ConnectionLimits } from '../../../src/adapters/dns/connection-limits.ts'
 import { DohConnections, type DohExchange } from '../../../src/adapters/dns/doh-connections.ts'
 
-const [IDLE_MS, MESSAGE_MS] = [1_000, 500]
+const IDLE_MS = 1_000
+const MESSAGE_MS = 500
 
 class FakeSocket extends EventEmitter {
   readonly remoteAddress = '192.0.2.7'
@@ -63,7 +64,8 @@ test.each([
 
 test('a late close removes no other connection, and requests are tracked per connection', () => {
   const connections = open()
-  const [first, next] = [new FakeSocket('192.0.2.1', 443), new FakeSocket('192.0.2.1', 443)]
+  const first = new FakeSocket('192.0.2.1', 443)
+  const next = new FakeSocket('192.0.2.1', 443)
   const other = new FakeSocket('192.0.2.2', 443)
   for (const socket of [first, next, other]) connections.add(socket.asSocket)
   first.destroy()

@@ -3,7 +3,8 @@ import { QueryHandler, type QueryHandlerDeps } from '../../../src/adapters/dns/q
 import { EDE } from '../../../src/core/dns/protocol.ts'
 
 const [UDP, TCP] = [0, 1] as const
-const [SERVFAIL_BYTES, ANSWER_BYTES] = [20, 40]
+const SERVFAIL_BYTES = 20
+const ANSWER_BYTES = 40
 
 /** Returns a handler whose responder knows no roles, and the lengths of the responses sent. */
 function setUp(proto: QueryHandlerDeps['proto']) {

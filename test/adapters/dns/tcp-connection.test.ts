@@ -238,7 +238,8 @@ function fakeForwarding(): {
 const NO_FAST_PATH = { respond: (): number => 0 }
 
 describe('a client waiting for the server is not idle:', () => {
-  const [IDLE, MESSAGE] = [1_000, 500]
+  const IDLE = 1_000
+  const MESSAGE = 500
   const isLate = (connection: TcpConnection): boolean =>
     connection.isTimedOut(performance.now(), IDLE, MESSAGE)
   beforeEach(() => {

@@ -85,7 +85,8 @@ test('the history records the connection address, not the address the client cla
 
 test('a listener is notified of each change, with the names it sent, until it stops', async () => {
   await using fixture = await GrpcFixture.start()
-  const [writer, reader] = [await fixture.connect(), await fixture.connect()]
+  const writer = await fixture.connect()
+  const reader = await fixture.connect()
   const ask = async (body: object): Promise<unknown> => {
     return (await reader.request('ConfigBatchListenRequest', body)).json['changedConfigs']
   }
@@ -196,7 +197,8 @@ test('a request for an unsupported feature fails under its own response type', a
 
 test("the address in a client's setup selects its beta release and identifies it", async () => {
   await using fixture = await GrpcFixture.start()
-  const [other, client] = [await fixture.connect(), fixture.client()]
+  const other = await fixture.connect()
+  const client = fixture.client()
   client.clientIp = '10.0.0.7'
   client.setUp({ abilityTable: {} })
   await client.next()

@@ -9,7 +9,8 @@ async function nextPush(client: GrpcClient): Promise<string> {
   const { json } = await client.next()
   const { syncType, contexts, serviceKey, groupKey, changedType, changeType } = json
   if (!Array.isArray(contexts)) {
-    const [type, key] = [changedType ?? changeType, serviceKey ?? groupKey]
+    const type = changedType ?? changeType
+    const key = serviceKey ?? groupKey
     return `${String(type)} ${String(key)}`
   }
   const names = contexts.map((context: Record<string, string>) => {
@@ -24,7 +25,8 @@ const watch = (groupKeyPattern: string, more: object = {}): object => {
 
 test('a service pattern watch gets existing services, then additions and removals', async () => {
   await using fixture = await GrpcFixture.start()
-  const [publisher, watcher] = [await fixture.connect(), await fixture.connect()]
+  const publisher = await fixture.connect()
+  const watcher = await fixture.connect()
   for (const name of ['g-1', 'g-2', 'other']) {
     await publisher.request('InstanceRequest', register(name, 1))
   }

@@ -110,7 +110,8 @@ test.each([
 test('the rebalancer recommends the emptiest member, and asks each connection once', async () => {
   await using fixture = await GrpcFixture.start()
   const { clock } = fixture.built
-  const [first, second] = [await fixture.connect(), await fixture.connect()]
+  const first = await fixture.connect()
+  const second = await fixture.connect()
   // This request predates the imbalance.
   fixture.server.clients.redirect([...fixture.server.clients].slice(1), '')
   const loads = Object.entries({ a: 2, b: 1, c: 0 }).map(([name, clients]) => {

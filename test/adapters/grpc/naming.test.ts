@@ -41,7 +41,8 @@ describe('a subscriber', () => {
 
   test('gets each change, with an increasing lastRefTime', async () => {
     await using fixture = await GrpcFixture.start()
-    const [publisher, reader] = [await fixture.connect(), await fixture.connect()]
+    const publisher = await fixture.connect()
+    const reader = await fixture.connect()
     const first = await reader.request('SubscribeServiceRequest', subscribe('orders'))
     expect([first.type, hostsOf(first)]).toEqual(['SubscribeServiceResponse', ''])
     const lists = [first]
@@ -61,7 +62,8 @@ describe('a subscriber', () => {
 
   test('gets the clusters of its latest subscription, echoed as sent', async () => {
     await using fixture = await GrpcFixture.start()
-    const [publisher, reader] = [await fixture.connect(), await fixture.connect()]
+    const publisher = await fixture.connect()
+    const reader = await fixture.connect()
     await reader.request('SubscribeServiceRequest', subscribe('orders', 'a'))
     await reader.request('SubscribeServiceRequest', subscribe('orders', 'c2, x'))
     expect(fixture.built.member.subscriptions.size).toBe(1)
@@ -77,7 +79,8 @@ describe('a subscriber', () => {
 
   test('gets unacknowledged pushes again, and none after it disconnects', async () => {
     await using fixture = await GrpcFixture.start()
-    const [publisher, reader] = [await fixture.connect(), await fixture.connect()]
+    const publisher = await fixture.connect()
+    const reader = await fixture.connect()
     await reader.request('SubscribeServiceRequest', subscribe('orders'))
     reader.acknowledge = undefined
     await publisher.request('InstanceRequest', register('orders', 1))

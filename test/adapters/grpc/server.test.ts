@@ -200,7 +200,8 @@ test('concurrent stream messages of many clients are spread over ticks', async (
   await using fixture = await GrpcFixture.start()
   const clients = await Promise.all(Array.from({ length: 20 }, () => fixture.connect()))
   const { clock, member } = fixture.built
-  let [handled, most] = [0, 0]
+  let handled = 0
+  let most = 0
   member.connections.recordActivity = () => {
     handled++
     clock.stall(10)
@@ -291,7 +292,8 @@ test('an unread response is reset, and a client that reads others stays', async 
 
 test('over the global watch limit, the client with the most watches is closed', async () => {
   await using fixture = await GrpcFixture.start({ watchesMax: 4 })
-  const [modest, greedy] = [await fixture.connect(), await fixture.connect()]
+  const modest = await fixture.connect()
+  const greedy = await fixture.connect()
   await modest.request('SubscribeServiceRequest', subscribe('a'))
   for (const name of ['a', 'b', 'c']) {
     await greedy.request('SubscribeServiceRequest', subscribe(name))

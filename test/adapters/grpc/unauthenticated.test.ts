@@ -92,7 +92,8 @@ test('a client with no permission is disconnected, as some retry only on reconne
   await using fixture = await GrpcFixture.start({ silentMs: millis(90_000) })
   await requireAuth(fixture)
   const { token = '' } = await fixture.built.member.sessions.login('ann', 'secret34', '')
-  const [anonymous, ann] = [await fixture.connect(), await fixture.connect()]
+  const anonymous = await fixture.connect()
+  const ann = await fixture.connect()
   const query = { serviceName: 'a', groupName: 'g', namespace: 'public' }
   const service = withToken('ServiceQueryRequest', query, token)
   expect((await ann.send(service)).json).toMatchObject({ resultCode: 200 })

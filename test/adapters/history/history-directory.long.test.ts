@@ -192,7 +192,8 @@ function openWithChanges(
 }
 
 test('a full disk deletes nothing if deleting would not make enough room', () => {
-  let [free, time] = [2 ** 30, 0]
+  let free = 2 ** 30
+  let time = 0
   const files = openWithChanges({ free: () => free, monotonic: () => time })
   free = 0
   for (time = 0; time <= 3_600_000; time += 600_000) {
@@ -202,7 +203,8 @@ test('a full disk deletes nothing if deleting would not make enough room', () =>
 })
 
 test('a disk shortage deletes old parts only when it has lasted, and reports them', () => {
-  let [capacity, time] = [2 ** 30, 0]
+  let capacity = 2 ** 30
+  let time = 0
   const losses: HistoryLoss[] = []
   const files = new HistoryDirectory(folder, ROOMY, {
     free: () => capacity - fileBytes(),

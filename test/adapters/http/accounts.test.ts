@@ -334,7 +334,8 @@ test('config history records the authenticated account, not the claimed user', a
 
 test('a slow login is not timed out', async () => {
   const open = { token: undefined, account: undefined, isAdmin: true, ttlMs: millis(1_000) }
-  const [started, login] = [Promise.withResolvers<void>(), Promise.withResolvers<typeof open>()]
+  const started = Promise.withResolvers<void>()
+  const login = Promise.withResolvers<typeof open>()
   await using fixture = new HttpFixture()
   fixture.member.sessions.login = () => {
     started.resolve()

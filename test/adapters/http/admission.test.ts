@@ -58,7 +58,8 @@ test.each([
   const admission = admissionOf(limits)
   await using fixture = new HttpFixture({ admission })
   const port = await listen(fixture)
-  const [first, second] = [await open(port), await open(port)]
+  const first = await open(port)
+  const second = await open(port)
   expect([await isServed(first), await isServed(second)]).toEqual([true, true])
   expect(await isServed(first)).toBe(true)
   const third = await open(port)
@@ -74,7 +75,8 @@ test('a reverse proxy is exempt from the per-client limit', async () => {
   const admission = admissionOf({ connectionsPerClientMax: 1, proxies: [{ text: '127.0.0.1' }] })
   await using fixture = new HttpFixture({ admission })
   const port = await listen(fixture)
-  const [first, second] = [await open(port), await open(port)]
+  const first = await open(port)
+  const second = await open(port)
   expect([await isServed(second), await isServed(first)]).toEqual([true, true])
   for (const socket of [first, second]) socket.destroy()
 })
@@ -83,7 +85,8 @@ test('a pending long poll does not count as idle', async () => {
   const admission = admissionOf({ connectionsPerClientMax: 2 })
   await using fixture = new HttpFixture({ admission })
   const port = await listen(fixture)
-  const [poll, idle] = [await open(port), await open(port)]
+  const poll = await open(port)
+  const idle = await open(port)
   poll.write(POLL)
   await expect.poll(() => fixture.member.configs.count().waiting).toBe(1)
   expect(await isServed(idle)).toBe(true)

@@ -6,7 +6,9 @@ import { HttpFixture } from './fixture.ts'
 
 // Responses that are identical to those of Nacos are covered by `test/golden/naming-*.golden.txt`.
 
-const [V2, V3, CLIENT] = ['/nacos/v2/ns', '/nacos/v3/admin/ns', '/nacos/v3/client/ns']
+const V2 = '/nacos/v2/ns'
+const V3 = '/nacos/v3/admin/ns'
+const CLIENT = '/nacos/v3/client/ns'
 const ONE = 'serviceName=x&ip=1.1.1.1&port=1'
 
 async function filled(): Promise<HttpFixture> {

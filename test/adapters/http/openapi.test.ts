@@ -138,7 +138,8 @@ test('a parameter is a boolean on exactly the routes that parse it as one', asyn
   const fieldsOf = (path: string): unknown =>
     paths[path]?.['put']?.requestBody?.content['application/x-www-form-urlencoded']?.schema
       .properties
-  const [flag, text] = [{ type: 'boolean' }, { type: 'string' }]
+  const flag = { type: 'boolean' }
+  const text = { type: 'string' }
   expect(fieldsOf('/cairn/v1/service/definition')).toMatchObject({
     dryRun: flag,
     prune: flag,
@@ -173,7 +174,8 @@ test('the routes without a documented example respond as described', async () =>
     expect(status, `${method} ${path}: ${text}`).toBe(200)
     return JSON.parse(text) as Record<string, unknown>
   }
-  const [user, right] = ['username=ann', 'role=ops&resource=dev:*:*&action=r']
+  const user = 'username=ann'
+  const right = 'role=ops&resource=dev:*:*&action=r'
   await call('POST', `users?${user}`)
   await call('POST', `users/keys?${user}&days=1`)
   await call('POST', `roles/rights?${right}`)

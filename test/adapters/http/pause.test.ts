@@ -77,7 +77,8 @@ test('a write is given up once its client has left and 2.5 s have passed', async
     return { socket, request, ...fixture.admission.ageOf(request) }
   }
   using _queue = vi.spyOn(FairScheduler.prototype, 'run').mockImplementation(() => undefined)
-  const [patient, gone] = [await begin(), await begin()]
+  const patient = await begin()
+  const gone = await begin()
   gone.socket.destroy()
   await whenClosed(gone.request.socket)
   expect(gone.isAbandoned?.()).toBe(false)

@@ -6,7 +6,8 @@ const HEALTH = ['v1/console/health', 'v2/console/health', 'v3/admin/core/state',
 const BASES = [...HEALTH.map((path) => `/nacos/${path}`), '/v3/console/health']
 
 test.each(BASES)('%s reports liveness and readiness', async (base) => {
-  let [ready, live] = [true, true]
+  let ready = true
+  let live = true
   await using fixture = new HttpFixture({
     readiness: () => ({ ready, reasons: [] }),
     livez: () => live,

@@ -18,7 +18,8 @@ describe.skipIf(!hasOpenssl)('a port for HTTP and HTTPS', () => {
   beforeEach(async () => {
     const folder = mkdtempSync(join(tmpdir(), 'cairn-door-'))
     const files = makeCertificate(folder)
-    const [cert, key] = [readFileSync(files.cert, 'utf8'), readFileSync(files.key, 'utf8')]
+    const cert = readFileSync(files.cert, 'utf8')
+    const key = readFileSync(files.key, 'utf8')
     rmSync(folder, { recursive: true })
     server = createServer((_request, response) => response.end('ok'))
     const identity = { cert, key, ticketKeys: new Uint8Array(48) }

@@ -232,7 +232,8 @@ test('metrics are public until that role is revoked from the anonymous account',
     const answers = paths.map((path) => fixture.request(`GET ${path}`, undefined, headers))
     return (await Promise.all(answers)).map(({ status }) => status)
   }
-  const [scraper, role] = [parseAccountName('prometheus'), parseRoleName('metrics')]
+  const scraper = parseAccountName('prometheus')
+  const role = parseRoleName('metrics')
   const { accountAdmin } = fixture.member
   const account = { name: scraper, password: undefined, roles: [role], isAdmin: false }
   await accountAdmin.create(ADMIN, account)

@@ -62,7 +62,8 @@ test('a call is answered with one write: headers, message and end', () => {
 
 test('the first frame is SETTINGS, even if the client has sent nothing yet', () => {
   const server = new MemoryServer()
-  const [pinged, closed] = [server.connect(), server.connect()]
+  const pinged = server.connect()
+  const closed = server.connect()
   pinged.connection.ping(none)
   closed.connection.close()
   expect([pinged.receiveSummary(), closed.receiveSummary()]).toEqual([

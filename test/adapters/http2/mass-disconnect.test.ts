@@ -8,7 +8,9 @@ const turn = (): Promise<unknown> => new Promise((next) => void setImmediate(nex
 
 test('a thousand simultaneous closes are reported at once and torn down in batches', async () => {
   const closings = new CloseQueue()
-  let [reported, closed, most] = [0, 0, 0]
+  let reported = 0
+  let closed = 0
+  let most = 0
   const sockets = Array.from({ length: 1_000 }, () => new Socket())
   for (const socket of sockets) {
     closings.watch({ socket, destroy: () => socket.destroy() }, () => reported++)

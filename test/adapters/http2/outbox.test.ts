@@ -34,7 +34,8 @@ function build(): { say: (way: WriteTarget, letter: string) => void; endTurn: ()
 
 test('each connection gets its own frames, in order, at the end of the tick', () => {
   const { say, endTurn } = build()
-  const [first, other] = [new FakeSink(), new FakeSink()]
+  const first = new FakeSink()
+  const other = new FakeSink()
   say(first, 'a')
   say(first, 'b')
   say(other, 'x')

@@ -57,7 +57,8 @@ describe.skipIf(!hasOpenssl)('peer connections (skipped without openssl):', () =
   test('a peer sends its info on connect and again when it changes', async () => {
     await using all = await RealPeers.start(['a', 'b'])
     const [a, b] = all.members
-    const [ofA, card] = [parseMemberName('a'), { version: '0.2.0', http: 8848 }]
+    const ofA = parseMemberName('a')
+    const card = { version: '0.2.0', http: 8848 }
     expect(b?.infoOf(ofA)).toEqual({ version: '0.1.0', http: 0 })
     a?.announce(card)
     await until(() => b?.infoOf(ofA)?.http === 8848)

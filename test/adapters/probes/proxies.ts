@@ -63,7 +63,8 @@ const PROXIES: Readonly<Record<ProxyKind, ProxySpec>> = {
 export async function startProxy(kind: ProxyKind, target: number): Promise<Proxy> {
   const { argv, ready, config } = PROXIES[kind]
   const dir = mkdtempDisposableSync(join(tmpdir(), 'cairn-proxy-'))
-  const [port, file] = [await freePort(), join(dir.path, 'proxy.conf')]
+  const port = await freePort()
+  const file = join(dir.path, 'proxy.conf')
   writeFileSync(file, config(`127.0.0.1:${port}`, `127.0.0.1:${target}`))
   const server = new ServerProcess()
   await server.start([...argv, file], ready, { cwd: dir.path })

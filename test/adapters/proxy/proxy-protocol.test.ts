@@ -105,7 +105,9 @@ test('a connection is closed if its header does not arrive in time', async () =>
 
 test('waiting connections are limited, and closed at shutdown', async () => {
   await using server = await startEcho(['127.0.0.1'])
-  const [first, second, third] = [await server.open(), await server.open(), await server.open()]
+  const first = await server.open()
+  const second = await server.open()
+  const third = await server.open()
   expect(await text(first)).toBe('')
   second.write(`${String(v1Header('127.0.0.7'))}hello`)
   expect(await text(second)).toBe('127.0.0.7 hello')

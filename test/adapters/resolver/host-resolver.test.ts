@@ -9,7 +9,9 @@ import { expandName, parseSearchRules } from '../../../src/adapters/resolver/hos
 import { HostResolver } from '../../../src/adapters/resolver/host-resolver.ts'
 import { SimClock } from '../../sim/clock.ts'
 
-const [SERVFAIL, NXDOMAIN, REFUSED] = [2, 3, 5]
+const SERVFAIL = 2
+const NXDOMAIN = 3
+const REFUSED = 5
 
 /** Creates a resolver with its own files and name server, which ignores queries matching `drop`. */
 async function setUp(records: Readonly<Record<string, readonly string[]>>, drop = /^$/) {
@@ -31,7 +33,8 @@ async function setUp(records: Readonly<Record<string, readonly string[]>>, drop 
     socket.close()
     rmSync(dir, { recursive: true })
   })
-  const [hostsFile, resolvConf] = [join(dir, 'hosts'), join(dir, 'resolv.conf')]
+  const hostsFile = join(dir, 'hosts')
+  const resolvConf = join(dir, 'resolv.conf')
   writeFileSync(resolvConf, 'search a.test b.test\n')
   const clock = new SimClock()
   const servers = [`127.0.0.1:${socket.address().port}`]

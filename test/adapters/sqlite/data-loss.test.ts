@@ -12,7 +12,8 @@ const MISSING = /is missing or empty.*cairn restore.*--start-empty/
 
 /** Writes 40 entries and returns the path of the database, as a kill or a clean stop leaves it. */
 function createDatabase(durability: Durability, end: 'killed' | 'stopped'): string {
-  const [live, snapshot] = [newTempDir(), newTempDir()]
+  const live = newTempDir()
+  const snapshot = newTempDir()
   const file = new EntriesFile(join(live, 'test.db'), durability)
   for (let i = 0; i < 40; i++) file.write([{ expect: [], changes: [{ key: `k${i}`, value: 'v' }] }])
   cpSync(live, snapshot, { recursive: true })

@@ -83,7 +83,8 @@ test('namespaces beyond the bound are summed', async () => {
 })
 
 test('counters of all DNS workers are summed again on each scrape', async () => {
-  const [workerA, workerB] = [aWorker(), aWorker()]
+  const workerA = aWorker()
+  const workerB = aWorker()
   const metrics = createMetrics(someSources({ dns: () => aDnsStats([workerA, workerB]) }))
   // A over UDP, NOERROR: the first type, the first rcode.
   countResponse(workerA, 0, 0, 0)

@@ -73,7 +73,9 @@ test('the index agrees with a full count after any sequence of commits', () => {
   const rng = new SeededRng(1)
   const pick = (count: number): number => Math.floor(rng.f64() * count)
   const change = (): RegistryChange => {
-    const [name, number, fields] = [`s${pick(3)}`, pick(3), [{}, UNHEALTHY, DISABLED][pick(4)]]
+    const name = `s${pick(3)}`
+    const number = pick(3)
+    const fields = [{}, UNHEALTHY, DISABLED][pick(4)]
     return fields === undefined ? remove(name, number) : put(name, number, fields)
   }
   for (let step = 0; step < 1_000; step++) {

@@ -11,7 +11,8 @@ afterEach(() => void vi.useRealTimers())
 function open(initial: object) {
   const folder = newTempDir()
   writeFiles(folder, initial)
-  const [event, onChange] = [vi.fn(), vi.fn()]
+  const event = vi.fn()
+  const onChange = vi.fn()
   const paths = { cert: join(folder, 'cert'), key: join(folder, 'key') }
   const files = new TlsFiles({ section: 'http', ...paths, telemetry: { event }, onChange })
   return { folder, files, event, onChange }

@@ -105,7 +105,8 @@ test('nothing is sent outside the allowed networks or to health.check_never', as
 test.skipIf(!hasOpenssl)('over HTTPS the certificate must be valid for the host name', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'cairn-webhook-'))
   const files = makeCertificate(dir)
-  const [cert, key] = [readFileSync(files.cert, 'utf8'), readFileSync(files.key, 'utf8')]
+  const cert = readFileSync(files.cert, 'utf8')
+  const key = readFileSync(files.key, 'utf8')
   rmSync(dir, { recursive: true })
   const received: string[] = []
   await using server = await listen(createHttps({ cert, key }, recordingHandler(received)))

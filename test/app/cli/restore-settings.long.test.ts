@@ -109,7 +109,8 @@ test("a member's backup gives a standalone server with its zones, shared setting
 })
 
 test('secrets that were copied into the data directory survive the next backup and restore', async () => {
-  const [first, second] = [bareHost(`[http]\nport = ${await freePort()}\n`), bareHost()]
+  const first = bareHost(`[http]\nport = ${await freePort()}\n`)
+  const second = bareHost()
   await first.restore(await backupOf(MEMBER))
   const target = join(newTempDir(), NAME)
   await makeBackup({ ...first.load(), target, urls: [], settingsDir: first.dir }, () => undefined)
@@ -207,7 +208,8 @@ test('a restore warns of omitted and broken zones, and of a missing schedule', a
 
 test('the replaced settings can be extracted or restored', async () => {
   const { dir, load, restore } = bareHost('ttl = "9s"\n')
-  const [target, directory] = [join(dir, NAME), join(dir, 'saved')]
+  const target = join(dir, NAME)
+  const directory = join(dir, 'saved')
   const replaceWith = async (backup: string): Promise<void> =>
     renameSync(/settings are backed up in (.*)/.exec(await restore(backup))?.[1] ?? '', target)
   await replaceWith(await backupOf(MEMBER))
@@ -221,7 +223,8 @@ test('the replaced settings can be extracted or restored', async () => {
 })
 
 test('zones are restored although the settings directory has another path', async () => {
-  const [old, fresh] = [bareHost(`[http]\nport = ${await freePort()}\n`), bareHost()]
+  const old = bareHost(`[http]\nport = ${await freePort()}\n`)
+  const fresh = bareHost()
   await old.restore(await backupOf(MEMBER))
   const target = join(newTempDir(), NAME)
   await makeBackup({ ...old.load(), target, urls: [], settingsDir: old.dir }, () => undefined)

@@ -42,9 +42,11 @@ function readPair({ cert, key }: CertificateFiles) {
 
 test.skipIf(!hasOpenssl)('a certificate is checked, installed, and confirmed', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-tls-'))
-  const [data, file] = [join(folder.path, 'data'), join(folder.path, 'cairn.toml')]
+  const data = join(folder.path, 'data')
+  const file = join(folder.path, 'cairn.toml')
   mkdirSync(data)
-  const [first, second] = [makeCertificate(folder.path), makeCertificate(data)]
+  const first = makeCertificate(folder.path)
+  const second = makeCertificate(data)
   const installed = { cert: join(data, 'server.crt'), key: join(data, 'server.key') }
   await using server = createServer(readPair(first)).listen(0, '127.0.0.1')
   await once(server, 'listening')

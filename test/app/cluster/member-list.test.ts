@@ -21,8 +21,10 @@ function etcd(name: string, host: string, isLearner = false): EtcdMember {
   return { id: host, name, peerUrls: [`https://${host}:2380`], clientUrls: [], isLearner }
 }
 
-const [A, B] = [member('a=10.0.0.1:7000'), member('b=10.0.0.2')]
-const [ETCD_A, ETCD_B] = [etcd('a', '10.0.0.1'), etcd('b', '10.0.0.2')]
+const A = member('a=10.0.0.1:7000')
+const B = member('b=10.0.0.2')
+const ETCD_A = etcd('a', '10.0.0.1')
+const ETCD_B = etcd('b', '10.0.0.2')
 
 test("a cluster's first list has all of etcd's members, even if the settings are outdated", () => {
   const hints = { members: [A, B], etcd: ['https://10.0.0.1:2379', 'https://10.0.0.3:2379'] }
@@ -78,7 +80,8 @@ function refusalOf(text: string, b: ClusterMember, applied: number | undefined):
   }
 }
 
-const [RECENT, OLD] = [member(B.text, NOW - 1_000), member(B.text, NOW - 61_000)]
+const RECENT = member(B.text, NOW - 1_000)
+const OLD = member(B.text, NOW - 61_000)
 
 test.each<[string, string, ClusterMember, number | undefined, RegExp]>([
   ['a healthy cluster', 'c=10.0.0.3', B, 5_000, /^admitted/],

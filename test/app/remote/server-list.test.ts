@@ -62,7 +62,8 @@ function connect(members: readonly Member[], timing = {}) {
 test.each<State>(['frozen', 'no quorum', 'stopping', 'foreign'])(
   'a member that is %s gets neither a write nor a key',
   async (state) => {
-    const [a, b] = [await startMember(state), await startMember('ready', '/proxy')]
+    const a = await startMember(state)
+    const b = await startMember('ready', '/proxy')
     const send = connect([a, b], { staggerMs: 1, patienceMs: 60_000 })
     expect(await send('POST', 'users')).toBe(b.url)
     expect([a.requests, b.requests]).toEqual([[], ['POST /proxy/cairn/v1/users Bearer key1']])
@@ -70,13 +71,15 @@ test.each<State>(['frozen', 'no quorum', 'stopping', 'foreign'])(
 )
 
 test('a member without a quorum serves reads if no other responds', async () => {
-  const [a, b] = [await startMember('frozen'), await startMember('no quorum')]
+  const a = await startMember('frozen')
+  const b = await startMember('no quorum')
   expect(await connect([a, b], { staggerMs: 1 })('GET', 'services')).toBe(b.url)
   expect(b.requests).toEqual(['GET /cairn/v1/services?a=1 Bearer key1'])
 })
 
 test('the error names every member if none responds', async () => {
-  const [a, b] = [await startMember(), await startMember('foreign')]
+  const a = await startMember()
+  const b = await startMember('foreign')
   a.server.close()
   await expect(connect([a, b])('GET', 'services')).rejects.toMatchObject({
     code: 'unavailable',
@@ -85,7 +88,8 @@ test('the error names every member if none responds', async () => {
 })
 
 test("the caller's signal ends the search for a member", async () => {
-  const [a, b] = [await startMember('frozen'), await startMember('frozen')]
+  const a = await startMember('frozen')
+  const b = await startMember('frozen')
   const list = new ServerList([a.url, b.url], (url) => url, { ...TIMING, timeoutMs: 3_600_000 })
   const stop = new AbortController()
   a.server.once('request', () => stop.abort())
@@ -117,7 +121,8 @@ test.runIf(process.platform === 'linux')(
 )
 
 test('a write that was never sent goes to the next member, and the command stays there', async () => {
-  const [a, b] = [await startMember(), await startMember()]
+  const a = await startMember()
+  const b = await startMember()
   const send = connect([a, b])
   expect(await send('GET', 'services')).toBe(a.url)
   await once(a.server.close(), 'close')
@@ -130,7 +135,8 @@ test.each([
   ['for lack of a quorum', 'the cluster cannot accept changes now (etcd: no leader)'],
   ['as late', 'the request was queued for too long: nothing was changed, send it again'],
 ])('a write that a member refuses %s goes to the next member', async (_, message) => {
-  const [a, b] = [await startMember(), await startMember()]
+  const a = await startMember()
+  const b = await startMember()
   a.respond = (response) => response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
   expect(await connect([a, b])('POST', 'users/keys')).toBe(b.url)
   expect(a.requests).toHaveLength(1)
@@ -146,7 +152,8 @@ const FAULTS: Readonly<Record<string, Member['respond']>> = {
 test.each(Object.entries(FAULTS))(
   'if a member %s, only idempotent writes repeat',
   async (_, fault) => {
-    const [a, b] = [await startMember(), await startMember()]
+    const a = await startMember()
+    const b = await startMember()
     a.respond = fault
     await expect(connect([a, b])('POST', 'users/keys')).rejects.toThrow('may have been applied')
     expect(b.requests).toEqual([])
@@ -157,14 +164,17 @@ test.each(Object.entries(FAULTS))(
 test.each<State>(['frozen', 'no quorum'])(
   'a pending read leaves a member that is now %s',
   async (state) => {
-    const [a, b] = [await startMember(), await startMember()]
+    const a = await startMember()
+    const b = await startMember()
     a.respond = () => (a.state = state)
     expect(await connect([a, b], { watchMs: [1, 1] })('GET', 'services')).toBe(b.url)
   },
 )
 
 test('a rejection is final, and a server outside the list is not replaced', async () => {
-  const [a, b, other] = [await startMember(), await startMember(), await startMember()]
+  const a = await startMember()
+  const b = await startMember()
+  const other = await startMember()
   a.respond = (response) => response.writeHead(409).end('{"message":"taken"}')
   const send = connect([a, b])
   await expect(send('GET', 'services')).rejects.toThrow('taken')

@@ -38,7 +38,8 @@ async function startAndStop(dataDir: string, startEmpty = false) {
 
 /** Returns a data directory with one entry, and a backup of it. */
 async function createUsedDirectory(): Promise<{ dataDir: string; backup: string }> {
-  const [dataDir, backup] = [newTempDir(), join(newTempDir(), 'backup')]
+  const dataDir = newTempDir()
+  const backup = join(newTempDir(), 'backup')
   const storage = await openStorage(settingsFor(dataDir), { event: () => undefined })
   const changes = [{ key: 'key', value: 'value' }]
   await storage.store.commit({ id: newWriteId(new CryptoRng()), expect: [], changes })

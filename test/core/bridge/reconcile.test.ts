@@ -120,7 +120,8 @@ describe('never imported is', () => {
   })
 
   test('an address imported by an earlier bridge, so two bridges do not alternate', () => {
-    const [first, second] = [bridge('a'), bridge('b')]
+    const first = bridge('a')
+    const second = bridge('b')
     const both = [
       toImportedInstance(remoteInstance(1), first),
       toImportedInstance(remoteInstance(1, { cluster: 'x' }), second),

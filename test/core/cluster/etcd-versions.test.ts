@@ -7,7 +7,8 @@ function clusterOf(versions: readonly string[]): RaftView {
   const common = { leader: 'm0', term: 1, index: 1, applied: 1, fileBytes: 0, usedBytes: 0 }
   return buildRaftView(
     versions.map((version, index) => {
-      const [id, status] = [`m${index}`, { ...common, isFull: false, version }]
+      const id = `m${index}`
+      const status = { ...common, isFull: false, version }
       return { id, name: id, host: `10.0.0.${index}`, isLearner: false, status }
     }),
   )

@@ -19,7 +19,8 @@ import { instance, next, ref } from '../registry/build.ts'
 
 const REF = ref('orders')
 const LIMITS = { keysMax: 64, bytesMax: 4_096 }
-const [ONE, TWO] = ['10.0.0.1:8080', '10.0.0.2:8080']
+const ONE = '10.0.0.1:8080'
+const TWO = '10.0.0.2:8080'
 const DATABASE = { route: 'role=primary', check: { type: 'redis' } }
 
 type Options = Partial<Pick<DefinitionRequest, 'owner' | 'isPrune' | 'isForce'>>
@@ -107,7 +108,8 @@ describe('instances', () => {
   test('an unlisted instance is only reported until it is pruned', () => {
     const service = new Service()
     service.apply({ instances: [ONE, { address: ONE, cluster: 'east' }] }, { owner: 'a' })
-    const [table, name] = [{ instances: [ONE] }, `${ONE} in cluster east`]
+    const table = { instances: [ONE] }
+    const name = `${ONE} in cluster east`
     expect(service.apply(table, { owner: 'a' })).toEqual([
       `${name} is no longer listed; --prune removes it`,
     ])

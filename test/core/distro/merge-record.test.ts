@@ -16,7 +16,8 @@ import type { Instance } from '../../../src/core/registry/instance.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { instance, ref } from '../registry/build.ts'
 
-const [SELF, OTHER] = [parseMemberName('a'), parseMemberName('b')]
+const SELF = parseMemberName('a')
+const OTHER = parseMemberName('b')
 const ORDERS = ref('orders')
 const NOW = 10_000_000
 const HOUR = 3_600_000

@@ -64,7 +64,8 @@ test('the digests do not depend on the order in which records arrive', () => {
       }
       const order = new Map(sent.map((entry) => [entry, draws.next().value]))
       const shuffled = sent.toSorted((a, b) => (order.get(a) ?? 0) - (order.get(b) ?? 0))
-      const [first, second] = [take(shuffled), take(sent)]
+      const first = take(shuffled)
+      const second = take(sent)
       for (const { digestOf } of DIGESTS) expect(digestOf(first)).toEqual(digestOf(second))
     }),
   )

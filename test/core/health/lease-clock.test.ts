@@ -44,7 +44,8 @@ describe('lease time', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(5_000)), (gaps) => {
         const lease = clock()
-        let [now, last] = [0, 0]
+        let now = 0
+        let last = 0
         for (const gap of gaps) {
           now += gap
           const at = lease.at(millis(now))

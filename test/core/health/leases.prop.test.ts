@@ -90,7 +90,8 @@ function compareWithModel(naive: Map<number, NaiveLease>, wheel: Leases, now: nu
   )
   for (const [n, lease] of naive) {
     const state = found.get(instance(n).key)
-    const [right, before] = [stateAt(lease, now), stateAt(lease, now - SLOT_MS)]
+    const right = stateAt(lease, now)
+    const before = stateAt(lease, now - SLOT_MS)
     if (state === undefined) expect(before).toBe('alive')
     else expect(state).toBe(right)
     if (state === 'expired') naive.delete(n)

@@ -128,7 +128,8 @@ describe('leases', () => {
 
 test('the lease of a silently lost connection does not count as a received heartbeat', () => {
   const leases = new Leases(millis(0))
-  const [beating, lost] = [instance(1), instance(2)]
+  const beating = instance(1)
+  const lost = instance(2)
   for (const at of [0, 5_000]) {
     leases.renew(ORDERS, beating.key, beating.times, millis(at), '10.1.0.1')
     leases.renew(ORDERS, lost.key, DISCONNECTED_TIMES, millis(at), '10.1.0.2')

@@ -67,6 +67,7 @@ test('peer requests and replies round-trip, and invalid input reads as "no"', ()
 
 test('a member that catches up does not report a new primary again', () => {
   const change = { event: 'primary_changed', version: '2', at: AT } as const
-  const [has, late] = [deliveredLog(change), { ...change, at: AT + 600_000 }]
+  const has = deliveredLog(change)
+  const late = { ...change, at: AT + 600_000 }
   expect([has(late), has({ ...late, version: '4' })]).toEqual([true, false])
 })

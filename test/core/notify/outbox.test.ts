@@ -96,7 +96,8 @@ test.each([0, 250, 499])('only the rejected notice at index %i of 500 is given u
 })
 
 test('a later notice does not wait for a rejected one, which keeps its message number', () => {
-  const [bad, good] = [buildNotification({ name: 'bad' }), buildNotification({ name: 'good' })]
+  const bad = buildNotification({ name: 'bad' })
+  const good = buildNotification({ name: 'good' })
   const outbox = outboxWith([bad])
   outbox.nextBatch(2_000)
   outbox.rejected(2_000)
@@ -117,10 +118,8 @@ test('nothing is lost or reordered if a webhook rejects everything for ten minut
 })
 
 test('a rejected "down" is not delivered after the "up" of the same service', () => {
-  const [down, up] = [
-    buildNotification({ event: 'service_down' }),
-    buildNotification({ event: 'service_up' }),
-  ]
+  const down = buildNotification({ event: 'service_down' })
+  const up = buildNotification({ event: 'service_up' })
   const { delivered, givenUp } = drain(outboxWith([down, up]), (_, second) => second > 10)
   expect([[...delivered.keys()], [...givenUp.keys()]]).toEqual([[up], [down]])
 })
@@ -148,7 +147,8 @@ test('on overflow the oldest notifications are dropped and counted', () => {
 
 test('does not send notifications that another member has delivered', () => {
   const outbox = new WebhookOutbox()
-  const [a, b] = [buildNotification({ name: 'a' }), buildNotification({ name: 'b' })]
+  const a = buildNotification({ name: 'a' })
+  const b = buildNotification({ name: 'b' })
   outbox.add(a, 0)
   outbox.add(b, 0)
   outbox.nextBatch(2_000)

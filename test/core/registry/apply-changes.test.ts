@@ -82,7 +82,8 @@ describe('the registry', () => {
   })
 
   test('keeps the group when another of its services is left', () => {
-    const [a, b] = [ref('a', 'g'), ref('b', 'g')]
+    const a = ref('a', 'g')
+    const b = ref('b', 'g')
     const snapshot = after(declare(a), declare(b), { kind: 'service_removed', ref: a })
     expect([...(findServiceGroup(snapshot, b.namespace, b.group)?.services.keys() ?? [])]).toEqual([
       'b',

@@ -43,7 +43,8 @@ describe('the protect rule', () => {
 })
 
 describe('instances of another data centre', () => {
-  const [local, remote] = [instance(1), instance(2, { far: true })]
+  const local = instance(1)
+  const remote = instance(2, { far: true })
   const unhealthy = { healthy: false }
   test.each([
     ['a local one is healthy', [local, remote], [local]],

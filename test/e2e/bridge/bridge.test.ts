@@ -80,10 +80,8 @@ test.runIf(IS_LONG)(
     writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\ngive = ["*"]\n`)
     const own = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]
     await using server = await TestServer.start({ flags: own }, folder)
-    const [remoteClient, localClient] = [
-      new Nacos(remote.url, LONG_TIMEOUT),
-      new Nacos(server.url, LONG_TIMEOUT),
-    ]
+    const remoteClient = new Nacos(remote.url, LONG_TIMEOUT)
+    const localClient = new Nacos(server.url, LONG_TIMEOUT)
     const MAPPING = { group: 'mapping' }
     const register = async (nacos: Nacos, name: string, ip: string): Promise<void> => {
       await nacos.publish('shop.Greeter', name, { ...MAPPING, ifMd5: '0' })

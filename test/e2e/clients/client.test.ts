@@ -17,7 +17,8 @@ test('an instance of the Node client survives a server restart and ends with its
   const port = await freeHttpPort()
   const flags = [`--http.port=${port}`]
   const address = `127.0.0.1:${port}`
-  const [first, second] = [new Nacos(address, LONG_TIMEOUT), new Nacos(address, LONG_TIMEOUT)]
+  const first = new Nacos(address, LONG_TIMEOUT)
+  const second = new Nacos(address, LONG_TIMEOUT)
   const lists: (readonly Instance[])[] = []
   const read = async (): Promise<void> => {
     for await (const list of first.watch('orders')) lists.push(list)

@@ -3,7 +3,8 @@
  * its clocks during a pause, as in a frozen virtual machine.
  */
 const FROZEN_MS = 2_000
-const [monotonic, wall] = [performance.now.bind(performance), Date.now]
+const monotonic = performance.now.bind(performance)
+const wall = Date.now
 let last = monotonic()
 let frozenMs = 0
 

@@ -9,7 +9,8 @@ import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
  * The server and its clients run in two network namespaces joined by a veth pair. Tests can take
  * the link down or kill the client processes.
  */
-const [SERVER, CLIENTS] = ['10.98.0.1', '10.98.0.2']
+const SERVER = '10.98.0.1'
+const CLIENTS = '10.98.0.2'
 const CAN_BE_APART =
   process.getuid?.() === 0 &&
   spawnSync('unshare', [

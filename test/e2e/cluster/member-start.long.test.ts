@@ -20,7 +20,8 @@ function newDirectory(): string {
 
 describe.skipIf(!hasOpenssl || !hasEtcd)(`a starting member ${NO_ETCD}`, () => {
   test('answers zones and forwarded names while it waits for dead peers', async () => {
-    const [own, upstreams] = [newDirectory(), newDirectory()]
+    const own = newDirectory()
+    const upstreams = newDirectory()
     writeFileSync(join(own, 'corp.test.zone'), ZONE)
     writeFileSync(join(upstreams, 'far.example.zone'), ZONE.replace('corp.test', 'far.example'))
     await using upstream = await TestServer.start({ flags: [`--dns.zones-dir=${upstreams}`] })

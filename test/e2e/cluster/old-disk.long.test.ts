@@ -51,7 +51,8 @@ async function findWorkingSecrets(disk: string, address: string, ca: string): Pr
   const paths = memberPaths(disk)
   const member = parseMemberSetting(`a=${address}:${PORTS.peer}`)
   assert(member !== undefined, 'the address is valid')
-  const [old, key] = [readIdentity(paths), createKey()]
+  const old = readIdentity(paths)
+  const key = createKey()
   const authority = { cert: old.ca, key: readFileSync(paths.caKey, 'utf8') }
   const cert = await signCertificate(authority, { name: 'a', hosts: [address] }, key, EXPIRY)
   for (const [name, pair] of Object.entries({ 'member key': old, 'CA key': { key, cert } })) {

@@ -30,10 +30,8 @@ test.skipIf(!HAS_CHROMIUM)(
       const note = page.getByPlaceholder('Shown in the version history')
       for (const width of [1280, 390]) {
         await page.setViewportSize({ width, height: 720 })
-        const [field, changes] = [
-          await note.boundingBox(),
-          await page.locator('.diff').boundingBox(),
-        ]
+        const field = await note.boundingBox()
+        const changes = await page.locator('.diff').boundingBox()
         expect(field?.y).toBeLessThan(changes?.y ?? 0)
       }
       await page.setViewportSize({ width: 1280, height: 720 })

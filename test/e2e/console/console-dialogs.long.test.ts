@@ -179,7 +179,8 @@ describe.skipIf(!HAS_CHROMIUM)('dialogs in two browsers (skipped without Chromiu
         await open(pages[user], user)
         await fill?.(dialogOf(user), user)
       }
-      const [ann, bob] = [dialogOf('ann'), dialogOf('bob')]
+      const ann = dialogOf('ann')
+      const bob = dialogOf('bob')
       await submit(ann)
       await ann.waitFor({ state: 'detached' })
       const audit = async (): Promise<void> => {

@@ -29,7 +29,8 @@ const IN_PRODUCTION = `?namespace=${PRODUCTION.id}`
 /** Opens a page and waits until all of its requests have succeeded. */
 async function expectToLoad(page: Page, url: string): Promise<void> {
   await page.goto('about:blank')
-  const [pending, failed] = [new Set<unknown>(), new Array<string>()]
+  const pending = new Set<unknown>()
+  const failed = new Array<string>()
   page.on('request', (request) => request.url().includes('/events') || pending.add(request))
   page.on('response', (response) => {
     pending.delete(response.request())
@@ -53,7 +54,8 @@ test.skipIf(!HAS_CHROMIUM || !hasOpenssl || !hasEtcd)(
   async () => {
     const folder = makeDirectory()
     onTestFinished(() => rmSync(folder, { recursive: true }))
-    const [file, closed] = [join(folder, 'cairn.toml'), `http://127.0.0.1:${await freeHttpPort()}`]
+    const file = join(folder, 'cairn.toml')
+    const closed = `http://127.0.0.1:${await freeHttpPort()}`
     const webhook = `[notify.team]\nurl = "${closed}/hook"\nevents = ["config_published"]\n`
     writeFileSync(file, `[bridge.old]\nurl = "${closed}"\n${webhook}`)
     await using cluster = await Cluster.start(['a', 'b', 'c'], { flags: [`--config=${file}`] })

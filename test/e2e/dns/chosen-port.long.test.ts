@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { canIsolateNetwork } from '../../support/isolated-network.ts'
 import { TestServer } from '../../support/server.ts'
 
-const [FIRST, FREE] = [40_000, 40_099]
+const FIRST = 40_000
+const FREE = 40_099
 
 /** Shares all ephemeral TCP ports but one, as the DoT and DoH listeners of other servers would. */
 const OCCUPY = `

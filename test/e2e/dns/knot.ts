@@ -189,7 +189,8 @@ export async function sameSerial(
   zone: string,
 ): Promise<number> {
   return await eventually(async () => {
-    const [ours, theirs] = [await serialOf(primary, zone), await serialOf(secondary, zone)]
+    const ours = await serialOf(primary, zone)
+    const theirs = await serialOf(secondary, zone)
     if (ours !== theirs || Number.isNaN(ours)) throw new Error(`serials ${ours}, ${theirs}`)
     return ours
   })

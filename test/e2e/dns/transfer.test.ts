@@ -88,7 +88,8 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
 
   test('dig and kdig, AXFR and IXFR, agree', async () => {
     const zone = 'example.test'
-    const [a, b] = [await dig('AXFR', zone, '-y', KEY), await kdig('AXFR', zone, '-y', KEY)]
+    const a = await dig('AXFR', zone, '-y', KEY)
+    const b = await kdig('AXFR', zone, '-y', KEY)
     expect(recordsIn(a).length).toBe(recordsIn(b).length)
     expect(a).toContain('XFR size:')
     const serial = await serialOf(server.dns, zone)

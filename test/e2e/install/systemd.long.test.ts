@@ -85,7 +85,8 @@ describe.each(['batch', 'dgram'])('with the %s engine', (engine) => {
 
   test('the replacement of a dead worker serves its stored sockets', async () => {
     using systemd = new MockSystemd()
-    const [port, inspect] = [await freePort(), await freePort()]
+    const port = await freePort()
+    const inspect = await freePort()
     const env = { NODE_OPTIONS: `--inspect=127.0.0.1:${inspect}` }
     const options = systemd.options(flagsFor(port, `--dns.engine=${engine}`), env)
     await using server = await TestServer.start(options)

@@ -54,7 +54,8 @@ test('the printed job has a key that sees all names in the metrics and nothing e
   const list = '/nacos/v1/ns/instance/list?serviceName=payroll&namespaceId=n1'
   expect((await get(list, credentials)).status).toBe(403)
 
-  const [first, second] = [await cairn('prometheus job'), await cairn('prometheus job')]
+  const first = await cairn('prometheus job')
+  const second = await cairn('prometheus job')
   expect(first.stderr).toContain('older keys stay valid')
   // Repeating the recipe replaces its own job, and a failed command removes nothing.
   const folder = makeDirectory()

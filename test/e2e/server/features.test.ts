@@ -79,7 +79,8 @@ test('a drained instance leaves DNS answers, stays registered, and can return', 
   for (const ip of both) await api().register('orders', ip, 80, EPHEMERAL)
   await expectAnswer('_all.orders.nacos', ...both)
   const drain = JSON.parse(await api().call('POST', path)) as Record<string, string>
-  const [outAt, clearAt] = [drain['outOfAnswersAt'], drain['clearOfCachesAt']]
+  const outAt = drain['outOfAnswersAt']
+  const clearAt = drain['clearOfCachesAt']
   expect(Date.parse(clearAt ?? '') - Date.parse(outAt ?? '')).toBe(3_000)
   await expectAnswer('_all.orders.nacos', '127.0.0.2')
   expect(await api().listed('orders')).toEqual(both)
@@ -219,7 +220,8 @@ test.skipIf(!hasOpenssl)('a service resolves over TLS and over HTTPS', async () 
   await api().register('secure', '127.0.0.7', 80, EPHEMERAL)
   await expectAnswer('secure.nacos', '127.0.0.7')
   const trust = { ca: readFileSync(join(folder, 'cert.pem')), rejectUnauthorized: true }
-  const [query, answer] = [question('secure.nacos'), { answers: [{ data: '127.0.0.7' }] }]
+  const query = question('secure.nacos')
+  const answer = { answers: [{ data: '127.0.0.7' }] }
 
   await using socket = await handshake(portIn(banner, 'tls'), trust)
   socket.on('error', () => {}).write(framed(query))

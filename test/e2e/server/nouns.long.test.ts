@@ -11,7 +11,9 @@ import { checkName, probeName } from '../../../src/app/cli/doctor/direct-checks.
 
 let server: TestServer
 /** The server's URL with the key of an administrator, of a reader, and without a key. */
-let [admin, reader, stranger] = ['', '', '']
+let admin = ''
+let reader = ''
+let stranger = ''
 
 /** Runs a command in this process. `@/` stands for the server's directory. */
 async function run(line: string, context: Partial<CommandContext> = {}): Promise<CairnRunResult> {
@@ -21,7 +23,8 @@ async function run(line: string, context: Partial<CommandContext> = {}): Promise
   )
   const job = errors[0] ?? COMMAND_SPECS.get(command)?.parse(args, options, {})
   if (typeof job !== 'function') throw new Error(`${line}: ${job}`)
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   const code = await job({
     url: admin,
     zone: 'nacos.',
@@ -139,12 +142,10 @@ const DENIED = { code: 77, stderr: expect.stringContaining('permission denied') 
 
 test.each(NOUNS)('a $noun is added, listed, changed, shown and deleted', async (row) => {
   const { noun } = row
-  const [add, list, set, show] = [
-    `${noun} ${row.add}`,
-    `${noun} ${row.list}`,
-    `${noun} ${row.set}`,
-    `${noun} ${row.show}`,
-  ]
+  const add = `${noun} ${row.add}`
+  const list = `${noun} ${row.list}`
+  const set = `${noun} ${row.set}`
+  const show = `${noun} ${row.show}`
   const remove = `${noun} delete ${row.name}`
   expect(await run(add, { url: reader })).toMatchObject(DENIED)
   expect(await json(add)).toHaveLength(1)
@@ -332,7 +333,8 @@ test('completion offers names, except those that a shell would interpret', async
 })
 
 test('history --follow prints each change once', async () => {
-  const [stop, started] = [Promise.withResolvers<true>(), Promise.withResolvers<void>()]
+  const stop = Promise.withResolvers<true>()
+  const started = Promise.withResolvers<void>()
   let printed = ''
   const write = (text: string): void => {
     printed += text

@@ -10,7 +10,8 @@ import { sendRequest } from '../../support/send-request.ts'
 import { eventually, MAIN, makeDirectory, TestServer } from '../../support/server.ts'
 import { CA, GOOD, writeFiles } from '../../support/tls-fixture.ts'
 
-const [SERVICE, STRANGER] = [61_234, 61_235]
+const SERVICE = 61_234
+const STRANGER = 61_235
 
 function runAs(user: number): readonly string[] {
   return [`--reuid=${user}`, `--regid=${user}`, '--clear-groups', '--bounding-set=-all']

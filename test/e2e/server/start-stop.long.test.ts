@@ -401,7 +401,8 @@ test.skipIf(!mayUnshare)(
 )
 
 test('no status route reports UP before the gRPC port accepts connections', async () => {
-  const [http, grpc] = [await freePort(), await freePort()]
+  const http = await freePort()
+  const grpc = await freePort()
   const starting = TestServer.start({ flags: [`--http.port=${http}`, `--grpc.port=${grpc}`] })
   onTestFinished(async () => await (await starting)[Symbol.asyncDispose]())
   const checks = [

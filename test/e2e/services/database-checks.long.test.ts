@@ -14,7 +14,9 @@ import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { RoleNames } from '../../support/databases/role-names.ts'
 import { eventually } from '../../support/eventually.ts'
 
-const [A, B, C] = [{ host: '127.0.0.2' }, { host: '127.0.0.3' }, { host: '127.0.0.4' }]
+const A = { host: '127.0.0.2' }
+const B = { host: '127.0.0.3' }
+const C = { host: '127.0.0.4' }
 const LOGIN = { user: 'check', password: 'a check' }
 /** The long timeout keeps a busy machine from failing checks. */
 const MAX_LAG = { max_lag: '1s', fall: 1, timeout: '10s' }

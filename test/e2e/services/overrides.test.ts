@@ -8,7 +8,8 @@ import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
 const OVERRIDE = '/cairn/v1/instance/override?serviceName=orders&port=80'
-const [ONE, TWO] = ['10.0.0.1', '10.0.0.2']
+const ONE = '10.0.0.1'
+const TWO = '10.0.0.2'
 
 interface InstanceJson {
   readonly ip: string

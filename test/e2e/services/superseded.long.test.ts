@@ -10,7 +10,8 @@ import { notice } from '../../support/databases/process.ts'
 import { RoleNames } from '../../support/databases/role-names.ts'
 import { eventually } from '../../support/eventually.ts'
 
-const [A, B] = ['127.0.0.21', '127.0.0.22']
+const A = '127.0.0.21'
+const B = '127.0.0.22'
 const WRITE = 'insert into shop.t values (1)'
 const SCHEMA = 'create schema shop; create table shop.t (v int)'
 
@@ -24,7 +25,8 @@ interface Database {
 /** Two Cairns that watch the same servers, with the guide's account and without grants. */
 async function watch(type: string, servers: readonly Database[]) {
   const stack = new AsyncDisposableStack()
-  const [granted, bare] = [stack.use(await RoleNames.start()), stack.use(await RoleNames.start())]
+  const granted = stack.use(await RoleNames.start())
+  const bare = stack.use(await RoleNames.start())
   await granted.apply(servers, { type, timeout: '5s', ...GUIDE_LOGIN })
   await bare.apply(servers, { type, timeout: '5s', user: 'check', password: 'a check' })
   const waitFor = async (primary: Database, ...replicas: readonly Database[]): Promise<void> => {

@@ -101,7 +101,8 @@ test.skipIf(!canMount || !hasEtcd)(
     await using cluster = await Cluster.start(['a', 'b', 'c'], { wrapper })
     const [other, , full] = cluster.servers
     if (other === undefined || full === undefined) throw new Error('three members')
-    const [writer, reader] = [new NacosApi(other.url), new NacosApi(full.url)]
+    const writer = new NacosApi(other.url)
+    const reader = new NacosApi(full.url)
     const shows = (path: string, text: string) =>
       eventually(async () => expect(await reader.call('GET', path)).toContain(text))
     await writer.register('web', '10.0.0.1', 80, '&ephemeral=false')

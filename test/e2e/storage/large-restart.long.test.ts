@@ -11,7 +11,8 @@ import { eventually, TestServer } from '../../support/server.ts'
 import { whenEnded } from '../../support/sockets.ts'
 
 /** The listeners open after 100,000 instances. The rest keep the server loading for a while. */
-const [SERVICES, INSTANCES_EACH] = [20_000, 10]
+const SERVICES = 20_000
+const INSTANCES_EACH = 10
 
 async function saveInstances(path: string): Promise<void> {
   await using store = await SqliteEphemeralStore.open(path)

@@ -35,7 +35,8 @@ test('names in other scripts are accepted as written', async () => {
 test.each(['reader@生产', 'writer@a.b'])('the role %s cannot lock out a user', async (text) => {
   const built = build()
   await create(built, 'ops')
-  const [name, role] = [parseAccountName('ops'), parseRoleName(text)]
+  const name = parseAccountName('ops')
+  const role = parseRoleName(text)
   expect(() => built.member.accountAdmin.assignRole(GRANT, name, role)).toThrow('namespace ID')
   // Earlier releases stored such roles.
   const stored = resolvePermissions(false, [role, parseRoleName('reader@prod')], () => undefined)

@@ -238,7 +238,8 @@ test('a token issued for an API key expires with the key', async () => {
     const { token = '' } = await sessions.login('shop', key, 'a')
     return () => access.authorize(write('prod'), 'a', withToken(token))
   }
-  const [short, long] = [await begin(1), await begin(20)]
+  const short = await begin(1)
+  const long = await begin(20)
   expect([short(), long()]).toMatchObject([{ account: shop }, { account: shop }])
   clock.stepWall(24 * 3_600_000)
   expect(short).toThrow('token expired!')

@@ -40,7 +40,8 @@ function subjectsOf(audit: Audit): readonly string[] {
 
 test('records all concurrent changes, also across two members', async () => {
   const members = new Members()
-  const [first, second] = [await members.join(), await members.join()]
+  const first = await members.join()
+  const second = await members.join()
   const names = Array.from({ length: 60 }, (_, i) => `n${i}`)
   await members.live(
     Promise.all(names.map((name, i) => change(i % 2 === 0 ? first : second, name))),

@@ -45,7 +45,9 @@ test('queries all members, because a client may send heartbeats to any of them',
   const a = new DeniedHeartbeats(clock, wire.join(A))
   const b = new DeniedHeartbeats(clock, wire.join(B))
   const c = new DeniedHeartbeats(clock, wire.join(C))
-  const [first, second, third] = [instance(1), instance(2), instance(3)]
+  const first = instance(1)
+  const second = instance(2)
+  const third = instance(3)
   b.record(alive('orders', first), 'none')
   b.record(alive('billing', second), 'none')
   c.record(alive('orders', second), 'expired')

@@ -20,7 +20,8 @@ async function buildWithAuth(): Promise<{
 }> {
   const store = new MemoryStore()
   const start = (): Engine => build({}, new MemoryEphemeralStore(), store).member
-  const [a, b] = [start(), start()]
+  const a = start()
+  const b = start()
   await a.accountAdmin.create(ADMIN, {
     name: ops,
     password: 'ops secret',
@@ -46,7 +47,8 @@ async function signIn({ sessions }: Engine): Promise<string> {
 
 test('signing out applies to all members and survives a restart', async () => {
   const { a, b, start } = await buildWithAuth()
-  const [token, other] = [await signIn(a), await signIn(b)]
+  const token = await signIn(a)
+  const other = await signIn(b)
   expect([whoIs(a, token), whoIs(b, token)]).toEqual(['ops', 'ops'])
   await b.sessions.logout(token)
   const members = [a, b, start()]
@@ -56,7 +58,8 @@ test('signing out applies to all members and survives a restart', async () => {
 
 test("signing out invalidates the session's open grants", async () => {
   const { a } = await buildWithAuth()
-  const [token, other] = [await signIn(a), await signIn(a)]
+  const token = await signIn(a)
+  const other = await signIn(a)
   const open = (candidate: string) => {
     return a.access.authorize({ action: 'admin' }, 'a', { ...NO_CREDENTIALS, token: candidate })
   }

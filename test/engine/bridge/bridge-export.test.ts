@@ -48,7 +48,8 @@ describe('exported services', () => {
 
   test('are removed with their setting at once, even if the registry retains lost clients', async () => {
     const clock = new SimClock()
-    const [here, there] = [build({ clock }), build({ clock })]
+    const here = build({ clock })
+    const there = build({ clock })
     const connect = (): MemberRegistry => new MemberRegistry(there.member)
     here.member.bridges.open(connect, { ...OPTIONS, give: ['*'] })
     void there.member.naming.register(toWrite(ORDERS), instance(1))
@@ -79,7 +80,8 @@ describe('exported services', () => {
 
   test('are imported if their application moves to the remote side with the same address', async () => {
     const clock = new SimClock()
-    const [here, there] = [build({ clock }), build({ clock })]
+    const here = build({ clock })
+    const there = build({ clock })
     here.member.bridges.open(() => new MemberRegistry(there.member), { ...OPTIONS, give: ['*'] })
     const moving = instance(7, { kind: 'persistent' })
     await here.member.naming.register(toWrite(ORDERS), moving)
@@ -93,7 +95,8 @@ describe('exported services', () => {
 
   test('stay registered without a gap while their setting changes', async () => {
     const clock = new SimClock()
-    const [here, there] = [build({ clock }), build({ clock })]
+    const here = build({ clock })
+    const there = build({ clock })
     const connect = (): MemberRegistry => new MemberRegistry(there.member)
     here.member.bridges.open(connect, { ...OPTIONS, give: ['*'] })
     for (const n of [7, 8]) {
@@ -114,7 +117,8 @@ describe('exported services', () => {
     await pass(built, 10 * SECOND)
     void member.naming.register(toWrite(ref('billing')), instance(7, { kind: 'persistent' }))
     await pass(built, 5 * SECOND)
-    const [first, never] = [Promise.withResolvers<void>(), new Promise<void>(() => undefined)]
+    const first = Promise.withResolvers<void>()
+    const never = new Promise<void>(() => undefined)
     const answers = [first.promise]
     other.answers = () => answers.pop() ?? never
     let hasEnded = false

@@ -4,7 +4,8 @@ import { remoteInstance } from '../../core/bridge/build.ts'
 import { ref } from '../../core/registry/build.ts'
 import { bridged, HOUR, MINUTE, ORDERS, pass, SECOND, instanceSummary } from '../bridged.ts'
 
-const [FIRST, FRESH] = [ref('s0'), ref('fresh')]
+const FIRST = ref('s0')
+const FRESH = ref('fresh')
 
 /** Returns an idle bridge that imports 300 services. */
 async function idleBridge(options: Partial<BridgeOptions> = {}): ReturnType<typeof bridged> {

@@ -104,7 +104,8 @@ test('an instance that was disabled and killed takes traffic once it starts in N
 
 test('a connected client that reports itself unhealthy keeps its registration', async () => {
   const { site } = await startAt('nacos')
-  const [{ connections }, id] = [site.cairn.member, connectionId(`1_${IP}_1`)]
+  const { connections } = site.cairn.member
+  const id = connectionId(`1_${IP}_1`)
   connections.open(id, { id, ip: IP, port: 1, agent: '', app: '' })
   await connections.register(toWrite(ORDERS), id, [instance(1, { healthy: false })])
   await pass(site, 5 * SECOND)

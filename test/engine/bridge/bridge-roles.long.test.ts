@@ -80,7 +80,8 @@ function answers(site: EngineFixture): readonly string[] {
 async function bridgedDatabase() {
   const clock = new SimClock()
   const copy = new MemoryEphemeralStore()
-  const [east, west] = [build({ clock }), build({ clock }, copy)]
+  const east = build({ clock })
+  const west = build({ clock }, copy)
   await addDatabase(east, { 1: PRIMARY, 2: REPLICA })
   const remote = link(west, east)
   await pass(east, 5 * SECOND)
@@ -187,7 +188,8 @@ test('a restarted importer returns no primary before its source has confirmed on
 
 test('a name of an older source returns nothing while it routes by role', async () => {
   const clock = new SimClock()
-  const [east, west] = [build({ clock }), build({ clock })]
+  const east = build({ clock })
+  const west = build({ clock })
   await addDatabase(east, { 1: PRIMARY, 2: REPLICA }, {})
   link(west, east).isOld = true
   const errors = (): unknown[] => [...(bridgeStats(west)?.serviceErrors() ?? [])]
@@ -276,7 +278,8 @@ test('imports survive a restart in which the bridge is opened late', async () =>
 
 test('an imported service yields to a local extra name', async () => {
   const clock = new SimClock()
-  const [east, west] = [build({ clock }), build({ clock })]
+  const east = build({ clock })
+  const west = build({ clock })
   await setMetadata(west, { 'dns.name.reports': '*' })
   await east.member.naming.register(toWrite(ref('Reports')), persistent(1))
   link(west, east)

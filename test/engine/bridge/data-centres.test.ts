@@ -47,7 +47,8 @@ test('each of two data centres serves its own instances while one of them is hea
     const n = 1 + side * 100 + Math.floor(rng.f64() * 15)
     const [service, { naming } = sides[0].member] = [n % SERVICES, sides[side]?.member]
     const existing = originals[side]?.[service]
-    const [grant, sample] = [toWrite(ref(`s${service}`)), instance(n, { kind: 'persistent' })]
+    const grant = toWrite(ref(`s${service}`))
+    const sample = instance(n, { kind: 'persistent' })
     const isHealthy = existing?.get(n)
     if (isHealthy === undefined) await naming.register(grant, sample)
     else if (isHealthy) await naming.patch(grant, sample.key, { healthy: false })
@@ -63,7 +64,8 @@ test('each of two data centres serves its own instances while one of them is hea
     await pass({ clock }, MINUTE)
     for (const [i, side] of sides.entries()) {
       for (let n = 0; n < SERVICES; n++) {
-        const [own, others] = [originals[i]?.[n], originals[1 - i]?.[n]]
+        const own = originals[i]?.[n]
+        const others = originals[1 - i]?.[n]
         const expected = expectedAt(own ?? new Map(), others ?? new Map())
         expect([round, i, n, servedAt(side, `s${n}`)]).toEqual([round, i, n, expected])
       }

@@ -177,7 +177,8 @@ test('notifying thousands of listeners yields to other work', async () => {
 test('a change wakes exactly the clients that hold a different version', async () => {
   const { member, clock } = build()
   const { configs, watches } = member
-  const [a, b] = [refOf('a'), refOf('b')]
+  const a = refOf('a')
+  const b = refOf('b')
   await configs.publish(toWrite(a), publicationOf('1'), AUTHOR)
   const notified: string[] = []
   const wait = (name: string, md5s: ReadonlyMap<ConfigRef, string>, holdMs = 10_000): Disposable =>
@@ -287,7 +288,8 @@ test('the latest change is the latest in the history, also when the clock was se
 
 test('a config mirrored from another registry is read-only', async () => {
   const { configs } = build().member
-  const [ref, from] = [refOf('a'), bridge('old')]
+  const ref = refOf('a')
+  const from = bridge('old')
   const url = 'http://10.0.0.5:8848'
   const publication = publicationOf('1', { copiedFrom: from })
   await configs.publish(toWrite(ref), publication, AUTHOR)

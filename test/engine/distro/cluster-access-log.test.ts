@@ -22,7 +22,9 @@ function use(address: string, program = 'app'): AccessRecord {
 
 test('a member lists the records of all members, newest first, once per application', async () => {
   const wire = new InstantNetwork()
-  const [a, b, c] = [join(wire, A), join(wire, B), join(wire, C)]
+  const a = join(wire, A)
+  const b = join(wire, B)
+  const c = join(wire, C)
   a.own.record(use('10.0.0.1'), millis(1))
   b.own.record(use('10.0.0.1'), millis(5))
   b.own.record(use('10.0.0.1', 'other'), millis(2))

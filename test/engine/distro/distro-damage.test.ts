@@ -26,7 +26,9 @@ test.each([
   { damage: 'a version in the far future', change: { at: FAR } },
 ])('a record with $damage does not affect other records', async ({ change }) => {
   const { member, deliver } = await startClustered()
-  const [first, damaged, last] = [recordOf(1), { ...recordOf(2), ...change }, recordOf(3)]
+  const first = recordOf(1)
+  const damaged = { ...recordOf(2), ...change }
+  const last = recordOf(3)
   deliver({ kind: 'records', records: [first, damaged, last] })
   const { instances } = findService(member.registry.snapshot, ORDERS) ?? {}
   expect(instances?.size).toBe(2)

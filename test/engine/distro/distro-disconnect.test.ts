@@ -51,7 +51,8 @@ test('corrects a peer that considers an open connection closed', async () => {
 })
 
 test("a change via a member unaware of the client's new connection keeps it healthy", async () => {
-  const [old, now] = [connectionId('c1'), connectionId('c2')]
+  const old = connectionId('c1')
+  const now = connectionId('c2')
   const { member, clock, sent, deliver, one, record } = await startWith(old)
   member.connections.close(old)
   const at = record.at + 50

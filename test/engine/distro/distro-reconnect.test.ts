@@ -7,7 +7,8 @@ import { ofKind, OTHER, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
 
 const ORDERS = ref('orders')
-const [OLD, NEW] = [connectionId('old'), connectionId('new')]
+const OLD = connectionId('old')
+const NEW = connectionId('new')
 
 /** Starts a member whose peer reports every 2 s, at first from its process 1. */
 async function startWithPeer() {
@@ -36,7 +37,8 @@ async function startWithPeer() {
       const sample = instance(n, { connection: connectionId(`peer${peer.start}`) })
       const at = Math.floor(clock.wall()) + 100
       const holder = { member: OTHER, start: peer.start, since: at }
-      const [path, value] = [instanceRecordKey(ORDERS, sample.key), encodeInstanceRecord(sample)]
+      const path = instanceRecordKey(ORDERS, sample.key)
+      const value = encodeInstanceRecord(sample)
       deliver({
         kind: 'records',
         records: [{ path, value, at, by: OTHER, stage: OPEN, holder, ageMs: 0 }],

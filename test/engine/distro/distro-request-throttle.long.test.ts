@@ -6,7 +6,8 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
 
-const [ORDERS, ONE] = [ref('orders'), instance(1)]
+const ORDERS = ref('orders')
+const ONE = instance(1)
 /** Simulated cost of sending one response. */
 const ANSWER_MS = 10
 

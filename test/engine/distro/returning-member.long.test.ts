@@ -91,7 +91,8 @@ test.each<[string, (sim: RoleSimulation) => unknown]>([
 test("two servers without a link keep each other's instances, until one of them stops", async () => {
   const { sim } = await startCheckedCluster(2, '30s', 80_000)
   const [a, b] = sim.hosts as [SimHost, SimHost]
-  const [ref, connection] = [refOf(1), connectionId('0_10.0.0.1_1')]
+  const ref = refOf(1)
+  const connection = connectionId('0_10.0.0.1_1')
   b.open(connection)
   void b.member?.connections.register(toWrite(ref), connection, [specOf(1)])
   void b.member?.naming.register(toWrite(ref), specOf(2))
@@ -116,7 +117,9 @@ test.for([
   async ([change, isEnabled]) => {
     const { sim } = await startCheckedCluster(3, '30s', 20_000)
     const [a, b] = sim.hosts as [SimHost, SimHost]
-    const [ref, spec, connection] = [refOf(1), specOf(1), connectionId('0_10.0.0.1_1')]
+    const ref = refOf(1)
+    const spec = specOf(1)
+    const connection = connectionId('0_10.0.0.1_1')
     const admin = internalGrant({ action: 'drain_hosts' })
     if (change !== 'ended') cutOff(sim, b)
     void a.member?.hostDrains.begin(admin, { host: spec.ip, keeps: true, allowsEmpty: true })
@@ -139,7 +142,9 @@ test.for([20_000, 90_000])(
   async (delayMs) => {
     const { sim } = await startCheckedCluster(3, '30s', 20_000)
     const [a, b] = sim.hosts as [SimHost, SimHost]
-    const [ref, spec, connection] = [refOf(1), specOf(1), connectionId('0_10.0.0.1_1')]
+    const ref = refOf(1)
+    const spec = specOf(1)
+    const connection = connectionId('0_10.0.0.1_1')
     b.open(connection)
     void b.member?.connections.register(toWrite(ref), connection, [spec])
     await sim.pass(5_000)

@@ -61,7 +61,8 @@ test.each([
   ['only new and changed records', false, 2_501],
   ['all records from an older peer', true, 5_000],
 ])('a loading member receives %s, and every age', async (_title, isPeerOlder, count) => {
-  const [loader, peer] = [await startWith(2_500), await startWith(5_000)]
+  const loader = await startWith(2_500)
+  const peer = await startWith(5_000)
   peer.deliver({ kind: 'records', records: [recordOf(7, 2)] })
   peer.clock.pass(500)
   expect(load(loader, peer, isPeerOlder)).toBe(count)
@@ -79,7 +80,8 @@ test.each([
   ['unreadable', () => '{'],
 ])('a member loads an instance that is %s beside its saved version', async (_title, encode) => {
   const copy = new MemoryEphemeralStore()
-  const [killed, peer] = [await startWith(3, copy), await startWith(3)]
+  const killed = await startWith(3, copy)
+  const peer = await startWith(3)
   killed.member[Symbol.dispose]()
   copy.put(recordOf(1).path, encode)
   const restarted = await startClustered({ copy })
@@ -209,7 +211,8 @@ test('an old instance stays if its client registers again during the load', asyn
 })
 
 test('updates and heartbeats count during a long load, from the first page on', async () => {
-  const [loader, peer] = [await startWith(1), await startWith(5_000)]
+  const loader = await startWith(1)
+  const peer = await startWith(5_000)
   const { registry, health, cluster } = loader.member
   loader.clock.stall(4_000)
   loader.member.stalls.detect()
@@ -231,7 +234,8 @@ test('updates and heartbeats count during a long load, from the first page on', 
 })
 
 test('a loading member relays reports between peers that cannot reach each other', async () => {
-  const [clock, third] = [new SimClock(), parseMemberName('c')]
+  const clock = new SimClock()
+  const third = parseMemberName('c')
   const sent = new Map([OTHER, third].map((name) => [name, [] as Uint8Array[]]))
   let listener: Parameters<Peers['listen']>[0] | undefined
   const peers: Peers = {

@@ -13,7 +13,8 @@ import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 
 const ORDERS = ref('orders')
-const [FIRST, SECOND] = [connectionId('c1'), connectionId('c2')]
+const FIRST = connectionId('c1')
+const SECOND = connectionId('c2')
 const ONE = instance(1, { connection: FIRST })
 
 const turn = (): Promise<unknown> => new Promise((done) => void setImmediate(done))

@@ -11,7 +11,8 @@ import { parseBridgeName } from '../../../src/core/registry/ids.ts'
 
 const ADMIN = internalGrant({ action: 'drain_hosts' })
 const WEB = toWrite(ref('web'))
-const [FIXED, BEATING] = [instance(1, { kind: 'persistent' }), instance(1)]
+const FIXED = instance(1, { kind: 'persistent' })
+const BEATING = instance(1)
 const KEEP = { host: FIXED.ip, keeps: true, allowsEmpty: false }
 
 function isEnabled({ member }: EngineFixture, service: string, { key }: Instance): unknown {

@@ -13,7 +13,8 @@ import { build } from '../build.ts'
 import { toWrite } from '../grants.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
-const [CAPITAL, PLAIN] = [ref('Orders'), ref('orders')]
+const CAPITAL = ref('Orders')
+const PLAIN = ref('orders')
 const ONE = instance(1)
 
 /** Builds a server that requires authentication, where Ann has only the given permissions. */

@@ -11,7 +11,8 @@ import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { MemoryStore } from '../memory-store.ts'
 
 const ORDERS = ref('orders')
-const [FIRST, SECOND] = [connectionId('c1'), connectionId('c2')]
+const FIRST = connectionId('c1')
+const SECOND = connectionId('c2')
 const HOUR = 3_600_000
 const metadataOf = (fields: object): Metadata => new Map(Object.entries(fields))
 const REPORTED = instance(1, { metadata: metadataOf({ version: '2', zone: 'a' }) })

@@ -10,7 +10,8 @@ test('every member deletes an empty service that a registration created', async 
   const sim = new RoleSimulation(3, new SimRandom(1))
   await sim.start(new Map())
   await sim.pass(20_000)
-  const [orders, one] = [ref('orders'), instance(1)]
+  const orders = ref('orders')
+  const one = instance(1)
   const exists = (): readonly boolean[] =>
     sim.hosts.map(({ member }) => !member || !!findService(member.registry.snapshot, orders))
   const naming = sim.hosts[0]?.member?.naming

@@ -155,7 +155,8 @@ test('pushes an empty list even if the service is deleted immediately', async ()
 test('a renewed subscription gets the current list even without changes', () => {
   const built = build()
   register(built, 1)
-  const [client, late] = [new Client(built), new Client(built)]
+  const client = new Client(built)
+  const late = new Client(built)
   const grant = internalGrant({ action: 'read', service: ORDERS })
   built.member.subscriptions.resubscribe(grant, client)
   built.clock.pass(10_000)
@@ -188,7 +189,8 @@ test('a repeated subscription gets no duplicate push unless it missed one', () =
 
 test('delays the empty push for an unknown service by 15 s', () => {
   const built = build()
-  const [patient, lucky] = [new Client(built), new Client(built)]
+  const patient = new Client(built)
+  const lucky = new Client(built)
   const renew = (name: string, client: Client): void => {
     const grant = internalGrant({ action: 'read', service: ref(name) })
     built.member.subscriptions.resubscribe(grant, client)

@@ -9,7 +9,8 @@ import { LOST } from '../../sim/prober.ts'
 import { build, HEALTH, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 
-const [DB, OTHER] = [ref('db'), ref('other')]
+const DB = ref('db')
+const OTHER = ref('other')
 const LIMITS = { keysMax: 64, bytesMax: 4_096 }
 const PRIMARY: ProbeResult = { ...PASSED, role: 'primary' }
 const REPLICA: ProbeResult = { ...PASSED, role: 'replica' }

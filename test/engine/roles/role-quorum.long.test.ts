@@ -85,7 +85,8 @@ test('a failover during which the owner is killed takes at most 3 s', async () =
 
 test('one member that reaches the primary keeps it in the answers of all', async () => {
   const sim = await startCluster()
-  const [owner, [{ instance }]] = [ownerIn(sim), sim.databases]
+  const owner = ownerIn(sim)
+  const [{ instance }] = sim.databases
   const [other, witness] = sim.hosts.filter((host) => host !== owner)
   for (const host of [owner, other]) sim.cut(host?.name ?? '', instance.ip, 60_000)
   expect(await answersDuring(sim, 15_000)).toEqual(['1,1,1'])
@@ -134,7 +135,8 @@ test.each(['stopped', 'behind'])(
 
 test('a stray copy does not win at a member that cannot reach the primary', async () => {
   const sim = await startCluster()
-  const [owner, [primary, copy]] = [ownerIn(sim), sim.databases]
+  const owner = ownerIn(sim)
+  const [primary, copy] = sim.databases
   sim.cut(owner.name, primary.instance.ip, 60_000)
   await sim.pass(5_000)
   sim.setState(copy, 'primary')

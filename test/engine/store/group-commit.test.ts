@@ -95,10 +95,8 @@ test('a commit without a response delays later writes only briefly', async () =>
 })
 
 test('a write is not sent after a stall, neither from the queue nor after a conflict', async () => {
-  const [queued, grouped] = [
-    { isStale: false, until: Infinity },
-    { isStale: false, until: Infinity },
-  ]
+  const queued = { isStale: false, until: Infinity }
+  const grouped = { isStale: false, until: Infinity }
   const { groups, sent } = start((keys) => {
     grouped.isStale = true
     return keys === 'c' ? STORED : 'conflict'

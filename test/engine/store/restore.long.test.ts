@@ -95,7 +95,8 @@ async function observe(server: HttpFixture): Promise<Readonly<Record<string, unk
 }
 
 test('after a restore, a running server behaves like one that has just started', async () => {
-  const [store, remote] = [new MemoryStore(), release(new TestRegistry(), 1)]
+  const store = new MemoryStore()
+  const remote = release(new TestRegistry(), 1)
   await using running = new HttpFixture({}, store)
   await start(running, remote)
   await write(running, 'early', 1)

@@ -131,7 +131,8 @@ describe('a durable write', () => {
 
   test('is retried when another member wins the race, so no increment is lost', async () => {
     const { live, store, join } = bound(new Counters())
-    const [counter, two] = [await join(), await join()]
+    const counter = await join()
+    const two = await join()
     store.faults.delayMs = 20
     const counts = await live(
       Promise.all(Array.from({ length: 6 }, (_, i) => (i % 2 === 0 ? counter : two).count())),
@@ -295,7 +296,8 @@ describe('a write whose client may have timed out', () => {
       },
     })
     const counter = await join(commitLate, true)
-    const [waiting, next] = [counter.count(), counter.count()]
+    const waiting = counter.count()
+    const next = counter.count()
     const both = Promise.allSettled([waiting, next])
     const late = { status: 'rejected', reason: { code: 'late' } }
     expect(await live(both)).toMatchObject([late, late])

@@ -56,7 +56,8 @@ test('old config versions survive a jump, and expire when the clock is confirmed
 test('overrides last for their duration whether they are set before or after a jump', async () => {
   const { clock, expiryClock } = setUp()
   const { member } = build({ clock, expiryClock })
-  const [early, late] = [instance(1), instance(2)]
+  const early = instance(1)
+  const late = instance(2)
   const register = (): void =>
     void member.connections.register(toWrite(ORDERS), connectionId('c'), [early, late])
   const disable = (key: typeof early.key, forMs: number): Promise<unknown> =>

@@ -8,7 +8,8 @@ using machines = new Machines()
 const installed = machines.install()
 for (const name of NAMES) {
   machines.add(name, HOSTS[name], installed)
-  const [known, first] = [HOSTS[name], HOSTS[name].replace(/\d$/, '10$&')]
+  const known = HOSTS[name]
+  const first = HOSTS[name].replace(/\d$/, '10$&')
   machines.do(name, `ip addr flush dev eth0; ip addr add ${first}/24 dev eth0`)
   machines.do(name, `ip addr add ${known}/24 dev eth0; systemctl enable --now cairn`)
 }

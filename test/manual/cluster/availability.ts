@@ -235,7 +235,8 @@ async function hidePrimary(): Promise<void> {
 /** Promotes the replica while a member is off. The primary stops, and the next time loses power. */
 async function failOver(): Promise<void> {
   for (const losesPower of [false, true]) {
-    const [old, member] = [primary, ownerOfDb()]
+    const old = primary
+    const member = ownerOfDb()
     site.saveJournal(member)
     const start = begin(`${old} ${losesPower ? 'loses power' : 'stops'} while ${member} is off`)
     const powerOn = await FAULTS.kill(member)
@@ -348,7 +349,9 @@ assert.ok(
   `the scenarios are ${Object.keys(SCENARIOS).join(', ')}`,
 )
 const failures: string[] = []
-let [step, restarts, disturbedAt] = ['', 0, 0]
+let step = ''
+let restarts = 0
+let disturbedAt = 0
 let primary: Database = 'db1'
 
 using work = mkdtempDisposableSync(join(tmpdir(), 'cairn-availability-'))

@@ -87,7 +87,8 @@ export class BootedMachines implements AsyncDisposable {
   ): Promise<void> {
     const root = join(this.directory, name)
     // Writes go to a tmpfs overlay on top of the base image.
-    const [upper, work] = [`${root}.disk/upper`, `${root}.disk/work`]
+    const upper = `${root}.disk/upper`
+    const work = `${root}.disk/work`
     const layers = `lowerdir=${base},upperdir=${upper},workdir=${work}`
     const setUp = `mkdir -p ${root}.disk ${root}; mount -t tmpfs tmpfs ${root}.disk
       mkdir ${upper} ${work}; mount -t overlay -o ${layers} overlay ${root}

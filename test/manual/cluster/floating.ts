@@ -19,7 +19,8 @@ const RECOVERY_MS: Readonly<Record<string, number>> = {
   dnsmasq: 0,
   resolved: 0,
 }
-const [OBSERVED_MS, LAST_LOOKUP_MS] = [6_000, 10_000]
+const OBSERVED_MS = 6_000
+const LAST_LOOKUP_MS = 10_000
 const SERVER = '$(cat /run/cairn.pid)'
 const PROCESSES = '$(cat /run/cairn*.pid /run/cairn-keepalived/*.pid)'
 const BLOCK_PEERS = `nft add table inet cut

@@ -26,7 +26,10 @@ const acknowledged: string[] = []
 /** The number of acknowledged configs that each current member has already returned. */
 const verified = new Map<string, number>()
 let members: readonly string[] = []
-let [sent, failed, pauseMaxMs, lastAt] = [0, 0, 0, Number.NaN]
+let sent = 0
+let failed = 0
+let pauseMaxMs = 0
+let lastAt = Number.NaN
 
 const upstream = createSocket('udp4', (query, { address, port }) => {
   const { id, questions = [] } = decode(query)

@@ -48,7 +48,8 @@ export function stubAptGet(machines: BootedMachines, base: string): string {
   const dir = machines.directory
   // `cairn deploy` downloads etcd only for hosts with the operator's own system.
   machines.operate(`mount --bind ${base}/usr/lib/os-release /etc/os-release`)
-  const [packages, programs] = [join(dir, 'packages'), join(dir, 'programs')]
+  const packages = join(dir, 'packages')
+  const programs = join(dir, 'programs')
   mkdirSync(packages)
   mkdirSync(programs)
   const download = `mount --bind ${packages} ${base}/mnt

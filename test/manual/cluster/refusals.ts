@@ -44,7 +44,8 @@ const used = invite('a', 'b')
 machines.do('b', used)
 expectRefusal(used, /was used by another host/)
 expectRefusal(invite('a', 'c --expires 1ms'), /has expired/)
-const [own, foreign] = [invite('a', 'c'), invite('foreign', 'c')]
+const own = invite('a', 'c')
+const foreign = invite('foreign', 'c')
 expectRefusal(foreign.replace(FOREIGN, HOSTS.a), /does not match the token's CA/)
 expectRefusal(own.replace(HOSTS.a, FOREIGN), /does not match the token's CA.*was not sent/)
 // With the right pin, the other cluster's secret reaches the member.

@@ -18,7 +18,8 @@ export async function runInTerminal(
 ): Promise<TerminalResult> {
   const terminal = machines.begin(`exec script -qefc ${JSON.stringify(command)} /dev/null`)
   const left = [...answers]
-  let [screen, unanswered] = ['', '']
+  let screen = ''
+  let unanswered = ''
   terminal.stdout.setEncoding('utf8').on('data', (text: string) => {
     screen += text
     unanswered += text

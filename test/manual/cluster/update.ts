@@ -40,7 +40,8 @@ writeFileSync(
   readFileSync(SETTINGS, 'utf8').replace(`#${OPEN} = false`, `${OPEN} = true`),
 )
 logStep('three minimal hosts are running')
-const [began, before] = [performance.now(), processor()]
+const began = performance.now()
+const before = processor()
 const own = machines.operate(`export PATH=${programs}:$PATH
   ${versions.first} deploy ${all} --cluster --settings ${settings} --yes >&2; times`)
 const took = (performance.now() - began) / 1_000

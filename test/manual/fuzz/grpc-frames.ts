@@ -45,7 +45,9 @@ async function main(frameCount: number, seed: number): Promise<boolean> {
   await good.request('InstanceRequest', register('good', 1))
   const recorded = framesOf(await record())
   const rng = new SeededRng(seed)
-  let [connections, changed, slowestMs] = [0, 0, 0]
+  let connections = 0
+  let changed = 0
+  let slowestMs = 0
   do {
     const some = Array.from({ length: AT_ONCE }, () => broken(recorded, rng))
     for (const { count } of some) changed += count

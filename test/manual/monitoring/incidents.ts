@@ -30,7 +30,9 @@ interface Incident {
 
 /** Long enough for a follow-up alert with a `for` of five minutes. */
 const OBSERVATION_MS = 450_000
-const [HOST, OTHER_HOST, UPSTREAM] = ['127.0.1.1', '127.0.1.2', '127.0.0.53']
+const HOST = '127.0.1.1'
+const OTHER_HOST = '127.0.1.2'
+const UPSTREAM = '127.0.0.53'
 const FULL_DISK = { cause: fillDisk, words: /The disk o[nf] \S+ is full/, overview: /disk_full/ }
 const CRASHES = { cause: crashRepeatedly, words: /crash/, overview: /crash_loop/ }
 const INCIDENTS: Readonly<Record<string, Incident>> = {

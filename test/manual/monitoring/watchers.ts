@@ -55,7 +55,8 @@ export async function startWatchers(
     await process.start(argv, ready)
   }
 
-  const [managerPort, port] = [await freePort(), await freePort()]
+  const managerPort = await freePort()
+  const port = await freePort()
   const { port: receiverPort } = receiver.address() as AddressInfo
   const example = readFileSync(EXAMPLE, 'utf8').replaceAll(':5001/', `:${receiverPort}/`)
   await start(

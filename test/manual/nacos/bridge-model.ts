@@ -21,7 +21,8 @@ const LASTING = {
   'preserved.heart.beat.timeout': '600000',
   'preserved.ip.delete.timeout': '600000',
 }
-const [STEP_MS, EXPIRY_MS] = [3_000, 70_000]
+const STEP_MS = 3_000
+const EXPIRY_MS = 70_000
 
 const SEQUENCES = [
   ['export', 'register', 'withdraw', 'deregister'],
@@ -91,7 +92,8 @@ function summarize(instances: readonly Instance[]): readonly string[] {
 }
 
 async function compare(steps: readonly Step[], index: number): Promise<void> {
-  const [serviceName, clock] = [`model-${process.pid}-${index}`, new SimClock()]
+  const serviceName = `model-${process.pid}-${index}`
+  const clock = new SimClock()
   const model = new NacosService(clock, ignore)
   const actions = createActions(serviceName, model, clock)
   for (const [i, step] of steps.entries()) {

@@ -123,7 +123,8 @@ for (const run of ['first run', 'second run']) {
   const seconds = ((performance.now() - started) / 1_000).toFixed(1)
   console.log(`${run}: exit ${code} after ${seconds} s\n${stdout}${stderr}`)
 }
-const [source, imported] = [await read(url), await read(cairn.url)]
+const source = await read(url)
+const imported = await read(cairn.url)
 const differing = [...source].filter(([name, value]) => imported.get(name) !== value)
 console.log(`${source.size} in Nacos, ${imported.size} in Cairn, ${differing.length} differ`)
 for (const [name, value] of differing) console.log(name, value, imported.get(name))

@@ -97,7 +97,8 @@ await oldApp.register('orders', { ip: '127.0.1.2', port: 80, cluster: 'west' })
 
 logStep('1. run Cairn next to Nacos')
 const folder = makeDirectory()
-const [file, passwordFile] = [join(folder, 'cairn.toml'), join(folder, 'old-nacos.password')]
+const file = join(folder, 'cairn.toml')
+const passwordFile = join(folder, 'old-nacos.password')
 writeFileSync(file, '')
 const flags = [
   `--http.port=${await freeHttpPort()}`,

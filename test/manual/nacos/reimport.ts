@@ -165,7 +165,8 @@ const [source, copy] = await Promise.all(
     const api = await openNacos(session)
     const details = (name: string): ReturnType<typeof api.service> =>
       api.service({ namespaceId: 'shop', serviceName: `DEFAULT_GROUP@@${name}` })
-    const [changed, reset] = [await details('changed'), await details('reset')]
+    const changed = await details('changed')
+    const reset = await details('reset')
     const instances = (changed?.instances ?? [])
       .filter(({ ip, clusterName }) => `${ip} ${clusterName}` !== '127.0.0.3 east')
       .map(({ healthy: _healthy, ...fields }) => JSON.stringify(fields))

@@ -86,7 +86,8 @@ async function importIntoNacos(archive: string): Promise<void> {
 
 async function main(): Promise<void> {
   const folder = makeDirectory()
-  const [file, archive] = [join(folder, 'bridge.toml'), join(folder, 'configs.zip')]
+  const file = join(folder, 'bridge.toml')
+  const archive = join(folder, 'configs.zip')
   const section = `${bridgeTo(NACOS_URL, folder)}persistent = "follow"\n`
   writeFileSync(file, '')
   const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]
@@ -103,7 +104,8 @@ async function main(): Promise<void> {
     cairn.signal('SIGHUP')
     return awaitStatus(expected)
   }
-  const [nacos, local] = [endpointAt(port), { address: `127.0.0.1:${cairn.http}` }]
+  const nacos = endpointAt(port)
+  const local = { address: `127.0.0.1:${cairn.http}` }
   using shop = new Shop()
   await shop.publish(nacos, 'before')
   await shop.moveProvider(nacos)

@@ -50,7 +50,8 @@ export async function findWrongConfigs({ nacos, cairn }: Site): Promise<readonly
 export async function findWrites(site: Site): Promise<readonly string[]> {
   const { registry, durable } = site.cairn.member
   const written = new Set<string>()
-  const [exports, revision] = [site.nacos.bridgeWrites, durable.appliedRevision]
+  const exports = site.nacos.bridgeWrites
+  const revision = durable.appliedRevision
   registry.onCommit((changes) => {
     if (changes.some(({ kind }) => kind !== 'service_removed')) written.add('cairn')
   })

@@ -77,7 +77,8 @@ export class NacosService {
   }
 
   #expireEdit({ ip }: Instance, afterMs: number): void {
-    const [edit, now] = [this.#edits.get(ip), this.#clock.now()]
+    const edit = this.#edits.get(ip)
+    const now = this.#clock.now()
     if (edit !== undefined && edit.endsAt > now) edit.endsAt = now + afterMs
   }
 

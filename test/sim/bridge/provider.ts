@@ -13,7 +13,8 @@ type Protocol = 'grpc' | 'http' | 'persistent'
 
 const HEARTBEAT_MS = millis(5_000)
 /** How long after its last heartbeat Nacos marks an instance unhealthy, and removes it. */
-const [UNHEALTHY_MS, REMOVE_MS] = [15_000, 30_000]
+const UNHEALTHY_MS = 15_000
+const REMOVE_MS = 30_000
 
 /** An application at 10.0.0.n that registers on either side, and what operators do to it. */
 export class Provider {
@@ -134,7 +135,8 @@ export class Provider {
   }
 
   #lapseInNacos(): void {
-    const [{ clock }, start] = [this.#site, this.#starts.nacos]
+    const { clock } = this.#site
+    const start = this.#starts.nacos
     const isLapsing = (): boolean => start === this.#starts.nacos && this.#remote.has(this.ip)
     clock.at(clock.now() + UNHEALTHY_MS, () => {
       if (isLapsing()) this.#remote.register(this.ip, nacosInstance(this.ip, { healthy: false }))

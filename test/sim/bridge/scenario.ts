@@ -63,7 +63,8 @@ export class MigrationScenario {
 
   async #move(provider: Provider): Promise<string> {
     const random = this.#random
-    const [side, deregisters] = [random.pick(SIDES), random.coin(0.5)]
+    const side = random.pick(SIDES)
+    const deregisters = random.coin(0.5)
     if (!provider.sides.has(side) && random.coin(0.3)) {
       await provider.register(side)
       return `also registers in ${side}`
@@ -78,7 +79,9 @@ export class MigrationScenario {
 
   async #edit(provider: Provider): Promise<string> {
     const random = this.#random
-    const [side, enabled, weight] = [random.pick(SIDES), random.coin(0.5), random.between(1, 3)]
+    const side = random.pick(SIDES)
+    const enabled = random.coin(0.5)
+    const weight = random.between(1, 3)
     if (side === 'nacos') provider.editInNacos(enabled, weight, random.coin(0.7))
     else await provider.editInCairn(enabled, weight)
     return `is set ${enabled ? 'online' : 'offline'} in ${side}`

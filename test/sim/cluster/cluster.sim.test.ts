@@ -68,7 +68,8 @@ describe('a simulated cluster', () => {
   )
 
   test.runIf(IS_LONG)('the same seed reproduces the run event by event', async () => {
-    const [first, second] = [await runSeed(7), await runSeed(7)]
+    const first = await runSeed(7)
+    const second = await runSeed(7)
     expect(second).toEqual(first)
     expect(first.events).toBeGreaterThan(10_000)
   })

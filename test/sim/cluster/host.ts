@@ -208,7 +208,8 @@ export class SimHost {
       for (let i = waiting.length - 1; i > 0; i--) {
         if (!chance.coin(0.3)) continue
         const j = chance.between(0, i)
-        const [one, other] = [waiting[i], waiting[j]]
+        const one = waiting[i]
+        const other = waiting[j]
         if (one === undefined || other === undefined) continue
         waiting[i] = other
         waiting[j] = one

@@ -48,7 +48,8 @@ test.each([
     const hosts = [...sim.hosts.values()]
     for (const host of hosts.slice(1)) host.kill(false)
     await sim.runUntil(100_000)
-    const [left, there] = [sim.clients.slice(0, 6), sim.clients.slice(6)]
+    const left = sim.clients.slice(0, 6)
+    const there = sim.clients.slice(6)
     for (const client of left) client.down()
     await sim.runUntil(minutes * MINUTE)
 

@@ -60,7 +60,8 @@ test.each([
     if (host === undefined) throw new Error('a cluster has members')
     WAYS[way](sim, host, minutes * MINUTE)
     await sim.runUntil(60_000)
-    const [left, there] = [sim.clients.slice(0, 6), sim.clients.slice(6)]
+    const left = sim.clients.slice(0, 6)
+    const there = sim.clients.slice(6)
     for (const client of left) client.down()
     await sim.runUntil(40_000 + minutes * MINUTE - 1_000)
     const others = sim.names.slice(1)

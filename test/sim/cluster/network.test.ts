@@ -4,7 +4,8 @@ import { SimRandom } from '../random.ts'
 import { SimClock } from '../clock.ts'
 import { SimNetwork } from './network.ts'
 
-const [A, B] = [parseMemberName('a'), parseMemberName('b')]
+const A = parseMemberName('a')
+const B = parseMemberName('b')
 
 test('a message arrives unless its direction is cut', () => {
   const clock = new SimClock()

@@ -7,7 +7,8 @@ import { instanceAt } from './view.ts'
 async function leaveDuringPause(pauseMs: number) {
   const sim = new ClusterSimulation({ size: 3, wallErrorMs: 0, addresses: 1 }, new SimRandom(1))
   const hosts = [...sim.hosts.values()]
-  const [[paused, ...running], [, first, second]] = [hosts, sim.clients]
+  const [paused, ...running] = hosts
+  const [, first, second] = sim.clients
   assert(paused && first && second)
   const pass = (ms: number) => sim.runUntil(sim.clock.now() + ms)
   for (const host of hosts) sim.start(host)

@@ -165,7 +165,8 @@ export class FaultInjector {
     }
     if (this.#has('cut')) {
       this.#every('cut', 40_000, (random) => {
-        const [one, other] = [this.#drawHost(random).name, this.#drawHost(random).name]
+        const one = this.#drawHost(random).name
+        const other = this.#drawHost(random).name
         const forMs = random.between(1_000, 90_000)
         if (one === other) {
           for (const name of this.#sim.names) {

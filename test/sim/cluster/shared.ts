@@ -161,7 +161,9 @@ async function main(args: readonly string[]): Promise<number> {
     options: { seeds: { type: 'string', default: '1' }, trace: { type: 'string' } },
   })
   const [first = 1, last = first] = values.seeds.split('-').map(Number)
-  let [failed, shared, handovers] = [0, 0, 0]
+  let failed = 0
+  let shared = 0
+  let handovers = 0
   for (let seed = first; seed <= last; seed++) {
     const { violation, counts } = await runSeed(seed, values.trace)
     shared += counts.shared

@@ -256,7 +256,8 @@ export class RoleScenario {
   #splitBrain(host: SimHost): void {
     const sim = this.#sim
     const forMs = this.#random.between(16_000, 22_000)
-    const [primary, replica] = [this.#find('primary'), this.#find('replica')]
+    const primary = this.#find('primary')
+    const replica = this.#find('replica')
     const near = sim.hosts.filter((other) => other === host || this.#random.coin(0.25))
     const far = sim.hosts.filter((other) => !near.includes(other))
     for (const { name } of near) sim.cut(name, primary.instance.ip, forMs)

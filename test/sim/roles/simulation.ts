@@ -215,7 +215,8 @@ export class RoleSimulation {
   restore(backup: PrimaryRecord, isDataLost: boolean): void {
     const replaced = isDataLost ? undefined : this.readRecord()
     const result = restoredRecord(backup, replaced, this.clock.wall())
-    const [key, value] = [primaryRecordKey(SERVICE), JSON.stringify(result)]
+    const key = primaryRecordKey(SERVICE)
+    const value = JSON.stringify(result)
     this.trace(`restore ${value}`)
     const revision = nextRevision(this.store.revision)
     const others = [...this.store.entries.values()].filter((entry) => entry.key !== key)

@@ -45,7 +45,8 @@ export class PatroniNode implements AsyncDisposable {
     this.port = port
     this.apiPort = apiPort
     if (this.#account !== undefined) chownSync(this.#dir, this.#account.uid, this.#account.gid)
-    const [listen, api] = [`${host}:${port}`, `${host}:${apiPort}`]
+    const listen = `${host}:${port}`
+    const api = `${host}:${apiPort}`
     const config = {
       scope: 'db',
       name: host,

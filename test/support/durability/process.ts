@@ -29,7 +29,8 @@ export async function runWriter(file: string, run: WriterRun): Promise<WriterEnd
     env: { ...process.env, ...run.env },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
-  let [out, errors] = ['', '']
+  let out = ''
+  let errors = ''
   let killing: NodeJS.Timeout | undefined
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     out += text

@@ -118,7 +118,8 @@ export class Rounds {
       return new Map<string, number>()
     })
     for (const [slot, number] of this.#latest) {
-      const [a, b] = [found.get(`a${slot}`), found.get(`b${slot}`)]
+      const a = found.get(`a${slot}`)
+      const b = found.get(`b${slot}`)
       if (a !== b) this.tally.broken++
       if ((a ?? -1) < number) this.tally.lost++
       if (a !== undefined) this.#latest.set(slot, a)

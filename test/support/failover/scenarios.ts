@@ -10,7 +10,8 @@ import { HOSTS, PORT, startPair, type DatabaseNode, type DatabasePair } from './
 import { countWrites, Writer } from './writer.ts'
 
 /** Numbers of write attempts that span two and three check intervals. */
-const [TWO_INTERVALS, THREE_INTERVALS] = [20, 30]
+const TWO_INTERVALS = 20
+const THREE_INTERVALS = 30
 const CONTROL_ATTEMPTS = 50
 
 /** The addresses whose packets are dropped. */

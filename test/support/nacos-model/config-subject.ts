@@ -56,7 +56,8 @@ export class ConfigSubject implements Subject<ConfigStep> {
 
   expect(): View {
     const { model } = this
-    const [query, tagged] = [model.read(false), model.read(true)]
+    const query = model.read(false)
+    const tagged = model.read(true)
     const content = query?.content
     return {
       query,
@@ -77,7 +78,8 @@ export class ConfigSubject implements Subject<ConfigStep> {
       return this.#http('DELETE', api, { tag })
     }
     const { channel, content, expected, type, labels } = step
-    const [casMd5, betaIps] = [expected && hash('md5', expected), BETA_IPS[channel]]
+    const casMd5 = expected && hash('md5', expected)
+    const betaIps = BETA_IPS[channel]
     const tag = channel === 'tag' ? 'blue' : undefined
     const more = { type, tag, [api === 'v3' ? 'configTags' : 'config_tags']: labels }
     if (api !== 'grpc') return this.#http('POST', api, { content, ...more }, { casMd5, betaIps })

@@ -36,7 +36,8 @@ test('ID, port and letter case are random and uniformly distributed across queri
   expect(chiSquare(ids, 0, 65_536)).toBeLessThan(CHI_SQUARE_MAX)
   // The system's ephemeral range, such as 32,768 to 60,999. Linux prefers even ports for unbound
   // sockets.
-  const [low, high] = [Math.min(...ports), Math.max(...ports) + 1]
+  const low = Math.min(...ports)
+  const high = Math.max(...ports) + 1
   expect(high - low).toBeGreaterThan(16_000)
   expect(chiSquare(ports, low, high)).toBeLessThan(CHI_SQUARE_MAX)
   expect(new Set(ports).size).toBeGreaterThan(QUERIES * 0.8)
@@ -50,7 +51,8 @@ test('ID, port and letter case are random and uniformly distributed across queri
 /** Returns the lag-1 autocorrelation of the values. */
 function correlation(values: readonly number[]): number {
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length
-  let [covariance, variance] = [0, 0]
+  let covariance = 0
+  let variance = 0
   for (const [i, value] of values.entries()) {
     variance += (value - mean) ** 2
     covariance += (value - mean) * ((values[i + 1] ?? mean) - mean)

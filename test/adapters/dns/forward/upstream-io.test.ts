@@ -63,7 +63,9 @@ describe.each([
   )
 
   test('each query has its own port, and gets only the packets of its server', async () => {
-    const [io, peer, stranger] = [await open(), await openPeer(address), await openPeer(address)]
+    const io = await open()
+    const peer = await openPeer(address)
+    const stranger = await openPeer(address)
     const queries = [ask(io, peer, 'a'), ask(io, peer, 'b')]
     await stranger.send('forged', await peer.portOf('a'))
     for (const text of ['', 'A']) await peer.send(text, await peer.portOf('a'))
@@ -86,7 +88,8 @@ describe.each([
   })
 
   test('a closed query reports nothing, and closing it again spares its successor', async () => {
-    const [io, peer] = [await open(), await openPeer(address)]
+    const io = await open()
+    const peer = await openPeer(address)
     const successors: string[][] = []
     const replaceBoth = () => {
       for (const query of queries) query.close()
@@ -104,7 +107,8 @@ describe.each([
 
 describe.runIf(isBatchEngineAvailable)('the batch engine', () => {
   test.each(['pause', 'close'] as const)('still gets responses after %s', async (step) => {
-    const [{ front, upstreams }, peer] = [await openEngine(), await openPeer()]
+    const { front, upstreams } = await openEngine()
+    const peer = await openPeer()
     const earlier = ask(upstreams, peer, 'a')
     front[step]('127.0.0.1')
     const later = ask(upstreams, peer, 'b')
@@ -122,9 +126,11 @@ describe.runIf(isBatchEngineAvailable)('the batch engine', () => {
           return real.close(fd)
         },
       }))
-      const [{ upstreams }, peer] = [await openEngine({ libc: proxy.libc }), await openPeer()]
+      const { upstreams } = await openEngine({ libc: proxy.libc })
+      const peer = await openPeer()
       Object.assign(proxy.libc.functions, { [call]: () => proxy.fail(SYS.EPERM) })
-      const [kept, cancelled] = [ask(upstreams, peer, 'a'), ask(upstreams, peer, 'b')]
+      const kept = ask(upstreams, peer, 'a')
+      const cancelled = ask(upstreams, peer, 'b')
       cancelled.close()
       await expect.poll(() => [kept.events, cancelled.events]).toEqual([['error'], []])
       expect(closed).toBe(call === 'socket' ? 0 : 2)

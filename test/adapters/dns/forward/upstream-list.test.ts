@@ -5,7 +5,8 @@ const server = (address: string) => ({ address, port: 53, tier: 0, isTrusted: fa
 
 test('an own address in any notation is skipped, or is a loop if the route has no other', () => {
   const list = new UpstreamList()
-  const [own, other] = [server('2001:db8::1'), server('2001:db8::2')]
+  const own = server('2001:db8::1')
+  const other = server('2001:db8::2')
   const routes = [
     { suffix: '.', servers: [own, other] },
     { suffix: 'corp.', servers: [own] },

@@ -69,7 +69,8 @@ function chooseWrite(
   random: SimRandom,
   sequence: Sequence,
 ): readonly [string, (target: Target) => unknown] {
-  const [enabled, weight] = [random.coin(0.7), parseWeight(random.pick([1, 2]))]
+  const enabled = random.coin(0.7)
+  const weight = parseWeight(random.pick([1, 2]))
   const pairs = { 'dns.drain': String(random.coin(0.15)), v: random.pick(['1', '2']) }
   const fields = [`enabled=${enabled}`, `weight=${weight}`, `metadata=${JSON.stringify(pairs)}`]
   const field = random.pick(fields)
@@ -135,7 +136,9 @@ async function step(http: HttpFixture, random: SimRandom, sequence: Sequence): P
     for (const target of [sequence, twin]) await write(target)
     return
   }
-  const [begins, flag, label] = [random.coin(0.5), random.coin(0.5), random.pick(['', 'a', 'b'])]
+  const begins = random.coin(0.5)
+  const flag = random.coin(0.5)
+  const label = random.pick(['', 'a', 'b'])
   const isHost = !exists || random.coin(0.5)
   const path = isHost
     ? `hosts/drain?ip=${ip}&keep=${flag}&allowEmpty=true`
@@ -152,7 +155,8 @@ async function step(http: HttpFixture, random: SimRandom, sequence: Sequence): P
 
 async function checkReaders(http: HttpFixture, sequence: Sequence, isFull: boolean): Promise<void> {
   const { name, ip, twin, model, log, kind } = sequence
-  const [local, [own]] = [instancesOf(http, sequence), instancesOf(http, twin)]
+  const local = instancesOf(http, sequence)
+  const [own] = instancesOf(http, twin)
   const story = `${kind}\n${log.join('\n')}\n`
   if (own === undefined) return expect(local, story).toEqual([])
   const inNacos = own.enabled && !model.isOutOfNacos
@@ -208,7 +212,8 @@ test.for(SEEDS)(
       const twin = { name: `twin${n}`, ip: `10.0.1.${n}`, kind }
       return { name: `app${n}`, ip: `10.0.0.${n}`, kind, twin, model: new DrainModel(), log: [] }
     })
-    const [store, copy] = [new MemoryStore(), new MemoryEphemeralStore()]
+    const store = new MemoryStore()
+    const copy = new MemoryEphemeralStore()
     const restartAt = random.pick([4, 6, 8, 10, 12])
     for (const [from, to] of [
       [0, restartAt],

@@ -160,7 +160,8 @@ test.each([
     await using fixture = await afterFailover()
     const { accountAdmin } = fixture.member
     const admin = internalGrant({ action: 'admin' })
-    const [password, roles] = ['secret34', [parseRoleName(role)]]
+    const password = 'secret34'
+    const roles = [parseRoleName(role)]
     await accountAdmin.create(admin, {
       name: parseAccountName('ann'),
       password,

@@ -120,7 +120,8 @@ describe('POST /service/check/test', () => {
   test('tests occupy at most a tenth of the slots', async () => {
     await using fixture = new Fixture()
     fixture.clock.pass(1_000)
-    const [ip, port] = [parseHost('10.0.0.1'), parsePort('80')]
+    const ip = parseHost('10.0.0.1')
+    const port = parsePort('80')
     const tests = Array.from({ length: 201 }, () =>
       fixture.member.probes.test({ checker: { type: 'TCP' }, ip, port }),
     )

@@ -97,7 +97,8 @@ test('signing out ends only the session of that browser', async () => {
     return String(headers['set-cookie']).split(';')[0] ?? ''
   }
   const program = await fixture.json('POST /nacos/v1/auth/login', 'username=ann&password=secret34')
-  const [first, other] = [await signIn(), await signIn()]
+  const first = await signIn()
+  const other = await signIn()
   const list = 'GET /nacos/v1/ns/instance/list?serviceName=a&namespaceId=shop'
   const statuses = async (): Promise<readonly number[]> => {
     const { accessToken } = program
@@ -203,7 +204,8 @@ async function statusWith(
 
 test('the cookie of a console session is valid only with its own secret', async () => {
   await using fixture = await securedFixture()
-  const [session, other] = [await consoleLogin(fixture), await consoleLogin(fixture)]
+  const session = await consoleLogin(fixture)
+  const other = await consoleLogin(fixture)
   const { cookie, 'cairn-session': secret } = session
   expect(cookie).not.toContain(secret)
   expect(await statusWith(fixture, session)).toBe(200)

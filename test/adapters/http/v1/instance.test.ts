@@ -280,7 +280,8 @@ test('a beat response has the interval from the metadata', async () => {
 test('a client keeps its own interval while a gRPC client shares its address', async () => {
   await using fixture = new HttpFixture()
   const { connections } = fixture.member
-  const [id, shared] = [connectionId('c1'), instance(1)]
+  const id = connectionId('c1')
+  const shared = instance(1)
   const who = `serviceName=x&ip=${shared.ip}&port=${shared.port}`
   await fixture.request(`POST ${INSTANCE}?${who}&metadata=preserved.heart.beat.interval=1000`)
   connections.open(id, { id, ip: shared.ip, port: 1, agent: '', app: '' })

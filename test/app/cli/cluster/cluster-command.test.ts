@@ -273,7 +273,8 @@ describe('a host', () => {
     ['with a broken certificate', () => ({ cert: 'x' }), 'cannot be used'],
   ])('rejects a file %s', async (_, change, message) => {
     const files = await createFiles(membersOf(THREE))
-    const [b, c] = [files.get('b'), files.get('c')]
+    const b = files.get('b')
+    const c = files.get('c')
     if (b === undefined || c === undefined) throw new Error('no files')
     const text = JSON.stringify({
       ...(JSON.parse(formatMemberFile(b)) as object),

@@ -18,7 +18,8 @@ const OWNER = 12_345
 describe.skipIf(process.getuid?.() !== 0)('root', () => {
   /** Returns a data directory of the server's user, with a link to a directory of `owner`. */
   function linkTo(owner: number): { data: string; target: string } {
-    const [data, target] = [newTempDir(), newTempDir()]
+    const data = newTempDir()
+    const target = newTempDir()
     chownSync(data, OWNER, OWNER)
     chownSync(target, owner, owner)
     symlinkSync(target, join(data, 'link'))

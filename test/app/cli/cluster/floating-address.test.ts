@@ -103,7 +103,9 @@ test("the supervisor applies the server's priority only while DNS answers", asyn
     [cluster]\netcd = ["http://127.0.0.1:2379"]\nfloating_address = "${ADDRESS}"`)
   await using dns = createSocket('udp4').bind(0, '127.0.0.1')
   await once(dns, 'listening')
-  let [isAnswering, condition, priority] = [true, WELL, SILENT_PRIORITY]
+  let isAnswering = true
+  let condition = WELL
+  let priority = SILENT_PRIORITY
   dns.on('message', (query, { port, address }) => {
     if (isAnswering) dns.send(query, port, address)
   })

@@ -138,7 +138,8 @@ test.each([
   ['dns.tsig_keys', 'tsig_keys = { transfer = "SECRET" }'],
   ['notify.team.url', '[notify.team]\nurl = "https://hooks.example/SECRET"'],
 ])('%s arrives only in a private file, and can be changed and passed on', async (key, text) => {
-  const [b, c] = [new Host(), new Host()]
+  const b = new Host()
+  const c = new Host()
   for (const secret of ['ab'.repeat(16), 'cd'.repeat(16)]) {
     const a = new Host({ 'cairn.toml': text.replace('SECRET', secret) })
     await b.copyFrom(a)

@@ -279,7 +279,8 @@ test('an export warns about cipher- configs', async () => {
 
 test('a gray release is started, shown, stopped and promoted', async () => {
   await cairn(`set gray.json ${fileOf('formal', '{}')}`, { type: 'json' })
-  const [tagged, beta] = [fileOf('tagged', '{"a":1}'), fileOf('beta', '{')]
+  const tagged = fileOf('tagged', '{"a":1}')
+  const beta = fileOf('beta', '{')
   expect(await cairn(`gray start gray.json ${tagged}`, { tag: 'blue' })).toContain(
     'started the release for tag blue of gray.json',
   )

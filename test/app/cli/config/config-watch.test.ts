@@ -25,7 +25,10 @@ import { md5 } from '../../../../src/kernel/hash.ts'
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=DEFAULT_GROUP'
 
 let fixture: HttpFixture
-let [url, dir, file, printed] = ['', '', '', '']
+let url = ''
+let dir = ''
+let file = ''
+let printed = ''
 let stop = Promise.withResolvers<true>()
 let running: Promise<number> | undefined
 

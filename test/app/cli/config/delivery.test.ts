@@ -34,7 +34,8 @@ test.for<[string, (ms: number) => object, RegExp]>([
   ['a member is silent', () => ({ clients: [NEW], isWhole: false }), /not confirmed.*A member/],
   ['somebody else publishes', () => ({ md5: md5('other') }), /has changed again$/],
 ])('--wait tells if %s', async ([, respond, expected]) => {
-  let [ms, output] = [0, '']
+  let ms = 0
+  let output = ''
   const api = { getCairn: async () => ({ md5: NEW.md5, isWhole: true, ...respond(ms) }) as never }
   const clock = { now: () => ms, sleep: async (delay: number) => (ms += delay) }
   const wait = new DeliveryWait({ api, writeStderr: (text) => (output += text) }, 'app', clock)

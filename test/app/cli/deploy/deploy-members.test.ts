@@ -54,7 +54,8 @@ test.each([
 )
 
 test('the leader comes last', () => {
-  const [a, b] = [{ addresses: ['10.0.0.1'] }, { addresses: ['10.0.0.2'] }]
+  const a = { addresses: ['10.0.0.1'] }
+  const b = { addresses: ['10.0.0.2'] }
   expect(leaderLast(parseMembers(STATUS), [a, b])).toEqual([b, a])
   expect(leaderLast([], [a, b])).toEqual([a, b])
 })

@@ -180,7 +180,8 @@ test.each([
 })
 
 test('a rollback is refused if two hosts would exchange their versions', () => {
-  const [a, b] = [facts(...UPDATED), facts('installed=2', 'before=3')]
+  const a = facts(...UPDATED)
+  const b = facts('installed=2', 'before=3')
   expect(preflightProblems(a, { ...DESIRED, isBack: true }, [a, b]).join()).toContain('exchange')
 })
 

@@ -48,7 +48,8 @@ test('a bridge learns which service names are invalid in Cairn', async () => {
 
 test('a bridge sends one config search at a time', async () => {
   await using nacos = new FakeNacos(3)
-  let [pending, most] = [0, 0]
+  let pending = 0
+  let most = 0
   nacos.intercept = (url, response) => {
     if (!url.includes('cs/config/list')) return false
     most = Math.max(most, ++pending)

@@ -85,7 +85,8 @@ test('a vanished service is listed while it is down, even if its namespace is em
   await using fixture = new HttpFixture()
   const { registry, nameStatuses } = fixture.member
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
-  const [orders, after] = [ref('orders'), instance(1)]
+  const orders = ref('orders')
+  const after = instance(1)
   registry.commit([{ kind: 'instance_put', ref: orders, after, reason: 'registered' }])
   registry.commit([
     { kind: 'instance_removed', ref: orders, key: after.key, reason: 'deregistered' },
@@ -115,7 +116,9 @@ test.for(SEEDS)('every reader agrees with the DNS answer: seed %i', async (seed)
   member.notifier?.setStatic([{ ...HOOK, events }])
   const engine = { ...aMember([]), serviceHealth: member.serviceHealth }
   const metrics = createMetrics(someSources({ engine: () => engine }))
-  const [rng, dns, seen] = [new SeededRng(seed), new DnsFixture(), new Set<string>()]
+  const rng = new SeededRng(seed)
+  const dns = new DnsFixture()
+  const seen = new Set<string>()
 
   for (let round = 0; round < ROUNDS; round++) {
     for (const name of SERVICES) randomize(fixture, rng, name)

@@ -23,7 +23,8 @@ function isDemand(name: string, prepare: (dns: DnsFixture) => void, isFast: bool
   const wasQueried = emptyAnswers.watch(() => dns.table.hashesOf(ORDERS, ['read']))
   const { memory, settings, responder } = dns
   const fast = new FastPath({ memory, settings, rng: new SeededRng(1), client: responder.client })
-  const [packet, buffer] = [query(name, 'AAAA'), new Uint8Array(2_000)]
+  const packet = query(name, 'AAAA')
+  const buffer = new Uint8Array(2_000)
   buffer.set(packet)
   const view = new DataView(buffer.buffer)
   if (!isFast || fast.respond(view, 0, packet.length, buffer.length) === 0) dns.respond(packet)

@@ -8,7 +8,8 @@ import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from '../answer/fixture.ts'
 
 const ORDERS = ref('orders')
-const [ONE, OTHER] = [at('10.1.0.1'), at('10.1.0.2')]
+const ONE = at('10.1.0.1')
+const OTHER = at('10.1.0.2')
 const DRAINED: Drain = { by: 'operator', phase: 'drained', outAt: millis(1), clearAt: millis(2) }
 
 function put(fixture: DnsFixture, ...instances: readonly Instance[]): DnsFixture {

@@ -277,7 +277,8 @@ describe('timing:', () => {
   })
 
   test('upstreams that are down are tried last', () => {
-    const [dead, good] = [upstream('192.0.2.1'), upstream('192.0.2.2')]
+    const dead = upstream('192.0.2.1')
+    const good = upstream('192.0.2.2')
     dead.failure = 'silent'
     good.recordResponse(1_400)
     const firsts = Array.from({ length: 100 }, (_, i) => resolve(2, i, [dead, good]).first.upstream)

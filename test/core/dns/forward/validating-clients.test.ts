@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { ForwardFixture } from './forward-fixture.ts'
 
 const ZONE = '$TTL 60\n@ SOA ns host 1 1h 15m 1w 30\n@ NS ns\n@ A 192.0.2.7\nns A 192.0.2.1\n'
-const [PARENT, CHILD] = ['192.0.2.53', '192.0.2.9']
+const PARENT = '192.0.2.53'
+const CHILD = '192.0.2.9'
 const NXDOMAIN = { flags: 0x8183, authorities: ['com. 900 SOA a. b. 900'] }
 
 function createFixture(): ForwardFixture {

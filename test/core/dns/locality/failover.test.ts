@@ -10,7 +10,8 @@ import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from '../answer/fixture.ts'
 
 const ORDERS = ref('orders')
-const [ONE, TWO] = [at('10.1.0.1'), at('10.1.0.2')]
+const ONE = at('10.1.0.1')
+const TWO = at('10.1.0.2')
 const FAR = at('10.2.0.1', { far: true, copiedFrom: OLD })
 const UNHEALTHY = { healthy: false }
 

@@ -67,7 +67,8 @@ describe('blocks', () => {
   test('are not held by a reader that entered later', () => {
     const memory = createTable(1 << 20, 1, 2)
     const arena = new Arena(memory)
-    const [early, late] = [new TableReadGuard(memory, 0), new TableReadGuard(memory, 1)]
+    const early = new TableReadGuard(memory, 0)
+    const late = new TableReadGuard(memory, 1)
     const first = arena.allocate(40)
     early.enter()
     arena.retire(first)

@@ -101,7 +101,8 @@ test('oversized requests fail even in the largest table', () => {
     expect(() => blocks.allocate(bytes)).toThrow(/full/)
   }
   // The whole table can be allocated in large pieces.
-  const [first, second] = [blocks.allocate(1_024 * BYTES - 8), blocks.allocate(960 * BYTES - 8)]
+  const first = blocks.allocate(1_024 * BYTES - 8)
+  const second = blocks.allocate(960 * BYTES - 8)
   expect(second).toBe(first + blocks.sizeOf(first))
   expect(() => blocks.allocate(64 * BYTES)).toThrow(/full/)
   blocks.free(first)

@@ -55,7 +55,8 @@ export async function stress(options: StressOptions): Promise<StressResult> {
     return worker
   }
   await Promise.all(running.map((worker) => once(worker, 'online')))
-  let [checked, kills] = [0, 0]
+  let checked = 0
+  let kills = 0
   while (!options.isEnough(checked) && results.length === 0) {
     for (let i = 0; i < BATCH; i++) writer.step()
     await new Promise(setImmediate)

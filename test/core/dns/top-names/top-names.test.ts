@@ -73,7 +73,8 @@ test.each([
 
 test('at a high rate queries are sampled and proportions are preserved', () => {
   const worker = new Worker()
-  const [busy, calm] = [query('busy.nacos', 'A'), query('calm.nacos', 'A')]
+  const busy = query('busy.nacos', 'A')
+  const calm = query('calm.nacos', 'A')
   for (let i = 0; i < 250_000; i++) {
     worker.send(busy, 3)
     worker.send(calm)

@@ -38,7 +38,8 @@ function normalize(
 /** Returns a function that applies an event to the model, and expects real servers to agree. */
 function compareWithModel(site: Site, checker: HealthCheck['checker']) {
   const servers = createServers(2)
-  const [realLineages, modelLineages] = [new Map<string, number>(), new Map<string, number>()]
+  const realLineages = new Map<string, number>()
+  const modelLineages = new Map<string, number>()
   return async (event: string, ...real: readonly { readonly port: number }[]): Promise<void> => {
     applyServerEvent(site.product, servers, event, { now: 0, newHistory: 2 })
     const addresses = await Promise.all(

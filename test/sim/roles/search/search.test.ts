@@ -63,7 +63,8 @@ test.each([
 })
 
 test.each(LIMITS)('the limit "%s" of %s has a harmless twin', (kind, product, one, other) => {
-  const [harmful, harmless] = [play({ product }, one), play({ product }, other)]
+  const harmful = play({ product }, one)
+  const harmless = play({ product }, other)
   expect(harmful.findings.at(-1)).toBe(kind)
   expect(harmless.findings).not.toContain(kind)
   expect(harmless.results).toEqual(harmful.results)

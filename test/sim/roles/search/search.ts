@@ -164,7 +164,8 @@ function judgeReplicas(world: World): Finding | undefined {
 
 function judge(world: World): Finding | undefined {
   const index = namedIn(world)
-  const [named, evident] = [world.servers[index], findEvidentPrimary(world)]
+  const named = world.servers[index]
+  const evident = findEvidentPrimary(world)
   if (evident !== undefined) return evident === named ? undefined : judgeWait(world, evident)
   if (named === undefined) return undefined
   if (!named.isWritable) return named.rejectsMonitor ? 'hidden demotion' : 'deposed'

@@ -3,10 +3,9 @@ import { expect, test } from 'vitest'
 
 /** The rows and columns of the performance page that the README repeats, in the README's order. */
 const SOURCES = [
-  ['Memory under the load with subscribers', 1, 2],
-  ['A, one outstanding query per client', 1, 2],
-  ['From a zone file', 2, 4, 5],
-  ['Slowest lookup through a local dnsmasq', 1],
+  ['Memory under those registrations', 1, 2],
+  ['A at saturation', 1, 2],
+  ['From a zone file, 10,000 per second', 1, 3, 4],
 ] as const
 
 const rowsOf = (path: string) =>

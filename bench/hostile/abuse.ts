@@ -53,7 +53,8 @@ export async function measureUnderAbuse(
   const querying = measureDns(server, until)
   await Promise.all(all)
   const answers = await querying
-  const expired = beating - (await honest.healthy())
+  // Like a heartbeat, this request can meet a connection that the server has just closed.
+  const expired = beating - (await honest.healthy().catch(() => honest.healthy()))
   await attackers.terminate()
   honest.close()
   const { beats, lost, times } = honest

@@ -13,12 +13,15 @@ export async function buildServer(dist: string | undefined): Promise<Build> {
   if (dist !== undefined)
     return { command: resolve(dist, 'cairn'), [Symbol.dispose]: () => undefined }
   const folder = mkdtempSync(join(tmpdir(), 'cairn-build-'))
+  const remove = (): void => rmSync(folder, { recursive: true, force: true })
+  // An interrupted benchmark exits without disposing of its build.
+  process.once('exit', remove)
   await run([process.execPath, 'src/packaging/build.ts', folder])
   // The command looks for Node.js next to itself.
   await run(['ln', '-s', process.execPath, join(folder, 'node')])
   return {
     command: join(folder, 'cairn'),
-    [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }),
+    [Symbol.dispose]: remove,
   }
 }
 

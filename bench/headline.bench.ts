@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { errorMessage } from '../src/kernel/errors.ts'
 import { buildServer } from './built-server.ts'
 import { compareChecks } from './headline/checks.ts'
 import { BASELINE, CAIRN, Comparison, showProgress } from './headline/comparison.ts'
@@ -39,22 +40,31 @@ function parseCount(text: string): number {
 
 function findBuild(directory: string): string {
   const path = resolve(process.env['INIT_CWD'] ?? '.', directory)
+  if (!existsSync(path)) refuse(`${path} does not exist`)
   const build = [join(path, 'dist'), path].find((each) => existsSync(join(each, 'main.js')))
   return build ?? refuse(`${path} has no build: run "npm run build" in that checkout`)
 }
 
-const { values } = parseArgs({
-  options: {
-    baseline: { type: 'string' },
-    nacos: { type: 'string' },
-    dist: { type: 'string' },
-    only: { type: 'string', default: '' },
-    rounds: { type: 'string', default: '5' },
-    seconds: { type: 'string', default: '2' },
-    tiny: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
-  },
-})
+function parseOptions() {
+  try {
+    return parseArgs({
+      options: {
+        baseline: { type: 'string' },
+        nacos: { type: 'string' },
+        dist: { type: 'string' },
+        only: { type: 'string', default: '' },
+        rounds: { type: 'string', default: '5' },
+        seconds: { type: 'string', default: '2' },
+        tiny: { type: 'boolean', default: false },
+        help: { type: 'boolean', default: false },
+      },
+    }).values
+  } catch (error) {
+    return refuse(`${errorMessage(error)}\n\n${USAGE}`)
+  }
+}
+
+const values = parseOptions()
 if (values.help) {
   console.log(USAGE)
   process.exit(0)
@@ -90,7 +100,9 @@ for (const [title, compare] of Object.entries(PARTS)) {
 }
 if (sections.length === 0) refuse(`no row matches ${values.only}`)
 showProgress('Finished')
-const method = `Medians and ranges of ${options.rounds} rounds of ${options.seconds} s`
+const method = options.isTiny
+  ? 'The figures of --tiny mean nothing'
+  : `Medians and ranges of ${options.rounds} rounds of ${options.seconds} s`
 console.log([`${describeMachine()}. ${method}.`, ...sections].join('\n\n'))
 // A part that failed may have left a server running, which is killed on exit.
 setImmediate(() => process.exit())

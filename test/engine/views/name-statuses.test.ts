@@ -25,8 +25,7 @@ function vanished(reason: 'expired' | 'deregistered', fixture = new StatusFixtur
 }
 
 function cluster(): readonly [StatusFixture, StatusFixture, StatusFixture] {
-  const clock = new SimClock()
-  const members = []
+  const [clock, members] = [new SimClock(), []]
   const create = (): StatusFixture => new StatusFixture(clock, undefined, members)
   return [create(), create(), create()]
 }
@@ -157,8 +156,7 @@ test('a name is degraded while its checks run late', () => {
 })
 
 test('an outage and its start time survive a restart, and an ended outage leaves nothing', () => {
-  const clock = new SimClock()
-  const copy = new MemoryEphemeralStore()
+  const [clock, copy] = [new SimClock(), new MemoryEphemeralStore()]
   const first = vanished('deregistered', new StatusFixture(clock, copy))
   first.put({ ...ONE, healthy: false }, 'pay')
   first.put({ ...ONE, healthy: false }, 'healed')
@@ -227,8 +225,7 @@ test.each([
   ['deleted', 'expired', 'stopped deleted'],
   ['retired', 'expired', 'stopped retired'],
 ] as const)('a restarted member learns that a service %s in its absence', (fate, reason, text) => {
-  const clock = new SimClock()
-  const members = []
+  const [clock, members] = [new SimClock(), []]
   const witness = new StatusFixture(clock, undefined, members)
   clock.pass(HOUR)
   witness.put({ ...ONE, enabled: fate !== 'retired' })
@@ -286,8 +283,7 @@ test('the history gets the start and the end of an outage, but not unknown roles
 })
 
 test('the history names a contest once, even across a restart, and gets its end', () => {
-  const clock = new SimClock()
-  const copy = new MemoryEphemeralStore()
+  const [clock, copy] = [new SimClock(), new MemoryEphemeralStore()]
   const edits: string[] = []
   const run = (roles: readonly (InstanceRole | undefined)[]): void => {
     const fixture = new StatusFixture(clock, copy)

@@ -57,9 +57,10 @@ test.skipIf(!HAS_CHROMIUM)(
   'a page detects an unresponsive server on an open connection (skipped without Chromium)',
   async () => {
     await using server = await startWith('10.0.0.1', 0)
-    await browser.visit(server.url, async (page) => {
+    await browser.visit(`${server.url}/${ORDERS}`, async (page) => {
       await page.clock.install()
-      await page.goto(`${server.url}/${ORDERS}`)
+      // The fake clock controls only the timers that are set after its installation.
+      await page.reload()
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
       server.signal('SIGSTOP')
       await page.clock.runFor(50_000)

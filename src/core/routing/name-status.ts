@@ -34,6 +34,8 @@ export interface StatusContext {
   readonly before?: readonly NameStatus[] | undefined
   /** The instances that have left since `before`. */
   readonly departed?: readonly Instance[] | undefined
+  /** The instances that have expired since `before`, because their heartbeats stopped. */
+  readonly expired?: readonly Instance[] | undefined
   /** The statuses that the previous process stored, while instances may still be loading. */
   readonly saved?: readonly NameStatus[] | undefined
   /** The server's locality settings. Without them, no site is judged. */
@@ -62,12 +64,17 @@ export function deriveStatuses(service: RegistryService, context: StatusContext)
     context.areChecksLate !== true &&
     context.areChecksCutOff !== true &&
     context.hasUnchecked !== true
-  const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && isChecked
+  const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && isChecked && !hasExpiry(context)
   if (isPlain && list.every((instance) => isOrdinary(instance, context))) return ALL_OK
   const extra = Array.from(routing.names, ([extraName, route]) => {
     return { extraName, ...judgeName(service, route, extraName, context) }
   })
   return [judgeName(service, routing.route, undefined, context), ...extra]
+}
+
+/** Returns true if a site may be unserved although all remaining instances are healthy. */
+function hasExpiry({ expired, before, saved }: StatusContext): boolean {
+  return (expired ?? before?.[0]?.expiredSites ?? saved?.[0]?.expiredSites) !== undefined
 }
 
 /** Returns true for a healthy instance that cannot worsen the status of a name without a route. */
@@ -116,11 +123,12 @@ function judgeName(
   // Fail-open never adds or removes a healthy instance, so the server's setting does not matter.
   const plan = planServiceRoute(service, route, false)
   const verdict = judgeWholeName(service, plan, extraName, context)
-  const { policy, before = [], saved = [], departed = [], isPublishable } = context
+  const { policy, before = [], saved = [], departed = [], expired = [], isPublishable } = context
   if (policy?.sites === undefined || policy.sites.size === 0) return verdict
   const mode = configuredLocality(service, policy)
   // In the other modes, a site without a healthy instance gets those of other sites.
   if (mode === 'off' || (mode !== 'only' && route.split.length === 0)) return verdict
+  if (verdict.reasons.some((reason) => ENDED.has(reason))) return verdict
   const watched = (all: readonly Instance[]): readonly Instance[] =>
     extraName === undefined ? all : selectableBy(plan, all)
   const earlier = [...before, ...saved].filter((name) => name.extraName === extraName)
@@ -130,9 +138,17 @@ function judgeName(
       .filter((instance) => !isStandby(instance))
       .map(siteOf),
   ])
-  const input = { plan, mode, sites: policy.sites, formerSites, isWithdrawn, isPublishable }
-  const { faults, leftToStandbys } = judgeSites(watched(service.instances.list), input)
-  const memory = leftToStandbys.length > 0 && { sitesLeftToStandbys: leftToStandbys }
+  const { faults, memory } = judgeSites(watched(service.instances.list), {
+    plan,
+    mode,
+    sites: policy.sites,
+    formerSites,
+    // A removed instance has no role, so it is unknown whether a route by role selected it.
+    expired: route.isByRole ? [] : watched(expired),
+    expiredSites: earlier.flatMap((name) => name.expiredSites ?? []),
+    isWithdrawn,
+    isPublishable,
+  })
   if (faults.length === 0 || !isUp(verdict)) return { ...verdict, ...memory }
   const siteReasons = SITE_REASONS.filter((code) => faults.some(({ reason }) => reason === code))
   const reasons = [...siteReasons, ...verdict.reasons]
@@ -140,6 +156,9 @@ function judgeName(
   const ranked = reasons.toSorted((a, b) => Number(URGENT.has(b)) - Number(URGENT.has(a)))
   return { status: 'degraded', reasons: ranked, sites: faults, ...memory }
 }
+
+/** A service that returns after one of these need not return at all its sites. */
+const ENDED: ReadonlySet<StatusReason> = new Set(['retired', 'deleted', 'no_instances'])
 
 /** Most important first. */
 const SITE_REASONS: readonly StatusReason[] = ['site_unserved', 'site_on_canary']

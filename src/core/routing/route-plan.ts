@@ -187,6 +187,11 @@ export function answersFromZeroShare<Item extends Routable>(
   )
 }
 
+/** Returns true if the split gives 0% to an instance's part, whatever the instance's health. */
+export function hasZeroShare<Item extends Routable>(item: Item, input: RouteInput<Item>): boolean {
+  return percentsOf(input.route)[partOf(item, input)] === 0
+}
+
 /** Returns the percentage of each part of a split, followed by that of the remaining instances. */
 function percentsOf({ split }: Route): readonly number[] {
   return [...split.map(({ percent }) => percent), remainingPercent(split)]

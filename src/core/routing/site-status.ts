@@ -8,8 +8,8 @@ import { isStandby, remainingPercent, type Route } from '../registry/routing.ts'
 import { onSide } from '../registry/select.ts'
 import { chooseCandidates, dnsSideOf, OVERPROVISIONING } from './candidates.ts'
 import { INSTANCE_STATUS, isHealthy } from './instance-status.ts'
-import { partOf, routedInstances, type RoutePlan } from './route-plan.ts'
-import type { SiteFault } from './status-reasons.ts'
+import { hasZeroShare, partOf, routedInstances, type RoutePlan } from './route-plan.ts'
+import type { NameStatus, SiteFault } from './status-reasons.ts'
 
 export interface SiteInput {
   readonly plan: RoutePlan<Instance>
@@ -18,30 +18,48 @@ export interface SiteInput {
   readonly sites: ReadonlySet<string>
   /** The sites that are known to have had an instance other than a standby. */
   readonly formerSites: ReadonlySet<string>
+  /** The instances that have expired since the previous verdict. */
+  readonly expired: readonly Instance[]
+  /** The sites whose last instance had expired at the previous verdict. */
+  readonly expiredSites: readonly string[]
   readonly isWithdrawn: (instance: Instance) => boolean
   readonly isPublishable: (host: string) => boolean
 }
 
+/** What the next verdict must know about the sites, but cannot see in their instances. */
+type SiteMemory = Pick<NameStatus, 'sitesLeftToStandbys' | 'expiredSites'>
+
 interface SiteVerdicts {
   readonly faults: readonly SiteFault[]
-  /** The former sites that the next call cannot recognize by their instances. */
-  readonly leftToStandbys: readonly string[]
+  readonly memory: SiteMemory
 }
 
 export function siteOf({ cluster }: Instance): string {
   return cluster.toLowerCase()
 }
 
-/** Judges each mapped site that has one of `instances` in service. */
+export function siteMemoryOf(
+  leftToStandbys: readonly string[],
+  expired: readonly string[],
+): SiteMemory {
+  return {
+    ...(leftToStandbys.length > 0 && { sitesLeftToStandbys: leftToStandbys.toSorted() }),
+    ...(expired.length > 0 && { expiredSites: expired.toSorted() }),
+  }
+}
+
+/** Judges each mapped site that has one of `instances` in service, or whose last one expired. */
 export function judgeSites(instances: readonly Instance[], input: SiteInput): SiteVerdicts {
   const faults: SiteFault[] = []
   const leftToStandbys: string[] = []
   const canaries = findCanaryParts(input.plan.route)
   const isOnly = input.mode === 'only'
+  const expired = isOnly ? findSitesWithExpiry(input) : new Set<string>()
   for (const [site, local] of Map.groupBy(instances, siteOf)) {
     if (!input.sites.has(site) || local.every((each) => isSetAside(each, input))) continue
+    const hadExpiry = expired.delete(site)
     if (isOnly && local.every(isStandby)) {
-      if (!input.formerSites.has(site)) continue
+      if (!input.formerSites.has(site) && !hadExpiry) continue
       leftToStandbys.push(site)
     }
     const routed = routedInstances(local, input.plan)
@@ -49,10 +67,19 @@ export function judgeSites(instances: readonly Instance[], input: SiteInput): Si
       faults.push({ site, reason: 'site_unserved' })
     } else if (isOnCanary(routed, canaries, input)) faults.push({ site, reason: 'site_on_canary' })
   }
+  for (const site of expired) faults.push({ site, reason: 'site_unserved' })
   return {
     faults: faults.toSorted((a, b) => (a.site < b.site ? -1 : 1)),
-    leftToStandbys: leftToStandbys.toSorted(),
+    memory: siteMemoryOf(leftToStandbys, [...expired]),
   }
+}
+
+/** Returns the mapped sites that are unserved unless they have another instance in service. */
+function findSitesWithExpiry(input: SiteInput): Set<string> {
+  const lost = input.expired
+    .filter((each) => !isSetAside(each, input))
+    .filter((each) => !isStandby(each) || input.formerSites.has(siteOf(each)))
+  return new Set([...input.expiredSites, ...lost.map(siteOf)]).intersection(input.sites)
 }
 
 /** Returns true if an operator has taken the instance, or its whole cluster, out of traffic. */
@@ -60,7 +87,7 @@ function isSetAside(instance: Instance, { plan, isWithdrawn }: SiteInput): boole
   const status = plan.excluded.get(instance)
   // The source of an imported instance may have drained it.
   if (isWithdrawn(instance) || status === INSTANCE_STATUS.DRAINED) return true
-  return status === INSTANCE_STATUS.ZERO_SHARE && isSplitByCluster(plan.route)
+  return isSplitByCluster(plan.route) && hasZeroShare(instance, plan)
 }
 
 function canServe(instance: Instance, { plan, isPublishable }: SiteInput): boolean {

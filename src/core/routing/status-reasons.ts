@@ -61,6 +61,8 @@ export interface NameStatus {
   readonly sites?: readonly SiteFault[] | undefined
   /** With the locality `only`, the sites that have lost all instances except standbys. */
   readonly sitesLeftToStandbys?: readonly string[] | undefined
+  /** With the locality `only`, the sites whose last instance in service has expired. */
+  readonly expiredSites?: readonly string[] | undefined
 }
 
 /** Returns the value if it is a known reason. Another release may send other values. */

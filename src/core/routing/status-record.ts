@@ -2,6 +2,7 @@ import { asObject, asObjects, asString, asStrings, parseJson } from '../../kerne
 import { tryParse } from '../../kernel/try-parse.ts'
 import { readServiceKey, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
+import { siteMemoryOf } from './site-status.ts'
 import { NAME_STATUSES, readStatusReason, type NameStatus } from './status-reasons.ts'
 import { readVacancy, type Vacancy } from './vacancy.ts'
 
@@ -36,7 +37,8 @@ export function readStatusesEntry(
     const known = asStrings(reasons).flatMap((reason) => readStatusReason(reason) ?? [])
     const name = { extraName: asString(extraName) || undefined, status, reasons: known, since }
     const sitesLeftToStandbys = asStrings(json['sitesLeftToStandbys'])
-    return [sitesLeftToStandbys.length === 0 ? name : { ...name, sitesLeftToStandbys }]
+    const expiredSites = asStrings(json['expiredSites'])
+    return [{ ...name, ...siteMemoryOf(sitesLeftToStandbys, expiredSites) }]
   })
   return [ref, names]
 }

@@ -21,6 +21,7 @@ import {
   type Severity,
   type StatusContext,
 } from '../../core/routing/name-status.ts'
+import type { InstanceCause } from '../../core/routing/reasons.ts'
 import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import {
   readStatusesEntry,
@@ -51,9 +52,10 @@ const SETTLE_MS = 15_000
 const CATCH_UP_MS = 120_000
 const HOSTS = { isPublishable: isPublishableHost }
 
+type Removal = AppliedChange & { readonly kind: 'instance_removed' }
 type Problem = Exclude<Severity, 'ok'>
 
-/** A service that has extra names or a problem. */
+/** A service that has extra names, a problem or expired sites. */
 interface Entry {
   readonly ref: ServiceRef
   readonly statuses: ServiceStatuses<DatedStatus>
@@ -98,6 +100,8 @@ export class NameStatuses implements Disposable {
   readonly #dirty = new Map<string, ServiceRef>()
   /** The instances that services have lost since their last evaluation, where that matters. */
   readonly #departed = new Map<string, Instance[]>()
+  /** The expiries witnessed since the last evaluation, in services with the locality `only`. */
+  readonly #expired = new Map<string, Instance[]>()
   /** The statuses that the previous process stored. */
   readonly #saved = new Map<string, readonly [ServiceRef, readonly DatedStatus[]]>()
   /** The IDs in `#saved` that have not been evaluated since the start. */
@@ -204,6 +208,9 @@ export class NameStatuses implements Disposable {
         service = findService(this.#deps.registry.snapshot, ref)
         hasInstances = !isVacant(service)
       }
+      if (service !== undefined && change.kind === 'instance_removed') {
+        this.#recordExpiry(service, change)
+      }
       if (service !== undefined && hasInstances) {
         this.#vacancies.delete(ref)
         if (this.#keepsStatus(change, service)) continue
@@ -221,6 +228,7 @@ export class NameStatuses implements Disposable {
     if (change.kind !== 'instance_put' || routingOf(settings) !== DEFAULT_ROUTING) return false
     if (change.before?.copiedFrom !== undefined) return false
     if (this.#entries.size > 0 && this.#entries.has(serviceId(ref))) return false
+    if (this.#saved.size > 0 && this.#saved.has(serviceId(ref))) return false
     return isOrdinary(change.after, HOSTS)
   }
 
@@ -230,18 +238,32 @@ export class NameStatuses implements Disposable {
     this.#departed.getOrInsert(serviceId(service.ref), []).push(instance)
   }
 
-  #recordLoss(change: AppliedChange & { readonly kind: 'instance_removed' }): void {
-    const { ref, before, ageMs = 0 } = change
+  #recordExpiry(service: RegistryService, change: Removal): void {
+    if (configuredLocality(service, this.#deps.answers) !== 'only') return
+    const { cause, isUnwitnessed } = this.#explain(change)
+    if (cause !== 'silent' || isUnwitnessed) return
+    this.#expired.getOrInsert(serviceId(service.ref), []).push(change.before)
+  }
+
+  /** Returns the cause of a removal, and whether other members may know it better. */
+  #explain(change: Removal): { cause: InstanceCause | undefined; isUnwitnessed: true | undefined } {
+    const { ageMs = 0 } = change
     const { clock, queries } = this.#deps
     // A member that returns also removes instances that were deregistered while it was away.
     const isPast = this.#startedAt === undefined || ageMs >= SAME_LOSS_MS
     const cause = isPast ? undefined : causeOfChange(change)
     const isCatchingUp = isPast || clock.now() - (this.#startedAt ?? 0) < CATCH_UP_MS
     const isUnwitnessed = (isCatchingUp && (queries?.others.length ?? 0) > 0) || undefined
+    return { cause, isUnwitnessed }
+  }
+
+  #recordLoss(change: Removal): void {
+    const { ref, before, ageMs = 0 } = change
+    const { cause, isUnwitnessed } = this.#explain(change)
     const loss = isWithdrawn(before) ? 'retired' : cause === 'silent' ? 'expired' : 'deregistered'
     const isDisconnected = (loss === 'deregistered' && cause === 'disconnected') || undefined
     const last = { ip: before.ip, port: before.port }
-    const at = clock.wall() - ageMs
+    const at = this.#deps.clock.wall() - ageMs
     this.#vacancies.recordLoss(ref, { at, loss, last, isDisconnected, isUnwitnessed })
   }
 
@@ -278,6 +300,7 @@ export class NameStatuses implements Disposable {
       vacancy: this.#vacancies.find(ref),
       before,
       departed: this.#departed.get(serviceId(ref)),
+      expired: this.#expired.get(serviceId(ref)),
       saved: this.#saved.size === 0 ? undefined : this.#saved.get(serviceId(ref))?.[1],
       policy: this.#deps.answers,
       areChecksLate: lateness.isLate(ref),
@@ -297,9 +320,14 @@ export class NameStatuses implements Disposable {
     const isResuming = this.#resuming.delete(id)
     const derived = this.#derive(ref, before.length > 0 ? before : saved)
     this.#departed.delete(id)
+    this.#expired.delete(id)
+    if (saved.length > 0 && this.#startedAt !== undefined && !isVacant(service)) {
+      // `derived` has taken these sites over. They must not come back after they have recovered.
+      this.#saved.set(id, [ref, saved.map((name) => ({ ...name, expiredSites: undefined }))])
+    }
     const hasProblem = derived.some((name) => severityOf(name) !== 'ok')
     // Listeners must be able to tell an extra name that was up from one that is new or unused.
-    const isKept = hasProblem || derived.length > 1
+    const isKept = hasProblem || derived.length > 1 || derived[0].expiredSites !== undefined
     if (!isKept && before.length === 0) return derived
     const [own, ...extra] = derived
     const now = this.#deps.clock.wall()

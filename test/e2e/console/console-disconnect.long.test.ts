@@ -59,7 +59,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await using server = await startWith('10.0.0.1', 0)
     await browser.visit(`${server.url}/${ORDERS}`, async (page) => {
       await page.clock.install()
-      // The fake clock controls only the timers that are set after its installation.
+      // The fake clock resets `performance.now()`, and does not control the timers set before it.
       await page.reload()
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
       server.signal('SIGSTOP')

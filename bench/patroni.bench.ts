@@ -145,7 +145,7 @@ async function measure(rounds: number): Promise<readonly Row[]> {
     const [cairnMs, proxyMs] = await follow(since)
     // The return of the former leader as a replica is part of the event.
     if (event !== 'switchover') replica.start()
-    await leader.waitForReplica()
+    await leader.waitForReplica(replica)
     await names.waitFor(leader, replica)
     const isMet = cairnMs <= proxyMs + ALLOWANCE_MS && byName.countToReplica(since) === 0
     rows.push({

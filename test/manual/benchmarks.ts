@@ -5,7 +5,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../../bench/process.ts'
-import { enterNamespaces } from '../support/network.ts'
+import { UNSHARE } from '../support/network.ts'
 
 interface TinyRun {
   /** The program, relative to `bench`, and its arguments. */
@@ -62,7 +62,12 @@ const RUNS: readonly TinyRun[] = [
   { command: 'hostile/small-host.ts --seconds 2 --count 20', figure: /^[^:\n]+: [1-9]\d*, /m },
 ]
 
-enterNamespaces()
+/**
+ * Runs a benchmark in namespaces of its own. The shell stays process 1, because Node does not reap
+ * orphans, and Patroni would wait forever for its stopped PostgreSQL.
+ */
+const ISOLATE = [...UNSHARE, 'sh', '-c', 'ip link set lo up && "$@"; exit $?', 'sh']
+
 process.chdir(root)
 // Under `npm run trials`, relative paths would start in the checkout instead of its clone.
 delete process.env['INIT_CWD']
@@ -75,9 +80,9 @@ const runs = RUNS.filter(({ command }) => names.some((name) => command.startsWit
 assert.ok(runs.length > 0, 'no benchmark has that name')
 execFileSync(process.execPath, ['src/packaging/build.ts'])
 for (const { command, figure, mayMissLimit = false } of runs) {
-  const options = { encoding: 'utf8', timeout: 600_000 } as const
-  const args = `bench/${command}`.split(' ')
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, options)
+  const options = { encoding: 'utf8', timeout: 600_000, killSignal: 'SIGKILL' } as const
+  const args = ['--pdeathsig=KILL', ...ISOLATE, process.execPath, ...`bench/${command}`.split(' ')]
+  const { status, stdout, stderr } = spawnSync('setpriv', args, options)
   const hasPassed = (status === 0 || mayMissLimit) && figure.test(stripVTControlCharacters(stdout))
   console.log(`${hasPassed ? 'passed' : 'FAILED'}  ${command}`)
   if (hasPassed) continue

@@ -49,7 +49,7 @@ test.skipIf(!HAS_PATRONI)(
     })
     await a.switchOver(b)
     await names.waitFor(b, a)
-    await b.waitForReplica()
+    await b.waitForReplica(a)
 
     await b.killPatroni()
     await pair.expireLock()

@@ -79,14 +79,21 @@ export class PatroniNode implements AsyncDisposable {
     closeSync(log)
   }
 
-  /** Waits until the node is the leader and streams to a replica. */
-  async waitForReplica(): Promise<void> {
+  /** Waits until the node is the leader and streams to `replica`. The error has both logs. */
+  async waitForReplica(replica: PatroniNode): Promise<void> {
     await eventually(async () => {
       await sleep(200)
       const response = await fetch(`http://${this.host}:${this.apiPort}/primary`)
       if ((await response.text()).includes('"streaming"') && response.ok) return
-      throw new Error(readFileSync(join(this.#dir, 'log'), 'utf8').slice(-4_000))
+      throw new Error(`${this.#readLog()}\n${replica.#readLog()}`)
     })
+  }
+
+  /** Returns the end of the log, without the lines that Patroni prints in every cycle. */
+  #readLog(): string {
+    const lines = readFileSync(join(this.#dir, 'log'), 'utf8').split('\n')
+    const events = lines.filter((line) => !/no action|Lock owner/.test(line))
+    return [`the log of ${this.host}:`, ...events.slice(-40)].join('\n')
   }
 
   /** Hands the lock to another node. Patroni refuses until that node has reported its state. */
@@ -146,7 +153,7 @@ export async function startPatroniPair(): Promise<PatroniPair> {
     if (!ok) throw new Error('Patroni has no leader')
   })
   replica.start()
-  await leader.waitForReplica()
+  await leader.waitForReplica(replica)
   const owned = stack.move()
   return {
     leader,

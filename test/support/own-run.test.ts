@@ -18,9 +18,10 @@ test('a killed test run leaves no process or directory behind', async () => {
     stdio: ['pipe', 'inherit', 'inherit'],
   })
   const kept = once(keeper, 'exit')
-  expect(startedIn(folder)).toEqual([
-    { pid: server.pid, parent: process.pid, command: 'sleep 1000' },
-  ])
+  // `spawn` can return before the kernel shows the environment of the new program.
+  await expect
+    .poll(() => startedIn(folder))
+    .toEqual([{ pid: server.pid, parent: process.pid, command: 'sleep 1000' }])
   const inMemory = makeMemoryDirectory(folder)
   // Simulates a killed run, whose pipes the kernel closes.
   keeper.stdin.end()

@@ -158,7 +158,12 @@ function judgeName(
 }
 
 /** A service that returns after one of these need not return at all its sites. */
-const ENDED: ReadonlySet<StatusReason> = new Set(['retired', 'deleted', 'no_instances'])
+const ENDED: ReadonlySet<StatusReason> = new Set([
+  'retired',
+  'deleted',
+  'no_instances',
+  'dubbo_consumers',
+])
 
 /** Most important first. */
 const SITE_REASONS: readonly StatusReason[] = ['site_unserved', 'site_on_canary']

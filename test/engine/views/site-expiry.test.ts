@@ -91,3 +91,12 @@ test('a member that may have missed a deregistration reports no expiry', () => {
   member.clock.pass(120_000)
   expect(expireWest(member).text()).toBe(UNSERVED)
 })
+
+test.each(['orders', 'consumers:com.example.Orders::'])('no expired site outlives %s', (name) => {
+  const fixture = new StatusFixture()
+  fixture.put(WEST, name)
+  fixture.remove(WEST, 'expired', name)
+  fixture.cleanUp(name)
+  fixture.clock.pass(7_200_000)
+  expect(fixture.statuses.statusesOf(ref(name))[0].expiredSites).toBeUndefined()
+})

@@ -1,6 +1,7 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { eventually } from './eventually.ts'
 import { freePort } from './free-port.ts'
 import { makeMemoryDirectory } from './own-run.ts'
 
@@ -74,6 +75,21 @@ export class EtcdProcess implements AsyncDisposable {
 
   signal(signal: NodeJS.Signals): void {
     this.#child?.kill(signal)
+  }
+
+  /**
+   * Pauses etcd until the result is disposed of. SIGSTOP reaches one thread, and the others keep
+   * serving until the kernel runs that one, so this waits until all have stopped.
+   */
+  async pause(): Promise<Disposable> {
+    this.signal('SIGSTOP')
+    const threads = `/proc/${this.pid}/task`
+    const isStopped = (thread: string): boolean =>
+      /^State:\s+T/m.test(readFileSync(`${threads}/${thread}/status`, 'utf8'))
+    await eventually(() => {
+      if (!readdirSync(threads).every(isStopped)) throw new Error(`etcd at ${this.url} still runs`)
+    })
+    return { [Symbol.dispose]: () => this.signal('SIGCONT') }
   }
 
   async kill(): Promise<void> {

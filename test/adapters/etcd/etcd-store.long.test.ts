@@ -81,9 +81,10 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
   test('is paused: a write with an unknown outcome is applied once', async () => {
     using mirror = new StoreMirror(member.store)
     const write = writeOf({ a: '1' }, { a: ABSENT })
-    etcd.signal('SIGSTOP')
-    await expect(member.store.commit(write)).rejects.toMatchObject({ code: 'timeout' })
-    etcd.signal('SIGCONT')
+    {
+      using _ = await etcd.pause()
+      await expect(member.store.commit(write)).rejects.toMatchObject({ code: 'timeout' })
+    }
     const made = await settle(write)
     expect(made).not.toBe('conflict')
     expect(await settle(write)).toEqual(made)

@@ -49,16 +49,12 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`logins of a cluster ${NO_ETCD}:`, () =
       expect((await register(server, 'other')).status).toBe(403)
     }
     const admin = await logIn(a, 'ops')
-    cluster.etcd.signal('SIGSTOP')
-    try {
-      // This account has not logged in before.
-      const late = await logIn(b, 'late')
-      expect((await register(c, late)).status).toBe(200)
-      expect((await register(c, 'other')).status).toBe(403)
-      const refused = await post(a, '/cairn/v1/users', { username: 'new', accessToken: admin })
-      expect([503, 504]).toContain(refused.status)
-    } finally {
-      cluster.etcd.signal('SIGCONT')
-    }
+    using _ = await cluster.etcd.pause()
+    // This account has not logged in before.
+    const late = await logIn(b, 'late')
+    expect((await register(c, late)).status).toBe(200)
+    expect((await register(c, 'other')).status).toBe(403)
+    const refused = await post(a, '/cairn/v1/users', { username: 'new', accessToken: admin })
+    expect([503, 504]).toContain(refused.status)
   })
 })

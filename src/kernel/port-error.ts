@@ -1,6 +1,9 @@
 import { systemErrorCode } from './errors.ts'
 import { formatAddress } from './address.ts'
 
+/** Maximum number of attempts to find a port that is free on all listen addresses, for port 0. */
+export const BIND_ATTEMPTS_MAX = 10
+
 /** Failure to bind a port. Names the setting that configured the port. */
 export class PortError extends Error {
   readonly address: string

@@ -6,6 +6,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { parentPort, workerData } from 'node:worker_threads'
 import { systemErrorCode } from '../../kernel/errors.ts'
+import { BIND_ATTEMPTS_MAX } from '../../kernel/port-error.ts'
 import { SeededRng, type Rng } from '../../kernel/rng.ts'
 import { RrlPolicy } from '../../core/dns/rrl/rrl-policy.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
@@ -61,6 +62,11 @@ const UPSTREAM_DRAIN_MS = 1_000
 const DNS_PORT = 53
 
 type ListenMessage = Extract<ToWorker, { readonly kind: 'listen' }>
+
+interface BindResult {
+  readonly bound: DnsPorts
+  readonly failed: readonly BindFailure[]
+}
 
 interface TlsServerFactories {
   readonly openDot: (deps: DnsTcpDeps) => DotServer
@@ -164,10 +170,34 @@ class DnsWorker {
    * Opens and closes sockets to match `addresses`. A failure to bind one address does not affect
    * the others.
    */
-  async listen({ addresses, wildcards, ports, inherited }: ListenMessage): Promise<void> {
+  async listen(message: ListenMessage): Promise<void> {
+    const { addresses, inherited } = message
     const batch = this.#udp instanceof BatchUdpServer ? this.#udp : undefined
     this.#keeper.adopt(inherited)
     batch?.adopt(inherited.filter(({ kind }) => kind === 'batch'))
+    const { bound, failed } = await this.#bindWithRetries(message)
+    // The kernel would keep delivering queries to a socket that is open but not served.
+    batch?.closeUnclaimed()
+    this.#keeper.retain(this.#open)
+    // The program that holds a failed address, such as libvirt's dnsmasq, may be an upstream.
+    const served = addresses.filter((each) => !failed.some(({ address }) => address === each))
+    this.#forwarding.setListenAddresses({ addresses: served, port: bound.dns })
+    post({ kind: 'listening', ports: bound, failed })
+  }
+
+  /** Starts over if a port that the system chose on one address is in use on another. */
+  async #bindWithRetries(message: ListenMessage): Promise<BindResult> {
+    const configured = Object.values(message.ports)
+    const isBadChoice = ({ port, code }: BindFailure): boolean =>
+      code === 'EADDRINUSE' && configured.includes(0) && !configured.includes(port)
+    for (let attempt = 1; ; attempt++) {
+      const result = await this.#bind(message)
+      if (!result.failed.some(isBadChoice) || attempt === BIND_ATTEMPTS_MAX) return result
+      for (const address of this.#open) this.#close(address)
+    }
+  }
+
+  async #bind({ addresses, wildcards, ports }: ListenMessage): Promise<BindResult> {
     const desired = new Set(addresses)
     let bound = ports
     for (const wildcard of this.#usableWildcards(wildcards, ports)) {
@@ -190,13 +220,7 @@ class DnsWorker {
         failed.push({ address, port: portOf(error) ?? bound.dns, code: systemErrorCode(error) })
       }
     }
-    // The kernel would keep delivering queries to a socket that is open but not served.
-    batch?.closeUnclaimed()
-    this.#keeper.retain(this.#open)
-    // The program that holds a failed address, such as libvirt's dnsmasq, may be an upstream.
-    const served = addresses.filter((each) => !failed.some(({ address }) => address === each))
-    this.#forwarding.setListenAddresses({ addresses: served, port: bound.dns })
-    post({ kind: 'listening', ports: bound, failed })
+    return { bound, failed }
   }
 
   /**
@@ -319,7 +343,7 @@ class DnsWorker {
    * free UDP port; if that port is in use for TCP, another is tried.
    */
   async #openPlain(address: string, port: number): Promise<number> {
-    for (let attempts = 0; ; attempts++) {
+    for (let attempt = 1; ; attempt++) {
       const bound = await this.#udp.listen(address, port)
       try {
         // Listening alone would also succeed beside another Cairn, and share its connections.
@@ -328,7 +352,7 @@ class DnsWorker {
         return bound
       } catch (error) {
         this.#udp.close(address)
-        if (port !== 0 || attempts === 9) throw error
+        if (port !== 0 || attempt === BIND_ATTEMPTS_MAX) throw error
       }
     }
   }

@@ -122,8 +122,13 @@ export class GrpcServer {
     this.#clients.stop()
   }
 
-  #close(): void {
+  /** Releases the bound ports. The server can listen again afterwards. */
+  closeListeners(): void {
     for (const listener of this.#listeners.splice(0)) listener.close()
+  }
+
+  #close(): void {
+    this.closeListeners()
     this.#proxyProtocol?.[Symbol.dispose]()
   }
 

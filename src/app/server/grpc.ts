@@ -14,7 +14,7 @@ import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import type { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import type { BoundAddresses } from './banner.ts'
 import { startClientBalance } from './client-balance.ts'
-import { PortError } from '../../kernel/port-error.ts'
+import { BIND_ATTEMPTS_MAX, PortError } from '../../kernel/port-error.ts'
 import type { ConditionReader } from '../../engine/status/condition.ts'
 import type { RequestErrors } from '../../engine/status/request-errors.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -106,10 +106,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     const { port } = this.#settings.grpc
     if (port === 'off') return
     this.#tls?.start()
-    const [first = '', ...others] = http.addresses
-    const bound =
-      port === 0 ? await this.#findPort(first, http.port) : await this.#listen(first, port)
-    for (const address of others) await this.#listen(address, bound)
+    const bound = port === 0 ? await this.#findPort(http) : await this.#listen(http.addresses, port)
     this.#listening = { addresses: http.addresses, port: bound }
   }
 
@@ -180,21 +177,29 @@ export class GrpcSubsystem implements GrpcClientAdmin {
    * Binds the gRPC port when it is configured as 0. Tries the HTTP port plus 1000, which Nacos
    * clients expect, and falls back to any free port. Returns the bound port.
    */
-  async #findPort(address: string, http: number): Promise<number> {
-    try {
-      if (http + GRPC_PORT_OFFSET < 65_536)
-        return await this.#listen(address, http + GRPC_PORT_OFFSET)
-    } catch (error) {
-      if (!(error instanceof PortError) || error.code !== 'EADDRINUSE') throw error
+  async #findPort(http: BoundAddresses): Promise<number> {
+    const expected = http.port + GRPC_PORT_OFFSET
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#listen(http.addresses, attempt === 1 && expected < 65_536 ? expected : 0)
+      } catch (error) {
+        const isInUse = error instanceof PortError && error.code === 'EADDRINUSE'
+        if (!isInUse || attempt === BIND_ATTEMPTS_MAX) throw error
+        this.#server.closeListeners()
+      }
     }
-    return this.#listen(address, 0)
   }
 
-  async #listen(address: string, port: number): Promise<number> {
-    try {
-      return await this.#server.listen(address, port)
-    } catch (error) {
-      throw new PortError('grpc.port', address, port, error)
+  /** Binds one port on all addresses, and returns it. */
+  async #listen(addresses: readonly string[], port: number): Promise<number> {
+    let bound = port
+    for (const address of addresses) {
+      try {
+        bound = await this.#server.listen(address, bound)
+      } catch (error) {
+        throw new PortError('grpc.port', address, bound, error)
+      }
     }
+    return bound
   }
 }

@@ -36,7 +36,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { readConsoleFiles } from './console-files.ts'
-import { PortError } from '../../kernel/port-error.ts'
+import { BIND_ATTEMPTS_MAX, PortError } from '../../kernel/port-error.ts'
 import type { ClusterHealthMonitor } from '../../engine/status/cluster-health.ts'
 import { createClusterView } from './cluster-view.ts'
 import { createExplainHandler } from './dns/explain.ts'
@@ -74,11 +74,6 @@ const ARCHIVES = {
 
 /** How long in-flight requests may take to finish when the server stops. */
 const SHUTDOWN_GRACE_MS = 2_000
-/**
- * Maximum number of attempts to find a port that is free on all listen addresses, when `http.port`
- * is 0.
- */
-const BIND_ATTEMPTS_MAX = 10
 
 export interface HttpListenersOptions {
   readonly settings: Settings

@@ -1,4 +1,6 @@
+import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { DnsClient } from '../../support/dns-client.ts'
 import { canIsolateNetwork } from '../../support/isolated-network.ts'
 import { TestServer } from '../../support/server.ts'
 
@@ -23,6 +25,47 @@ test.skipIf(!canIsolateNetwork())('port 0 never shares a port with another liste
     })
     return `port ${server.dns}`
   }
-  // The server draws only ten ports, so it may miss the free one.
+  // The server draws a limited number of ports, so it may miss the free one.
   expect(await start().catch(String)).toMatch(new RegExp(`^port ${FREE}$|EADDRINUSE|in use`))
 })
+
+const SECOND = '127.0.0.2'
+
+/** Lets another listener take a port on the second address just before the server binds it. */
+const takeFirstChoice = (condition: string): string => `
+  import { Server } from 'node:net'
+  import { isMainThread } from 'node:worker_threads'
+  const { listen } = Server.prototype
+  const ports = new Set()
+  Server.prototype.listen = function (options, ...rest) {
+    const { host, port } = options
+    if (host === '${SECOND}' && port > 0 && ports.add(port) && ${condition})
+      listen.call(new Server(), { host, port }).unref()
+    return listen.call(this, options, ...rest)
+  }`
+
+test.skipIf(!canIsolateNetwork('ss')).for([
+  ['HTTP', 'isMainThread && ports.size === 1'],
+  ['gRPC', 'isMainThread && ports.size === 2'],
+  ['DNS', '!isMainThread && ports.size === 1'],
+] as const)(
+  'port 0 of %s avoids a port that is in use on another address',
+  async ([, condition]) => {
+    const preload = encodeURIComponent(takeFirstChoice(condition))
+    await using server = await TestServer.start({
+      env: { NODE_OPTIONS: `--import=data:text/javascript,${preload}` },
+      flags: [`--listen=127.0.0.1,${SECOND}`, '--dns.workers=1'],
+    })
+    const portsOn = (address: string): readonly number[] =>
+      execFileSync('ss', ['-Hlntup', 'src', address], { encoding: 'utf8' })
+        .split('\n')
+        .filter((line) => line.includes(`pid=${server.pid},`))
+        .map((line) => Number(/:(\d+) /.exec(line)?.[1]))
+    const announced = new Set([server.http, server.grpc, server.dns])
+    expect(new Set(portsOn('127.0.0.1'))).toEqual(announced)
+    expect(portsOn(SECOND)).toEqual(expect.arrayContaining([...announced]))
+    expect(new Set(portsOn(SECOND)).size).toBe(announced.size + 1)
+    using client = new DnsClient(server.dns)
+    expect(await client.query('nacos', 'SOA')).toMatchObject({ rcode: 'NOERROR' })
+  },
+)

@@ -1,7 +1,7 @@
 // listings.ts VERSION COMMAND: rewrites the output in VERSION/listings.txt with a release's build.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { runCairn, TestServer } from '../support/server.ts'
+import { eventually, runCairn, TestServer } from '../support/server.ts'
 import { parseJsonOutput } from './compare-listings.ts'
 
 /** Masks what differs between runs, hosts and builds, including the widths of columns. */
@@ -26,6 +26,15 @@ function normalize(output: string): string {
   return text === '' || text.endsWith('\n') ? text : `${text}[no line end]\n`
 }
 
+/** Waits for the time that a drain announces. Until then, listings show `draining`. */
+async function waitForCaches(output: string): Promise<void> {
+  const [, time] = /expires from DNS caches by (\S+)/.exec(output) ?? []
+  if (time === undefined) return
+  await eventually(() => {
+    if (Date.now() <= Date.parse(time)) throw new Error(`the drain lasts until ${time}`)
+  })
+}
+
 /**
  * Runs the shell commands of a transcript on an empty server, and returns the new transcript. The
  * output of a command after `+` is not recorded.
@@ -40,6 +49,7 @@ export async function replayListings(transcript: string, command?: string): Prom
     const { code, stdout } = await runCairn([], { command, folder: server.folder, env, wrapper })
     replayed += line + (prompt === '$' ? normalize(stdout) : '')
     if (code !== 0) replayed += `[exit ${code}]\n`
+    await waitForCaches(stdout)
   }
   return replayed
 }

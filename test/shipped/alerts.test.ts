@@ -245,7 +245,9 @@ function runPromtool(tests: readonly object[]): string {
   // JSON is YAML.
   writeFileSync(join(folder, 'tests.yml'), JSON.stringify({ rule_files: ['rules.yml'], tests }))
   const args = ['test', 'rules', 'tests.yml']
-  const { stdout, stderr } = spawnSync('promtool', args, { cwd: folder, encoding: 'utf8' })
+  // With its small heap, promtool would spend much of its time collecting garbage.
+  const env = { ...process.env, GOGC: '1000', GOMAXPROCS: '1' }
+  const { stdout, stderr } = spawnSync('promtool', args, { cwd: folder, env, encoding: 'utf8' })
   return stdout + stderr
 }
 

@@ -34,9 +34,9 @@ test('an archive of 10,000 configs can be read again', async () => {
   const configs = sampleConfigs(10_000)
   const unpacked = await unpackConfigs(await buffer(packConfigs(configs)))
   expect(unpacked).toEqual({ configs, others: [] })
-}, 120_000)
+})
 
 test('an archive with more than 10,000 configs is refused', async () => {
   const archive = await buffer(packConfigs(sampleConfigs(10_001), true))
   await expect(unpackConfigs(archive)).rejects.toThrow('the archive has 10001 configs')
-}, 120_000)
+})

@@ -13,8 +13,6 @@ import { eventually, TestServer } from '../../support/server.ts'
 
 const browser = new TestBrowser()
 const ORDERS = '#/configs/shop/orders.yaml'
-/** Each test audits several views at three widths and in both languages. */
-const OPTIONS = { timeout: 240_000 }
 
 /** A long-polling client of `orders.yaml` at a loopback address. */
 class Listener implements AsyncDisposable {
@@ -70,7 +68,7 @@ function submit(page: Page, name: string): Promise<void> {
   return page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
 }
 
-describe.skipIf(!HAS_CHROMIUM)('config administration (skipped without Chromium)', OPTIONS, () => {
+describe.skipIf(!HAS_CHROMIUM)('config administration (skipped without Chromium)', () => {
   test('details are edited and searched, and a clone is renamed', async () => {
     await using server = await TestServer.start()
     await loadRealisticData(server.url)

@@ -112,7 +112,7 @@ async function expectDnsAnswer(command: string): Promise<void> {
     await sendRequest(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
     const dig = (): Promise<string> =>
       run(cwd, 'dig', '+short', '@127.0.0.1', '-p', port, 'web.nacos')
-    await expect.poll(dig, { timeout: 10_000 }).toBe('127.0.0.7\n')
+    await expect.poll(dig).toBe('127.0.0.7\n')
   } finally {
     server.kill('SIGTERM')
     await exited

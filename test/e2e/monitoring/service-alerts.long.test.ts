@@ -56,7 +56,6 @@ async function firingAlerts(port: number): Promise<readonly string[]> {
 
 test.skipIf(!hasPrometheus)(
   'a service that loses its instances and a vanished one in demand each fire one alert, and a deleted one none',
-  { timeout: 180_000 },
   async () => {
     await using server = await TestServer.start()
     const port = await startPrometheus(server)
@@ -78,7 +77,7 @@ test.skipIf(!hasPrometheus)(
       await api.call('GET', `/nacos/v1/ns/instance/list?serviceName=${name}`)
 
     await expect
-      .poll(() => firingAlerts(port), { timeout: 120_000, interval: 1_000 })
+      .poll(() => firingAlerts(port), { interval: 1_000 })
       .toEqual(['CairnServiceDown pay', 'CairnServiceDown search'])
     const rows = await samplesOfPanel(port, OVERVIEW, 'Names that are not ok')
     expect(rows.map(({ metric }) => metric['name'] ?? '').toSorted()).toEqual(['pay', 'search'])
@@ -86,6 +85,6 @@ test.skipIf(!hasPrometheus)(
       const listed = countsOfCommand(await output(server, 'services', '-o', 'json'))
       expect(listed).toEqual({ services: 3, instances: 1, down: 2, degraded: 0 })
       expect(await countsOnDashboards(port)).toEqual(listed)
-    }, 45_000)
+    })
   },
 )

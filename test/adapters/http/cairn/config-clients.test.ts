@@ -46,7 +46,7 @@ test('the clients of a config are listed with the version they have', async () =
     isWhole: true,
     clients: [{ ...client, tag: null, release: 'all', since: null }],
   }
-  await eventually(async () => expect(await shown()).toEqual(all), 10_000)
+  await eventually(async () => expect(await shown()).toEqual(all))
   fixture.clock.pass(40_000)
   expect((await poll).status).toBe(200)
 })

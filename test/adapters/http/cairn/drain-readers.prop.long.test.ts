@@ -202,49 +202,45 @@ async function checkReaders(http: HttpFixture, sequence: Sequence, isFull: boole
   })
 }
 
-test.for(SEEDS)(
-  'every reader follows the independent reasons (seed %i)',
-  { timeout: 300_000 },
-  async (seed) => {
-    const random = new SimRandom(seed)
-    const sequences = Array.from({ length: SEQUENCES }, (_, n): Sequence => {
-      const kind = random.pick(KINDS)
-      const twin = { name: `twin${n}`, ip: `10.0.1.${n}`, kind }
-      return { name: `app${n}`, ip: `10.0.0.${n}`, kind, twin, model: new DrainModel(), log: [] }
-    })
-    const store = new MemoryStore()
-    const copy = new MemoryEphemeralStore()
-    const restartAt = random.pick([4, 6, 8, 10, 12])
-    for (const [from, to] of [
-      [0, restartAt],
-      [restartAt, STEPS],
-    ] as const) {
-      await using http = new HttpFixture({}, store, copy)
-      // A server loads its store at once, so the first one stops at the time where clocks begin.
-      http.clock.stepWall((from - restartAt) * STEP_MS)
-      await new Promise((resolve) => setImmediate(resolve))
-      await send(http, 'PUT /nacos/v1/ns/operator/switches?entry=healthCheckEnabled&value=false')
-      http.member.connections.open(CONNECTION, CLIENT)
-      for (const sequence of sequences) {
-        sequence.log.push('start')
-        http.member.subscriptions.resubscribe(
-          internalGrant({ action: 'read', service: ref(sequence.name) }),
-          {
-            client: CLIENT,
-            push({ instances }, end) {
-              sequence.pushed = instances.list
-              end('taken')
-            },
+test.for(SEEDS)('every reader follows the independent reasons (seed %i)', async (seed) => {
+  const random = new SimRandom(seed)
+  const sequences = Array.from({ length: SEQUENCES }, (_, n): Sequence => {
+    const kind = random.pick(KINDS)
+    const twin = { name: `twin${n}`, ip: `10.0.1.${n}`, kind }
+    return { name: `app${n}`, ip: `10.0.0.${n}`, kind, twin, model: new DrainModel(), log: [] }
+  })
+  const store = new MemoryStore()
+  const copy = new MemoryEphemeralStore()
+  const restartAt = random.pick([4, 6, 8, 10, 12])
+  for (const [from, to] of [
+    [0, restartAt],
+    [restartAt, STEPS],
+  ] as const) {
+    await using http = new HttpFixture({}, store, copy)
+    // A server loads its store at once, so the first one stops at the time where clocks begin.
+    http.clock.stepWall((from - restartAt) * STEP_MS)
+    await new Promise((resolve) => setImmediate(resolve))
+    await send(http, 'PUT /nacos/v1/ns/operator/switches?entry=healthCheckEnabled&value=false')
+    http.member.connections.open(CONNECTION, CLIENT)
+    for (const sequence of sequences) {
+      sequence.log.push('start')
+      http.member.subscriptions.resubscribe(
+        internalGrant({ action: 'read', service: ref(sequence.name) }),
+        {
+          client: CLIENT,
+          push({ instances }, end) {
+            sequence.pushed = instances.list
+            end('taken')
           },
-        )
-      }
-      for (let at = from; at < to; at++) {
-        for (const sequence of sequences) await step(http, random, sequence)
-        http.clock.pass(STEP_MS)
-        // The readers over HTTP are slow, so most seeds ask them only before the server stops.
-        const isFull = seed === 0 || at === to - 1
-        for (const sequence of sequences) await checkReaders(http, sequence, isFull)
-      }
+        },
+      )
     }
-  },
-)
+    for (let at = from; at < to; at++) {
+      for (const sequence of sequences) await step(http, random, sequence)
+      http.clock.pass(STEP_MS)
+      // The readers over HTTP are slow, so most seeds ask them only before the server stops.
+      const isFull = seed === 0 || at === to - 1
+      for (const sequence of sequences) await checkReaders(http, sequence, isFull)
+    }
+  }
+})

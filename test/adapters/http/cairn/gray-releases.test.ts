@@ -35,7 +35,7 @@ test('tagged releases are listed, with the listeners that match them', async () 
   ]
   await eventually(async () => {
     expect(await fixture.json(`GET /cairn/v1/config/clients?${APP}`)).toMatchObject({ clients })
-  }, 10_000)
+  })
   fixture.clock.pass(40_000)
   await Promise.all(polls)
 })

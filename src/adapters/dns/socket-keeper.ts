@@ -73,11 +73,9 @@ export class SocketKeeper {
     ])
   }
 
-  /** Closes the duplicates of Node's sockets, except those on the given addresses. */
-  retain(addresses: ReadonlySet<string>): void {
-    const unused = this.#sockets.filter(({ kind, address }) => {
-      return kind !== 'batch' && !addresses.has(address)
-    })
+  /** Closes the duplicates of Node's sockets, except those that are still served. */
+  retain(isServed: (endpoint: Endpoint) => boolean): void {
+    const unused = this.#sockets.filter((socket) => socket.kind !== 'batch' && !isServed(socket))
     if (unused.length === 0) return
     this.#update(this.#sockets.filter((socket) => !unused.includes(socket)))
     for (const { fd } of unused) this.#options.systemd?.libc.functions.close(fd)

@@ -178,7 +178,8 @@ class DnsWorker {
     const { bound, failed } = await this.#bindWithRetries(message)
     // The kernel would keep delivering queries to a socket that is open but not served.
     batch?.closeUnclaimed()
-    this.#keeper.retain(this.#open)
+    const ports = Object.values(bound)
+    this.#keeper.retain(({ address, port }) => this.#open.has(address) && ports.includes(port))
     // The program that holds a failed address, such as libvirt's dnsmasq, may be an upstream.
     const served = addresses.filter((each) => !failed.some(({ address }) => address === each))
     this.#forwarding.setListenAddresses({ addresses: served, port: bound.dns })
@@ -275,7 +276,7 @@ class DnsWorker {
     this.#tcp.stop()
     this.#dot?.stop()
     this.#doh?.stop()
-    this.#keeper.retain(new Set())
+    this.#keeper.retain(() => false)
     this.#forwarding.close()
     post({ kind: 'stopped' })
   }

@@ -1,8 +1,11 @@
 import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
 import { canIsolateNetwork } from '../../support/isolated-network.ts'
-import { TestServer } from '../../support/server.ts'
+import { MockSystemd } from '../../support/mock-systemd.ts'
+import { makeDirectory, TestServer } from '../../support/server.ts'
 
 const FIRST = 40_000
 const FREE = 40_099
@@ -33,14 +36,18 @@ const SECOND = '127.0.0.2'
 
 /** Lets another listener take a port on the second address just before the server binds it. */
 const takeFirstChoice = (condition: string): string => `
+  import { writeFileSync } from 'node:fs'
   import { Server } from 'node:net'
   import { isMainThread } from 'node:worker_threads'
   const { listen } = Server.prototype
   const ports = new Set()
   Server.prototype.listen = function (options, ...rest) {
     const { host, port } = options
-    if (host === '${SECOND}' && port > 0 && ports.add(port) && ${condition})
-      listen.call(new Server(), { host, port }).unref()
+    if (host === '${SECOND}' && port > 0 && ports.add(port) && ${condition}) {
+      // After an error, another program holds the port, which serves the same purpose.
+      listen.call(new Server(), { host, port }).on('error', () => {}).unref()
+      writeFileSync(process.env.TAKEN_PORT_FILE, String(port))
+    }
     return listen.call(this, options, ...rest)
   }`
 
@@ -52,10 +59,15 @@ test.skipIf(!canIsolateNetwork('ss')).for([
   'port 0 of %s avoids a port that is in use on another address',
   async ([, condition]) => {
     const preload = encodeURIComponent(takeFirstChoice(condition))
-    await using server = await TestServer.start({
-      env: { NODE_OPTIONS: `--import=data:text/javascript,${preload}` },
-      flags: [`--listen=127.0.0.1,${SECOND}`, '--dns.workers=1'],
-    })
+    const takenFile = join(makeDirectory(), 'port')
+    const env = {
+      TAKEN_PORT_FILE: takenFile,
+      NODE_OPTIONS: `--import=data:text/javascript,${preload}`,
+    }
+    const flags = [`--listen=127.0.0.1,${SECOND}`, '--dns.workers=1']
+    // Under systemd, the server also holds duplicates of its sockets.
+    using systemd = new MockSystemd()
+    await using server = await TestServer.start(systemd.options(flags, env))
     const portsOn = (address: string): readonly number[] =>
       execFileSync('ss', ['-Hlntup', 'src', address], { encoding: 'utf8' })
         .split('\n')
@@ -63,8 +75,9 @@ test.skipIf(!canIsolateNetwork('ss')).for([
         .map((line) => Number(/:(\d+) /.exec(line)?.[1]))
     const announced = new Set([server.http, server.grpc, server.dns])
     expect(new Set(portsOn('127.0.0.1'))).toEqual(announced)
-    expect(portsOn(SECOND)).toEqual(expect.arrayContaining([...announced]))
-    expect(new Set(portsOn(SECOND)).size).toBe(announced.size + 1)
+    const taken = Number(readFileSync(takenFile, 'utf8'))
+    expect(new Set(portsOn(SECOND).filter((port) => port !== taken))).toEqual(announced)
+    expect(systemd.stored.filter((name) => !name.includes(`-${server.dns}-`))).toEqual([])
     using client = new DnsClient(server.dns)
     expect(await client.query('nacos', 'SOA')).toMatchObject({ rcode: 'NOERROR' })
   },

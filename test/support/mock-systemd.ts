@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { closeSync } from 'node:fs'
-import { CMSG, IOVEC, MMSGHDR, openLibc, SYS } from '../../../src/adapters/libc/libc.ts'
-import type { NamedDescriptor } from '../../../src/adapters/systemd/descriptor-store.ts'
-import type { StartOptions } from '../../support/server.ts'
+import { CMSG, IOVEC, MMSGHDR, openLibc, SYS } from '../../src/adapters/libc/libc.ts'
+import type { NamedDescriptor } from '../../src/adapters/systemd/descriptor-store.ts'
+import type { StartOptions } from './server.ts'
 
 const libc = openLibc()
 

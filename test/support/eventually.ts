@@ -8,6 +8,8 @@ export const HANG_MS: number = Number(process.env['TESTS_HANG_MS'] ?? 180_000)
  * does not occupy a core. Benchmarks and trials measure how long they wait, and keep short pauses.
  */
 const PAUSE_MAX_MS = process.env['VITEST'] === undefined ? 10 : 250
+/** The pause also grows to a tenth of the time that a test has waited, up to this limit. */
+const BACKOFF_MAX_MS = 50
 
 /** Retries `attempt` until it stops throwing. Rethrows the last error after `withinMs`. */
 export async function eventually<T>(
@@ -20,8 +22,10 @@ export async function eventually<T>(
     try {
       return await attempt()
     } catch (error) {
-      if (performance.now() - started > withinMs) throw error
-      await sleep(Math.min(PAUSE_MAX_MS, Math.max(10, performance.now() - attemptedAt)))
+      const now = performance.now()
+      if (now - started > withinMs) throw error
+      const backoff = Math.min(BACKOFF_MAX_MS, (now - started) / 10)
+      await sleep(Math.min(PAUSE_MAX_MS, Math.max(10, backoff, now - attemptedAt)))
     }
   }
 }

@@ -5,7 +5,9 @@ import { makeDirectory, TestServer } from './server.ts'
 
 /** Returns whether a server can run in its own network namespace with `programs` available. */
 export function canIsolateNetwork(...programs: readonly string[]): boolean {
-  const script = `ip link set lo up && ip addr add fd99::1/128 dev lo && command -v nsenter "$@"`
+  const script =
+    'ip link set lo up && ip addr add fd99::1/128 dev lo && ' +
+    'for program in nsenter "$@"; do command -v "$program" || exit; done'
   const command = ['-n', '-m', 'sh', '-c', script, 'sh', ...programs]
   return process.getuid?.() === 0 && spawnSync('unshare', command).status === 0
 }

@@ -18,7 +18,8 @@ const SET_UP = `
 `
 const canUnshare =
   process.getuid?.() === 0 &&
-  spawnSync('unshare', ['-n', 'sh', '-ec', `${SET_UP} command -v dig nsenter`]).status === 0
+  spawnSync('unshare', ['-n', 'sh', '-ec', `${SET_UP} command -v dig && command -v nsenter`])
+    .status === 0
 if (!canUnshare) console.warn('no root, unshare, ip or dig: no host with several addresses')
 
 const PORT = 5300

@@ -72,7 +72,7 @@ try() {
 }
 
 offline sh -ec 'echo "Debian $(cat /etc/debian_version)"; cd /srv/packages; sha256sum --quiet -c SHA256SUMS
-  if command -v npm node || ls /usr/lib/*/libatomic* 2>/dev/null; then echo "not a bare system"; exit 1; fi'
+  if command -v npm || command -v node || ls /usr/lib/*/libatomic* 2>/dev/null; then echo "not a bare system"; exit 1; fi'
 try tarball guest offline "tar -xzf /srv/packages/cairn-*-linux-$(uname -m).tar.gz" './cairn-*/cairn' 5300
 try 'Debian package' ops offline "sudo apt install -y /srv/packages/cairn_*_$(dpkg --print-architecture).deb" \
   'sleep infinity' 53

@@ -11,7 +11,8 @@ const EXCLUSIVE = { requests: 200, tolerance: 0 }
 /** The time within which Cairn closes a silent connection. */
 const SILENCE_MS = 30_000
 const OUTAGE_MS = 60_000
-const RECOVERY_MS = 15_000
+/** After failed polls, Java 1.x waits up to a minute before it polls and subscribes again. */
+const RECOVERY_MS = 60_000
 
 /** Plays the scenes, and prints a row for each with the second provider's share of the requests. */
 export class Scenes {

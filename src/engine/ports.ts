@@ -290,6 +290,14 @@ export interface PeerFeatures extends Pick<Peers, 'others'> {
   featureLevelOf(name: MemberName): number | undefined
 }
 
+export interface PeerHangs {
+  /**
+   * Returns true if another member's host accepts connections, but its process does not respond.
+   * A member that has exited or is unreachable does not count.
+   */
+  hasHungPeer(): boolean
+}
+
 /** A remote registry that a bridge synchronizes with. Failures carry human-readable messages. */
 export interface RemoteRegistry extends Disposable {
   namespaces(): Promise<readonly NamespaceId[]>
@@ -418,6 +426,8 @@ export interface EnginePorts {
   readonly peers?: Peers
   /** The versions of the other members. If absent, no write is rejected because of them. */
   readonly features?: PeerFeatures
+  /** Absent for a standalone server. */
+  readonly hangs?: PeerHangs
 }
 
 /** The queues in which requests wait before the engine sees them. */

@@ -138,6 +138,17 @@ export class Disturbances {
     return Math.min(...pauses.map(({ start }) => start))
   }
 
+  /** Returns whether a member's server was paused during the period, while its host ran. */
+  hasHungMember(period: Period): boolean {
+    if (this.#history.schedule.site.layout === 'one') return false
+    return this.#history.faults.some(
+      (fault) =>
+        fault.kind === 'pause' &&
+        fault.members.some((member) => stopsServer(fault, member)) &&
+        isNotEmpty(overlapOf(fault, period)),
+    )
+  }
+
   /** Returns whether every fault and stall is so long ago that no problem may remain. */
   isSettled(time: number): boolean {
     return !this.#unsettled.some((period) => contains(period, time))

@@ -14,6 +14,8 @@ const CRASH_MS = {
 /** From "How long instances stay" in docs/reference/cluster.md. */
 const RECONNECT_MS = 320_000
 const MEMBER_TROUBLE_MS = 120_000
+/** From "A slow server" in docs/reference/health-checks.md. */
+const HUNG_MEMBER_MS = 55_000
 
 /** From `graceMs` after `start` until `end`, answers must show the address in this state. */
 export interface Expectation extends Period {
@@ -124,7 +126,14 @@ function afterEnd(
     return { ...common, graceMs: PROPAGATION_MS, isTimeout: client !== 'persistent', reason }
   }
   const graceMs = (mayLinger ? RECONNECT_MS : CRASH_MS[client][state]) + PROPAGATION_MS
-  return { ...common, graceMs, isTimeout: true, reason: `its ${client} client had ended` }
+  const mayWait =
+    client === 'http' && disturbances.hasHungMember({ start: end.time, end: end.time + graceMs })
+  return {
+    ...common,
+    graceMs: graceMs + (mayWait ? HUNG_MEMBER_MS : 0),
+    isTimeout: true,
+    reason: `its ${client} client had ended`,
+  }
 }
 
 /** The regular hosts are returned while they work, and the standby while none of them does. */

@@ -7,6 +7,7 @@ import type {
   EngineClock,
   MemberAddress,
   PeerFeatures,
+  PeerHangs,
   Peers,
   Telemetry,
 } from '../../engine/ports.ts'
@@ -39,7 +40,7 @@ const FLUSH_MAX_MS = 500
 const FLUSH_POLL_MS = 5
 
 /** Maintains mutual TLS connections to all other members and exchanges messages with them. */
-export class PeerNetwork implements Peers, PeerFeatures, Disposable {
+export class PeerNetwork implements Peers, PeerFeatures, PeerHangs, Disposable {
   readonly self: MemberName
   readonly duplicates: DuplicateMembers
   readonly #options: PeerNetworkOptions
@@ -87,6 +88,10 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
 
   isConnected(name: MemberName): boolean {
     return this.#peers.get(name)?.connection !== undefined
+  }
+
+  hasHungPeer(): boolean {
+    return this.#peers.values().some(({ isHung }) => isHung)
   }
 
   send(to: MemberName, message: Uint8Array): boolean {

@@ -51,6 +51,9 @@ export class ClusterPeer {
   #dialling: Disposable | undefined
   #failures = 0
   #isStopped = false
+  /** True if the peer's host accepted the last connection, which then timed out. */
+  #wasSilent = false
+  #isHung = false
 
   constructor(address: MemberAddress, deps: PeerDeps) {
     this.#deps = deps
@@ -68,6 +71,11 @@ export class ClusterPeer {
 
   get connections(): number {
     return this.#connections.filter(({ isUp }) => isUp).length
+  }
+
+  /** True if the peer's host accepts connections, but its process does not respond. */
+  get isHung(): boolean {
+    return this.#isHung && this.connection === undefined
   }
 
   start(): void {
@@ -141,6 +149,8 @@ export class ClusterPeer {
   #onDown(connection: PeerConnection, cause: PeerCloseCause): void {
     this.#connections = this.#connections.filter((other) => other !== connection)
     if (this.#isStopped || this.connection !== undefined) return
+    this.#wasSilent = cause === 'silent'
+    this.#isHung = false
     if (connection.isUp) this.#log('warn', 'peer_lost', { cause })
     this.#dialAgain()
   }
@@ -160,9 +170,11 @@ export class ClusterPeer {
   #dial(): void {
     const { host, port } = this.#address
     const socket = dialMember(this.#address, this.#deps.identity())
-    const timeout = this.#deps.clock.after(DIAL_TIMEOUT_MS, () =>
-      socket.destroy(new Error('timeout')),
-    )
+    let isSilent = false
+    const timeout = this.#deps.clock.after(DIAL_TIMEOUT_MS, () => {
+      isSilent = !socket.connecting
+      socket.destroy(new Error('timeout'))
+    })
     const stop = (): void => {
       timeout[Symbol.dispose]()
       this.#dialling = undefined
@@ -175,8 +187,10 @@ export class ClusterPeer {
     }
     socket.setNoDelay(true)
     socket.once('error', fail)
+    socket.once('connect', () => (this.#isHung = this.#wasSilent))
     socket.once('close', () => {
       if (this.#dialling !== attempt) return
+      this.#isHung = this.#wasSilent = isSilent
       stop()
       if (this.#connections.length === 0) this.#dialAgain()
     })

@@ -320,7 +320,7 @@ function createSubsystems(
   const ports =
     cluster === undefined
       ? localPorts
-      : { ...localPorts, peers: cluster.peers, features: cluster.peers }
+      : { ...localPorts, peers: cluster.peers, features: cluster.peers, hangs: cluster.peers }
   const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
   engine.namespaces.aliases.onChange = (aliases) => dns.setNamespaceAliases(aliases)
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)

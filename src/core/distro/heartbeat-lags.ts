@@ -27,6 +27,8 @@ interface PeerLag {
  */
 export class HeartbeatLags {
   readonly own: ReadLag = new ReadLag()
+  /** The last time at which a peer hung. A hung peer reports no lag, but clients wait for it. */
+  hungAt: number = Number.NEGATIVE_INFINITY
   readonly #peers = new Map<MemberName, PeerLag>()
   /** The lags of dead peers, whose clients may turn to any member. */
   readonly #dead = new Set<HeartbeatReader>()
@@ -46,7 +48,7 @@ export class HeartbeatLags {
     peer.reportedAt = now
   }
 
-  /** Records the lags in the period `from` to `to`. A dead peer excuses no further silence. */
+  /** Records the lags in the period `from` to `to`. A dead peer's last report no longer counts. */
   advance(ownLagMs: number, from: number, to: number): void {
     this.own.record(ownLagMs, from, to)
     for (const { lag, reportedMs, reportedAt } of this.#peers.values()) {
@@ -63,14 +65,16 @@ export class HeartbeatLags {
     const hasMoved = lease.reader !== undefined && lease.reader !== reader
     lease.roamingCount = hasMoved ? ROAMING_HEARTBEATS : Math.max(0, lease.roamingCount - 1)
     lease.reader = reader
+    lease.readAt = lease.renewedAt
   }
 
   /** Returns how much of the time after `since` is no evidence against a lease's client. */
-  excusedMsOf({ reader, roamingCount }: InstanceLease, since: number): number {
-    if (reader === undefined || this.#dead.has(reader)) return this.excusedByAnyMs(since)
-    const ms = reader.excusedMsSince(since)
+  excusedMsOf({ reader, readAt, roamingCount }: InstanceLease, since: number): number {
+    const hasReader = reader !== undefined && !this.#dead.has(reader)
+    const ms = hasReader ? reader.excusedMsSince(since) : this.excusedByAnyMs(since)
     if (roamingCount === 0) return ms
-    return Math.max(ms, Math.min(this.excusedByAnyMs(since), ROAMING_WAIT_MAX_MS))
+    const hungMs = Math.min(this.hungAt, readAt + ROAMING_WAIT_MAX_MS) - since
+    return Math.max(ms, hungMs, Math.min(this.excusedByAnyMs(since), ROAMING_WAIT_MAX_MS))
   }
 
   /** Like `excusedMsOf`, for a client that may use any member. */

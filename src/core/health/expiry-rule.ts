@@ -22,7 +22,7 @@ export const EXPIRY_RULE_TEXT: Readonly<Record<ExpiryRule, string>> = {
   reconnect_wave:
     'its client has lost a member, and other such clients are still registering again',
   loading: 'this member is loading data from the cluster',
-  overloaded: 'a server is overloaded, and may not have read what its client sent',
+  overloaded: 'a server is overloaded or hangs, and may not have read what its client sent',
   isolated: 'this server seems to have lost its network',
   expiry_disabled: 'an operator has turned expiry off',
 }

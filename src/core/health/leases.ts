@@ -82,6 +82,7 @@ export class Leases {
         renewedAt: now,
         lastHeartbeatAt: undefined,
         reader: undefined,
+        readAt: now,
         roamingCount: 0,
         isActive: true,
         isReleased: false,

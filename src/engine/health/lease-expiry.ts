@@ -272,9 +272,9 @@ export class LeaseExpiry {
     const lease = this.#leases.find(ref, key)
     if (lease === undefined) return false
     const isNew = at > lease.renewedAt + DUPLICATE_MS
+    const renewed = isNew ? this.#leases.renew(ref, key, lease.times, at) : lease
     // The record of a registration arrives before the report that names its member.
-    if (reader && (isNew || !lease.reader)) this.time.lags.recordReader(lease, reader)
-    if (isNew) this.#leases.renew(ref, key, lease.times, at)
+    if (reader && (isNew || !lease.reader)) this.time.lags.recordReader(renewed, reader)
     return isNew
   }
 

@@ -85,6 +85,7 @@ export class LeaseTime {
     this.reconnects.record(Math.max(reconnectsMs, leastMs), from, now)
     if (isOverloaded && this.lags.own.isBehind) this.lags.own.lostAt = now
     if (isOverloaded && this.reconnects.isBehind) this.reconnects.lostAt = now
+    if (this.#ports.hangs?.hasHungPeer() === true) this.lags.hungAt = now
     this.#sampledAt = now
   }
 

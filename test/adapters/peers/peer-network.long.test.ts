@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { connect as connectTcp, type Socket } from 'node:net'
+import { connect as connectTcp, createServer as createTcpServer, type Socket } from 'node:net'
 import { connect, createServer, type ConnectionOptions, type TLSSocket } from 'node:tls'
 import { describe, expect, test } from 'vitest'
 import { encodePeerFrame, PeerFrameReader, PEER_FRAME } from '../../../src/adapters/peers/frames.ts'
@@ -79,6 +79,24 @@ describe.skipIf(!hasOpenssl)('peer connections (skipped without openssl):', () =
     for (let second = 0; second < 6; second++) all.tick()
     expect(isConnected(all)).toBe(false)
     expect(all.log).toContainEqual({ event: 'peer_lost', member: 'c', cause: 'silent' })
+  })
+
+  test('a silent peer is hung only while its host accepts connections', async () => {
+    await using all = await RealPeers.start(['a'], ['c'])
+    const isHung = (): boolean => all.members[0]?.hasHungPeer() === true
+    const accepted: Socket[] = []
+    const host = createTcpServer((socket) => accepted.push(socket.on('error', () => undefined)))
+    expect(isHung()).toBe(false)
+    await once(host.listen(all.ports[1], '127.0.0.1'), 'listening')
+    await until(isHung)
+    await connectAs(all, 'c')
+    await until(() => isConnected(all))
+    expect(isHung()).toBe(false)
+    for (let second = 0; second < 6; second++) all.tick()
+    await until(isHung)
+    host.close()
+    for (const socket of accepted) socket.destroy()
+    await until(() => !isHung())
   })
 
   test('a protocol version mismatch is logged', async () => {

@@ -49,6 +49,7 @@ describe('the state of a lease', () => {
       lastHeartbeatAt: undefined,
       from: undefined,
       reader: undefined,
+      readAt: millis(0),
       roamingCount: 0,
       isReleased: false,
     }

@@ -4,7 +4,9 @@ import { request, type IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, expect, test } from 'vitest'
+import { REPORT_INTERVAL_MS } from '../../../src/core/cluster/timing.ts'
 import { GrpcClient } from '../../adapters/grpc/client.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
@@ -23,6 +25,11 @@ async function send(method: string, url: string): Promise<number> {
   ]
   answer.resume()
   return answer.statusCode ?? 0
+}
+
+/** Repeats a request until it succeeds. */
+function succeed(method: string, url: string): Promise<void> {
+  return eventually(async () => expect(await send(method, url)).toBe(200))
 }
 
 /** Writes a value to a config, a namespace, a persistent instance and an ephemeral instance. */
@@ -112,5 +119,29 @@ test.skipIf(!hasOpenssl || !hasEtcd).each([
     for (const member of cluster.servers) {
       await eventually(async () => expect(await valuesOn(member)).toEqual(all('next')))
     }
+  },
+)
+
+test.skipIf(!hasOpenssl || !hasEtcd)(
+  `a client that may wait for a hung member outlasts one that uses another member ${NO_ETCD}`,
+  async () => {
+    await using cluster = await Cluster.start(['a', 'b', 'c'])
+    const [a, b, c] = cluster.servers
+    if (a === undefined || b === undefined || c === undefined) throw new Error('three members')
+    const roaming = `${INSTANCE}&ip=127.0.0.21`
+    const bound = `${INSTANCE}&ip=127.0.0.22`
+    const read = async (path: string): Promise<unknown> => (await sendRequest(b.url + path)).json()
+    await succeed('POST', b.url + roaming)
+    for (const { url } of [c, b, c, b]) {
+      await sleep(REPORT_INTERVAL_MS)
+      await succeed('PUT', url + roaming.replace('?', '/beat?'))
+    }
+    a.signal('SIGSTOP')
+    using _ = { [Symbol.dispose]: () => a.signal('SIGCONT') }
+    await sleep(REPORT_INTERVAL_MS)
+    await succeed('POST', b.url + bound)
+
+    await eventually(async () => expect(await read(bound)).toMatchObject({ healthy: false }))
+    expect(await read(roaming)).toMatchObject({ healthy: true })
   },
 )

@@ -26,6 +26,8 @@ import { knowsLiveness } from '../../../src/core/cluster/member-state.ts'
 /** Idle time after which a connection is probed and then closed, in ms. */
 const IDLE_MS = 20_000
 const PROBE_TIMEOUT_MS = 5_000
+/** Idle time after which a connection between members is closed. */
+const PEER_IDLE_MS = 5_000
 
 /** Error codes on which a client retries. */
 const RETRYABLE_CODES: ReadonlySet<string> = new Set(['unavailable', 'late'])
@@ -43,6 +45,8 @@ export interface SimHostDeps {
   readonly names: () => readonly MemberName[]
   /** Whether there is a machine at this address. */
   readonly isUp: (address: string) => boolean
+  /** Whether a host that this one reaches has a hung member. */
+  readonly hasHungPeer: () => boolean
   /** Whether the client at the other end of a connection responds. */
   readonly isThere: (connection: ConnectionId, host: SimHost) => boolean
   readonly wallErrorMs: number
@@ -91,6 +95,8 @@ export class SimHost {
   #copy: SimEphemeralStore | undefined
   #waiting: (() => void)[] = []
   #pausedUntil = 0
+  /** When the peers' connections time out in the current pause. */
+  #hungFrom = Infinity
   /** Total time for which the host's clocks were frozen. */
   #frozenMs = 0
   #lastPause = 0
@@ -117,6 +123,12 @@ export class SimHost {
 
   get isAwake(): boolean {
     return this.member !== undefined && this.#deps.clock.now() >= this.#pausedUntil
+  }
+
+  /** Whether the peers find that the host accepts connections for a paused process. */
+  get isHung(): boolean {
+    const now = this.#deps.clock.now()
+    return this.#hungFrom <= now && now < this.#pausedUntil
   }
 
   /** Whether the member accepts clients. */
@@ -163,6 +175,7 @@ export class SimHost {
         passwords: new SimPasswords(),
         ...(this.#deps.isStandalone === true ? {} : { peers: this.#peers(boot) }),
         ...this.#features(),
+        hangs: this.#deps,
         history: this.#deps.keepsHistory ? this.history : undefined,
       },
       {
@@ -201,6 +214,7 @@ export class SimHost {
     const { clock, chance } = this.#deps
     const until = clock.now() + forMs
     this.#pausedUntil = until
+    this.#hungFrom = clock.now() + PEER_IDLE_MS
     clock.at(until, () => {
       if (this.#pausedUntil !== until) return
       const waiting = this.#waiting
@@ -223,6 +237,7 @@ export class SimHost {
     const { clock } = this.#deps
     clock.at(clock.now() + forMs, () => (this.#frozenMs += forMs))
     this.pause(forMs)
+    this.#hungFrom = Infinity
   }
 
   /** Runs the callback in the given process generation as soon as it is not paused. */

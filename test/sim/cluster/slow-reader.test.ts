@@ -59,6 +59,15 @@ async function startSite(size: number) {
     const send = (turn: number): void => {
       const host = servers[turn % servers.length]
       if (!client.isAlive || host === undefined) return
+      if (host.member !== undefined && !host.isAwake) {
+        let isWaiting = true
+        const tryNext = (): void => {
+          if (isWaiting) send(turn + 1)
+          isWaiting = false
+        }
+        clock.at(clock.now() + 50_000, tryNext)
+        return host.whenAwake(host.boot, tryNext)
+      }
       const { lagMs } = host
       if (lagMs < Infinity)
         clock.at(clock.now() + lagMs, () => void read(host, n, lagMs).catch(() => undefined))
@@ -142,6 +151,46 @@ test('a client that uses all members stays while it waits for the slow one', asy
   slow.lagMs = 45_000
   await pass(120_000)
   expect([...lost]).toEqual([])
+})
+
+describe('while a member hangs', () => {
+  test.each([20_000, 48_000, 200_000])('for %d ms, clients that wait for it stay', async (ms) => {
+    const { hosts, slow, lost, pass, beat } = await startSite(3)
+    for (const n of SERVICES) beat(n, hosts)
+    await pass(21_000)
+    slow.pause(ms)
+    await pass(ms + 40_000)
+    expect([...lost]).toEqual([])
+  })
+
+  test('members that reload from each other do not excuse the same wait again', async () => {
+    const { hosts, slow, lost, pass, beat } = await startSite(3)
+    const clients = SERVICES.map((n) => beat(n, hosts))
+    await pass(24_000)
+    slow.pause(300_000)
+    for (const client of clients) client.isAlive = false
+    for (const host of hosts.slice(1)) {
+      await pass(20_000)
+      host.pause(4_000)
+    }
+    await pass(35_000)
+    expect(lost.size).toBe(SERVICES.length)
+  })
+
+  test('a dead client leaves on time, or 55 s later if it used all members', async () => {
+    const { hosts, slow, lost, pass, beat } = await startSite(3)
+    const clients = SERVICES.map((n) => beat(n, n === 0 ? hosts.slice(-1) : hosts))
+    await pass(24_000)
+    slow.pause(300_000)
+    for (const client of clients) client.isAlive = false
+    await pass(17_000)
+    expect([...lost]).toEqual(['s0'])
+    await pass(55_000)
+    expect(lost.size).toBe(SERVICES.length)
+    await pass(15_000)
+    for (const host of hosts.slice(1))
+      expect(SERVICES.filter((n) => instanceAt(host, refOf(n), keyOfSpec(specOf(n))))).toEqual([])
+  })
 })
 
 test("a member that restarts keeps a slow peer's clients, until that peer dies", async () => {

@@ -135,6 +135,7 @@ export class RoleSimulation {
         chance: random.fork(`host ${name}`),
         names: () => names,
         isUp: () => true,
+        hasHungPeer: () => false,
         isThere: () => true,
         wallErrorMs: 2_000,
         keepsHistory: false,

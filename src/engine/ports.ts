@@ -292,8 +292,8 @@ export interface PeerFeatures extends Pick<Peers, 'others'> {
 
 export interface PeerHangs {
   /**
-   * Returns true if another member's host accepts connections, but its process does not respond.
-   * A member that has exited or is unreachable does not count.
+   * Returns true if another member has stopped responding on a connection that its host accepted.
+   * That member counts until it responds, or until its host refuses or ignores a new connection.
    */
   hasHungPeer(): boolean
 }

@@ -53,7 +53,6 @@ export class ClusterPeer {
   #isStopped = false
   /** True if the peer's host accepted the last connection, which then timed out. */
   #wasSilent = false
-  #isHung = false
 
   constructor(address: MemberAddress, deps: PeerDeps) {
     this.#deps = deps
@@ -73,9 +72,9 @@ export class ClusterPeer {
     return this.#connections.filter(({ isUp }) => isUp).length
   }
 
-  /** True if the peer's host accepts connections, but its process does not respond. */
+  /** See `PeerHangs`. */
   get isHung(): boolean {
-    return this.#isHung && this.connection === undefined
+    return this.#wasSilent && this.connection === undefined
   }
 
   start(): void {
@@ -150,7 +149,6 @@ export class ClusterPeer {
     this.#connections = this.#connections.filter((other) => other !== connection)
     if (this.#isStopped || this.connection !== undefined) return
     this.#wasSilent = cause === 'silent'
-    this.#isHung = false
     if (connection.isUp) this.#log('warn', 'peer_lost', { cause })
     this.#dialAgain()
   }
@@ -187,10 +185,9 @@ export class ClusterPeer {
     }
     socket.setNoDelay(true)
     socket.once('error', fail)
-    socket.once('connect', () => (this.#isHung = this.#wasSilent))
     socket.once('close', () => {
       if (this.#dialling !== attempt) return
-      this.#isHung = this.#wasSilent = isSilent
+      this.#wasSilent = isSilent
       stop()
       if (this.#connections.length === 0) this.#dialAgain()
     })

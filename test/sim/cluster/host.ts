@@ -28,6 +28,7 @@ const IDLE_MS = 20_000
 const PROBE_TIMEOUT_MS = 5_000
 /** Idle time after which a connection between members is closed. */
 const PEER_IDLE_MS = 5_000
+const PEER_DIAL_MS = 3_000
 
 /** Error codes on which a client retries. */
 const RETRYABLE_CODES: ReadonlySet<string> = new Set(['unavailable', 'late'])
@@ -45,7 +46,7 @@ export interface SimHostDeps {
   readonly names: () => readonly MemberName[]
   /** Whether there is a machine at this address. */
   readonly isUp: (address: string) => boolean
-  /** Whether a host that this one reaches has a hung member. */
+  /** Whether another member seems hung to this one. */
   readonly hasHungPeer: () => boolean
   /** Whether the client at the other end of a connection responds. */
   readonly isThere: (connection: ConnectionId, host: SimHost) => boolean
@@ -95,8 +96,8 @@ export class SimHost {
   #copy: SimEphemeralStore | undefined
   #waiting: (() => void)[] = []
   #pausedUntil = 0
-  /** When the peers' connections time out in the current pause. */
-  #hungFrom = Infinity
+  #pausedAt = 0
+  #frozenUntil = 0
   /** Total time for which the host's clocks were frozen. */
   #frozenMs = 0
   #lastPause = 0
@@ -125,10 +126,13 @@ export class SimHost {
     return this.member !== undefined && this.#deps.clock.now() >= this.#pausedUntil
   }
 
-  /** Whether the peers find that the host accepts connections for a paused process. */
-  get isHung(): boolean {
+  /** A frozen or cut-off host seems hung only until the peer's next attempt to connect fails. */
+  seemsHungTo(peer: MemberName): boolean {
     const now = this.#deps.clock.now()
-    return this.#hungFrom <= now && now < this.#pausedUntil
+    const cutAt = this.#deps.network.cutSince(this.name, peer)
+    const silentMs = now - Math.min(cutAt ?? now, now < this.#pausedUntil ? this.#pausedAt : now)
+    const isAccepting = cutAt === undefined && now >= this.#frozenUntil
+    return silentMs >= PEER_IDLE_MS && (isAccepting || silentMs < PEER_IDLE_MS + PEER_DIAL_MS)
   }
 
   /** Whether the member accepts clients. */
@@ -214,7 +218,7 @@ export class SimHost {
     const { clock, chance } = this.#deps
     const until = clock.now() + forMs
     this.#pausedUntil = until
-    this.#hungFrom = clock.now() + PEER_IDLE_MS
+    this.#pausedAt = clock.now()
     clock.at(until, () => {
       if (this.#pausedUntil !== until) return
       const waiting = this.#waiting
@@ -237,7 +241,7 @@ export class SimHost {
     const { clock } = this.#deps
     clock.at(clock.now() + forMs, () => (this.#frozenMs += forMs))
     this.pause(forMs)
-    this.#hungFrom = Infinity
+    this.#frozenUntil = this.#pausedUntil
   }
 
   /** Runs the callback in the given process generation as soon as it is not paused. */

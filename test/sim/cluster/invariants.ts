@@ -62,6 +62,8 @@ export class ClusterInvariants {
   #blankAt = Number.NEGATIVE_INFINITY
   /** A link between members was cut. */
   #cutAt = Number.NEGATIVE_INFINITY
+  /** When a member last seemed hung to another. */
+  #hungAt = Number.NEGATIVE_INFINITY
   readonly #kept: IsolatedListChecker
   readonly #disks = new DiskRecoveryChecker()
   readonly #agreement: ConvergenceChecker
@@ -148,6 +150,7 @@ export class ClusterInvariants {
     const isCut =
       hasCuts && hosts.some((one) => hosts.some((two) => this.#sim.isCut(one.name, two.name)))
     if (isCut) this.#cutAt = now
+    if (hosts.some((one) => ready.some((two) => one.seemsHungTo(two.name)))) this.#hungAt = now
     this.operator.update(!isCut && ready.length === hosts.length, this.#lag * 1_000)
     for (const host of hosts) {
       this.#updateView(host, ready)
@@ -369,8 +372,9 @@ export class ClusterInvariants {
     ghost.seconds = isSplit ? 1 : ghost.seconds + 1
     const text = `${describe(client)} died at ${diedAt.toFixed(1)} s`
     const isInWave = client.isGrpc && this.#hasWave()
+    const timeout = client.isGrpc ? 95 : 35 + Math.max(0, Math.min(this.#hungAt - diedAt, 55))
     // A member that was cut off has missed the wave, and gets the instance back from the others.
-    if (ghost.isGone && !isInWave && ++ghost.back > this.#lag && dead > (client.isGrpc ? 95 : 35)) {
+    if (ghost.isGone && !isInWave && ++ghost.back > this.#lag && dead > timeout) {
       this.#fail('returns', `${text}, but reappeared on ${host.name}`)
     }
     if (Math.min(dead, ghost.seconds) > (isInWave ? BOUND.wave : BOUND).ghost)

@@ -24,6 +24,7 @@ export class SimNetwork {
   readonly #cuts = new Map<string, number>()
   /** When the last partition ends. */
   #cutUntil = 0
+  readonly #cutsSince = new Map<string, number>()
   readonly #listeners = new Map<MemberName, Take>()
   /** Messages and bytes by their first octet. */
   readonly sent: Map<number, { messages: number; bytes: number }> = new Map()
@@ -37,6 +38,7 @@ export class SimNetwork {
   cut(from: string, to: string, forMs: number): void {
     const id = `${from} ${to}`
     const until = this.#clock.now() + forMs
+    if (!this.isCut(from, to)) this.#cutsSince.set(id, this.#clock.now())
     this.#cuts.set(id, Math.max(this.#cuts.get(id) ?? 0, until))
     this.#cutUntil = Math.max(this.#cutUntil, until)
   }
@@ -54,6 +56,11 @@ export class SimNetwork {
   isCut(from: string, to: string): boolean {
     if (!this.hasCuts) return false
     return (this.#cuts.get(`${from} ${to}`) ?? 0) > this.#clock.now()
+  }
+
+  /** Returns when one direction of a link was blocked, or undefined if it is open. */
+  cutSince(from: string, to: string): number | undefined {
+    return this.isCut(from, to) ? this.#cutsSince.get(`${from} ${to}`) : undefined
   }
 
   drawDelay(): number {

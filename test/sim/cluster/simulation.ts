@@ -110,13 +110,7 @@ export class ClusterSimulation {
       chance: this.#random.fork(`host ${name}`),
       names: () => this.#named.get(name) ?? [],
       isUp: (address) => !this.clients.some(({ id, isGone }) => id === address && isGone),
-      hasHungPeer: () =>
-        this.hosts
-          .values()
-          .some(
-            (peer) =>
-              peer.isHung && !network.isCut(name, peer.name) && !network.isCut(peer.name, name),
-          ),
+      hasHungPeer: () => this.hosts.values().some((peer) => peer.seemsHungTo(name)),
       isThere: (connection, at) => this.#isThere(connection, at),
       wallErrorMs: this.#settings.wallErrorMs,
       isStandalone: this.#settings.isStandalone ?? false,

@@ -193,6 +193,19 @@ describe('while a member hangs', () => {
   })
 })
 
+test('a heartbeat that a frozen host has not reported still lasts its 15 s', async () => {
+  const { hosts, slow, lost, pass } = await startSite(3)
+  for (const host of hosts.toReversed()) {
+    await pass(5_000)
+    for (const n of SERVICES) await read(host, n, 0)
+  }
+  slow.freeze(100_000)
+  await pass(15_000)
+  expect([...lost]).toEqual([])
+  await pass(10_000)
+  expect(lost.size).toBe(SERVICES.length)
+})
+
 test("a member that restarts keeps a slow peer's clients, until that peer dies", async () => {
   const { sim, hosts, slow, lost, pass, beat, healthOf } = await startSite(3)
   for (const n of SERVICES) beat(n, [slow])

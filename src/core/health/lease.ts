@@ -24,7 +24,7 @@ export interface InstanceLease {
   from: string | undefined
   /** The member that read the last heartbeat. Undefined if that member is unknown. */
   reader: HeartbeatReader | undefined
-  /** When `reader` read it. Unlike `renewedAt`, this never includes time that a peer has excused. */
+  /** When `reader` read it. Unlike `renewedAt`, this includes no time that a peer has excused. */
   readAt: Millis
   /** Above 0 while the client's recent heartbeats have gone to several members. */
   roamingCount: number

@@ -68,7 +68,9 @@ function blockClickThrough(menu: HTMLElement): void {
   const stop = (event: MouseEvent): void => {
     const { clientX: x, clientY: y, detail } = event
     const isUnder = x >= left && x <= right && y >= top && y <= bottom
-    if (detail === 0 || !isUnder || menu.matches(':popover-open')) return
+    if (detail === 0 || menu.matches(':popover-open')) return
+    // After a click elsewhere, no further click belongs to the same double click.
+    if (!isUnder) return controller.abort()
     event.preventDefault()
     event.stopPropagation()
   }

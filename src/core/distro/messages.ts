@@ -128,6 +128,11 @@ export type DistroMessage =
       readonly part: number
       readonly parts: number
       readonly found: readonly ReportedCheck[]
+      /**
+       * The members that own services, according to the sender. Only full lists have this field,
+       * and older members neither send nor read it.
+       */
+      readonly owners?: readonly MemberName[] | undefined
     }
   | { readonly kind: 'want'; readonly names: readonly RecordId[] }
   /**
@@ -207,10 +212,9 @@ export function encodeDistroMessage(message: DistroMessage): Uint8Array {
         to.uint(stamp)
         to.byte(state)
       })
-      // A trailing list, which older members ignore.
-      if (message.found.some(({ failure }) => failure !== undefined)) {
-        writeList(writer, message.found, (to, { failure = '' }) => to.text(failure))
-      }
+      // Trailing lists. The failures are written even if all are empty, because the owners follow.
+      writeList(writer, message.found, (to, { failure = '' }) => to.text(failure))
+      writeList(writer, message.owners ?? [], (to, owner) => to.text(owner))
       break
     case 'want':
       writeList(writer, message.names, (to, name) => to.uint56(name))
@@ -263,10 +267,11 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
       const at = reader.uint()
       const part = reader.uint()
       const parts = reader.uint()
-      const found = reader.list(() => {
+      const checks = reader.list(() => {
         return { path: reader.text(), stamp: reader.uint(), state: readState(reader) }
       })
-      return { kind: 'found', origin, at, part, parts, found: withFailures(reader, found) }
+      const found = withFailures(reader, checks)
+      return { kind: 'found', origin, at, part, parts, found, owners: readOwners(reader) }
     }
     case CODES.want:
       return { kind: 'want', names: reader.list(() => readName(reader)) }
@@ -335,6 +340,11 @@ function withFailures(
   if (reader.isAtEnd) return found
   const failures = reader.list(() => readFailure(reader.text()))
   return found.map((check, i) => ({ ...check, failure: failures[i] }))
+}
+
+function readOwners(reader: ByteReader): readonly MemberName[] | undefined {
+  const owners = reader.isAtEnd ? [] : reader.list(() => parseMemberName(reader.text()))
+  return owners.length > 0 ? owners : undefined
 }
 
 function readState(reader: ByteReader): ReportedCheck['state'] {

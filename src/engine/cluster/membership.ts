@@ -80,8 +80,8 @@ export class Membership {
   }
 
   /** Returns the member responsible for a service's heartbeat expiry and health checks. */
-  ownerOf(ref: ServiceRef): MemberName {
-    return ownerOf(`${ref.namespace}\n${groupedName(ref)}`, this.#owners)
+  ownerOf(ref: ServiceRef, owners: readonly MemberName[] = this.#owners): MemberName {
+    return ownerOf(`${ref.namespace}\n${groupedName(ref)}`, owners)
   }
 
   isOwner(ref: ServiceRef): boolean {

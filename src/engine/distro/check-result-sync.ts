@@ -173,8 +173,9 @@ export class CheckResultSync {
   /**
    * Yields messages that together list all unhealthy instances of the services that this member
    * owns. An omitted instance counts as healthy, so those that its checks have not decided are
-   * listed as unknown. After a change of owners, the list has the failures of all services: a peer
-   * may attribute other services to this member, and a returning owner adopts the failures.
+   * listed as unknown. After a change of owners, the list has the failures of all services: an
+   * older peer may attribute other services to this member, and a returning owner adopts the
+   * failures.
    */
   *fullReport(): Iterable<CheckResultMessage> {
     const { state, probes } = this.#deps
@@ -201,8 +202,9 @@ export class CheckResultSync {
     const found = Array.from({ length: parts }, (): ReportedCheck[] => [])
     for (const [name, result] of listed.values()) found[name % parts]?.push(result)
     const stamp = this.#stamp()
+    const { owners } = this.#deps.membership
     for (const [part, batch] of found.entries()) {
-      yield { kind: 'found', ...stamp, part, parts: isComplete ? parts : 0, found: batch }
+      yield { kind: 'found', ...stamp, part, parts: isComplete ? parts : 0, found: batch, owners }
     }
   }
 
@@ -316,7 +318,7 @@ export class CheckResultSync {
       const isOmitted = target.name % parts === part && !reported.has(path)
       if (!isOmitted || !this.#isDecidedBy(origin, target.ref)) continue
       if (this.#isNewlyPending(target) || this.#awaitsTakeover(target)) continue
-      changes.push(...this.#changeTo(UP, target))
+      if (this.#covers(message, target.ref)) changes.push(...this.#changeTo(UP, target))
     }
     this.#deps.registry.commit(changes)
     for (const path of reported) {
@@ -328,8 +330,16 @@ export class CheckResultSync {
   }
 
   /**
+   * Returns true if the sender of a list regards a service as its own, or is too old to say so.
+   * Members notice a change of owners at different times.
+   */
+  #covers({ origin, owners }: CheckResultMessage, ref: ServiceRef): boolean {
+    return owners === undefined || this.#deps.membership.ownerOf(ref, owners) === origin
+  }
+
+  /**
    * Returns true if the owner that listed an instance has gone, and its successor may omit the
-   * instance only because it has not noticed that yet.
+   * instance only because it has not noticed that yet, or has missed the instance or its failure.
    */
   #awaitsTakeover({ listedBy }: DownInstance): boolean {
     const { state, membership } = this.#deps

@@ -64,6 +64,7 @@ const message: fc.Arbitrary<DistroMessage> = fc.oneof(
     found: fc.array(
       fc.record({ path: fc.string(), stamp: number, state: fc.constantFrom(UP, DOWN, UNKNOWN) }),
     ),
+    owners: fc.option(fc.array(member, { minLength: 1 }), { nil: undefined }),
   }),
   fc.record({ kind: fc.constant('want' as const), names: fc.array(name) }),
   fc.record({

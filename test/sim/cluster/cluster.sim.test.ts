@@ -50,6 +50,8 @@ const FOUND_LATER = [
   20_513,
   // A member sent a merged version before it had committed the values, so an override was lost.
   20_682,
+  // A member handed a service back before its peers knew, so its list revived a failed instance.
+  30_234,
 ]
 
 describe('a simulated cluster', () => {

@@ -212,9 +212,11 @@ export function encodeDistroMessage(message: DistroMessage): Uint8Array {
         to.uint(stamp)
         to.byte(state)
       })
-      // Trailing lists. The failures are written even if all are empty, because the owners follow.
-      writeList(writer, message.found, (to, { failure = '' }) => to.text(failure))
-      writeList(writer, message.owners ?? [], (to, owner) => to.text(owner))
+      // Optional trailing lists. The owners can only follow a list of failures.
+      if (message.owners || message.found.some(({ failure }) => failure !== undefined)) {
+        writeList(writer, message.found, (to, { failure = '' }) => to.text(failure))
+      }
+      if (message.owners) writeList(writer, message.owners, (to, owner) => to.text(owner))
       break
     case 'want':
       writeList(writer, message.names, (to, name) => to.uint56(name))

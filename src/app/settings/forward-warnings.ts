@@ -41,3 +41,26 @@ export function findShadowedRules(
     .filter((zone) => forwardZones.has(zone))
     .map((zone) => `dns.forward_zones: the rule for ${zone} has no effect beside its zone file`)
 }
+
+/**
+ * Returns a warning for each subdomain that a zone file delegates, and that hosts cannot resolve
+ * through this server. `delegations` maps such subdomains to their parent zones.
+ */
+export function findUnforwardedDelegations(
+  dns: Settings['dns'],
+  zones: readonly string[],
+  delegations: ReadonlyMap<string, string>,
+): readonly string[] {
+  // Without forwarding, the clients are resolvers, which follow a referral.
+  if (dns.forward.length + dns.forwardZones.size === 0 && dns.resolvConf === undefined) return []
+  const served = [...zones, ...dns.zone, ...dns.reverseZones, ...dns.forwardZones.keys()]
+  const isCovered = (child: string, parent: string): boolean =>
+    served.some((domain) => domain.length > parent.length && `.${child}`.endsWith(`.${domain}`))
+  return [...delegations]
+    .filter(([child, parent]) => !isCovered(child, parent))
+    .map(
+      ([child, parent]) =>
+        `dns.forward_zones: ${parent} delegates ${child} to other servers, ` +
+        'so hosts can resolve its names only if it has a rule',
+    )
+}

@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { expect, onTestFinished, test } from 'vitest'
+import { checkZones } from '../../../src/app/server/dns/check-zones.ts'
 import { buildRouting, forwardData } from '../../../src/app/server/dns/forward-settings.ts'
 import { hasRotateOption, parseResolvConf } from '../../../src/core/dns/forward/upstream-address.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
@@ -68,7 +71,7 @@ test('forwarding is off unless upstream servers are configured', () => {
   expect(data.inFlightMax).toBe(1_000)
   expect(data.allow).toContain('127.0.0.0/8')
   expect(data.allow).not.toContain('attached')
-  expect(data.loop.label).toMatch(/^[0-9a-f]{32}$/)
+  expect(data.loop.label).toMatch(/^[0-9a-f]{24}$/)
   expect(data.loop.label).not.toBe(data.loop.proof)
 })
 
@@ -98,4 +101,28 @@ test.each([
   const { mistakes, warnings } = read(`[dns]\n${toml}\n`)
   expect(mistakes).toEqual([])
   expect(warnings).toMatchObject(expected.map((text) => ({ what: expect.stringContaining(text) })))
+})
+
+test.each([
+  ['', 'auto'],
+  ['forward_mixed_case = "auto"', 'auto'],
+  ['forward_mixed_case = true', true],
+  ['forward_mixed_case = false', false],
+])('%j gives the workers the case randomization %j', (line, expected) => {
+  expect(forwardData(read(`[dns]\n${line}`).settings).randomizesCase).toBe(expected)
+})
+
+test.each([
+  ['forward = ["10.0.0.1"]', 1],
+  ['forward_zones = { "example." = ["10.0.0.1"] }', 1],
+  ['forward_zones = { "ad.corp.example." = ["10.0.0.1"] }', 0],
+  ['', 0],
+])('with %j, a delegation in a zone file gets %i warnings', async (line, count) => {
+  const folder = mkdtempSync(`${tmpdir()}/cairn-zones-`)
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const zone = '$TTL 60\n@ SOA a. b. 1 1 1 1 1\n@ NS a.\nAD NS a.\nAD NS b.\n'
+  writeFileSync(`${folder}/corp.example.zone`, zone)
+  const { warnings } = await checkZones(read(`[dns]\nzones_dir = "${folder}"\n${line}`).settings)
+  const warning = expect.stringContaining('corp.example. delegates ad.corp.example.')
+  expect(warnings).toEqual(Array<unknown>(count).fill(warning))
 })

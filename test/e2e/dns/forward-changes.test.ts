@@ -48,6 +48,11 @@ test('a reload enables forwarding beside an unroutable server, and a flush drops
   expect(server.log.filter(({ event }) => event === 'dns_upstream_down')).toMatchObject([
     { upstream: UNROUTABLE, failure: 'unreachable' },
   ])
+  upstream.behaviour = respondWith({ answers: ['alias.example. 300 CNAME nas.Local.'] })
+  expect(await get('dns/explain?name=alias.example')).toMatchObject({
+    rcode: 'NXDOMAIN',
+    hint: 'names below local. are forwarded only if dns.forward_zones lists their domain',
+  })
   const types: unknown[] = []
   upstream.behaviour = (query, reply) => {
     if (/^new\./i.test(query.name)) types.push(query.type)

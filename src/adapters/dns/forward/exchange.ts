@@ -2,7 +2,7 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { OutgoingQuery } from '../../../core/dns/forward/resolution.ts'
-import type { UpstreamAddress } from '../../../core/dns/forward/upstream.ts'
+import type { UpstreamAddress } from '../../../core/dns/forward/upstream-address.ts'
 
 /** Size of the length prefix before each DNS message over TCP (RFC 1035 §4.2.2). */
 const TCP_PREFIX_BYTES = 2

@@ -192,6 +192,8 @@ export class Forwarder {
     if (outcome.kind === 'failure') {
       count('forward_failures', 1)
       onFailure(question, route)
+      if (cache.find(question, now()) !== undefined)
+        for (const upstream of route.upstreams) upstream.recordLostDomain(lookup.domain)
     } else if (!isOutranked(outcome.entry, question, cache, now())) {
       const entry = narrowDenial(outcome.entry, question, cache, now())
       if (lookup.isCacheable) cache.put(question, entry, now())

@@ -68,7 +68,7 @@ export class WorkerForwarding {
     this.#routing = data.routing
     this.#allowed = new AddressSet(data.allow)
     this.#cache = new ForwardCache({ bytesMax: data.cacheBytes, staleMs: data.staleMs })
-    const { isMixed: randomizesCase, ttlMax, negativeTtlMax } = data
+    const { randomizesCase, ttlMax, negativeTtlMax } = data
     const shared = {
       cache: this.#cache,
       failures: new FailureCache(),

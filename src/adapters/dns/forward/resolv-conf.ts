@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs'
-import { hasRotateOption, parseResolvConf } from '../../../core/dns/forward/upstream-address.ts'
-import type { UpstreamAddress } from '../../../core/dns/forward/upstream.ts'
+import {
+  hasRotateOption,
+  parseResolvConf,
+  type UpstreamAddress,
+} from '../../../core/dns/forward/upstream-address.ts'
 
 export interface ResolvConf {
   readonly servers: readonly UpstreamAddress[]

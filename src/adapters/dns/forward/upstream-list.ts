@@ -1,6 +1,10 @@
 import type { RouteRule, RouteSettings } from '../../../core/dns/forward/routes.ts'
-import { formatUpstream, parseUpstream } from '../../../core/dns/forward/upstream-address.ts'
-import { Upstream, type UpstreamAddress } from '../../../core/dns/forward/upstream.ts'
+import {
+  formatUpstream,
+  parseUpstream,
+  type UpstreamAddress,
+} from '../../../core/dns/forward/upstream-address.ts'
+import { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { parseName } from '../../../core/dns/name.ts'
 
 /** The addresses and port on which this server listens. */

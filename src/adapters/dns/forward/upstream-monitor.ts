@@ -1,4 +1,9 @@
 import type { LoopProbe } from '../../../core/dns/forward/loop-probe.ts'
+import {
+  failureOf,
+  judgeProbe,
+  type ProbeFindings,
+} from '../../../core/dns/forward/probe-verdict.ts'
 import type { ForwardQuestion } from '../../../core/dns/forward/question.ts'
 import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
 import type { RouteRule } from '../../../core/dns/forward/routes.ts'
@@ -32,6 +37,7 @@ export class UpstreamMonitor {
   #idleSince: number | undefined
   /** True if a client's query has failed since the last probe began. */
   #isSuspect = false
+  #hasResolvedNewNames = false
   #isClosed = false
 
   constructor(route: RouteRule, upstream: Upstream, deps: UpstreamMonitorDeps) {
@@ -66,38 +72,60 @@ export class UpstreamMonitor {
     this.#isSuspect = false
     await this.#probe().catch(this.#deps.onBug)
     this.#idleSince = this.#deps.now()
-    const pauseMs = this.#upstream.isDown ? DOWN_PAUSE_MS : WORKING_PAUSE_MS
+    const { isDown, isCutOff } = this.#upstream
+    const pauseMs = isDown || isCutOff ? DOWN_PAUSE_MS : WORKING_PAUSE_MS
     this.#schedule(this.#isSuspect ? SUSPECT_PAUSE_MS : pauseMs)
   }
 
   async #probe(): Promise<void> {
-    const { probe, onLoop } = this.#deps
+    const upstream = this.#upstream
+    const wasLooping = upstream.failure === 'looping'
+    const findings = await this.#gatherFindings(wasLooping)
+    const verdict = judgeProbe(findings)
+    upstream.failure = failureOf(verdict)
+    upstream.hasLostNewNames = verdict === 'cut_off'
+    if (verdict === 'working') this.#hasResolvedNewNames = true
+    if (wasLooping !== (verdict === 'looping')) this.#deps.onLoop(upstream, !wasLooping)
+    if (verdict === 'working' && upstream.isCutOff) await this.#retryLostName()
+  }
+
+  async #gatherFindings(wasLooping: boolean): Promise<ProbeFindings> {
+    const { probe, rng } = this.#deps
     const upstream = this.#upstream
     const { successes, errors, probeErrors, lastAnswered, lastMissed } = upstream
-    const wasLooping = upstream.failure === 'looping'
     // No client asks a fallback until it is needed, so it gets a name that another server answered.
     const borrowed = this.route.upstreams.find((other) => other.lastAnswered)?.lastAnswered
     const known = [lastAnswered ?? borrowed, lastMissed].filter(
       (question) => question !== undefined,
     )
-    let repeats: readonly Promise<unknown>[] | undefined
-    const outcome = await this.#ask(probe.questionFor(this.route.suffix), () => {
+    let repeats: readonly Promise<ResolutionOutcome>[] | undefined
+    const outcome = await this.#ask(probe.questionFor(this.route.suffix, rng), () => {
       // A server that knows only internal names fails the probe's name, but not those of clients.
       if (!wasLooping) repeats ??= known.map((question) => this.#ask(question))
     })
     upstream.rejectsProbeName = outcome.kind === 'failure'
-    if (outcome.kind === 'answer') {
-      upstream.failure = probe.isProof(outcome.entry) ? 'looping' : undefined
-    } else {
-      await Promise.all(repeats ?? [])
-      if (upstream.successes > successes) upstream.failure = undefined
-      else if (outcome.ede === EDE.NETWORK_ERROR) upstream.failure = 'unreachable'
-      else if (upstream.errors + upstream.probeErrors === errors + probeErrors)
-        upstream.failure = 'silent'
-      // Refusing the probe's name is no failure until the server has failed a client's name too.
-      else upstream.failure = known.length > 0 ? 'refusing' : undefined
+    const repeated = outcome.kind === 'failure' ? await Promise.all(repeats ?? []) : []
+    return {
+      newName: this.#describe(outcome),
+      hasResolvedNewNames: this.#hasResolvedNewNames,
+      hasRepeated: known.length > 0,
+      hasMissedAgain: lastMissed !== undefined && repeated.at(-1)?.kind === 'failure',
+      hasAnswered: upstream.successes > successes,
+      hasRejected: upstream.errors + upstream.probeErrors > errors + probeErrors,
     }
-    if (wasLooping !== (upstream.failure === 'looping')) onLoop(upstream, !wasLooping)
+  }
+
+  #describe(outcome: ResolutionOutcome): ProbeFindings['newName'] {
+    if (outcome.kind === 'answer')
+      return this.#deps.probe.isProof(outcome.entry) ? 'own_proof' : 'answer'
+    return outcome.ede === EDE.NETWORK_ERROR ? 'network_error' : 'no_answer'
+  }
+
+  /** Ends the report of a lost uplink as soon as a failed name resolves, even without clients. */
+  async #retryLostName(): Promise<void> {
+    const { lastMissed } = this.#upstream
+    if (lastMissed !== undefined && (await this.#ask(lastMissed)).kind === 'answer')
+      this.#upstream.recordAnswered(lastMissed)
   }
 
   #ask(question: ForwardQuestion, onMiss?: () => void): Promise<ResolutionOutcome> {

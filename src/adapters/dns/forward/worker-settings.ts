@@ -1,6 +1,7 @@
 import type { SpecialUseSettings } from '../../../core/dns/forward/special-use-names.ts'
 import type { LoopSecrets } from '../../../core/dns/forward/loop-probe.ts'
 import type { RouteSettings } from '../../../core/dns/forward/routes.ts'
+import type { CaseRandomization } from '../../../core/dns/forward/upstream.ts'
 
 /**
  * Forwarding settings of one DNS worker. Each limit is this worker's share of the server-wide
@@ -18,7 +19,7 @@ export interface WorkerForwardSettings {
   readonly inFlightMax: number
   readonly perClientMax: number
   /** Whether to randomize the case of query names (DNS 0x20). */
-  readonly isMixed: boolean
+  readonly randomizesCase: CaseRandomization
   readonly reserved: SpecialUseSettings
   readonly loop: LoopSecrets
 }

@@ -68,12 +68,12 @@ export function forwardData({ dns }: Settings): WorkerForwardSettings {
     negativeTtlMax: dns.cacheNegativeTtlMax,
     inFlightMax: Math.ceil(dns.forwardInFlightMax / dns.workers),
     perClientMax: dns.forwardPerClientMax,
-    isMixed: dns.forwardMixedCase,
+    randomizesCase: dns.forwardMixedCase,
     reserved: {
       blocksPrivateReverse: !dns.forwardPrivateReverse,
       blocksSingleLabels: !dns.forwardSingleLabels,
     },
-    // Each value has 128 random bits, so it cannot be guessed during the life of the process.
-    loop: { label: randomBytes(16).toString('hex'), proof: randomBytes(16).toString('hex') },
+    // With 96 and 128 random bits, neither value can be guessed during the life of the process.
+    loop: { label: randomBytes(12).toString('hex'), proof: randomBytes(16).toString('hex') },
   }
 }

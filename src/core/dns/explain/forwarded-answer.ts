@@ -1,7 +1,7 @@
 import { parseDnsResponse } from '../forward/parse-response.ts'
 import { findNonexistentDomain } from '../forward/special-use-names.ts'
-import { formatName, parseName } from '../name.ts'
-import { EDE } from '../protocol.ts'
+import { formatName, lowerName, parseName } from '../name.ts'
+import { EDE, TYPE } from '../protocol.ts'
 import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import type { Explanation } from './explainer.ts'
 import type { ForwardingDetails } from './forwarded.ts'
@@ -34,6 +34,8 @@ export function withForwardedAnswer(
   // A name in a zone of `dns.forward_zones` is not a misspelled service name.
   const suggestion = (forwarded.suffix ?? '.') === '.' ? explanation.suggestion : undefined
   const isFound = answers.length > 0
+  const last = answers.at(-1)
+  const target = last?.type === TYPE.CNAME ? last.data : undefined
   const cause = isLooping
     ? LOOP_HINT
     : (HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded))
@@ -43,7 +45,9 @@ export function withForwardedAnswer(
     answers,
     forwarded,
     suggestion: isFound ? undefined : suggestion,
-    hint: isFound ? undefined : joinHints(cause, { ...explanation, suggestion }),
+    hint: isFound
+      ? target && specialUseHint(target, forwarded)
+      : joinHints(cause, { ...explanation, suggestion }),
   }
 }
 
@@ -56,7 +60,8 @@ export function joinHints(
 }
 
 function specialUseHint(name: string, { suffix }: ForwardingDetails): string | undefined {
-  const domain = suffix === undefined ? findNonexistentDomain(parseName(name)) : undefined
+  const domain =
+    suffix === undefined ? findNonexistentDomain(lowerName(parseName(name))) : undefined
   if (domain === undefined) return undefined
   const rule = 'are forwarded only if dns.forward_zones lists their domain'
   return `names below ${formatName(domain)} ${rule}`

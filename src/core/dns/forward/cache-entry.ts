@@ -2,7 +2,7 @@ import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/messag
 import { latin1, nameKey } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import type { AnswerRecord } from './parse-response.ts'
-import type { UpstreamAddress } from './upstream.ts'
+import type { UpstreamAddress } from './upstream-address.ts'
 
 /** Maximum number of CNAMEs accepted from one upstream response. */
 export const CNAME_LINKS_MAX = 16

@@ -1,6 +1,5 @@
-import { RCODE, TYPE } from '../protocol.ts'
 import { listCnameTargets, NO_ENTRY, type CacheEntry } from './cache-entry.ts'
-import { nameInKey, nxdomainKey, questionKey, type ForwardQuestion } from './question.ts'
+import { nameInKey, questionKey, type ForwardQuestion } from './question.ts'
 
 /** Memory overhead of a cache entry's objects and map slot, measured and rounded up. */
 const OVERHEAD_BYTES = 480
@@ -116,29 +115,15 @@ export class ForwardCache {
     return this.#entries.size
   }
 
-  /**
-   * Returns the cached answer to a question, including an expired one that may still be served
-   * stale. A cached NXDOMAIN matches every query type for its name.
-   */
+  /** Returns the answer to a question, including an expired one that may be served stale. */
   find(question: ForwardQuestion, now: number): CachedAnswer | undefined {
-    const exact = this.#getAndTouch(questionKey(question), now)
-    if (exact?.isFresh(now) === true) return exact
-    const nxdomain = this.#getAndTouch(nxdomainKey(question), now)
-    // Prefer a stale answer for the type itself to a stale NXDOMAIN.
-    return nxdomain?.isFresh(now) === true ? nxdomain : (exact ?? nxdomain)
+    return this.#getAndTouch(questionKey(question), now)
   }
 
   put(question: ForwardQuestion, entry: CacheEntry, now: number): void {
-    const isNxdomain = entry.rcode === RCODE.NXDOMAIN && entry.answers === 0
-    const exact = questionKey(question)
-    const nxdomain = nxdomainKey(question)
-    // The new answer replaces both entries, so that an old NXDOMAIN cannot deny a name that exists
-    // again.
-    this.#drop(exact)
-    this.#drop(nxdomain)
+    const key = questionKey(question)
+    this.#drop(key)
     if (entry.ttl === 0) return
-    // A resolver passes DS queries to the public parent, which denies a private domain.
-    const key = isNxdomain && question.type !== TYPE.DS ? nxdomain : exact
     const overhead = OVERHEAD_BYTES + entry.records.length * RECORD_OVERHEAD_BYTES
     const bytes = entry.wireBytes + key.length + overhead
     if (bytes > this.#settings.bytesMax) return

@@ -20,7 +20,7 @@ export function isOutranked(
   const targets = listCnameTargets(cached)
   if (listCnameTargets(entry).some((target, index) => target !== targets[index])) return false
   if (!cached.isDenial) return true
-  // NXDOMAIN for one type would deny the addresses that are kept too, and musl would discard them.
+  // After NXDOMAIN for one type, musl would discard the addresses that are kept for the other.
   return entry.rcode === RCODE.NXDOMAIN && hasKeptAddress(question, cache, now)
 }
 

@@ -18,7 +18,7 @@ import { questionKey, type ForwardQuestion } from './question.ts'
 import { questionTag, type HotCache } from './hot-cache.ts'
 import { answerSpecialUse, type SpecialUseSettings } from './special-use-names.ts'
 import type { ForwardRoute, ForwardRoutes } from './routes.ts'
-import type { UpstreamAddress } from './upstream.ts'
+import type { UpstreamAddress } from './upstream-address.ts'
 
 /** Result of looking up a forwarded name without waiting for an upstream. */
 export const FORWARD_LOOKUP = {

@@ -1,4 +1,5 @@
-import { concatNames, latin1, parseName } from '../name.ts'
+import type { Rng } from '../../../kernel/rng.ts'
+import { latin1, parseName, prefixName } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import { encodeTxtStrings } from '../records/txt-rdata.ts'
 import { EntryBuilder, FIXED_BYTES, type CacheEntry } from './cache-entry.ts'
@@ -10,8 +11,8 @@ import type { ForwardQuestion } from './question.ts'
  */
 export interface LoopSecrets {
   /**
-   * First label of the name in the loop detection query. Upstreams, and the servers that they
-   * query, can see it.
+   * The start of the name in the loop detection query. Upstreams, and the servers that they query,
+   * can see it.
    */
   readonly label: string
   /**
@@ -26,6 +27,8 @@ export interface LoopSecrets {
  * `example.`, but resolvers still forward it.
  */
 const PROBE_SUFFIX = parseName('loop.example.')
+/** The number of random characters that follow the secret in a probe's first label. */
+const NONCE_LENGTH = 8
 
 /**
  * Detects upstreams that forward queries back to this server. Each upstream is sent a query whose
@@ -34,20 +37,22 @@ const PROBE_SUFFIX = parseName('loop.example.')
  * (CVE-2026-26018).
  */
 export class LoopProbe {
-  readonly #label: Uint8Array
+  readonly #label: string
   readonly #proof: Uint8Array
 
   constructor({ label, proof }: LoopSecrets) {
-    this.#label = parseName(`${label}.`)
+    this.#label = label
     this.#proof = encodeTxtStrings([proof])
   }
 
   /**
-   * Returns the loop detection question to send to the upstreams that serve the domain `suffix`.
+   * Returns a probe for the upstreams that serve the domain `suffix`. Each probe has a new name, so
+   * that an upstream cannot answer it from its cache.
    */
-  questionFor(suffix: Uint8Array): ForwardQuestion {
+  questionFor(suffix: Uint8Array, rng: Rng): ForwardQuestion {
     const parent = suffix.length === 1 ? PROBE_SUFFIX : suffix
-    const name = concatNames(this.#label, parent)
+    const nonce = rng.u32().toString(16).padStart(NONCE_LENGTH, '0')
+    const name = prefixName([this.#label + nonce], parent)
     return { name, type: TYPE.TXT, isDnssec: false, isCheckingDisabled: false }
   }
 
@@ -56,11 +61,8 @@ export class LoopProbe {
    * otherwise undefined.
    */
   answer({ name, type }: ForwardQuestion): CacheEntry | undefined {
-    if (type !== TYPE.TXT || name.length <= this.#label.length) return undefined
-    // Skip the final root octet, where the probe name continues with its suffix.
-    for (let i = 0; i < this.#label.length - 1; i++) {
-      if (name[i] !== this.#label[i]) return undefined
-    }
+    if (type !== TYPE.TXT || name[0] !== this.#label.length + NONCE_LENGTH) return undefined
+    if (!latin1(name).startsWith(this.#label, 1)) return undefined
     const builder = new EntryBuilder()
     const record = { owner: name, type, class: CLASS.IN, ttl: 0, data: this.#proof }
     builder.addAnswer(record, 0, 0)

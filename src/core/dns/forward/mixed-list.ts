@@ -28,7 +28,12 @@ export function findMixedListWarning(servers: readonly string[]): string | undef
 }
 
 function isInternal(server: string): boolean {
-  const [address = ''] = parseUpstream(server)?.address.split('%') ?? []
+  return isInternalAddress(parseUpstream(server)?.address ?? '')
+}
+
+/** Returns true if an address, which may have a zone ID, is not reached over the Internet. */
+export function isInternalAddress(text: string): boolean {
+  const [address = ''] = text.split('%')
   const v6 = parseIPv6(address)
   const v4 = parseIPv4(address) ?? -1
   return INTERNAL.has({ v4, isV6: v6 !== undefined, v6: v6 ?? new Uint8Array(16) })

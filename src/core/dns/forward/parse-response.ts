@@ -18,9 +18,11 @@ export interface UpstreamResponse {
   /** The extended response code, including the upper bits from the OPT record. */
   readonly rcode: number
   readonly isAuthoritative: boolean
+  readonly isRecursive: boolean
   readonly isTruncated: boolean
   readonly isAuthentic: boolean
-  readonly hasOpt: boolean
+  /** True if an OPT record is outside the additional section, so the sections may be shifted. */
+  readonly hasMisplacedOpt: boolean
   readonly answers: readonly AnswerRecord[]
   readonly authorities: readonly AnswerRecord[]
 }
@@ -28,6 +30,7 @@ export interface UpstreamResponse {
 const HEADER_BYTES = 12
 const AA = 0x0400
 const TC = 0x0200
+const RA = 0x0080
 const AD = 0x0020
 /** The top bit of a 32-bit TTL. A TTL with this bit set must be treated as 0 (RFC 2181 §8). */
 const TTL_SIGN = 0x8000_0000
@@ -74,15 +77,17 @@ class ResponseParser {
     }
     const answers = this.#readRecords(counts[0] ?? 0)
     const authorities = answers && this.#readRecords(counts[1] ?? 0)
+    const hasMisplacedOpt = this.#hasOpt
     const additionals = authorities && this.#readRecords(counts[2] ?? 0)
     if (additionals === undefined || this.#at > this.#bytes.length) return undefined
     const flags = this.#view.getUint16(2)
     return {
       rcode: (flags & 15) | (this.#extendedRcode << 4),
       isAuthoritative: (flags & AA) !== 0,
+      isRecursive: (flags & RA) !== 0,
       isTruncated: (flags & TC) !== 0,
       isAuthentic: (flags & AD) !== 0,
-      hasOpt: this.#hasOpt,
+      hasMisplacedOpt,
       answers: answers ?? [],
       authorities: authorities ?? [],
     }
@@ -187,10 +192,6 @@ class ResponseParser {
  * Returns true if the response shows that the server does not support EDNS or this EDNS version
  * (RFC 6891 §7).
  */
-export function rejectsEdns({
-  rcode,
-  hasOpt,
-}: Pick<UpstreamResponse, 'rcode' | 'hasOpt'>): boolean {
-  if (rcode === RCODE.BADVERS) return true
-  return !hasOpt && (rcode === RCODE.FORMERR || rcode === RCODE.NOTIMP)
+export function rejectsEdns({ rcode }: Pick<UpstreamResponse, 'rcode'>): boolean {
+  return rcode === RCODE.BADVERS || rcode === RCODE.FORMERR || rcode === RCODE.NOTIMP
 }

@@ -15,19 +15,10 @@ export interface ForwardQuestion {
 
 export const DO_BIT = 1
 export const CD_BIT = 2
-/**
- * Flag in a cache key that marks an NXDOMAIN answer. Such an answer applies to all query types for
- * the name (RFC 2308 §5).
- */
-const NXDOMAIN_BIT = 4
 const PARENT_BIT = 8
 
 export function questionKey(question: ForwardQuestion): string {
   return buildKey(question.name, question.type, bitsOf(question))
-}
-
-export function nxdomainKey(question: ForwardQuestion): string {
-  return buildKey(question.name, 0, bitsOf(question) | NXDOMAIN_BIT)
 }
 
 /**

@@ -15,7 +15,7 @@ import {
 } from './request.ts'
 import type { ForwardRoute } from './routes.ts'
 import { scrubResponse } from './scrub.ts'
-import { orderUpstreams, type Upstream } from './upstream.ts'
+import { orderUpstreams, type CaseRandomization, type Upstream } from './upstream.ts'
 
 /**
  * Deadline for one upstream resolution. Stub resolvers such as glibc's give up after 5 s, so a
@@ -62,8 +62,7 @@ export type ResolutionAction =
   | { readonly kind: 'done'; readonly outcome: ResolutionOutcome }
 
 interface ResolutionSettings {
-  /** Whether to randomize the letter case of query names (0x20). */
-  readonly randomizesCase: boolean
+  readonly randomizesCase: CaseRandomization
   /** Upper limit for cached TTLs, in seconds. */
   readonly ttlMax: number
   readonly negativeTtlMax: number
@@ -119,6 +118,8 @@ export class Resolution {
   readonly #withoutEdns = new Set<Upstream>()
   /** A fallback's denial, which is used only if no preferred upstream answers. */
   #denial: { readonly entry: CacheEntry; readonly tier: number } | undefined
+  /** A complete UDP response above the advertised size, for a server that has no TCP. */
+  #oversized: { readonly exchange: Exchange; readonly bytes: Uint8Array } | undefined
   /** The looping upstream that is asked, once, because the domain has no working one. */
   readonly #lastResort: Upstream | undefined
   /** The upstream whose refusal may be worth another attempt. */
@@ -171,6 +172,8 @@ export class Resolution {
   fail(exchangeId: number, now: number): ResolutionAction {
     const exchange = this.#exchanges[exchangeId]
     if (exchange === undefined || !exchange.isOpen) return WAIT
+    const action = this.#useOversized(exchange, now)
+    if (action !== undefined) return action
     this.#ede = EDE.NETWORK_ERROR
     exchange.upstream.timeouts++
     return this.#abandon(exchange, now)
@@ -181,6 +184,8 @@ export class Resolution {
     if (this.isPaused && this.#refuser) return this.#askAgain(this.#refuser, now)
     const last = this.#exchanges.at(-1)
     if (last !== undefined && last.isOpen && !last.isTimedOut) {
+      const action = this.#useOversized(last, now)
+      if (action !== undefined) return action
       last.isTimedOut = true
       last.upstream.timeouts++
       this.#deps.onMiss?.(last.upstream)
@@ -227,8 +232,11 @@ export class Resolution {
     now: number,
     waitMs: number,
   ): ResolutionAction {
+    const { settings, route } = this.#deps
+    const isAuto = settings.randomizesCase === 'auto' && route.suffix.length === 1
+    const wantsCase = settings.randomizesCase === true || (isAuto && upstream.isPublic)
     const options = {
-      randomizesCase: this.#deps.settings.randomizesCase && upstream.preservesCase(now),
+      randomizesCase: wantsCase && upstream.preservesCase(now),
       hasEdns: upstream.hasEdns(now) && !this.#withoutEdns.has(upstream),
       wantsAuthentic: upstream.isTrusted,
     }
@@ -265,6 +273,17 @@ export class Resolution {
       : this.#retryWithoutEdns(exchange, now)
   }
 
+  /**
+   * Handles a matching response that cannot be read, by retrying without EDNS. The original query
+   * stays open, because the response may be forged.
+   */
+  #onMalformed(exchange: Exchange, now: number): ResolutionAction {
+    if (!exchange.request.hasEdns || this.#withoutEdns.has(exchange.upstream))
+      return this.#discard(exchange, now)
+    this.mismatches++
+    return this.#retryWithoutEdns(exchange, now)
+  }
+
   /** Retries without EDNS, at most once per upstream. */
   #retryWithoutEdns(exchange: Exchange, now: number): ResolutionAction {
     if (this.#withoutEdns.has(exchange.upstream)) return WAIT
@@ -285,18 +304,20 @@ export class Resolution {
   }
 
   #onResponse(exchange: Exchange, bytes: Uint8Array, now: number): ResolutionAction {
-    restoreCase(bytes, this.question)
-    const answer = parseDnsResponse(bytes)
     const limit = exchange.request.hasEdns ? UPSTREAM_UDP_BYTES : NO_EDNS_UDP_BYTES
-    // Treat a response above the advertised size as truncated. A truncated response may be
-    // unparsable.
-    const isTruncated = bytes.length > limit || ((bytes[2] ?? 0) & 2) !== 0
-    if (exchange.via === 'udp' && isTruncated) {
+    const isTruncated = ((bytes[2] ?? 0) & 2) !== 0
+    // A truncated response may be unparsable. One above the advertised size may be fragmented, and
+    // fragments are easier to forge.
+    if (exchange.via === 'udp' && (isTruncated || bytes.length > limit)) {
       exchange.upstream.recordResponse(now - exchange.sentAt)
       exchange.isOpen = false
+      if (!isTruncated) this.#oversized = { exchange, bytes: Uint8Array.from(bytes) }
       return this.#retryOverTcp(exchange, now)
     }
-    if (answer === undefined) return this.#discard(exchange, now)
+    restoreCase(bytes, this.question)
+    const answer = parseDnsResponse(bytes)
+    if (answer === undefined || (answer.hasMisplacedOpt && exchange.request.hasEdns))
+      return this.#onMalformed(exchange, now)
     // A response that is truncated even over TCP cannot be completed by this upstream.
     if (answer.isTruncated) return this.#reject(exchange, now)
     if (exchange.via === 'udp') exchange.upstream.recordResponse(now - exchange.sentAt)
@@ -312,9 +333,22 @@ export class Resolution {
     return this.#onAnswer(exchange.upstream, entry, now)
   }
 
+  /** Uses a server's oversized UDP response, if the query over TCP that replaced it has failed. */
+  #useOversized({ upstream, via }: Exchange, now: number): ResolutionAction | undefined {
+    if (via !== 'tcp' || this.#oversized?.exchange.upstream !== upstream) return undefined
+    const { exchange, bytes } = this.#oversized
+    this.#oversized = undefined
+    restoreCase(bytes, this.question)
+    const answer = parseDnsResponse(bytes)
+    const entry = answer?.hasMisplacedOpt === false ? this.#scrub(answer, upstream) : undefined
+    if (entry === undefined) return undefined
+    this.#learnEdns(exchange, now)
+    return this.#onAnswer(upstream, entry, now)
+  }
+
   #onAnswer(upstream: Upstream, entry: CacheEntry, now: number): ResolutionAction {
     upstream.recordSuccess()
-    if (this.#deps.isProbe !== true) upstream.lastAnswered = this.question
+    if (this.#deps.isProbe !== true) upstream.recordAnswered(this.question)
     if (entry.isFallback && entry.isDenial) {
       if (upstream.tier < (this.#denial?.tier ?? Infinity))
         this.#denial = { entry, tier: upstream.tier }

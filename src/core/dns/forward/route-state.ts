@@ -25,7 +25,7 @@ export function describeRoute({ suffix, upstreams }: ForwardRoute): RouteState {
     upstreams: upstreams.map((upstream) => ({
       server: formatUpstream(upstream),
       tier: upstream.tier,
-      failure: upstream.failure,
+      failure: upstream.failure ?? (upstream.isCutOff ? 'refusing' : undefined),
       rejectsProbeName: upstream.rejectsProbeName,
       hasKnownName: upstream.lastAnswered !== undefined,
       measuredRttMs: upstream.measuredRttMs,

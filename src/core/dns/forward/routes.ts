@@ -1,6 +1,7 @@
 import { latin1, lowerName, nameKey } from '../name.ts'
 import type { ForwardQuestion } from './question.ts'
-import type { Upstream, UpstreamAddress } from './upstream.ts'
+import type { UpstreamAddress } from './upstream-address.ts'
+import type { Upstream } from './upstream.ts'
 
 /** The upstream servers that names below a suffix are forwarded to. */
 export interface ForwardRoute {
@@ -72,9 +73,7 @@ export class ForwardRoutes {
 
   /** Returns the route for a question, or undefined if it is not forwarded. */
   routeFor({ name, isParentSide }: ForwardQuestion): ForwardRoute | undefined {
-    if (!isParentSide) return this.routeOf(name)
-    const route = this.findConditional(name.subarray(1 + (name[0] ?? 0)))
-    return route ?? (this.#exclusions.isReserved(name) ? undefined : this.#default)
+    return this.routeOf(isParentSide ? name.subarray(1 + (name[0] ?? 0)) : name)
   }
 
   #isInBailiwick(route: ForwardRoute, name: Uint8Array): boolean {

@@ -64,8 +64,10 @@ class Scrubber {
     for (;;) {
       const data = this.#recordsOf(this.#name)
       if (data.length > 0) {
-        // NXDOMAIN with data for the name is contradictory, so trust neither.
-        if (this.#answer.rcode === RCODE.NXDOMAIN) return undefined
+        // NXDOMAIN with data for the name is contradictory, so trust neither. With a CNAME, it
+        // refers to the target.
+        const isAlias = data[0]?.type === TYPE.CNAME
+        if (this.#answer.rcode === RCODE.NXDOMAIN && !isAlias) return undefined
         this.#addData(data)
         this.#addProofs()
         return this.#build(RCODE.NOERROR, isAuthentic, false)
@@ -157,7 +159,7 @@ class Scrubber {
 
   /** Builds a negative entry, whose TTL comes from the SOA (RFC 2308 §5). */
   #endNegative(isAuthentic: boolean): CacheEntry | undefined {
-    const { rcode, authorities, isAuthoritative } = this.#answer
+    const { rcode, authorities, isAuthoritative, isRecursive } = this.#answer
     const soa = authorities.find(
       (record) =>
         record.type === TYPE.SOA &&
@@ -167,9 +169,13 @@ class Scrubber {
     if (soa === undefined) {
       // The response ends in a CNAME, whose target must be resolved separately.
       if (this.#link > 0 && rcode === RCODE.NOERROR) return this.#build(rcode, isAuthentic, true)
-      // NS records without an SOA make a referral, not a denial (RFC 2308 §2.2).
-      const hasServers = authorities.some(({ type }) => type === TYPE.NS)
-      if (rcode === RCODE.NOERROR && hasServers && !isAuthoritative) return undefined
+      // NS records without an SOA make a referral, not a denial (RFC 2308 §2.2), unless a
+      // recursive server names the zone of the name.
+      const isReferral = authorities.some(
+        ({ type, owner }) =>
+          type === TYPE.NS && !(isRecursive && owner.length > 1 && isSubdomain(this.#name, owner)),
+      )
+      if (rcode === RCODE.NOERROR && isReferral && !isAuthoritative) return undefined
       return this.#buildDenial(isAuthentic, Math.min(NO_SOA_TTL, this.#rules.negativeTtlMax))
     }
     const ttl = Math.min(soa.ttl, soaMinimum(soa.data), this.#rules.negativeTtlMax)

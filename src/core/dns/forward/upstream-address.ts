@@ -1,6 +1,11 @@
 import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { formatIPv6, isIPv4, parseIPv6 } from '../../../kernel/ip.ts'
-import type { UpstreamAddress } from './upstream.ts'
+
+export interface UpstreamAddress {
+  /** The upstream's IPv4 or IPv6 address. */
+  readonly address: string
+  readonly port: number
+}
 
 const DNS_PORT = 53
 

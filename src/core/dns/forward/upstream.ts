@@ -1,5 +1,7 @@
 import type { Rng } from '../../../kernel/rng.ts'
+import { isInternalAddress } from './mixed-list.ts'
 import type { ForwardQuestion } from './question.ts'
+import type { UpstreamAddress } from './upstream-address.ts'
 import type { UpstreamFailure } from './upstream-failure.ts'
 
 /** Round-trip time assumed for an upstream that has not responded yet. */
@@ -36,12 +38,18 @@ const CASE_MISMATCHES_MAX = 3
  * that used to be slow is measured again.
  */
 const EXPLORE_ONE_IN = 32
+/**
+ * A server is cut off if names that used to resolve fail in this many domains in a row. The probe
+ * alone misses a validating server, which denies new names from its cached proofs (RFC 8198).
+ */
+const LOST_DOMAINS_MIN = 3
 
-export interface UpstreamAddress {
-  /** The upstream's IPv4 or IPv6 address. */
-  readonly address: string
-  readonly port: number
-}
+/**
+ * Whether the letter case of query names is randomized (0x20). `auto` does so only for the public
+ * servers of the default route. Internal servers, such as that of Kubernetes, copy the spelling
+ * into their records, and programs then take each spelling for another host.
+ */
+export type CaseRandomization = boolean | 'auto'
 
 /**
  * An upstream name server of one route, with its observed latency, availability and capabilities.
@@ -52,6 +60,8 @@ export class Upstream {
   readonly port: number
   /** Whether to trust this server's AD bit. */
   readonly isTrusted: boolean
+  /** True if the address is outside the loopback, private and shared networks. */
+  readonly isPublic: boolean
   /** A server is a fallback for those with a lower tier. Within a tier, the fastest is used. */
   tier = 0
   /** True if the address is one on which Cairn itself listens. */
@@ -60,6 +70,8 @@ export class Upstream {
   failure: UpstreamFailure | undefined
   /** True if the server gave no usable response to the last query for the probe's own name. */
   rejectsProbeName = false
+  /** True if the last probe found that the server has stopped resolving new names. */
+  hasLostNewNames = false
   /** The latest questions of clients that the server answered, and failed to answer. */
   lastAnswered: ForwardQuestion | undefined
   lastMissed: ForwardQuestion | undefined
@@ -79,6 +91,8 @@ export class Upstream {
    * Undefined until the first response.
    */
   measuredRttMs: number | undefined
+  /** The domains in which a name that used to resolve has failed since the last answer. */
+  readonly #lostDomains = new Set<string>()
   #ewmaMs = INITIAL_RTT_MS
   #noEdnsUntil = 0
   #ednsFailures = 0
@@ -89,6 +103,7 @@ export class Upstream {
     this.address = address
     this.port = port
     this.isTrusted = isTrusted
+    this.isPublic = !isInternalAddress(address)
   }
 
   /**
@@ -108,6 +123,14 @@ export class Upstream {
     return this.failure !== undefined
   }
 
+  /**
+   * True if the server seems to have lost its uplink. It is reported, but not treated as down,
+   * because it still answers its internal and cached names.
+   */
+  get isCutOff(): boolean {
+    return this.hasLostNewNames || this.#lostDomains.size === LOST_DOMAINS_MIN
+  }
+
   /** True if a refusal suggests overload, because the server has been answering any name. */
   get isUsuallyWilling(): boolean {
     return this.successes > 0 && !this.isDown && !this.rejectsProbeName
@@ -125,6 +148,17 @@ export class Upstream {
     if (this.failure === undefined || this.failure === 'looping') return
     this.failure = undefined
     this.#ewmaMs = Math.min(this.#ewmaMs, this.measuredRttMs ?? INITIAL_RTT_MS)
+  }
+
+  /** Records that the server has answered the question of a client. */
+  recordAnswered(question: ForwardQuestion): void {
+    this.lastAnswered = question
+    if (this.#lostDomains.size > 0) this.#lostDomains.clear()
+  }
+
+  /** Records the failure of a name that used to resolve. */
+  recordLostDomain(domain: string): void {
+    if (this.#lostDomains.size < LOST_DOMAINS_MIN) this.#lostDomains.add(domain)
   }
 
   /**

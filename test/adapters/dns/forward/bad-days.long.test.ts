@@ -222,6 +222,49 @@ describe('the status', () => {
     expect(site.events).toMatchObject([{ failures: 1 }, { failures: 14 }])
   })
 
+  test.each([
+    ['fails the probe', { flags: 0x8182 }],
+    ['denies the probe from its cached proofs', NXDOMAIN],
+  ])('notices a cache without an uplink that %s, and its return', async (_, probed) => {
+    const site = await SimulatedSite.start({ cacheTtlMax: 3 })
+    const names = ['a.com', 'a.org', 'a.net']
+    for (const name of [...names, 'cached.com']) await site.resolve(name)
+    site.first.respond = (name) => {
+      if (name === 'cached.com.') return undefined
+      return name.endsWith('.loop.example.') ? probed : { flags: 0x8182 }
+    }
+    await pass(4)
+    for (const name of names) await site.resolve(name)
+    await pass(70)
+    expect(problemsOf(site)).toEqual([`forwarding_down ${FIRST}:53: ${REFUSING}`])
+    expect(await site.resolve('cached.com')).toBe(FIRST)
+    for (const name of names) await site.resolve(name)
+    Object.assign(site.first, REPAIRED)
+    await pass(6)
+    expect(problemsOf(site)).toEqual([])
+  })
+
+  test.each([{ flags: 0x8182 }, NXDOMAIN])(
+    'accepts a site without outside access whose server gives the probe %j',
+    async (probed) => {
+      const site = new SimulatedSite()
+      site.first.respond = (name) => {
+        if (name === 'a.lan.') return undefined
+        return name.endsWith('.loop.example.') ? probed : { flags: 0x8182 }
+      }
+      for (const name of ['a.lan', 'a.com', 'a.org', 'a.net']) await site.resolve(name)
+      await pass(70)
+      expect(problemsOf(site)).toEqual([])
+    },
+  )
+
+  test('rests on probes whose names never repeat', async () => {
+    const site = new SimulatedSite()
+    await pass(130)
+    const probes = site.sent.filter((name) => name.endsWith('.loop.example.'))
+    expect([probes.length, new Set(probes).size]).toEqual([3, 3])
+  })
+
   test('judges a server for each route separately', async () => {
     const site = await SimulatedSite.start({ forwardZones: new Map([['corp.', [`${FIRST}:53`]]]) })
     site.first.respond = (name) => (name.endsWith('.corp.') ? REFUSED : undefined)

@@ -57,17 +57,25 @@ describe('a forwarded name', () => {
     expect(new Set(firsts).size).toBe(2)
   })
 
-  test('that does not exist is cached for all types, with its TTL counting down', () => {
+  test('that does not exist is cached, with its TTL counting down', () => {
     const dns = createFixture()
     dns.upstreamReply = () => ({ flags: 0x8183, authorities: [SOA] })
     expect(dns.query('nope.example.').rcode).toBe(3)
     dns.now += 10_000
-    const { rcode, authorities } = dns.query('nope.example.', 'TXT')
+    const { rcode, authorities } = dns.query('nope.example.')
     expect([rcode, authorities[0]?.ttl]).toEqual([3, 50])
     expect(dns.upstreamQueries).toHaveLength(1)
     dns.now += 60_000
     dns.query('nope.example.')
     expect(dns.upstreamQueries).toHaveLength(2)
+  })
+
+  test('that was denied for one type is still asked for another', () => {
+    const dns = createFixture()
+    dns.upstreamReply = () => ({ flags: 0x8183, authorities: [SOA] })
+    expect(dns.query('new.example.', 'SOA').rcode).toBe(3)
+    dns.upstreamReply = (name) => ({ answers: [`${name} 300 A 192.0.2.7`] })
+    expect(dns.lookup('new.example.')).toBe('192.0.2.7')
   })
 
   test('a negative answer without an SOA is cached for 5 s', () => {
@@ -345,7 +353,7 @@ describe('when upstreams fail', () => {
     expect(dns.query('www.example.').rcode).toBe(2)
   })
 
-  test('a name that reappears replaces its cached NXDOMAIN for all types', () => {
+  test('a name that reappears replaces its cached NXDOMAIN', () => {
     const dns = createFixture()
     dns.upstreamReply = () => ({ flags: 0x8183, authorities: [SOA] })
     dns.query('www.example.')
@@ -372,8 +380,8 @@ test('a popular name is prefetched once before it expires', () => {
 test('the loop probe is answered with its proof, and similar names are forwarded', () => {
   const dns = createFixture()
   dns.upstreamReply = () => ({ flags: 0x8183, authorities: ['. 9 SOA a. b. 9'] })
-  expect(dns.lookup('f00d.loop.example.', 'TXT')).toBe('proven')
+  expect(dns.lookup('f00d12345678.loop.example.', 'TXT')).toBe('proven')
   expect(dns.upstreamQueries).toEqual([])
-  dns.lookup('f00e.loop.example.', 'TXT')
+  dns.lookup('f00e12345678.loop.example.', 'TXT')
   expect(dns.upstreamQueries).toHaveLength(1)
 })

@@ -15,6 +15,8 @@ import { IS_LONG } from '../../../support/long.ts'
 
 const GENUINE: AnswerParts = { answers: ['www.example.com. 300 A 192.0.2.1'] }
 const FORGED: AnswerParts = { answers: ['www.example.com. 300 A 6.6.6.6'] }
+/** An address record for the name of the question. */
+const RECORD = [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 9, 0, 4, 6, 6, 6, 6]
 const QUESTION: ForwardQuestion = {
   name: parseName('www.example.com.'),
   type: 1,
@@ -159,6 +161,7 @@ describe('an upstream that does not preserve case', () => {
 
 const REFUSALS: readonly [string, AnswerParts][] = [
   ['FORMERR', { flags: 0x8181, hasOpt: false }],
+  ['FORMERR with an OPT record', { flags: 0x8181 }],
   ['NOTIMP', { flags: 0x8184, hasOpt: false }],
   ['FORMERR without the question', { flags: 0x8181, hasOpt: false, question: [] }],
 ]
@@ -220,11 +223,30 @@ describe('an upstream without EDNS', () => {
     expect(resultOf(flight.receive(0, answerTo(first.packet, GENUINE), 6))).toBe('192.0.2.1')
   })
 
-  test('FORMERR with an OPT record does not indicate missing EDNS', () => {
-    const { flight, first } = resolve()
-    const move = flight.receive(0, answerTo(first.packet, { flags: 0x8181 }), 5)
-    expect(resultOf(move)).toBe('failure 22')
+  test.each<[string, (packet: Uint8Array) => Uint8Array]>([
+    ['counts a missing OPT record', (p) => answerTo(p, FORGED).subarray(0, -11)],
+    ['puts the OPT record first', (p) => answerTo(p, { tail: RECORD }).with(7, 1)],
+  ])('that %s is retried without, and one such response disables nothing', (_, mangle) => {
+    const { flight, first, upstreams } = resolve()
+    const second = queryOf(flight.receive(0, mangle(first.packet), 5))
+    expect([second.packet[11], flight.isOpen(0)]).toEqual([0, true])
+    const plain = answerTo(second.packet, { ...GENUINE, hasOpt: false })
+    expect(resultOf(flight.receive(second.exchange, plain, 9))).toBe('192.0.2.1')
+    expect(resolve(1, 6, upstreams).first.packet[11]).toBe(1)
   })
+})
+
+test.each<[string, (flight: Resolution) => ResolutionAction]>([
+  ['refuses', (flight) => flight.fail(1, 20)],
+  ['ignores', (flight) => flight.wake(flight.wakeAt)],
+])('an oversized response is used if its server %s TCP, but no truncated one', (_, end) => {
+  const answers = Array.from({ length: 60 }, (_, i) => `www.example.com. 3 A 192.0.2.${i}`)
+  const results = [0x8180, 0x8380].map((flags) => {
+    const { flight, first } = resolve()
+    flight.receive(0, answerTo(first.packet, { answers, flags }), 10)
+    return resultOf(end(flight))
+  })
+  expect(results).toEqual(['192.0.2.59', expect.stringMatching(/^(?:ask|failure)/)])
 })
 
 describe('timing:', () => {
@@ -322,3 +344,26 @@ test.each([
   flight.receive(sent.exchange, answerTo(sent.packet, { flags: 0x8185 }), 10)
   expect(server).toMatchObject({ errors, probeErrors: 1 - errors })
 })
+
+test.each([
+  ['auto', '9.9.9.9', '.', true],
+  ['auto', '2620:fe::fe', '.', true],
+  ['auto', '10.96.0.10', '.', false],
+  ['auto', '100.100.100.100', '.', false],
+  ['auto', 'fe80::1%eth0', '.', false],
+  ['auto', '9.9.9.9', 'example.com.', false],
+  [true, '10.96.0.10', 'example.com.', true],
+  [false, '9.9.9.9', '.', false],
+] as const)(
+  'with %s, the case for %s in the route %s is random: %s',
+  (mode, to, suffix, isRandom) => {
+    const route = {
+      suffix: parseName(suffix),
+      upstreams: [upstream(to)],
+      isInBailiwick: () => true,
+    }
+    const settings = { ...LIMITS, randomizesCase: mode }
+    const flight = new Resolution({ question: QUESTION, route, settings, rng: new SeededRng(5) }, 0)
+    expect(nameIn(queryOf(flight.start(0)).packet) !== 'www.example.com.').toBe(isRandom)
+  },
+)

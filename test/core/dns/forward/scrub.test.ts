@@ -168,6 +168,24 @@ describe('scrubbing an upstream response:', () => {
     expect(answerOf({ flags: 0x8183, answers: [WWW] }).rcode).toBe(2)
   })
 
+  test('NXDOMAIN with the requested CNAME yields that CNAME', () => {
+    const parts = { flags: 0x8183, answers: ['www.example. 9 CNAME gone.example.'] }
+    expect(answerOf(parts, 'CNAME')).toMatchObject({
+      rcode: 0,
+      answers: [{ data: 'gone.example.' }],
+    })
+  })
+
+  test.each([
+    ["the name's zone, from a recursive server", 'example.', 0x8180, 0],
+    ["the name's zone, from another server", 'example.', 0x8100, 2],
+    ['another zone', 'other.', 0x8180, 2],
+    ['the root', '.', 0x8180, 2],
+  ])('only the NS records of %s', (_, zone, flags, rcode) => {
+    const answer = answerOf({ flags, authorities: [`${zone} 9 NS ns.example.`] })
+    expect(answer).toMatchObject({ rcode, answers: [], authorities: [] })
+  })
+
   test('with the DO bit, keeps only the relevant signatures and proofs', () => {
     const parts = {
       answers: [WWW, 'www.example. 300 RRSIG A', 'other.example. 300 RRSIG A'],

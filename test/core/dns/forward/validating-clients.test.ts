@@ -8,11 +8,12 @@ const NXDOMAIN = { flags: 0x8183, authorities: ['com. 900 SOA a. b. 900'] }
 
 function createFixture(): ForwardFixture {
   const fixture = new ForwardFixture({ zones: { 'ad.com.': CHILD }, isShort: true })
-  for (const zone of ['own.com.', 'sub.own.com.', 'own.test.']) fixture.dns.loadZone(zone, ZONE)
+  for (const zone of ['own.com.', 'sub.own.com.', 'own.test.', 'home.arpa.'])
+    fixture.dns.loadZone(zone, ZONE)
   return fixture
 }
 
-describe.each(['own.com.', 'ad.com.'])('a DS query for %s', (zone) => {
+describe.each(['own.com.', 'ad.com.', 'home.arpa.'])('a DS query for %s', (zone) => {
   test("gets the parent's record, which is cached", () => {
     const fixture = createFixture()
     fixture.upstreamReply = (name) => ({ answers: [`${name} 300 DS 1`] })

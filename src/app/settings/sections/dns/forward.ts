@@ -1,7 +1,11 @@
 import { isCidr } from '../../../../core/dns/message/address-set.ts'
 import { PRIVATE_NETWORKS } from '../../../../core/dns/forward/mixed-list.ts'
-import { formatUpstream, parseUpstream } from '../../../../core/dns/forward/upstream-address.ts'
-import type { UpstreamAddress } from '../../../../core/dns/forward/upstream.ts'
+import {
+  formatUpstream,
+  parseUpstream,
+  type UpstreamAddress,
+} from '../../../../core/dns/forward/upstream-address.ts'
+import type { CaseRandomization } from '../../../../core/dns/forward/upstream.ts'
 import { millis, type Millis } from '../../../../kernel/brand.ts'
 import {
   duration,
@@ -21,7 +25,7 @@ import {
 import { listType, tableType, ZONE } from '../../collection-types.ts'
 import type { DefineSetting } from '../../define-setting.ts'
 import type { MemoryDefaults } from '../../memory-defaults.ts'
-import { isOff, parseChoice } from '../../../../kernel/keywords.ts'
+import { isOff, parseBoolean, parseChoice } from '../../../../kernel/keywords.ts'
 import { readNetwork } from '../../network.ts'
 
 /** The settings for forwarding DNS queries outside the local zones. */
@@ -43,7 +47,7 @@ export interface DnsForwardSettings {
    * or the keyword `attached` for the networks of this host's own addresses.
    */
   readonly recursionAllow: readonly string[]
-  readonly forwardMixedCase: boolean
+  readonly forwardMixedCase: CaseRandomization
   readonly forwardSingleLabels: boolean
   readonly forwardPrivateReverse: boolean
   readonly forwardInFlightMax: number
@@ -112,6 +116,17 @@ const SERVERS: SettingType<readonly string[]> = {
   },
 }
 
+const MIXED_CASE: SettingType<CaseRandomization> = {
+  expects: 'auto, true or false',
+  arity: 'switch',
+  format: (value) => (value === 'auto' ? formatTomlString(value) : String(value)),
+  parse(raw) {
+    const value = parseBoolean(unwrapRaw(raw)) ?? parseChoice(unwrapRaw(raw), ['auto'])
+    if (value !== undefined) return ok(value)
+    return problem(`expected auto, true or false, got ${formatRaw(raw)}`)
+  },
+}
+
 /**
  * The networks that may use forwarding by default (RFC 5358): loopback, private, link-local and
  * directly attached ones.
@@ -148,8 +163,8 @@ export function describeDnsForward(
       doc: 'Client networks whose queries may be forwarded to upstream servers.',
       mustMatch: 'value',
     }),
-    forwardMixedCase: define('dns.forward_mixed_case', BOOLEAN, true, {
-      doc: 'Randomize the case of forwarded names (0x20) to protect against spoofed responses.',
+    forwardMixedCase: define('dns.forward_mixed_case', MIXED_CASE, 'auto', {
+      doc: 'Randomize the case of names (0x20). auto: for public servers, not for forward_zones.',
     }),
     forwardSingleLabels: define('dns.forward_single_labels', BOOLEAN, true, {
       doc: 'Forward queries for names without a dot. false: return NXDOMAIN.',

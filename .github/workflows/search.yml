@@ -78,7 +78,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: ['', --cluster, --half-alive, --shared, --writes, --etcd, --roles]
+        suite: ['', --cluster, --half-alive, --shared, --writes, --etcd, --roles, --pushes]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -30,7 +30,7 @@ export interface ServiceSubscriber {
   readonly clustersText?: string
   /** True if polls renew the subscription, which then outlasts a client that has stopped. */
   readonly isPolled?: true
-  /** Sends the service's current instance list. */
+  /** Sends an instance list. Subscribers that get the same object can share its encoding. */
   push(service: RegistryService, end: PushCallback): void
 }
 
@@ -56,8 +56,16 @@ interface WatchedService {
   /** When the latest push was sent or is scheduled. */
   dueAt: number
   isDue: boolean
-  /** The service at the time of the latest push. */
-  pushed?: RegistryService
+  /** The service as pushes send it. It is newer than `round` once a subscriber has needed that. */
+  shared: PushedVersion | undefined
+  /** The service at the start of the latest round of pushes. */
+  round: PushedVersion | undefined
+}
+
+/** A state of a service. `serial` counts the states that were chosen for pushes, from 1. */
+interface PushedVersion {
+  readonly service: RegistryService
+  readonly serial: number
 }
 
 /** A subscribed client and the start of its subscription, in wall-clock seconds. */
@@ -73,6 +81,8 @@ export interface SubscriptionHandle extends Disposable {
    * account, later pushes are authorized with the new `grant`.
    */
   updateGrant(grant: Grant<ReadService>): void
+  /** Called when a response gives the client the current list. No later push will be older. */
+  recordResponse(): void
 }
 
 /**
@@ -94,6 +104,10 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
   retry: Disposable | undefined = undefined
   /** Whether a push was skipped because the client lacked permission. */
   #hasMissed = false
+  /** The serial of the version that the client was last sent, or that its first list included. */
+  #sentSerial: number
+  /** The serial of the newest version that may be older than a list that the client has read. */
+  #outdatedSerial: number
 
   #grant: Grant<ReadService>
 
@@ -109,6 +123,8 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
     this.#owner = owner
     this.watched = watched
     this.#subscriber = subscriber
+    this.#sentSerial = serialOf(watched.shared)
+    this.#outdatedSerial = this.#sentSerial
   }
 
   get ref(): ServiceRef {
@@ -123,18 +139,28 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
     return this.#subscriber.isPolled === true
   }
 
-  /** True if the client has acknowledged the latest push. */
+  /** True if the client has acknowledged the latest round of pushes. */
   get isConfirmed(): boolean {
+    if (this.#sentSerial < serialOf(this.watched.round)) return false
     return this.state === 'idle' && !this.isBehind && this.lostInRow === 0 && !this.#hasMissed
   }
 
   send(end: PushCallback): boolean {
-    this.watched.renewed.delete(this)
+    const { watched } = this
+    watched.renewed.delete(this)
     // If permission was revoked, the client keeps its last list and gets no updates.
     this.#hasMissed = !this.#grant.allowsPush
     if (this.#hasMissed) return false
-    this.#subscriber.push(this.#owner.find(this.ref), end)
+    const { shared } = watched
+    const isUsable = shared !== undefined && shared.serial > this.#outdatedSerial
+    const { service, serial } = isUsable ? shared : this.#owner.shareCurrent(watched)
+    this.#sentSerial = serial
+    this.#subscriber.push(service, end)
     return true
+  }
+
+  recordResponse(): void {
+    this.#outdatedSerial = serialOf(this.watched.shared)
   }
 
   updateGrant(grant: Grant<ReadService>): void {
@@ -152,6 +178,7 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
     const isCurrent = this.state !== 'over' && this.lostInRow === 0 && !this.#hasMissed
     if (!isCurrent || clustersText !== this.#subscriber.clustersText) return false
     this.#grant = grant
+    this.recordResponse()
     return true
   }
 
@@ -162,7 +189,9 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
 
 /**
  * Pushes instance lists to subscribed clients. The first change is sent within 20 ms; later ones
- * are coalesced for 500 ms.
+ * are coalesced for 500 ms. A round of pushes takes several ticks, and sends every subscriber the
+ * service as it was at the start, so that the list is encoded once. Only a subscriber that has read
+ * the list since then moves the rest of the round on to the current state.
  */
 export class ServiceSubscriptions {
   readonly #registry: Registry
@@ -225,6 +254,11 @@ export class ServiceSubscriptions {
     return subscription
   }
 
+  /** Works like `SubscriptionHandle.recordResponse`, for a result of `resubscribe`, if any. */
+  recordResponse(subscription: Disposable | undefined): void {
+    if (subscription instanceof ActiveSubscription) subscription.recordResponse()
+  }
+
   /**
    * Returns a service's ID. If the service has subscriptions, returns the string already stored for
    * them, which saves memory when callers keep the ID.
@@ -259,7 +293,8 @@ export class ServiceSubscriptions {
   listUnconfirmed(ref: ServiceRef, key: InstanceKey, limit: number): readonly NamingClient[] {
     const watched = this.#byService.get(serviceId(ref))
     if (watched === undefined) return []
-    const isUnsent = watched.isDue && !(watched.pushed && isHiddenFromClients(watched.pushed, key))
+    const { isDue, round } = watched
+    const isUnsent = isDue && !(round && isHiddenFromClients(round.service, key))
     const late = watched.subscriptions
       .values()
       .filter(({ isPolled, isConfirmed }) => !isPolled && (isUnsent || !isConfirmed))
@@ -278,11 +313,14 @@ export class ServiceSubscriptions {
   }
 
   /**
-   * Returns the service to push. If the service no longer exists, returns an empty one, so that
-   * subscribers still learn that its last instance is gone.
+   * Makes further pushes send the service's current state, and returns that version. A service that
+   * no longer exists is sent as empty, so that subscribers learn that its last instance is gone.
    */
-  find(ref: ServiceRef): RegistryService {
-    return findService(this.#registry.snapshot, ref) ?? emptyService(ref)
+  shareCurrent(watched: WatchedService): PushedVersion {
+    const { ref, shared } = watched
+    const service = findService(this.#registry.snapshot, ref) ?? emptyService(ref)
+    watched.shared = { service, serial: serialOf(shared) + 1 }
+    return watched.shared
   }
 
   end(subscription: ActiveSubscription): void {
@@ -313,9 +351,16 @@ export class ServiceSubscriptions {
     const id = serviceId(ref)
     let watched = this.#byService.get(id)
     if (watched === undefined) {
-      const subscriptions = new Set<ActiveSubscription>()
-      const renewed = new Set<ActiveSubscription>()
-      watched = { id, ref, subscriptions, renewed, dueAt: -PUSH_INTERVAL_MS, isDue: false }
+      watched = {
+        id,
+        ref,
+        subscriptions: new Set(),
+        renewed: new Set(),
+        dueAt: -PUSH_INTERVAL_MS,
+        isDue: false,
+        shared: undefined,
+        round: undefined,
+      }
       this.#byService.set(id, watched)
     }
     return watched
@@ -329,10 +374,14 @@ export class ServiceSubscriptions {
     watched.dueAt = Math.max(now + DEBOUNCE_MS, watched.dueAt + PUSH_INTERVAL_MS)
     this.#clock.after(millis(watched.dueAt - now), () => {
       watched.isDue = false
-      watched.pushed = this.find(ref)
+      watched.round = this.shareCurrent(watched)
       this.#deliveries.offer(watched.subscriptions)
     })
   }
+}
+
+function serialOf(version: PushedVersion | undefined): number {
+  return version?.serial ?? 0
 }
 
 /**

@@ -60,6 +60,29 @@ describe('a subscriber', () => {
     expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b))
   })
 
+  test.each([
+    ['HealthCheckRequest', {}, '2'],
+    ['ServiceQueryRequest', of('orders'), '3'],
+    ['SubscribeServiceRequest', subscribe('orders'), '3'],
+  ])("gets its round's list, unless a %s has returned a newer one", async (type, body, hosts) => {
+    await using fixture = await GrpcFixture.start()
+    const { clock, member } = fixture.built
+    const publisher = await fixture.connect()
+    const reader = await fixture.connect()
+    reader.acknowledge = undefined
+    await reader.request('SubscribeServiceRequest', subscribe('orders'))
+    await publisher.request('InstanceRequest', register('orders', 1))
+    const { requestId } = (await pushed(fixture, reader)).json
+    await publisher.request('InstanceRequest', register('orders', 2))
+    clock.pass(500)
+    await publisher.request('InstanceRequest', register('orders', 3))
+    await reader.request(type, body)
+    reader.sendOnStream('NotifySubscriberResponse', { requestId })
+    await fixture.until(() => member.deliveries.counts.taken === 1)
+    clock.pass(1)
+    expect(hostsOf(await reader.next())).toBe(hosts)
+  })
+
   test('gets the clusters of its latest subscription, echoed as sent', async () => {
     await using fixture = await GrpcFixture.start()
     const publisher = await fixture.connect()

@@ -1,7 +1,8 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { gunzipSync } from 'node:zlib'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { PushPacketCache } from '../../../src/adapters/http/udp-push/packets.ts'
 import { ref } from '../../core/registry/build.ts'
 import { HttpFixture } from './fixture.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -208,4 +209,50 @@ test('a subscriber that stops with its service is no demand, but a later poll is
   expect(reasons()).toEqual(['deregistered'])
   await client.poll('x')
   expect(reasons()).toEqual(['in_demand'])
+})
+
+function register(n: number): Promise<string> {
+  return fixture.text(`POST /nacos/v1/ns/instance?serviceName=x&ip=1.1.1.${n}&port=80`)
+}
+
+function passUntil(at: number): void {
+  fixture.clock.pass(at - fixture.clock.now())
+}
+
+test.each([
+  [false, '1.1.1.1 1.1.1.2 1.1.1.3'],
+  [true, '1.1.1.1 1.1.1.2 1.1.1.3 1.1.1.4'],
+])("a late push has its round's list, unless the client has polled: %s", async (polls, hosts) => {
+  await client.poll('x')
+  await register(1)
+  await client.next()
+  passUntil(20)
+  // Without an acknowledgement, this push counts as lost at 1,250 ms.
+  await client.next(false)
+  await register(2)
+  passUntil(600)
+  await register(3)
+  passUntil(1_100)
+  await register(4)
+  if (polls) await client.poll('x')
+  passUntil(1_300)
+  expect(await client.hosts()).toBe(hosts)
+})
+
+test('a list that a poll overtakes while it is compressed is not sent', async () => {
+  await client.poll('x')
+  await client.next()
+  const compression = Promise.withResolvers<void>()
+  const { packetFor } = Object.getOwnPropertyDescriptors(PushPacketCache.prototype)
+  const spy = vi.spyOn(PushPacketCache.prototype, 'packetFor')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementationOnce(function (this: PushPacketCache, ...args) {
+    const packet = packetFor.value?.apply(this, args)
+    return compression.promise.then(() => packet)
+  })
+  await change('POST', '1.1.1.1')
+  await change('POST', '1.1.1.2')
+  await client.poll('x')
+  compression.resolve()
+  expect(await client.hosts()).toBe('1.1.1.1 1.1.1.2')
 })

@@ -260,3 +260,26 @@ test('slow pushes yield to other work', async () => {
   expect(pushedBefore).toBeLessThan(20)
   expect(pushed).toBe(100)
 })
+
+test('a drain is unconfirmed for the subscribers that its round has not reached', async () => {
+  const built = await build()
+  const { clock, member } = built
+  register(built, 1)
+  for (const id of ['a', 'b', 'c']) {
+    member.subscriptions.subscribe(internalGrant({ action: 'read', service: ORDERS }), {
+      client: { ...new Client(built).client, id },
+      push: (_service, end) => {
+        clock.stall(2)
+        end('taken')
+      },
+    })
+  }
+  const { key } = instance(1)
+  const unconfirmed = (): readonly string[] =>
+    member.subscriptions.listUnconfirmed(ORDERS, key, 9).map(({ id }) => id)
+  void member.naming.patch(toWrite(ORDERS), key, { enabled: false })
+  clock.pass(20)
+  expect(unconfirmed()).toEqual(['b', 'c'])
+  clock.pass(20)
+  expect(unconfirmed()).toEqual([])
+})

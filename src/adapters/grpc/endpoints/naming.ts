@@ -12,7 +12,7 @@ import {
   parseServiceQueryRequest,
   parseSubscription,
 } from '../../../core/nacos/grpc/parse-naming.ts'
-import type { ServiceRef } from '../../../core/registry/state.ts'
+import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { ListParts } from '../../../core/nacos/list-cache.ts'
 import { shareList } from '../../responses/shared-body.ts'
@@ -116,15 +116,17 @@ function listResponse(
   return shareList([start, hosts, `${adaptServiceInfo(after, agent)}}`])
 }
 
-function query({ naming, listClock, failOpen }: GrpcDeps): AnyGrpcEndpoint {
+function query({ naming, subscriptions, listClock, failOpen }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'ServiceQueryRequest',
     response: 'QueryServiceResponse',
     parse: ({ body }) => ({ ...parseServiceQueryRequest(body), failOpen }),
     access: reads,
-    handle(request, grant, { clientInfo }) {
+    handle(request, grant, connection) {
       const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
-      return listResponse('', info, clientInfo.agent)
+      if (connection.watches > 0)
+        subscriptions.recordResponse(connection.getWatch(serviceId(request.ref)))
+      return listResponse('', info, connection.clientInfo.agent)
     },
   })
 }

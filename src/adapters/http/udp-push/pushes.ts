@@ -66,6 +66,8 @@ interface Watch {
   readonly query: InstanceListQuery
   readonly receiver: PushReceiver
   polledAt: number
+  /** True if the client has polled since the latest push began. */
+  hasPolled: boolean
   lossStreak: number
   /** True if the instance list does not fit into a packet. */
   isTooLong: boolean
@@ -121,6 +123,8 @@ export class UdpPushes implements Disposable {
     const watch = this.#watches.get(key) ?? this.#open(key, grant, query, client)
     if (watch === undefined) return false
     watch.subscription?.updateGrant(grant)
+    watch.subscription?.recordResponse()
+    watch.hasPolled = true
     if (watch.lossStreak >= SENDS_MAX) {
       watch.lossStreak = 0
       this.#probe(watch.receiver)
@@ -150,7 +154,7 @@ export class UdpPushes implements Disposable {
     const receiver = this.#receivers.get(client.id) ?? this.#addReceiver(client, network)
     receiver.watchCount++
     const initial = { polledAt: 0, lossStreak: 0, isTooLong: false, subscription: undefined }
-    const watch: Watch = { key, query, receiver, ...initial }
+    const watch: Watch = { key, query, receiver, hasPolled: false, ...initial }
     watch.subscription = this.#deps.subscriptions.subscribe(grant, {
       client: receiver.client,
       isPolled: true,
@@ -184,11 +188,17 @@ export class UdpPushes implements Disposable {
       end('taken')
       return
     }
+    watch.hasPolled = false
     const packet = await this.#packets.packetFor(service, watch.query)
     watch.isTooLong = packet === undefined
     if (packet === undefined) {
       this.missed.long++
       end('taken')
+      return
+    }
+    // A poll during the compression may have returned a newer list.
+    if (watch.hasPolled) {
+      end('ready')
       return
     }
     const { client } = watch.receiver

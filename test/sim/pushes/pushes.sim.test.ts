@@ -1,0 +1,9 @@
+import { expect, test } from 'vitest'
+import { sampleOf } from '../../support/long.ts'
+import { runSeed } from './run.ts'
+
+const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
+
+test.each(sampleOf(SEEDS, 4))('subscribers share lists and get them in order: %i', async (seed) => {
+  expect((await runSeed(seed)).violation).toBeUndefined()
+})

@@ -11,6 +11,7 @@ import { groupedName, type RegistryService } from '../registry/state.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
 import { hasNacosRouting, hasSplit, listRouted, type ClientList } from '../routing/routed-list.ts'
 import { hostJson } from './encode-instance.ts'
+import { memoizeHosts } from './list-cache.ts'
 import type { InstanceListQuery } from './parse-service.ts'
 
 /** The API over which a client reads a list. `v2` also stands for later HTTP versions. */
@@ -47,9 +48,12 @@ export function encodeClientHosts(
     : instances
   const grouped = groupedName(service.ref)
   const isMarked = isRouted && needsMarks(service, query)
+  const encodePlain = memoizeHosts(service, (each) => hostJson(each, grouped, each.healthy))
   const hosts = listed.map((each) => {
-    const name = isMarked && each.kind === 'ephemeral' ? grouped + COMPUTED_MARK : grouped
-    return hostJson(each, grouped, isReportedHealthy(each, isProtectedNow), name)
+    const isHealthy = isReportedHealthy(each, isProtectedNow)
+    if (isMarked && each.kind === 'ephemeral')
+      return hostJson(each, grouped, isHealthy, grouped + COMPUTED_MARK)
+    return isHealthy === each.healthy ? encodePlain(each) : hostJson(each, grouped, isHealthy)
   })
   return { hosts, isProtectedNow }
 }

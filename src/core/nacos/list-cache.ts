@@ -1,5 +1,6 @@
 import { detach } from '../../kernel/intern.ts'
-import type { RegistryService } from '../registry/state.ts'
+import type { ListedInstance } from '../registry/select.ts'
+import type { RegistryService, ServiceRef } from '../registry/state.ts'
 
 /** The cacheable parts of an encoded list. Per-request fields go between `head` and `tail`. */
 export interface EncodedList {
@@ -85,4 +86,38 @@ export function memoizeShortList(service: RegistryService, encode: () => Encoded
   const list = { head: detach(head), tail }
   shortLists.set(service, list)
   return list
+}
+
+/** `memoizeHosts` caches nothing for a service with at most this many instances. */
+const UNCACHED_HOSTS_MAX = 200
+/** The cache of entries is dropped after this many characters have been added. */
+const HOSTS_LENGTH_MAX: number = 32 * 1_024 * 1_024
+/** Encoded entries, by service and instance. A changed instance is a new object. */
+let hosts = new WeakMap<ServiceRef, WeakMap<ListedInstance, string>>()
+let hostsLength = 0
+
+/**
+ * Returns a caching version of `encode`, which encodes one entry of a service's list. A change to a
+ * large service leaves nearly all entries as they were. A copy of an instance, as with a computed
+ * weight, is not cached, because no later list has that object.
+ */
+export function memoizeHosts(
+  service: RegistryService,
+  encode: (instance: ListedInstance) => string,
+): (instance: ListedInstance) => string {
+  if (service.instances.size <= UNCACHED_HOSTS_MAX) return encode
+  const cached = hosts.getOrInsertComputed(service.ref, () => new WeakMap())
+  return (instance) => {
+    const hit = cached.get(instance)
+    if (hit !== undefined) return hit
+    if (service.instances.get(instance.key) !== instance) return encode(instance)
+    const text = detach(encode(instance))
+    cached.set(instance, text)
+    hostsLength += text.length
+    if (hostsLength > Math.min(HOSTS_LENGTH_MAX, lengthMax)) {
+      hosts = new WeakMap()
+      hostsLength = 0
+    }
+    return text
+  }
 }

@@ -111,6 +111,12 @@ export class MemoryTransport implements ConnectionSocket {
     this.#sent.push(Buffer.from(bytes))
   }
 
+  writeFullFrames(header: Buffer, payloads: readonly Buffer[]): number {
+    if (this.isBlocked) return 0
+    for (const payload of payloads) this.write(Buffer.concat([header, payload]))
+    return payloads.length
+  }
+
   end(): void {
     this.isEnded = true
   }

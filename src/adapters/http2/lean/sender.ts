@@ -22,7 +22,18 @@ import {
 export interface FrameSink extends WriteTarget {
   /** True if the client is not reading, so further writes are buffered in memory. */
   readonly isBlocked: boolean
+  /**
+   * Writes frames of `FRAME_MAX` bytes without copying them. Each gets `header`, which the caller
+   * reuses afterwards. Returns the number of payloads that were taken, which may be 0.
+   */
+  writeFullFrames(header: Buffer, payloads: readonly Buffer[]): number
 }
+
+/** Maximum number of full frames in one system call. */
+const FRAMES_PER_WRITE = 32
+/** The header of a full DATA frame (RFC 9113 §4.1). The stream ID is set before each use. */
+const FULL_FRAME_HEADER = Buffer.of(0, FRAME_MAX >> 8, FRAME_MAX & 255, DATA, 0, 0, 0, 0, 0)
+const STREAM_ID_OFFSET = 5
 
 /**
  * Sending a partial message of at least this many bytes allows the client more control frames, such
@@ -190,6 +201,7 @@ export class Http2Sender {
    */
   #sendParts(stream: LeanStream, frame: Buffer): boolean {
     while (stream.sent < frame.length) {
+      if (this.#sendFullFrames(stream, frame)) continue
       const left = frame.length - stream.sent
       const length = Math.min(left, this.window, stream.window, FRAME_MAX)
       if (length <= 0 || this.#sink.isBlocked) return false
@@ -201,14 +213,37 @@ export class Http2Sender {
         isWhole ? frame : frame.subarray(stream.sent, stream.sent + length),
       )
       if (length === left || length >= REFUND_BYTES_MIN) this.#floodGuard.refund()
-      stream.sent += length
-      stream.window -= length
-      this.window -= length
-      this.sentBytes += length
+      this.#recordSent(stream, length)
       this.#outbox.flushIfLong()
     }
     stream.sent = 0
     return true
+  }
+
+  /** Sends several full frames of a long message at once. Returns false if none was sent. */
+  #sendFullFrames(stream: LeanStream, message: Buffer): boolean {
+    const room = Math.min(message.length - stream.sent, this.window, stream.window)
+    // The first frame shares a write with the headers before it.
+    if (stream.sent === 0 || room < 2 * FRAME_MAX || this.#sink.isBlocked) return false
+    // These frames bypass the write buffer, and must not overtake its contents.
+    this.#outbox.flush()
+    const length = Math.min(Math.floor(room / FRAME_MAX), FRAMES_PER_WRITE)
+    const payloads = Array.from({ length }, (_, i) => {
+      const start = stream.sent + i * FRAME_MAX
+      return message.subarray(start, start + FRAME_MAX)
+    })
+    FULL_FRAME_HEADER.writeUInt32BE(stream.id, STREAM_ID_OFFSET)
+    const taken = this.#sink.writeFullFrames(FULL_FRAME_HEADER, payloads)
+    for (let i = 0; i < taken; i++) this.#floodGuard.refund()
+    this.#recordSent(stream, taken * FRAME_MAX)
+    return taken > 0
+  }
+
+  #recordSent(stream: LeanStream, length: number): void {
+    stream.sent += length
+    stream.window -= length
+    this.window -= length
+    this.sentBytes += length
   }
 
   #recordReset(id: number): void {

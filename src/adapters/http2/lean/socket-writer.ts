@@ -1,4 +1,4 @@
-import { writeSync } from 'node:fs'
+import { writeSync, writevSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import type { UnsentBytes } from '../../responses/unsent-bytes.ts'
 import type { ConnectionSocket } from './connection.ts'
@@ -47,8 +47,20 @@ export class SocketWriter implements ConnectionSocket {
 
   write(bytes: Buffer): void {
     if (!this.#socket.writable) return
-    const sent = this.#isTls ? 0 : this.#writeDirectly(bytes)
+    const sent = this.#writeDirectly(bytes)
     if (sent < bytes.length) this.#queue(bytes.subarray(sent))
+  }
+
+  writeFullFrames(header: Buffer, payloads: readonly Buffer[]): number {
+    if (!this.#socket.writable) return 0
+    const sent = this.#writeDirectly(payloads.flatMap((payload) => [header, payload]))
+    const frameBytes = header.length + FRAME_MAX
+    const whole = Math.floor(sent / frameBytes)
+    const begun = sent % frameBytes === 0 ? undefined : payloads[whole]
+    if (begun === undefined) return whole
+    // Only the rest of the begun frame is copied, so a full socket still holds at most one frame.
+    this.#queue(Buffer.concat([header, begun]).subarray(sent % frameBytes))
+    return whole + 1
   }
 
   end(): void {
@@ -63,11 +75,13 @@ export class SocketWriter implements ConnectionSocket {
    * Writes to the file descriptor, because a stream's bookkeeping costs as much as the system call.
    * Returns the number of bytes that the kernel took.
    */
-  #writeDirectly(bytes: Buffer): number {
+  #writeDirectly(bytes: Buffer | readonly Buffer[]): number {
     // The stream can still hold bytes that were written while the socket was blocked.
-    if (this.#fd < 0 || this.#socket.writableLength > 0) return 0
+    if (this.#isTls || this.#fd < 0 || this.#socket.writableLength > 0) return 0
     try {
-      return writeSync(this.#fd, bytes, 0, bytes.length)
+      return bytes instanceof Uint8Array
+        ? writeSync(this.#fd, bytes, 0, bytes.length)
+        : writevSync(this.#fd, bytes)
     } catch {
       // The stream waits for a full socket, and reports a broken one.
       return 0

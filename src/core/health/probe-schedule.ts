@@ -10,13 +10,19 @@ const URGENT_PERIOD_MS = 1_000
 /** Minimum number of initial checks that run at the default period if the interval is longer. */
 const INITIAL_CHECKS = 3
 
-/** Width of a timer wheel slot. Checks run at most this late, in small batches. */
+/** Width of a timer wheel slot. Database checks run at most this late. */
 const SLOT_MS = 20
+/**
+ * TCP and HTTP checks use only every fifth slot, and so run up to 100 ms late. Larger batches need
+ * fewer wake-ups, which are a large part of the cost of such checks.
+ */
+const COARSE_SLOTS = 5
 /** Number of timer wheel slots. 512 × 20 ms = 10 s. Later checks are requeued each rotation. */
 const SLOTS = 512
 
 /** A target of periodic health checks. */
 export interface ScheduledProbe {
+  readonly check: HealthCheck
   dueAt: number
   /** True once checks have stopped. The timer wheel discards the entry lazily. */
   isCancelled: boolean
@@ -79,11 +85,14 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
     this.#cursor = slotOf(now)
   }
 
-  addAt(target: Target, dueAt: number): void {
+  /** With `isAwaited`, a check of any type takes the first possible slot. */
+  addAt(target: Target, dueAt: number, isAwaited: boolean = false): void {
     target.dueAt = dueAt
     this.#size++
     // Never use an already drained slot, or one a full rotation ahead.
-    const slot = Math.max(slotOf(target.dueAt) + 1, this.#cursor + 1)
+    const earliest = Math.max(slotOf(target.dueAt) + 1, this.#cursor + 1)
+    const step = !isAwaited && isCoarse(target.check) ? COARSE_SLOTS : 1
+    const slot = Math.ceil(earliest / step) * step
     this.#slots[Math.min(slot, this.#cursor + SLOTS - 1) % SLOTS]?.push(target)
   }
 
@@ -114,6 +123,10 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
     while (this.#slots[slot % SLOTS]?.length === 0) slot++
     return Math.max(slot * SLOT_MS, now + 1)
   }
+}
+
+function isCoarse({ checker: { type }, reportsRole }: HealthCheck): boolean {
+  return reportsRole !== true && (type === 'TCP' || type === 'HTTP')
 }
 
 function slotOf(at: number): number {

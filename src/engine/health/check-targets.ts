@@ -1,11 +1,6 @@
 import { parseIpAddress } from '../../kernel/address.ts'
 import { CheckLog } from '../../core/health/check-log.ts'
-import {
-  healthCheckOf,
-  isSameCheck,
-  type HealthCheck,
-  type ProbeResult,
-} from '../../core/health/check.ts'
+import { healthCheckOf, isSameCheck, type ProbeResult } from '../../core/health/check.ts'
 import type { ScheduledProbe } from '../../core/health/probe-schedule.ts'
 import { restartedState, UNDECIDED, type CheckState } from '../../core/health/check-verdict.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
@@ -25,7 +20,6 @@ import type { Registry } from '../registry/registry.ts'
 export interface ProbeTarget extends ScheduledProbe {
   readonly ref: ServiceRef
   readonly key: InstanceKey
-  readonly check: HealthCheck
   readonly isImported: boolean
   readonly log: CheckLog
   /** Number of checks that this member has started since it became responsible for the target. */

@@ -178,7 +178,7 @@ export class ProbeDriver implements Disposable {
       const isPending = registry.find(target.ref, target.key)?.pending === true
       const isUrgent = isChanged || target.state.phase === 'failure_in_doubt'
       const delayMs = isPending ? 0 : firstCheckDelay(target.check, isUrgent, rng)
-      this.#schedule.addAt(target, clock.now() + delayMs)
+      this.#schedule.addAt(target, clock.now() + delayMs, isPending)
     })
     this.#lag = new LagTracker(registry, this.#targets)
     this.#startup = new ProberStartup(deps)

@@ -11,6 +11,10 @@ import { SeededRng } from '../../../src/kernel/rng.ts'
 
 const START = millis(5)
 
+function checkOf(type: string, reportsRole = false): HealthCheck {
+  return { checker: { type }, reportsRole } as HealthCheck
+}
+
 test('10,000 periods are between 2 and 7 s, and spread evenly', () => {
   const rng = new SeededRng(1)
   const periods = Array.from({ length: 10_000 }, () => randomCheckPeriod(rng))
@@ -23,13 +27,19 @@ test('10,000 periods are between 2 and 7 s, and spread evenly', () => {
   }
 })
 
-test('each probe is due once per period: never early, and at most 40 ms late', () => {
-  const { schedule, all, rng } = filled(1_000)
+test.each([
+  { check: checkOf('TCP'), slotMs: 100 },
+  { check: checkOf('HTTP'), slotMs: 100 },
+  { check: checkOf('HTTP', true), slotMs: 20 },
+  { check: checkOf('MYSQL'), slotMs: 20 },
+])('$check is due once per period, in slots of $slotMs ms', ({ check, slotMs }) => {
+  const { schedule, all, rng } = filled(200, check)
   const seen = new Map<ScheduledProbe, number>()
   for (let now = START; now < 60_000; now = millis(now + 7)) {
     for (const probe of schedule.takeDue(now)) {
       expect(now - probe.dueAt).toBeGreaterThanOrEqual(0)
-      expect(now - probe.dueAt).toBeLessThanOrEqual(47)
+      expect(now - probe.dueAt).toBeLessThan(slotMs + 7)
+      expect(now % slotMs).toBeLessThan(7)
       seen.set(probe, (seen.get(probe) ?? 0) + 1)
       schedule.addAt(probe, now + randomCheckPeriod(rng))
     }
@@ -52,15 +62,15 @@ test('a cancelled probe is never due, and the next poll is at the first due time
   const { schedule, all } = filled(3)
   const [first] = all.toSorted((a, b) => a.dueAt - b.dueAt)
   expect(schedule.nextDueAt(START)).toBeGreaterThanOrEqual(first?.dueAt ?? 0)
-  expect(schedule.nextDueAt(START)).toBeLessThanOrEqual((first?.dueAt ?? 0) + 40)
+  expect(schedule.nextDueAt(START)).toBeLessThanOrEqual((first?.dueAt ?? 0) + 100)
   for (const probe of all) probe.isCancelled = true
   expect(schedule.takeDue(millis(8_000))).toEqual([])
 })
 
-function filled(size: number) {
+function filled(size: number, check = checkOf('TCP')) {
   const rng = new SeededRng(2)
   const schedule = new ProbeSchedule<ScheduledProbe>(START)
-  const all = Array.from({ length: size }, () => ({ dueAt: 0, isCancelled: false }))
+  const all = Array.from({ length: size }, () => ({ check, dueAt: 0, isCancelled: false }))
   for (const probe of all) schedule.addAt(probe, START + randomCheckPeriod(rng))
   return { schedule, all, rng }
 }

@@ -2,7 +2,14 @@
 # Tunes the memory use of the server, and sets `$memory` to its Node options. Other commands keep
 # the defaults, because the programs that they start would inherit the environment.
 memory=
-case "${1:-server}" in
+subcommand=${1:-server}
+# With the server's options, V8 rejects the code cache of Node's own modules, and starts slower.
+for argument in "$@"; do
+  case "$argument" in
+  --help | -h | --version | -V) subcommand=help ;;
+  esac
+done
+case "$subcommand" in
 server | -*)
   # glibc keeps freed memory in one pool per thread, and raises its mmap threshold to the largest
   # freed block. With one pool and a fixed threshold, large buffers go back to the kernel.

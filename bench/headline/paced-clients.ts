@@ -37,7 +37,7 @@ export class PacedClients implements Disposable {
    * Sends requests at the load's rate, whether or not earlier ones have been answered. Returns the
    * number that succeeded.
    */
-  async run(load: GrpcLoad, seconds: number): Promise<number> {
+  async run(load: Pick<GrpcLoad, 'rate' | 'request'>, seconds: number): Promise<number> {
     const responses: Promise<boolean>[] = []
     for (const start = performance.now(); responses.length < load.rate * seconds; await sleep(1)) {
       const due = load.rate * Math.min(seconds, (performance.now() - start) / 1_000)

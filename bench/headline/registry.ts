@@ -6,6 +6,7 @@ import { populate } from '../http/populate.ts'
 import { BenchProcess, SERVER_CORE, sleep } from '../process.ts'
 import { showProgress, type Comparison, type Contender, type Turn } from './comparison.ts'
 import { changeWeight, joinSharedService, LOADS, type GrpcLoad } from './grpc-loads.ts'
+import { LARGE_SIZES, LargeService, largeServiceRow } from './large-service.ts'
 import { PacedClients } from './paced-clients.ts'
 import { isListening, startBuild } from './servers.ts'
 
@@ -34,7 +35,8 @@ interface ConnectedRegistry extends Contender {
  */
 export async function compareRegistries(comparison: Comparison): Promise<void> {
   const { only, isTiny } = comparison.options
-  const rows = [START, IDLE_MEMORY, HEARTBEAT, PUSH, ...LOADS.map(({ row }) => row)]
+  const loadRows = [...LOADS.map(({ row }) => row), ...LARGE_SIZES.map(largeServiceRow)]
+  const rows = [START, IDLE_MEMORY, HEARTBEAT, PUSH, ...loadRows]
   if (!rows.some((row) => only.test(row))) return
   await using stack = new AsyncDisposableStack()
   const registries = await startRegistries(comparison, stack)
@@ -59,9 +61,32 @@ export async function compareRegistries(comparison: Comparison): Promise<void> {
     await sleep(2 * PUSH_PAUSE_MS)
     await comparison.takeTurns(PUSH, connected, { warmUpSeconds, measure: measurePushes })
   }
+  for (const size of LARGE_SIZES.filter((each) => only.test(largeServiceRow(each))))
+    await compareLargeService(comparison, registries, size)
   // These come last, because their instances would expire during the next row.
   if (only.test(HEARTBEAT))
     await comparison.takeTurns(HEARTBEAT, registries, { warmUpSeconds, measure: measureHeartbeats })
+}
+
+async function compareLargeService(
+  comparison: Comparison,
+  registries: readonly Registry[],
+  size: number,
+): Promise<void> {
+  using stack = new DisposableStack()
+  const services: LargeService[] = []
+  for (const { server, httpPort } of registries) {
+    showProgress(`Filling a service of ${server.name}`)
+    const service = stack.use(
+      new LargeService(server, comparison.options.isTiny ? size / 10 : size),
+    )
+    await service.connect(httpPort + GRPC_PORT_OFFSET)
+    services.push(service)
+  }
+  await comparison.takeTurns(largeServiceRow(size), services, {
+    warmUpSeconds,
+    measure: (service, seconds) => service.measure(seconds),
+  })
 }
 
 /** On one core, Nacos needs about 90 s to compile its code. A shorter warm-up favours Cairn. */

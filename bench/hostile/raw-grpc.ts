@@ -24,6 +24,8 @@ const GRPC = Buffer.from('\x0f\x10\x10application/grpc\x00\x02te\x08trailers')
 const SETUP = '{"abilityTable":{},"labels":{"source":"sdk","module":"naming"}}'
 /** Concurrent requests. */
 const AT_ONCE = 50
+/** Bytes of pushes after which the client reopens its windows, which hold about 1 GiB. */
+const CREDIT_BYTES = 2 ** 28
 
 function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
   const bytes = Buffer.alloc(HEAD + payload.length)
@@ -46,6 +48,7 @@ export class RawGrpc {
   #stream = 1
   #isSetUp = false
   #ended = 0
+  #uncreditedBytes = 0
   /** Whether the client acknowledges pushes, as real clients do. */
   acknowledgesPushes = false
   /** Called for each push that the client has acknowledged. */
@@ -176,6 +179,7 @@ export class RawGrpc {
       if (type === PING) this.#socket.write(frame(PING, 1, 0, this.#bytes.subarray(at + HEAD, end)))
       if (type === DATA && this.#bytes.readUInt32BE(at + 5) === 1) {
         this.#isSetUp = true
+        this.#creditPushes(end - at - HEAD)
         if (this.acknowledgesPushes) this.#pushes.push(this.#bytes.subarray(at + HEAD, end))
       }
       if (type === DATA && this.#requests.size > 0) {
@@ -188,9 +192,19 @@ export class RawGrpc {
     this.#wake()
   }
 
+  #creditPushes(bytes: number): void {
+    this.#uncreditedBytes += bytes
+    if (this.#uncreditedBytes < CREDIT_BYTES) return
+    const increment = Buffer.alloc(4)
+    increment.writeUInt32BE(this.#uncreditedBytes)
+    this.#uncreditedBytes = 0
+    for (const stream of [0, 1]) this.#socket.write(frame(WINDOW_UPDATE, 0, stream, increment))
+  }
+
   #acknowledge(push: Uint8Array): void {
     const { type, body } = decodePayload(push)
-    const { requestId } = JSON.parse(body) as { readonly requestId?: string }
+    // Parsing a long instance list would take longer than the server needs to send it.
+    const requestId = /"requestId":"([^"]*)"/.exec(body)?.[1]
     const answer = JSON.stringify({ requestId, resultCode: 200 })
     this.#socket.write(
       frame(DATA, 0, 1, encodeGrpcFrame(type.replace(/Request$/, 'Response'), answer)),

@@ -39,6 +39,9 @@ export interface ExpiryClock {
   now(createdAt?: number): Millis
 }
 
+/** The services to wait for: only the small ones, or also the large ones, which are throttled. */
+export type PublishedSizes = 'small' | 'all'
+
 /** Publishes registry changes to DNS. Called once per commit with the affected services. */
 export interface ZonePublisher {
   /**
@@ -46,6 +49,11 @@ export interface ZonePublisher {
    */
   readonly isFull: boolean
   publish(touched: readonly ServiceRef[], snapshot: Snapshot): void
+  /**
+   * Resolves when DNS answers with the changes that were published so far, of one service or of
+   * all. Returns undefined if there is nothing to wait for. Does not wait for a full table.
+   */
+  whenPublished?(sizes: PublishedSizes, ref?: ServiceRef): Promise<unknown> | undefined
   /**
    * Returns false if another service with a colliding name holds this service's regular DNS names.
    * This service is then reachable only under a fallback name derived from a hash. With `label`,

@@ -8,19 +8,20 @@ import {
   type ServiceRef,
   type Snapshot,
 } from '../../core/registry/state.ts'
-import type { Telemetry, ZonePublisher } from '../../engine/ports.ts'
+import type { PublishedSizes, Telemetry, ZonePublisher } from '../../engine/ports.ts'
 
 /**
- * Compile time, in ms, from which a service counts as heavy. Writing a heavy service's records to
- * the DNS zone table is throttled.
+ * Maximum number of instances of a small service. Every change recompiles all instances, so larger
+ * services are throttled.
  */
-const HEAVY_MS = 0.2
+const SMALL_INSTANCES_MAX = 200
+/** Pause per instance after a large service was compiled, about 20 times the cost of compiling. */
+const PAUSE_PER_INSTANCE_MS = 0.1
 /**
- * Pause after compiling a slow service into the zone table, as a multiple of the time that the
- * compilation took. Compilations of up to 50 ms thus get a third of the main thread's time.
+ * Maximum time for which such pauses hold a change back. The manual states this bound, and it must
+ * stay well within the time that drains allow for propagation.
  */
-const COOLDOWN_FACTOR = 2
-const COOLDOWN_MAX_MS = 100
+const PAUSE_MAX_MS = 250
 /** Retry delay for a service that did not fit in the table. */
 const RETRY_MS = 1_000
 /**
@@ -68,24 +69,28 @@ interface Dirty {
   readonly hasFailed: boolean
   /** Earliest time at which the service may be compiled. */
   readonly notBefore: number
+  /** Resolves after the next attempt to compile the service. Undefined while nobody waits. */
+  attempt: PromiseWithResolvers<void> | undefined
 }
 
 /**
  * Compiles changed services into the DNS zone table at the end of the event-loop tick, coalescing
- * all changes to a service. After a slow compilation, all slow services wait twice as long as it
- * took, but at most `COOLDOWN_MAX_MS`, and their changes accumulate meanwhile.
+ * all changes to a service. After a large service, all large services pause in proportion to its
+ * size, and their changes accumulate meanwhile.
  */
 export class TablePublisher implements ZonePublisher {
   readonly #options: PublisherOptions
   readonly #dirty = new Map<string, Dirty>()
+  /** IDs of the small services for which a response waits. The next round compiles them all. */
+  readonly #awaited = new Set<string>()
   #hashings = { second: 0, count: 0 }
+  /** End of the pause of large services. */
+  #pauseUntil = 0
   /**
-   * IDs of the services whose last compilation took at least `HEAVY_MS`. These services are
-   * throttled.
+   * Until this time, not even an overdue large service is compiled. Large services thus get at most
+   * half of the main thread's time.
    */
-  readonly #heavy = new Set<string>()
-  /** Earliest time at which any heavy service may be compiled. */
-  #heavyNotBefore = 0
+  #restUntil = 0
   #snapshot: Snapshot | undefined
   #isScheduled = false
   #isLoading = false
@@ -139,9 +144,31 @@ export class TablePublisher implements ZonePublisher {
       if (waiting?.hasFailed === true) this.#dirty.set(id, { ...waiting, notBefore: 0 })
       if (waiting !== undefined) continue
       const { revision } = snapshot
-      this.#dirty.set(id, { ref, since: now, revision, hasFailed: false, notBefore: 0 })
+      const fresh = {
+        ref,
+        since: now,
+        revision,
+        hasFailed: false,
+        notBefore: 0,
+        attempt: undefined,
+      }
+      this.#dirty.set(id, fresh)
     }
     this.#schedule(0)
+  }
+
+  whenPublished(sizes: PublishedSizes, ref?: ServiceRef): Promise<unknown> | undefined {
+    if (this.#dirty.size === 0) return undefined
+    if (ref === undefined) {
+      const all = Array.from(this.#dirty.values(), (dirty) => this.#nextAttempt(dirty, sizes))
+      const attempts = all.filter((attempt) => attempt !== undefined)
+      return attempts.length === 0 ? undefined : Promise.all(attempts)
+    }
+    const id = serviceId(ref)
+    const dirty = this.#dirty.get(id)
+    const attempt = dirty && this.#nextAttempt(dirty, sizes)
+    if (attempt !== undefined && sizes === 'small') this.#awaited.add(id)
+    return attempt
   }
 
   confirmRoles(ref: ServiceRef, forMs: number): void {
@@ -182,32 +209,54 @@ export class TablePublisher implements ZonePublisher {
   }
 
   #runRound(): void {
-    const isLoading = this.#isLoading
-    const budgetMs = isLoading ? LOADING_ROUND_MS : ROUND_MS
+    const budgetMs = this.#isLoading ? LOADING_ROUND_MS : ROUND_MS
     this.#isScheduled = false
     const snapshot = this.#snapshot
     if (snapshot === undefined) return
+    // The requests of one tick have a budget of their own, which limits this work.
+    for (const id of this.#awaited) {
+      const dirty = this.#dirty.get(id)
+      if (dirty !== undefined) this.#attempt(id, dirty, snapshot)
+    }
+    this.#awaited.clear()
     const started = performance.now()
     let now = started
     for (const [id, dirty] of this.#dirty) {
-      if (this.#earliestStart(id, dirty) > now) continue
-      this.#dirty.delete(id)
-      const outcome = this.#compile(dirty.ref, snapshot)
-      this.#writeRolesUntil(id, dirty.ref)
-      const done = performance.now()
-      if (outcome !== 'same') this.#recordCost(id, done, done - now)
-      if (this.#heavy.has(id) && findService(snapshot, dirty.ref) === undefined) {
-        this.#heavy.delete(id)
-      }
-      if (outcome === 'full')
-        this.#dirty.set(id, { ...dirty, hasFailed: true, notBefore: done + RETRY_MS })
-      else if (!isLoading) this.#options.observeDelay((done - dirty.since) / 1000)
-      now = done
+      if (this.#earliestStart(dirty) > now) continue
+      now = this.#attempt(id, dirty, snapshot)
       if (now - started > budgetMs) break
     }
     this.#options.table.finishRound(this.#compiledRevision(snapshot.revision))
     if (this.#dirty.size > 0) this.#schedule(now - started > budgetMs ? 0 : this.#nextDelayMs(now))
     this.#scheduleSweep()
+  }
+
+  /** Compiles a pending service, or schedules a retry if it does not fit. Returns the end time. */
+  #attempt(id: string, dirty: Dirty, snapshot: Snapshot): number {
+    const started = performance.now()
+    this.#dirty.delete(id)
+    const outcome = this.#compile(dirty.ref, snapshot)
+    this.#writeRolesUntil(id, dirty.ref)
+    const done = performance.now()
+    const size = this.#sizeOf(dirty.ref)
+    if (outcome !== 'same' && size > SMALL_INSTANCES_MAX) {
+      this.#pauseUntil = done + Math.min(PAUSE_MAX_MS, size * PAUSE_PER_INSTANCE_MS)
+      this.#restUntil = done + (done - started)
+    }
+    dirty.attempt?.resolve()
+    if (outcome === 'full') {
+      const notBefore = done + RETRY_MS
+      this.#dirty.set(id, { ...dirty, hasFailed: true, notBefore, attempt: undefined })
+    } else if (!this.#isLoading) this.#options.observeDelay((done - dirty.since) / 1000)
+    return done
+  }
+
+  /** Returns undefined for a service of another size, and for one that only awaits a retry. */
+  #nextAttempt(dirty: Dirty, sizes: PublishedSizes): Promise<void> | undefined {
+    if (dirty.notBefore > 0) return undefined
+    if (sizes === 'small' && this.#sizeOf(dirty.ref) > SMALL_INSTANCES_MAX) return undefined
+    dirty.attempt ??= Promise.withResolvers()
+    return dirty.attempt.promise
   }
 
   #writeRolesUntil(id: string, ref: ServiceRef): void {
@@ -234,7 +283,7 @@ export class TablePublisher implements ZonePublisher {
   /** Returns the time until a pending service may be compiled. At least 1 ms, to avoid spinning. */
   #nextDelayMs(now: number): number {
     let until = Number.POSITIVE_INFINITY
-    for (const [id, dirty] of this.#dirty) until = Math.min(until, this.#earliestStart(id, dirty))
+    for (const dirty of this.#dirty.values()) until = Math.min(until, this.#earliestStart(dirty))
     return Math.max(1, until - now)
   }
 
@@ -252,18 +301,13 @@ export class TablePublisher implements ZonePublisher {
   }
 
   /** Returns the earliest time at which a pending service may be compiled. */
-  #earliestStart(id: string, { notBefore }: Dirty): number {
-    const isThrottled = !this.#isLoading && this.#heavy.has(id)
-    return isThrottled ? Math.max(notBefore, this.#heavyNotBefore) : notBefore
+  #earliestStart({ ref, since, notBefore }: Dirty): number {
+    if (this.#isLoading || this.#sizeOf(ref) <= SMALL_INSTANCES_MAX) return notBefore
+    return Math.max(notBefore, this.#restUntil, Math.min(this.#pauseUntil, since + PAUSE_MAX_MS))
   }
 
-  #recordCost(id: string, done: number, costMs: number): void {
-    if (costMs < HEAVY_MS) {
-      this.#heavy.delete(id)
-      return
-    }
-    this.#heavy.add(id)
-    this.#heavyNotBefore = done + Math.min(COOLDOWN_MAX_MS, costMs * COOLDOWN_FACTOR)
+  #sizeOf(ref: ServiceRef): number {
+    return (this.#snapshot && findService(this.#snapshot, ref))?.instances.size ?? 0
   }
 
   /**

@@ -56,6 +56,7 @@ type UseCase =
   | 'credentialClients'
   | 'plainClients'
   | 'naming'
+  | 'dnsBarrier'
   | 'listClock'
   | 'failOpen'
   | 'configs'

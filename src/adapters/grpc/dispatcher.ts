@@ -118,7 +118,7 @@ export class GrpcDispatcher {
         sentAfter,
         isAbandoned,
       }
-      const result = endpoint.serve(request, this.#deps.access, connection)
+      const result = endpoint.serve(request, this.#deps, connection)
       return result instanceof Promise ? result.then(respond, fail) : respond(result)
     } catch (thrown) {
       return fail(thrown)

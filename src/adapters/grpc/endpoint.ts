@@ -2,6 +2,7 @@ import type { JsonBody } from '../../core/nacos/body.ts'
 import type { Authorizer, Grant } from '../../engine/auth/authorizer.ts'
 import type { Action } from '../../engine/auth/actions.ts'
 import type { Credentials } from '../../engine/auth/authenticator.ts'
+import type { DnsBarrier } from '../../engine/naming/dns-barrier.ts'
 import type { SharedBody } from '../responses/shared-body.ts'
 import type { GrpcConnection } from './connection.ts'
 
@@ -62,7 +63,13 @@ export interface AnyGrpcEndpoint {
   readonly type: string
   readonly response: string
   readonly hasBody: boolean
-  serve(request: GrpcRequest, access: Authorizer, connection: GrpcConnection): GrpcResult
+  serve(request: GrpcRequest, gates: GrpcGates, connection: GrpcConnection): GrpcResult
+}
+
+/** The parts of the engine that every request passes. */
+interface GrpcGates {
+  readonly access: Authorizer
+  readonly dnsBarrier: DnsBarrier
 }
 
 export function grpcEndpoint<Input, W extends Action>(
@@ -72,13 +79,13 @@ export function grpcEndpoint<Input, W extends Action>(
     type: spec.type,
     response: spec.response,
     hasBody: spec.hasBody ?? true,
-    serve(request, access, connection) {
+    serve(request, { access, dnsBarrier }, connection) {
       const input = spec.parse(request)
       const credentials = credentialsOf(request.headers, connection)
       const action = spec.access(input)
       const handle = (grant: Grant<W>): GrpcResult => {
         connection.isAdmitted ||= action.action !== 'open'
-        return spec.handle(input, grant, connection)
+        return dnsBarrier.hold(action, spec.handle(input, grant, connection))
       }
       const grant = access.authorize(
         action,

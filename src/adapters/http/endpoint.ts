@@ -8,6 +8,7 @@ import type {
   ReadMetrics,
   Action,
 } from '../../engine/auth/actions.ts'
+import type { DnsBarrier } from '../../engine/naming/dns-barrier.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { credentialsOf } from './credentials.ts'
 import type { ApiRequest } from './messages/request.ts'
@@ -73,10 +74,17 @@ export interface AnyEndpoint {
   /** Content types of the files that the route may return. */
   readonly files: readonly string[]
   readonly isBare: boolean
-  serve(request: ApiRequest, access: Authorizer): HttpResult
+  serve(request: ApiRequest, gates: EndpointGates): HttpResult
+}
+
+/** The parts of the engine that every request passes. */
+interface EndpointGates {
+  readonly access: Authorizer
+  readonly dnsBarrier: DnsBarrier
 }
 
 export function endpoint<Input, W extends Action>(spec: HttpEndpoint<Input, W>): AnyEndpoint {
+  const isRead = spec.route.startsWith('GET ')
   return {
     route: spec.route,
     bytesMax: spec.bytesMax,
@@ -85,7 +93,7 @@ export function endpoint<Input, W extends Action>(spec: HttpEndpoint<Input, W>):
     readers: [spec.parse.bind(spec)],
     files: spec.file === undefined ? [] : [spec.file],
     isBare: spec.isBare === true,
-    serve(request, access) {
+    serve(request, { access, dnsBarrier }) {
       const input = spec.parse(request)
       const credentials =
         spec.credentials?.(request) ?? credentialsOf(request, spec.isAboutAccounts)
@@ -105,8 +113,11 @@ export function endpoint<Input, W extends Action>(spec: HttpEndpoint<Input, W>):
             async (error) => spec.delayDenial?.(input, error),
             spec.refusal,
           )
-      if (!(grant instanceof Promise)) return spec.handle(input, grant)
-      return grant.then((granted) => spec.handle(input, granted))
+      const handle = (granted: Grant<W>): HttpResult => {
+        const reply = spec.handle(input, granted)
+        return isRead ? reply : dnsBarrier.hold(granted.action, reply)
+      }
+      return grant instanceof Promise ? grant.then(handle) : handle(grant)
     },
   }
 }
@@ -192,6 +203,6 @@ export function dispatchByParams(
       .map((read) => (request) => readAll(request, read)),
     files: all.flatMap(({ files }) => files),
     isBare: all.some(({ isBare }) => isBare),
-    serve: (request, access) => choose(request).serve(request, access),
+    serve: (request, gates) => choose(request).serve(request, gates),
   }
 }

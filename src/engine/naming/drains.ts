@@ -23,8 +23,8 @@ import { withDrains, withoutDrains, requestsDrain } from '../../core/registry/dr
 import { addDrain, removeDrain, type DrainRequest } from '../../core/registry/drain-reasons.ts'
 
 /**
- * Time allowed for a change to take effect in DNS, including answers that are still on their way to
- * a resolver's cache.
+ * Time allowed for a change to take effect in DNS, including the throttle of a large service and
+ * answers that are still on their way to a resolver's cache.
  */
 const PROPAGATION_MS = 1_000
 /**

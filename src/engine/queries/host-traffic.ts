@@ -14,7 +14,7 @@ import {
 import type { ListNamespaces } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
-import type { EngineClock } from '../ports.ts'
+import type { EngineClock, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
@@ -31,6 +31,7 @@ const SUBSCRIBERS_MAX = 10
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly subscriptions: Pick<ServiceSubscriptions, 'listUnconfirmed'>
+  readonly zones: Pick<ZonePublisher, 'whenPublished'>
   readonly clock: Pick<EngineClock, 'after'>
   readonly queries: ClusterQueries | undefined
 }
@@ -68,7 +69,14 @@ export class HostTraffic {
     }
   }
 
-  #scan(client: string, host: string): Promise<readonly HostTrafficJson[]> {
+  async #scan(client: string, host: string): Promise<readonly HostTrafficJson[]> {
+    const rows = await this.#scanRegistry(client, host)
+    // A drain counts only once it is in DNS, which lags behind the registry for a large service.
+    await this.#deps.zones.whenPublished?.('all')
+    return rows
+  }
+
+  #scanRegistry(client: string, host: string): Promise<readonly HostTrafficJson[]> {
     return this.#scans.enqueue(client, async () => {
       const rows: HostTrafficJson[] = []
       for (const [, namespace] of this.#deps.registry.snapshot.namespaces) {

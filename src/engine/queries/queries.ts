@@ -33,6 +33,7 @@ import { ServiceQueries } from './services.ts'
 import { PrometheusTargets } from './prometheus-targets.ts'
 import { ClusterHistory } from '../history/history.ts'
 import { HistoryWriter } from '../history/history-writer.ts'
+import { DnsBarrier } from '../naming/dns-barrier.ts'
 import { HostTraffic } from './host-traffic.ts'
 import type { HostRules } from '../naming/host-rules.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
@@ -44,6 +45,7 @@ export interface Queries {
   readonly serviceDetails: ServiceDetails
   readonly hostQueries: HostQueries
   readonly hostTraffic: HostTraffic
+  readonly dnsBarrier: DnsBarrier
   readonly nameStatuses: NameStatuses
   readonly serviceHealth: ServiceHealthQueries
   readonly serviceFacts: ServiceFactQueries
@@ -142,6 +144,7 @@ export function createQueries(
     serviceDetails: new ServiceDetails({ ...deps, serviceQueries, failOpen }),
     hostQueries: new HostQueries({ ...deps, serviceQueries }),
     hostTraffic: new HostTraffic(deps),
+    dnsBarrier: new DnsBarrier(ports.zones),
     serviceHealth: new ServiceHealthQueries(deps),
     serviceFacts: new ServiceFactQueries(deps),
     targets: new PrometheusTargets(deps),

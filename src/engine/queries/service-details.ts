@@ -99,7 +99,7 @@ interface Deps {
   readonly answers: AnswerPolicy
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly registry: Pick<Registry, 'snapshot'>
-  readonly zones: Pick<ZonePublisher, 'hasNames'>
+  readonly zones: Pick<ZonePublisher, 'hasNames' | 'whenPublished'>
   readonly naming: Pick<Naming, 'find'>
   readonly connections: Pick<ClientConnections, 'clients' | 'ownerOf'>
   readonly serviceQueries: ServiceQueries
@@ -127,7 +127,7 @@ export class ServiceDetails {
   /**
    * Returns a service's details with at most `limit` instances, or undefined if the service does
    * not exist. Throws `unavailable` if the service is missing or empty while this member is still
-   * loading from its peers.
+   * loading from its peers. Resolves only when DNS answers as described, for `--wait`.
    */
   async get(
     grant: Grant<ReadService | WriteService>,
@@ -144,8 +144,10 @@ export class ServiceDetails {
       instances.push({ ...this.#describe(service, instance), ...trafficOf(shares, instance) })
       if (instances.length % SLICE === 0) await yieldToEventLoop(clock)
     }
+    const row = serviceQueries.describe(service)
+    await this.#deps.zones.whenPublished?.('all', service.ref)
     return {
-      row: serviceQueries.describe(service),
+      row,
       service,
       isFailOpen: shares.isProtected,
       route: shares.route,

@@ -3,13 +3,8 @@ import { CairnError } from '../../../src/kernel/errors.ts'
 import { TablePublisher } from '../../../src/adapters/dns/table-publisher.ts'
 import type { ZoneTable } from '../../../src/core/dns/compile/zone-table.ts'
 import { EMPTY_ANSWERS_BYTES, EmptyAnswers } from '../../../src/core/dns/table/empty-answers.ts'
-import {
-  DEFAULT_SETTINGS,
-  EMPTY_SNAPSHOT,
-  type ServiceRef,
-  type Snapshot,
-} from '../../../src/core/registry/state.ts'
-import { ref, next } from '../../core/registry/build.ts'
+import { EMPTY_SNAPSHOT, type ServiceRef, type Snapshot } from '../../../src/core/registry/state.ts'
+import { instance, ref, next } from '../../core/registry/build.ts'
 
 /** The publisher's fake time in ms, advanced only by the test. */
 let now = 0
@@ -78,14 +73,22 @@ function build(): {
   return { table, publisher, events, delays }
 }
 
+const HEAVY = Array.from({ length: 9 }, (_, i) => ref(`heavy-${i}`))
+const SIZES: readonly (readonly [ServiceRef, number])[] = [
+  [ref('largest-small'), 200],
+  [ref('smallest-large'), 201],
+  [ref('huge'), 5_000],
+  [ref('heavy'), 1_000],
+  ...HEAVY.map((service) => [service, 1_000] as const),
+]
+const INSTANCES = Array.from({ length: 5_000 }, (_, n) => instance(n + 1))
 const KNOWN = next(
   EMPTY_SNAPSHOT,
-  ['heavy', ...Array.from({ length: 9 }, (_, i) => `heavy-${i}`)].map((name) => ({
-    kind: 'service_put',
-    ref: ref(name),
-    settings: DEFAULT_SETTINGS,
-    declared: true,
-  })),
+  SIZES.flatMap(([service, size]) =>
+    INSTANCES.slice(0, size).map((after) => {
+      return { kind: 'instance_put', ref: service, after, reason: 'registered' } as const
+    }),
+  ),
 )
 const at = (revision: number): Snapshot => ({ ...KNOWN, revision })
 
@@ -99,6 +102,17 @@ async function turn(): Promise<void> {
 
 async function until(isDone: () => boolean): Promise<void> {
   for (let i = 0; i < 10_000 && !isDone(); i++) await turn()
+}
+
+/** Changes services in every tick for a second, and awaits DNS. Returns the last revision. */
+async function keepChanging(
+  publisher: TablePublisher,
+  services: readonly ServiceRef[],
+): Promise<number> {
+  let revision = 0
+  for (const end = now + 1_000; now < end; await turn()) publisher.publish(services, at(++revision))
+  await until(() => publisher.backlog === 0)
+  return revision
 }
 
 describe('a changed service', () => {
@@ -128,42 +142,47 @@ describe('a changed service', () => {
     expect(table.did.filter((call) => call.startsWith('s') && !call.includes(' '))).toHaveLength(9)
   })
 
-  test('is compiled less often if expensive, with its latest state, and never starved', async () => {
-    const { table, publisher } = build()
-    table.costMs = 5
-    const started = now
-    let revision = 0
-    const compiled = (): number => table.did.filter((call) => call === 'heavy').length
-    while (now - started < 300) {
-      publisher.publish([ref('heavy')], at(++revision))
-      await turn()
-    }
-    await until(() => publisher.backlog === 0)
-    // At most a third of the time is spent compiling.
-    expect(compiled()).toBeLessThanOrEqual((now - started) / 15 + 1)
-    expect(compiled()).toBeGreaterThan(10)
+  test.each([
+    ['largest-small', 1],
+    ['smallest-large', 21],
+    ['heavy', 100],
+    ['huge', 250],
+  ])('such as %s waits up to %i ms under constant changes', async (name, waitMs) => {
+    const { table, publisher, delays } = build()
+    const revision = await keepChanging(publisher, [ref(name)])
+    expect(Math.round(1_000 * Math.max(...delays))).toBe(waitMs)
     expect(table.did.at(-1)).toBe(`settle ${revision}`)
   })
 
-  test('expensive services share one time budget, and each gets compiled', async () => {
+  test('is not throttled if it is small, however long its compilation takes', async () => {
     const { table, publisher } = build()
-    table.costMs = 5
-    const services = Array.from({ length: 9 }, (_, i) => ref(`heavy-${i}`))
-    let revision = 0
-    publisher.publish(services, at(++revision))
-    await until(() => publisher.backlog === 0)
-    table.did.length = 0
-    const started = now
-    while (now - started < 300) {
-      publisher.publish(services, at(++revision))
+    table.costMs = 50
+    for (const revision of [1, 2]) {
+      publisher.publish([ref('largest-small')], at(revision))
       await turn()
+      expect(publisher.backlog).toBe(0)
     }
-    const compiled = table.did.filter((call) => call.startsWith('heavy'))
-    expect(compiled.length).toBeLessThanOrEqual((now - started) / 15 + 1)
-    expect(new Set(compiled).size).toBe(9)
   })
 
-  test('a cheap service does not wait for an expensive one that is throttled', async () => {
+  test('waits little more than 250 ms among many large services', async () => {
+    const { table, publisher, delays } = build()
+    table.costMs = 1
+    await keepChanging(publisher, HEAVY)
+    expect(Math.max(...delays)).toBeLessThan(0.28)
+    expect(delays.length).toBeLessThan(6 * HEAVY.length)
+  })
+
+  test('large services get at most half of the time, and each gets compiled', async () => {
+    const { table, publisher } = build()
+    table.costMs = 100
+    const started = now
+    await keepChanging(publisher, HEAVY)
+    const compiled = table.did.filter((call) => call.startsWith('heavy'))
+    expect(compiled.length).toBeLessThanOrEqual((now - started) / 200 + 1)
+    expect(new Set(compiled).size).toBe(HEAVY.length)
+  })
+
+  test('a small service does not wait for a large one that is throttled', async () => {
     const { table, publisher } = build()
     // The heavy service is then throttled for 100 ms.
     table.costMs = 50
@@ -176,6 +195,44 @@ describe('a changed service', () => {
     expect(publisher.backlog).toBe(1)
     await until(() => publisher.backlog === 0)
     expect(table.did.filter((call) => call === 'heavy')).toHaveLength(2)
+  })
+})
+
+describe('a wait for DNS', () => {
+  test('for a small service ends with the next tick, despite a backlog', async () => {
+    const { table, publisher } = build()
+    table.costMs = 10
+    const names = ['a', 'b', 'c', 'd', 'e']
+    publisher.publish(
+      names.map((name) => ref(name)),
+      at(1),
+    )
+    await Promise.all(['d', 'e'].map(async (name) => publisher.whenPublished('small', ref(name))))
+    expect(table.did).toEqual(['d', 'e', 'a', 'settle 0'])
+    expect(publisher.whenPublished('small', ref('d'))).toBeUndefined()
+    await publisher.whenPublished('small')
+    expect(publisher.backlog).toBe(0)
+  })
+
+  test.each([ref('heavy'), undefined])('includes a large service on request', async (service) => {
+    const { publisher } = build()
+    publisher.publish([ref('heavy')], at(1))
+    await turn()
+    publisher.publish([ref('heavy')], at(2))
+    const changedAt = now
+    expect(publisher.whenPublished('small', service)).toBeUndefined()
+    let isOver = false
+    void publisher.whenPublished('all', service)?.then(() => (isOver = true))
+    await until(() => isOver)
+    expect([now - changedAt, publisher.backlog]).toEqual([100, 0])
+  })
+
+  test('does not last until a full table has space', async () => {
+    const { table, publisher } = build()
+    table.isFull = true
+    publisher.publish([ref('a')], at(1))
+    await publisher.whenPublished('small', ref('a'))
+    expect([publisher.backlog, publisher.whenPublished('all')]).toEqual([1, undefined])
   })
 })
 

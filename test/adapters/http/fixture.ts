@@ -68,6 +68,7 @@ export interface TestHttpResponse {
 
 /** A zone table that is compiled synchronously, with its explainer. */
 class TableZones implements ZonePublisher {
+  whenPublished: NonNullable<ZonePublisher['whenPublished']> = () => undefined
   readonly #memory = createTable(1 << 22, 1, 2)
   readonly #table = new ZoneTable(this.#memory, tableSettings())
   readonly explainer: Explainer
@@ -106,6 +107,7 @@ export class HttpFixture implements AsyncDisposable {
   readonly faults: unknown[] = []
   readonly member: Engine
   readonly telemetry: Record<'event' | 'count', typeof ignore> = { event: ignore, count: ignore }
+  readonly table: TableZones = new TableZones()
   readonly admission: HttpAdmission
   readonly pushes: UdpPushes
   readonly #started: Promise<void>
@@ -138,7 +140,7 @@ export class HttpFixture implements AsyncDisposable {
   ) {
     this.clock = clock
     this.prober = new SimProber(clock)
-    const zones = new TableZones()
+    const zones = this.table
     const { telemetry } = this
     this.member = createEngine(
       {
@@ -250,6 +252,7 @@ export class HttpFixture implements AsyncDisposable {
       hostQueries: this.member.hostQueries,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,
+      dnsBarrier: this.member.dnsBarrier,
       roles: this.member.roles,
       bridges: this.member.bridges,
       catalog: this.member.catalog,

@@ -41,9 +41,11 @@ export interface MergeContext {
   readonly situation: Situation
   /**
    * If true, an incoming record that has expired or is about to expire is rejected. Set for live
-   * updates from peers. If false, records of any age are accepted.
+   * updates from peers. If false, the record comes from a snapshot.
    */
   readonly isLive: boolean
+  /** False if this member has followed its peers until a brief stall, and so lacks no old record. */
+  readonly wasAbsent: boolean
   /** False if expired instances stay, so that no record is too old. */
   readonly removesInstances: boolean
   /** Returns true if the instance's connection is open on this member and holds the address. */
@@ -94,7 +96,8 @@ export function mergeRecord(
     return { record, change: { ...change, ageMs } }
   }
   const after = readInstanceRecord(key, sent.value)
-  const isOld = context.isLive && isAboutToExpire(sent, after, before, context)
+  const checksAge = context.isLive || (before === undefined && !context.wasAbsent)
+  const isOld = checksAge && isAboutToExpire(sent, after, before, context)
   if (before !== undefined && (isElsewhere || (isOld && context.isConnected(ref, before)))) {
     const kept = withLocalConnection(before, after, context.isConnected(ref, before))
     return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }

@@ -13,7 +13,11 @@ import type { Membership } from '../cluster/membership.ts'
 import { DEAD_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
 import type { WireRecord } from '../../core/distro/messages.ts'
-import { isDisconnectedLease, type InstanceLease } from '../../core/health/lease.ts'
+import {
+  DISCONNECTED_TIMES,
+  isDisconnectedLease,
+  type InstanceLease,
+} from '../../core/health/lease.ts'
 import {
   judgeLease,
   plainSituation,
@@ -57,16 +61,25 @@ export class RecordAges {
     const now = this.#deps.clock.now()
     if (replica.stage === GONE) return { ageMs: now - replica.lastSeenAt }
     const lease = this.#deps.health.findLease(replica.ref, replica.key)
-    // The instance is imported, or its client is connected to this member.
-    if (lease === undefined) return { ageMs: 0 }
-    const { times, renewedAt, reader, roamingCount } = lease
-    if (isDisconnectedLease(times)) {
+    if (lease === undefined || isDisconnectedLease(lease.times)) {
+      const evidence = lease
+        ? this.connectionEvidenceOf(replica, lease.renewedAt)
+        : this.#departureOf(replica)
+      // The instance is imported, or its client is connected to this member.
+      if (evidence === undefined) return { ageMs: 0 }
       // A starting member has not seen the wave, so this age leaves out the time that a wave holds.
-      const evidence = this.connectionEvidenceOf(replica, renewedAt)
-      return { ageMs: Math.max(0, judgeLease(evidence, times, plainSituation(now)).silentMs) }
+      const { silentMs } = judgeLease(evidence, DISCONNECTED_TIMES, plainSituation(now))
+      return { ageMs: Math.max(0, silentMs) }
     }
+    const { renewedAt, reader, roamingCount } = lease
     const ageMs = this.#ageForOlderPeers(lease) ?? now - renewedAt
     return { ageMs, origin: reader && { reader, roamingCount } }
+  }
+
+  #departureOf({ ref, key }: ReplicaRecord): ConnectionEvidence | undefined {
+    const { connections, registry } = this.#deps
+    const connection = connections.hasDeparted ? registry.find(ref, key)?.connection : undefined
+    return connection && connections.departureOf(connection)
   }
 
   /**

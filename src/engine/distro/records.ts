@@ -262,6 +262,7 @@ export class DistroRecords {
       now: clock.now(),
       situation: this.#deps.health.situation,
       isLive: source === 'news',
+      wasAbsent: this.#deps.state.current.wasAbsent,
       removesInstances: this.#deps.health.removesInstances,
       isConnected: (ref, instance) => connections.isRegistered(ref, instance),
     }

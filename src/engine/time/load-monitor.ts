@@ -28,7 +28,8 @@ export class LoadMonitor {
 
   /** Whether overload or a stall has lately delayed all clients. */
   get hasDelayedClients(): boolean {
-    return this.#delayedMs > 0
+    // The end of a connection may be read before the first sample after a stall.
+    return this.#delayedMs > 0 || this.#ports.clock.now() - this.#sampledAt > TICK_GAP_MAX_MS
   }
 
   /** Whether the host gives this server so little CPU time that clients wait. */

@@ -51,6 +51,7 @@ interface Case {
   ]
   readonly ageMs?: number
   readonly isNews?: boolean
+  readonly wasAbsent?: boolean
 }
 
 test.each<readonly [string, Case, string]>([
@@ -77,8 +78,13 @@ test.each<readonly [string, Case, string]>([
   ['an expired heartbeat', { sent: [1, OPEN, BEATS], ageMs: HOUR }, 'refuses 1:0'],
   [
     'the same while this member loads: it decides later',
-    { sent: [1, OPEN, BEATS], ageMs: HOUR, isNews: false },
+    { sent: [1, OPEN, BEATS], ageMs: HOUR, isNews: false, wasAbsent: true },
     'keeps 1:0, registered by member',
+  ],
+  [
+    'the same in the load after a brief stall: this member has removed it',
+    { sent: [1, OPEN, BEATS], ageMs: HOUR, isNews: false },
+    'refuses 1:0',
   ],
   [
     'a change by a member that cannot reach the connection owner',
@@ -120,7 +126,7 @@ test.each<readonly [string, Case, string]>([
     'keeps 2:1, disconnected by member, sends record',
   ],
 ])('%s', (_, testCase, expected) => {
-  const { before, isNews: isLive = true } = testCase
+  const { before, isNews: isLive = true, wasAbsent = false } = testCase
   const name = recordIdOf(ORDERS, BEATS.key)
   const identity = { name, ref: ORDERS, key: BEATS.key }
   const [knownAt, knownStage = OPEN, knownHolder] = testCase.known ?? []
@@ -133,6 +139,7 @@ test.each<readonly [string, Case, string]>([
     self: { member: SELF, start: 1 },
     now: NOW,
     isLive,
+    wasAbsent,
     situation: plainSituation(NOW),
     removesInstances: true,
     isConnected: isOpen,

@@ -2,9 +2,15 @@ import { expect, test } from 'vitest'
 import { seedCount } from '../../support/long.ts'
 import { runSeed } from './half-alive.ts'
 
-/** A restarted member learns of a heartbeat that was almost overdue at its verdict. */
-const REGRESSION_SEED = 2205
-const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), REGRESSION_SEED]
+const REGRESSION_SEEDS = [
+  // A restarted member learns of a heartbeat that was almost overdue at its verdict.
+  2205,
+  // After a brief stall, a member loads a dead instance that a restarted peer still keeps.
+  2283,
+  // A standalone server reads the end of a connection before it has noticed its own stall.
+  3027,
+]
+const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 
 test.each(SEEDS)('half-alive members keep the bounds on liveness with seed %i', async (seed) => {
   const { violation, counts } = await runSeed(seed)

@@ -73,6 +73,14 @@ const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     '67 healthy (client_moving)',
     '72 absent',
   ],
+  'an overloaded member does not hand back a connection that ended long ago': [
+    '1 a accepts a connection',
+    '2 a lags',
+    '3 a sends its client away',
+    '4 a is cut off 100',
+    '70 absent',
+    '130 absent',
+  ],
   'without expiry, a restart of the owner revives no dead instance': [
     '40 unhealthy (expiry_disabled)',
     '40 c restarts',
@@ -106,6 +114,10 @@ test.each(Object.entries(SCENARIOS))('%s', async (title, lines) => {
     'catches up': (host) => (host.lagMs = 0),
     dies: (host) => host.kill(false),
     restarts: (host) => (host.kill(false), sim.start(host)),
+    'is cut off': ({ name }, seconds) => {
+      for (const peer of sim.names) sim.network.cut(name, peer, seconds * 1_000)
+    },
+    'sends its client away': (host) => host.close(CONNECTION, 'moved'),
     'hears its connection': (host) => host.isActive(CONNECTION),
     'accepts a connection': async (host) => {
       await host.member?.naming.deregister(toWrite(ref), KEY)

@@ -34,6 +34,8 @@ const STEP = 0.5
 
 interface Death {
   readonly at: number
+  /** Which of the client's lives has ended. One may be shorter than the judge's period. */
+  readonly life: number
   /** The members that may have read the client's last sign of life. */
   readonly readers: readonly SimHost[]
   readonly isRoaming: boolean
@@ -98,8 +100,10 @@ export class LivenessJudge {
       }
     }
     for (const client of this.#sim.clients) {
-      if (client.diedAt === undefined) this.#deaths.delete(client)
-      else this.#advance(this.#deaths.getOrInsertComputed(client, () => this.#deathOf(client)))
+      if (this.#deaths.get(client)?.life !== client.life) this.#deaths.delete(client)
+      if (client.diedAt === undefined) continue
+      const death = this.#deaths.getOrInsertComputed(client, () => this.#deathOf(client))
+      this.#advance(death, client)
     }
   }
 
@@ -113,12 +117,13 @@ export class LivenessJudge {
     )
   }
 
-  #deathOf({ sentAt }: ClusterClient): Death {
+  #deathOf({ sentAt, life }: ClusterClient): Death {
     const lastAt = Math.max(...sentAt.values())
     const usedWithin = (seconds: number): readonly SimHost[] =>
       this.#hosts.filter(({ name }) => (sentAt.get(name) ?? -Infinity) >= lastAt - seconds * 1_000)
     return {
       at: this.#now,
+      life,
       readers: usedWithin(BOUND.heartbeat),
       isRoaming: usedWithin(SETTLED).length > 1,
       heard: new Map(),
@@ -127,15 +132,17 @@ export class LivenessJudge {
     }
   }
 
-  #advance(death: Death): void {
+  #advance(death: Death, { isGrpc }: ClusterClient): void {
     // A timeout may begin anew at a start.
     if (this.#hosts.some(({ isStarted }) => !isStarted)) {
       death.countsFrom = this.#now
       death.heard.clear()
     }
     for (const host of this.#hosts) {
+      // A loading member reads heartbeats, but refuses a gRPC client that registers again.
+      const isListening = host.isAwake && (!isGrpc || host.isReady)
       if (host.isLosingRequests) death.heard.delete(host)
-      else if (host.isAwake) death.heard.set(host, (death.heard.get(host) ?? 0) + STEP)
+      else if (isListening) death.heard.set(host, (death.heard.get(host) ?? 0) + STEP)
     }
   }
 

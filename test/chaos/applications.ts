@@ -71,6 +71,7 @@ async function live(run: Run, random: SimRandom, place: Place, lifeMs: number): 
   const application = (place.client === 'grpc' ? overGrpc : overHttp)(run, random, place)
   while (!run.isOver && run.now() < registration.start + lifeMs) {
     const { status, member } = await application.keepAlive()
+    registration.lastAsked = member
     if (status === 200) registration.confirmations.push({ member, time: run.now() })
     await (status === 200 ? application.idle() : sleep(RETRY_MS))
   }

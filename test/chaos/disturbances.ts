@@ -1,6 +1,6 @@
 // Derives from the faults of a run when the manual promises less.
 import type { History } from './history.ts'
-import type { Fault, FaultKind, Period } from './schedule.ts'
+import { HALF_ALIVE, UNFIT_MS, type Fault, type FaultKind, type Period } from './schedule.ts'
 import * as site from './site.ts'
 import { isFatal, SYSTEM_CALLS, type Work } from './system-calls.ts'
 
@@ -14,6 +14,8 @@ const RETURN_MS = RECOVERY_MS + 10_000
 const PROBLEM_MS = 40_000
 /** A job that kept failing stays listed for a minute, which is this much longer. */
 const FAILING_JOB_MS = 30_000
+/** An unfit member takes its services back this long after its last fault. */
+const FIT_MS = 60_000
 
 /** Faults that keep a member from checking hosts, for which the other members make up. */
 const BLINDING = new Set<FaultKind>([
@@ -41,6 +43,7 @@ export function unsettledPeriods({
     momentOf(0),
     ...faults,
     ...jobs,
+    ...faults.filter(({ kind }) => HALF_ALIVE.has(kind)).map(returnOf),
     ...stalls,
     ...crashes.map(({ time }) => momentOf(time)),
   ].map(({ start, end }) => ({ start, end: end + settlingMs }))
@@ -59,6 +62,8 @@ export class Disturbances {
   /** When no member may be able to check the hosts. */
   readonly #blind: readonly Period[]
   readonly #isolations = new Map<site.MemberName, readonly Period[]>()
+  /** Those isolations in which the member still reports its clients to its peers. */
+  readonly #halfAlive = new Set<Period>()
 
   constructor(recorded: History) {
     const history = { ...recorded, faults: recorded.faults.filter((each) => !isHarmless(each)) }
@@ -78,6 +83,8 @@ export class Disturbances {
     const general = history.faults.flatMap((fault): readonly Period[] => {
       if (fault.members.length === 0 || BLINDING.has(fault.kind)) return []
       if (fault.kind === 'full-disk' || fault.kind === 'upstream-no-route') return []
+      if (HALF_ALIVE.has(fault.kind))
+        return [{ start: fault.start, end: fault.start + UNFIT_MS - RECOVERY_MS }, returnOf(fault)]
       // The others carry on while a member is plainly gone.
       const isSteady = ['kill', 'pause', 'freeze', 'clock'].includes(fault.kind)
       return isSteady ? [momentOf(fault.start), momentOf(fault.end)] : [fault]
@@ -90,13 +97,24 @@ export class Disturbances {
     this.#blind = [...this.#multiple, ...(drawn.layout === 'one' ? blinding : [])]
     for (const member of site.serversOf(drawn)) {
       const own = history.faults.filter((fault) => isolates(fault, member, drawn))
-      this.#isolations.set(member, [...own.map(withRecovery), ...this.#multiple])
+      const periods = own.map((fault) => {
+        const period = withRecovery(fault)
+        if (HALF_ALIVE.has(fault.kind)) this.#halfAlive.add(period)
+        return period
+      })
+      this.#isolations.set(member, [...periods, ...this.#multiple])
     }
   }
 
   /** Returns whether the member's copy may be outdated, or its news may not reach the others. */
   isIsolated(member: site.MemberName, time: number): boolean {
     return this.#isolations.get(member)?.some((period) => contains(period, time)) ?? false
+  }
+
+  /** Returns whether the member may be isolated, but only by faults that let its reports pass. */
+  isOnlyHalfAlive(member: site.MemberName, time: number): boolean {
+    const causes = this.#isolations.get(member)?.filter((period) => contains(period, time)) ?? []
+    return causes.every((period) => this.#halfAlive.has(period))
   }
 
   /** Returns whether every member may have been unable to check within `ms` before `time`. */
@@ -136,6 +154,12 @@ export class Disturbances {
       ({ kind, end }) => (kind === 'pause' || kind === 'freeze') && end > time,
     )
     return Math.min(...pauses.map(({ start }) => start))
+  }
+
+  /** Returns the stalls of a member that a client may have waited for during the period. */
+  stallsDuring(period: Period): readonly (Fault & { readonly kind: 'stalls' })[] {
+    const stalls = this.#history.faults.filter((fault) => fault.kind === 'stalls')
+    return stalls.filter((fault) => isNotEmpty(overlapOf(withRecovery(fault), period)))
   }
 
   /** Returns whether a member's server was paused during the period, while its host ran. */
@@ -234,7 +258,7 @@ function isolates(fault: Fault, member: site.MemberName, drawn: site.Site): bool
     const isPartial = fault.peers.length < site.membersOf(drawn).length - 1
     return fault.members.includes(member) || (isPartial && fault.peers.includes(member))
   }
-  const isSlow = fault.kind === 'starve' || fault.kind === 'slow-disk'
+  const isSlow = fault.kind === 'starve' || fault.kind === 'slow-disk' || HALF_ALIVE.has(fault.kind)
   return (isSlow || SHORTAGES.has(fault.kind)) && fault.members.includes(member)
 }
 
@@ -254,13 +278,19 @@ function workNeeding(fault: Fault): readonly Work[] {
 
 function maySilence({ kind }: Fault): boolean {
   return (
-    RESTARTS.has(kind) || ['pause', 'freeze', 'starve', 'slow-disk', 'full-disk'].includes(kind)
+    RESTARTS.has(kind) ||
+    ['pause', 'freeze', 'starve', 'stalls', 'slow-disk', 'full-disk'].includes(kind)
   )
 }
 
 /** A paused etcd counts, because a member may be connected to it. */
 function stopsServer({ kind, members }: Fault, member: site.MemberName): boolean {
   return ['kill', 'pause', 'freeze'].includes(kind) && members.includes(member)
+}
+
+/** Returns the time from the end of a half-alive member's fault until it owns services again. */
+function returnOf({ end }: Period): Period {
+  return { start: end, end: end + FIT_MS }
 }
 
 function withRecovery({ start, end }: Period): Period {

@@ -1,7 +1,7 @@
 // Derives what the members must answer from what the clients and the checked hosts did.
 import { PROPAGATION_MS, type Disturbances } from './disturbances.ts'
 import type { Drain, History, Registration } from './history.ts'
-import type { Period } from './schedule.ts'
+import type { Fault, Period } from './schedule.ts'
 import * as site from './site.ts'
 
 /** An instance is certainly live this long after a heartbeat, and unhealthy after 15 s. */
@@ -16,6 +16,8 @@ const RECONNECT_MS = 320_000
 const MEMBER_TROUBLE_MS = 120_000
 /** From "A slow server" in docs/reference/health-checks.md. */
 const HUNG_MEMBER_MS = 55_000
+/** Such stalls count as overload. The limits allow for the timers of a busy test host. */
+const OVERLOAD = { stallMs: 2_300, calmMs: 5_300 }
 
 /** From `graceMs` after `start` until `end`, answers must show the address in this state. */
 export interface Expectation extends Period {
@@ -56,7 +58,10 @@ function whileLive(
   const { service, address, client, confirmations, stop = Infinity } = registration
   const leases: { start: number; end: number }[] = []
   for (const { member, time } of confirmations) {
-    if (client !== 'persistent' && disturbances.isIsolated(member, time)) continue
+    const last = leases.at(-1)
+    // A half-alive member may report a registration late, but must keep a known instance alive.
+    const isReported = last && time <= last.end && disturbances.isOnlyHalfAlive(member, time)
+    if (client !== 'persistent' && disturbances.isIsolated(member, time) && !isReported) continue
     // Only its own member knows a waiting registration over gRPC (docs/reference/cluster.md).
     const departures = (client === 'grpc' ? holders : []).flatMap(({ stop: start, end }) => {
       const leftAt = (end?.time ?? Infinity) + PROPAGATION_MS
@@ -70,7 +75,6 @@ function whileLive(
         .filter((healedAt) => time <= healedAt + PROPAGATION_MS)
       departures.push(...delayed, disturbances.nextLonePause(time))
     }
-    const last = leases.at(-1)
     const end = Math.min(time + LEASE_MS, stop, ...departures)
     if (last !== undefined && time <= last.end) last.end = end
     else leases.push({ start: time, end })
@@ -112,12 +116,20 @@ function whileDead(
 }
 
 function afterEnd(
-  { service, address, client, end, wasExpectedToMove }: Registration,
+  { service, address, client, end, wasExpectedToMove, lastAsked }: Registration,
   state: 'absent' | 'removed',
   disturbances: Disturbances,
 ): Expectation | undefined {
   if (end === undefined) return undefined
-  const common = { service, address, state, start: end.time, end: Infinity }
+  const stalls = disturbances.stallsDuring({
+    start: end.time,
+    end: end.time + CRASH_MS.http.removed,
+  })
+  const own = stalls.filter(({ members }) =>
+    members.some((name) => name === (end.member ?? lastAsked)),
+  )
+  const start = Math.max(end.time, ...own.map((fault) => heardAt(fault, end)))
+  const common = { service, address, state, start, end: Infinity }
   const isTroubled = disturbances.isAnyAffected(end.time - MEMBER_TROUBLE_MS, end.time + 1)
   // A connection that a member has lost earlier may hold the instance too.
   const mayLinger = client === 'grpc' && (isTroubled || wasExpectedToMove === true)
@@ -127,13 +139,28 @@ function afterEnd(
   }
   const graceMs = (mayLinger ? RECONNECT_MS : CRASH_MS[client][state]) + PROPAGATION_MS
   const mayWait =
-    client === 'http' && disturbances.hasHungMember({ start: end.time, end: end.time + graceMs })
+    client === 'http' &&
+    (stalls.length > 0 || disturbances.hasHungMember({ start: end.time, end: end.time + graceMs }))
   return {
     ...common,
     graceMs: graceMs + (mayWait ? HUNG_MEMBER_MS : 0),
     isTimeout: true,
     reason: `its ${client} client had ended`,
   }
+}
+
+/**
+ * Returns the time from which the usual bound holds for a client that ended on a stalling member.
+ * That member reports a deregistration after its next stall, and counts only its calm as silence.
+ */
+function heardAt(
+  { stallMs, calmMs, end: healedAt }: Fault & { readonly kind: 'stalls' },
+  { time, member }: NonNullable<Registration['end']>,
+): number {
+  const isOverloaded = stallMs >= OVERLOAD.stallMs && calmMs < OVERLOAD.calmMs
+  const timeoutStalls = isOverloaded ? Infinity : Math.ceil(CRASH_MS.http.removed / calmMs)
+  const stalls = member === undefined ? timeoutStalls + 1 : 1
+  return Math.min(time + stalls * stallMs, healedAt + stallMs)
 }
 
 /** The regular hosts are returned while they work, and the standby while none of them does. */

@@ -57,6 +57,7 @@ export class FaultInjector {
     if (fault.kind === 'starve') {
       for (const host of victims) void this.#starve(host, fault, fault.cpuPercent)
     }
+    if (fault.kind === 'stalls') for (const host of victims) void this.#stall(host, fault)
     try {
       const isActive = (): boolean => this.#run.now() < start + fault.end - fault.start
       if (fault.kind === 'database-slow') await this.#checked.slowDatabaseDown(isActive)
@@ -92,6 +93,16 @@ export class FaultInjector {
       host.isDescheduled = false
       host.suspendOrResume()
       await sleep(TIME_SLICE_MS)
+    }
+  }
+
+  async #stall(host: Host, fault: Fault & { readonly kind: 'stalls' }): Promise<void> {
+    while (this.#run.activeFaults.has(fault)) {
+      for (const isStalled of [true, false]) {
+        host.isStalled = isStalled
+        host.suspendOrResume()
+        await sleep(isStalled ? fault.stallMs : fault.calmMs)
+      }
     }
   }
 

@@ -24,6 +24,8 @@ export interface Registration {
   readonly start: number
   /** The acknowledged registrations and heartbeats. */
   readonly confirmations: MemberEvent[]
+  /** The member to which the client sent its last registration or heartbeat. */
+  lastAsked?: MemberName
   /** When the client began to deregister, or crashed. */
   stop?: number
   /** When the client had sent its last request. `member` has acknowledged a deregistration. */

@@ -11,6 +11,7 @@ import * as site from './site.ts'
 import { formatCall } from './system-calls.ts'
 
 export const LIBFAKETIME: string | undefined = globSync('/usr/lib/*/faketime/libfaketimeMT.so.1')[0]
+const ETCD_CLIENT_PORT = '2379'
 /** Node raises its limit to the hard limit, which the servers inherit from this process. */
 const readDescriptorLimit = (): string | undefined =>
   /open files +(\d+)/.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
@@ -21,6 +22,8 @@ export class Host {
   readonly member: Member
   /** True while a starved host waits for its next time slice. */
   isDescheduled = false
+  /** True during each pause of a server that keeps stalling. */
+  isStalled = false
   #faults: readonly Fault[] = []
   readonly #network: Network
   readonly #clockFile: string
@@ -93,7 +96,8 @@ export class Host {
 
   suspendOrResume(): void {
     for (const program of this.member.programs) {
-      const isStopped = this.isDescheduled || this.#hits(program, 'pause') || this.#find('freeze')
+      const isWaiting = this.isDescheduled || (this.isStalled && program === 'server')
+      const isStopped = isWaiting || this.#hits(program, 'pause') || this.#find('freeze')
       this.member.signal(program, isStopped ? 'SIGSTOP' : 'SIGCONT')
     }
   }
@@ -150,6 +154,7 @@ export class Host {
       reset: [],
       dropLarge: [],
       dropSome: [],
+      dropPorts: this.#find('no-store') ? [ETCD_CLIENT_PORT] : [],
     }
     const routes: string[] = []
     for (const fault of this.#faults) {

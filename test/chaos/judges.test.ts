@@ -63,6 +63,13 @@ const CUT: Fault = {
   ...period([90, 200]),
 }
 const KILL: Fault = { kind: 'kill', members: ['c'], programs: ['server'], ...period([90, 400]) }
+const STALLS: Fault = {
+  kind: 'stalls',
+  members: ['b'],
+  stallMs: 4_000,
+  calmMs: 2_000,
+  ...period([0, 200]),
+}
 const HOSTS_OFF: Fault = { kind: 'hosts-off', members: [], hosts: WEB_HOSTS, ...period([50, 200]) }
 const statuses = (subject: string) =>
   times([100, 150]).map((time) => {
@@ -205,6 +212,28 @@ test.each<[string, readonly string[], Partial<History>]>([
     ['dead', 'missing', 'silent'],
     { faults: [HOSTS_OFF], answers: answers([60, 90], WEB_HOSTS, 'shop') },
   ],
+  ...[60, 100].map((start): [string, string[], Partial<History>] => [
+    `a host that dies ${start} s after a peer began to stall stays for 14 s`,
+    start === 60 ? [] : ['dead'],
+    {
+      faults: [STALLS, { ...HOST_OFF, ...period([start, 200]) }],
+      answers: answers([start, start + 14], WEB_HOSTS, 'shop'),
+    },
+  ]),
+  [
+    'an instance is omitted while a stalling peer confirms it',
+    ['missing'],
+    { registrations: LEFT, faults: [{ ...STALLS, start: 5_000 }], answers: answers([99, 99], []) },
+  ],
+  ...(['b', 'c'] as const).map((lastAsked): [string, string[], Partial<History>] => [
+    `an HTTP client that crashed on member ${lastAsked} stays for 80 s while b is overloaded`,
+    lastAsked === 'b' ? [] : ['dead'],
+    {
+      registrations: [{ ...client('http', [0, 100], 'crash'), lastAsked }],
+      faults: [STALLS],
+      answers: answers([179, 180], [ADDRESS]),
+    },
+  ]),
   [
     'the name of a database returns its replica',
     ['dead', 'missing'],

@@ -40,6 +40,8 @@ type FaultDetails =
   | { readonly kind: 'hosts-off' | 'hosts-fail' | 'hosts-gone'; readonly hosts: readonly string[] }
   | { readonly kind: 'slow-disk'; readonly syncMs: number }
   | { readonly kind: 'starve'; readonly cpuPercent: number }
+  | { readonly kind: 'stalls'; readonly stallMs: number; readonly calmMs: number }
+  | { readonly kind: 'no-store' }
   | { readonly kind: 'clock'; readonly stepSeconds: number }
   | { readonly kind: 'freeze' | 'full-disk' | 'replace' | 'split' | 'restart-all' | 'failover' }
 
@@ -93,6 +95,8 @@ const KINDS: Readonly<Record<FaultKind, KindRule>> = {
   'full-disk': { seconds: [30, 70] },
   'slow-disk': { seconds: [10, 40] },
   starve: { seconds: [20, 60] },
+  stalls: { seconds: [170, 200], needs: 'cluster' },
+  'no-store': { seconds: [170, 200], needs: 'cluster' },
   'no-descriptors': { seconds: [15, 60] },
   'no-ports': { seconds: [15, 60] },
   call: { seconds: [12, 30] },
@@ -102,6 +106,10 @@ const KINDS: Readonly<Record<FaultKind, KindRule>> = {
 }
 export const FAULT_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]
 const HOST_OUTAGES = new Set<FaultKind>(['hosts-off', 'hosts-fail', 'hosts-gone'])
+/** Faults under which a member keeps running, but must hand its services over. */
+export const HALF_ALIVE: ReadonlySet<FaultKind> = new Set(['stalls', 'no-store'])
+/** From "How long a dead instance stays" in docs/reference/health-checks.md. */
+export const UNFIT_MS = 90_000
 const ABSENCES = new Set<FaultKind>(['kill', 'pause', 'freeze', 'cut'])
 const WITNESS_KINDS = new Set<FaultKind>(['kill', 'pause', 'freeze', 'cut', 'reject', 'slow-disk'])
 /** Faults of the whole site that the previous release is known to mishandle. */
@@ -173,6 +181,9 @@ export function drawSchedule(options: ScheduleOptions, kinds: readonly FaultKind
     if (outage !== undefined) add(outage, victim, start + random.between(-5_000, 15_000))
     for (const kind of unused.splice(0, random.between(1, 3))) {
       const duration = add(kind, victim, start)
+      // Only an outage after the handover shows that the other members check the hosts.
+      if (HALF_ALIVE.has(kind) && outages.length > 0)
+        add(random.pick(outages), victim, start + UNFIT_MS)
       // The next fault often begins when the last is about to end.
       start += random.coin(0.5) ? random.between(0, duration) : Math.max(0, duration - 2_000)
     }
@@ -251,6 +262,13 @@ function drawFault(
       return { kind, members, syncMs: random.pick([50, 300, 1_500]) }
     case 'starve':
       return { kind, members: random.coin(0.3) ? all : members, cpuPercent: random.between(2, 10) }
+    case 'stalls':
+      return {
+        kind,
+        members,
+        stallMs: random.between(500, 9_500),
+        calmMs: random.between(200, 10_000),
+      }
     case 'clock':
       return { kind, members, stepSeconds: random.pick([-1, 1]) * random.pick([2, 30, 3_600]) }
     case 'split':

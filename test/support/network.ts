@@ -31,6 +31,8 @@ export interface Firewall {
   readonly dropLarge?: readonly string[]
   /** A fifth of the packets to and from these addresses vanish. */
   readonly dropSome?: readonly string[]
+  /** TCP segments to these ports vanish, also on the host itself. */
+  readonly dropPorts?: readonly string[]
 }
 
 /** Hosts in network namespaces, connected by a bridge. Call `enterNamespaces` first. */
@@ -63,7 +65,15 @@ export class Network {
   }
 
   setFirewall(name: string, firewall: Firewall): void {
-    const { dropFrom, dropTo, reject, reset, dropLarge = [], dropSome = [] } = firewall
+    const {
+      dropFrom,
+      dropTo,
+      reject,
+      reset,
+      dropLarge = [],
+      dropSome = [],
+      dropPorts = [],
+    } = firewall
     const formatDrops = (field: string, addresses: readonly string[]): string =>
       formatRules(field, addresses, 'drop') +
       formatRules(field, dropLarge, 'meta length > 1400 drop') +
@@ -83,6 +93,7 @@ export class Network {
           type filter hook output priority 0
           ${formatRules('daddr', reject, 'meta l4proto { tcp, udp } reject')}
           ${formatRules('daddr', reset, 'reject with tcp reset')}
+          ${dropPorts.map((port) => `tcp dport ${port} drop`).join(';')}
         }
       }`
     execFileSync('nsenter', [`--net=/run/netns/${name}`, 'nft', rules])

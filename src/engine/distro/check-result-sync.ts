@@ -295,6 +295,10 @@ export class CheckResultSync {
   apply(message: CheckResultMessage): boolean {
     if (!this.#acceptIfNew(message)) return false
     const { origin, found, part, parts } = message
+    // A loading member does not count its peers, so its own list of owners may be outdated.
+    const owners = this.#deps.state.may('serve') ? undefined : message.owners
+    const isSenders = (ref: ServiceRef): boolean =>
+      this.#deps.membership.ownerOf(ref, owners) === origin && !this.#deps.isCheckedByAll(ref)
     if (parts > 0 && this.#deps.clock.now() < (this.#ignoredUntil.get(origin) ?? 0)) return true
     const changes: RegistryChange[] = []
     const reported = new Set<string>()
@@ -302,7 +306,7 @@ export class CheckResultSync {
       const { ref, key } = readInstanceKey(path)
       reported.add(path)
       if (state === UNKNOWN || this.#versionOf({ ref, key }) > stamp) continue
-      if (!this.#isDecidedBy(origin, ref)) {
+      if (!isSenders(ref)) {
         const isNews = state === DOWN && !this.#down.has(path)
         if (isNews) changes.push(...this.#onForeignFailure({ ref, key }, failure))
         continue
@@ -313,7 +317,7 @@ export class CheckResultSync {
     }
     for (const [path, target] of parts > 0 ? this.#down : []) {
       const isOmitted = target.name % parts === part && !reported.has(path)
-      if (!isOmitted || !this.#isDecidedBy(origin, target.ref)) continue
+      if (!isOmitted || !isSenders(target.ref)) continue
       // The owner may not know a pending instance. `PendingRecords` repairs a lost first success.
       if (this.#records.instanceOf(target)?.pending === true) continue
       if (this.#awaitsTakeover(target)) continue
@@ -323,7 +327,7 @@ export class CheckResultSync {
     for (const path of reported) {
       const target = this.#down.get(path)
       if (target === undefined || target.listedBy === origin) continue
-      if (this.#isDecidedBy(origin, target.ref)) target.listedBy = origin
+      if (isSenders(target.ref)) target.listedBy = origin
     }
     return true
   }
@@ -358,10 +362,6 @@ export class CheckResultSync {
     }
     probes.restart(target)
     return []
-  }
-
-  #isDecidedBy(member: MemberName, ref: ServiceRef): boolean {
-    return this.#deps.membership.ownerOf(ref) === member && !this.#deps.isCheckedByAll(ref)
   }
 
   #acceptIfNew({ origin, at, part }: CheckResultMessage): boolean {

@@ -287,7 +287,8 @@ export class LeaseExpiry {
     if (origin === undefined) return isNew
     // A record renews the lease when it is committed, before its origin is known.
     const isOtherReader = lease.reader !== origin.reader && at >= lease.renewedAt
-    if (isNew || isOtherReader || lease.reader === undefined) recordReader(lease, origin.reader)
+    if (!isNew && !isOtherReader && lease.reader !== undefined) return false
+    recordReader(lease, origin.reader)
     lease.roamingCount = Math.max(lease.roamingCount, origin.roamingCount ?? 0)
     return isNew
   }

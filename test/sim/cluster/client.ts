@@ -73,6 +73,8 @@ export class ClusterClient {
   heard: { readonly by: MemberName; readonly at: number } | undefined
   /** The share of its beats that come up to 2.5 s late. */
   lateBeats = 0
+  /** Whether a heartbeat that waited through a stall renews the lease, as over real HTTP. */
+  isHeardLate = false
   server: MemberName
   connection: Connection | undefined
   #spec: InstanceSpec
@@ -200,6 +202,7 @@ export class ClusterClient {
     done: (answer: SimResponse) => void,
     session?: number,
     lateMs = 0,
+    readStale?: (host: SimHost, waitedMs: number) => void,
   ): void {
     const names = this.#deps.names()
     const isRandom = this.kind === 'http-random'
@@ -221,7 +224,7 @@ export class ClusterClient {
           done(answer)
         }
       }
-      this.#requests.send(to, ask, take, lateMs)
+      this.#requests.send(to, ask, take, lateMs, readStale)
     }
     step(0)
   }
@@ -288,7 +291,13 @@ export class ClusterClient {
       this.#later(answer === undefined ? 1_000 : 5_000, () => this.#beat(session))
     }
     const lateMs = this.#late.coin(this.lateBeats) ? this.#late.between(20, 2_500) : 0
-    this.#tryAll(beat, done, undefined, lateMs)
+    const readStale = ({ member }: SimHost, waitedMs: number): void => {
+      const instance = member?.registry.find(this.ref, this.key)
+      if (member === undefined || instance === undefined) return
+      const at = member.health.situation.now - waitedMs
+      member.health.recordLateHeartbeat(this.ref, instance, this.id, at)
+    }
+    this.#tryAll(beat, done, undefined, lateMs, this.isHeardLate ? readStale : undefined)
   }
 
   #acked({ weight }: InstanceSpec, by: MemberName): void {

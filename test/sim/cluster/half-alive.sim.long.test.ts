@@ -9,6 +9,8 @@ const REGRESSION_SEEDS = [
   2283,
   // A standalone server reads the end of a connection before it has noticed its own stall.
   3027,
+  // A member that never finishes its load has an outdated list of owners.
+  3170,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

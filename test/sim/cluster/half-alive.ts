@@ -40,6 +40,7 @@ class HalfAliveScenario {
     const isStandalone = settings.size === 1
     this.sim = new ClusterSimulation({ ...settings, isStandalone }, random.fork('world'))
     this.sim.network.isOrdered = true
+    for (const client of this.sim.clients) client.isHeardLate = true
     this.judge = new LivenessJudge(this.sim)
     this.#quietAt = FAULTS_FROM_MS + random.fork('length').between(200_000, 350_000)
     const [first, ...others] = this.sim.hosts.values()

@@ -44,6 +44,8 @@ interface Death {
   countsFrom: number
   /** When each member was first seen without the instance. */
   readonly leftAt: Map<SimHost, number>
+  /** The members that have been ready since the instance became overdue. */
+  readonly able: Set<SimHost>
 }
 
 /** A checked instance's last observation on one member. */
@@ -129,6 +131,7 @@ export class LivenessJudge {
       heard: new Map(),
       countsFrom: this.#now,
       leftAt: new Map(),
+      able: new Set(),
     }
   }
 
@@ -182,8 +185,11 @@ export class LivenessJudge {
       if (!isServed && now - death.at > SLACK) death.leftAt.set(host, now)
     } else if (Math.abs((this.#downAt.get(host) ?? 0) - leftAt) < UNSAVED) death.leftAt.delete(host)
     else this.#judge('returned', !isServed, () => `${text}, but returned to ${host.name}`)
-    if (this.#isOverdue(client, death))
+    if (!this.#isOverdue(client, death)) return
+    // A member gives its first verdict 0.1 s after a load.
+    if (death.able.has(host))
       this.#judge('dead', !isServed, () => `${text}, but ${host.name} still serves it`)
+    death.able.add(host)
   }
 
   #isOverdue({ isGrpc }: ClusterClient, death: Death): boolean {

@@ -29,12 +29,16 @@ export class Requests {
     this.#reading = deps.chance.fork('reading')
   }
 
-  /** Sends a request and calls `done` exactly once. `lateMs` adds latency. */
+  /**
+   * Sends a request and calls `done` exactly once. `lateMs` adds latency. `readStale` handles a
+   * request that has waited through a stall, and is therefore refused.
+   */
   send(
     to: MemberName,
     run: (host: SimHost) => MaybePromise<SimResponse>,
     done: (answer: SimResponse) => void,
     lateMs = 0,
+    readStale?: (host: SimHost, waitedMs: number) => void,
   ): void {
     const { network, hosts, chance } = this.#deps
     const host = hosts.get(to)
@@ -53,13 +57,18 @@ export class Requests {
     const { boot } = host
     this.#later(chance.between(1, 20) + lateMs, () => {
       const { lastPause } = host
+      const arrivedAt = this.#deps.clock.now()
       const respond = (answer: SimResponse): void => {
         this.#later(chance.between(1, 20), () => {
           if (!network.isCut(to, this.#client)) end(answer)
         })
       }
       // The member cannot see that the client gave up, because some gRPC clients do not cancel.
-      const carryOut = (): void => void host.answer(run, lastPause).then(respond)
+      const carryOut = (): void => {
+        if (readStale && host.isStarted && host.lastPause !== lastPause)
+          readStale(host, this.#deps.clock.now() - arrivedAt)
+        void host.answer(run, lastPause).then(respond)
+      }
       host.whenAwake(boot, () => {
         if (host.lastPause === lastPause) carryOut()
         // Queued requests are read gradually, during and after loading.

@@ -1,4 +1,5 @@
 import { DEAD_MS } from '../cluster/timing.ts'
+import { DEFAULT_LEASE_TIMES } from '../registry/lease-times.ts'
 
 /** Beyond this number, the two oldest gaps become one, which can only shorten a silence. */
 export const GAPS_MAX = 32
@@ -37,11 +38,19 @@ export function isLost({ reportedAt }: Hearing, now: number): boolean {
   return now - reportedAt >= DEAD_MS
 }
 
+/** Returns the hearing of a process that has ended, and may not have reported its last heartbeat. */
+export function ended(hearing: Hearing): Hearing {
+  const { reportedAt: from, gaps } = hearing
+  const to = Math.max(from + DEFAULT_LEASE_TIMES.intervalMs, gaps.at(-1)?.to ?? from)
+  return withGap({ ...hearing, lagMs: 0 }, { from, to })
+}
+
 /** Returns how much of the time from `at` to `now` lies in a hearing. */
 export function heardMs(hearing: Hearing, at: number, now: number): number {
   const start = Math.max(at, hearing.since)
-  let ms = now - start - (isLost(hearing, now) ? 0 : hearing.lagMs)
-  for (const { from, to } of hearing.gaps) {
+  const { lagMs, gaps } = isLost(hearing, now) ? ended(hearing) : hearing
+  let ms = now - start - lagMs
+  for (const { from, to } of gaps) {
     ms -= Math.max(0, Math.min(to, now) - Math.max(from, start))
   }
   return ms

@@ -2,6 +2,7 @@ import { parseMemberName, type MemberName } from '../../core/cluster/ids.ts'
 import { DEAD_MS, REQUEST_WAIT_MAX_MS, TICK_GAP_MAX_MS } from '../../core/cluster/timing.ts'
 import type { HearingReport } from '../../core/distro/messages.ts'
 import {
+  ended,
   FULL_HEARING,
   heardMs,
   withGap,
@@ -113,8 +114,9 @@ export class Hearings {
 
   /** Keeps what a peer has reported so far. Call it before the first report of its next process. */
   recordRestart(peer: MemberName): void {
-    const before = this.#heartbeats.get(peer) ?? FULL_HEARING
-    this.#earlier.set(peer, { ...before, gaps: gapsUntil(before, this.#ports.clock.now()) })
+    const before = this.#heartbeats.get(peer)
+    if (before === undefined) return
+    this.#earlier.set(peer, { ...before, gaps: gapsUntil(ended(before), this.#ports.clock.now()) })
   }
 
   recordReport(peer: MemberName, { lagMs = 0, lossAgeMs, gaps }: HearingReport): void {

@@ -11,6 +11,8 @@ const REGRESSION_SEEDS = [
   3027,
   // A member that never finishes its load has an outdated list of owners.
   3170,
+  // A restart loses a heartbeat, and the next one waits for a stalling member.
+  3948,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -36,8 +36,9 @@ const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   'a stall of another member counts': ['2 b stalls 8', '16 unhealthy (no_heartbeat)'],
   'a member that is gone for 10 s has lost its clients': [
     '2 a stalls 60',
-    '16 unhealthy (no_heartbeat)',
-    '31 absent',
+    '19 healthy (overloaded)',
+    '21 unhealthy (overloaded)',
+    '36 absent',
     '70 absent',
   ],
   "the timeouts of an overloaded member's client begin when it has caught up": [

@@ -1,6 +1,5 @@
 // Holds every member to the table "How long a dead instance stays" in the manual. The judge reads
 // only what the members serve, and the true state of clients, hosts and links. Times are seconds.
-import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import { decisionMs, type CheckedInstance } from './checked-instance.ts'
 import type { ClusterClient } from './client.ts'
 import type { SimHost } from './host.ts'
@@ -109,24 +108,33 @@ export class LivenessJudge {
     }
   }
 
-  /** Returns true if status reports get through, directly or relayed by a sound member. */
+  /**
+   * Returns true if status reports get through, directly or relayed by a sound member. As over TCP,
+   * a member that has no link in both directions is cut off.
+   */
   #reaches(from: SimHost, to: SimHost): boolean {
     const { network } = this.#sim
     const isOpen = (one: SimHost, other: SimHost): boolean => !network.isCut(one.name, other.name)
-    return (
-      isOpen(from, to) ||
-      this.#hosts.some((by) => isSound(by) && isOpen(from, by) && isOpen(by, to))
-    )
+    const isLinked = this.#hosts.some((by) => by !== to && isOpen(by, to) && isOpen(to, by))
+    const isRelayed = this.#hosts.some((by) => isSound(by) && isOpen(from, by) && isOpen(by, to))
+    return isOpen(from, to) || (isLinked && isRelayed)
   }
 
-  #deathOf({ sentAt, life }: ClusterClient): Death {
+  #deathOf({ sentAt, life, diedOn }: ClusterClient): Death {
     const lastAt = Math.max(...sentAt.values())
     const usedWithin = (seconds: number): readonly SimHost[] =>
       this.#hosts.filter(({ name }) => (sentAt.get(name) ?? -Infinity) >= lastAt - seconds * 1_000)
     return {
       at: this.#now,
       life,
-      readers: usedWithin(BOUND.heartbeat),
+      readers: this.#hosts.filter(
+        (host) =>
+          usedWithin(BOUND.heartbeat).includes(host) ||
+          // A gRPC client may die between a move and its next registration.
+          host.name === diedOn ||
+          // A member that was cut off does not know that its client has moved.
+          this.#cutAtOf(host) * 1_000 > (sentAt.get(host.name) ?? Infinity),
+      ),
       isRoaming: usedWithin(SETTLED).length > 1,
       heard: new Map(),
       countsFrom: this.#now,
@@ -150,10 +158,13 @@ export class LivenessJudge {
   }
 
   /** Returns true if a cut has lately kept a member from hearing another, or from being heard. */
-  #isCutOff({ name }: SimHost, others: readonly SimHost[] = this.#hosts): boolean {
-    const wasCut = (from: MemberName, to: MemberName): boolean =>
-      this.#now - (this.#cutAt.get(`${from} ${to}`) ?? -Infinity) < REPAIR
-    return others.some((other) => wasCut(other.name, name) || wasCut(name, other.name))
+  #isCutOff(host: SimHost): boolean {
+    return this.#now - this.#cutAtOf(host) < REPAIR
+  }
+
+  #cutAtOf({ name }: SimHost): number {
+    const links = this.#hosts.flatMap((other) => [`${other.name} ${name}`, `${name} ${other.name}`])
+    return Math.max(...links.map((link) => this.#cutAt.get(link) ?? -Infinity))
   }
 
   #judgeHost(host: SimHost): void {

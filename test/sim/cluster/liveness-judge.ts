@@ -24,7 +24,7 @@ const BOUND = {
 const SLACK = 5
 /** After a cut, the members need this long to load and compare their records. */
 const REPAIR = 30
-/** A client that has used one member for this long is bound to it. */
+/** A client that has sent its heartbeats to one member for this long is bound to it. */
 const SETTLED = 120
 /** A verdict that preceded the end of a restart by less than this may not have been saved. */
 const UNSAVED = 10
@@ -33,8 +33,8 @@ const STEP = 0.5
 
 interface Death {
   readonly at: number
-  /** Which of the client's lives has ended. One may be shorter than the judge's period. */
-  readonly life: number
+  /** The client's last request, in ms. A retry or a very short life can follow its death. */
+  readonly sentAt: number
   /** The members that may have read the client's last sign of life. */
   readonly readers: readonly SimHost[]
   readonly isRoaming: boolean
@@ -101,7 +101,8 @@ export class LivenessJudge {
       }
     }
     for (const client of this.#sim.clients) {
-      if (this.#deaths.get(client)?.life !== client.life) this.#deaths.delete(client)
+      const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
+      if (isOutdated || client.diedAt === undefined) this.#deaths.delete(client)
       if (client.diedAt === undefined) continue
       const death = this.#deaths.getOrInsertComputed(client, () => this.#deathOf(client))
       this.#advance(death, client)
@@ -120,13 +121,13 @@ export class LivenessJudge {
     return isOpen(from, to) || (isLinked && isRelayed)
   }
 
-  #deathOf({ sentAt, life, diedOn }: ClusterClient): Death {
+  #deathOf({ sentAt, registeredAt = Infinity, diedOn }: ClusterClient): Death {
     const lastAt = Math.max(...sentAt.values())
     const usedWithin = (seconds: number): readonly SimHost[] =>
-      this.#hosts.filter(({ name }) => (sentAt.get(name) ?? -Infinity) >= lastAt - seconds * 1_000)
+      this.#hosts.filter(({ name }) => lastAt - (sentAt.get(name) ?? NaN) <= seconds * 1_000)
     return {
       at: this.#now,
-      life,
+      sentAt: lastAt,
       readers: this.#hosts.filter(
         (host) =>
           usedWithin(BOUND.heartbeat).includes(host) ||
@@ -135,7 +136,8 @@ export class LivenessJudge {
           // A member that was cut off does not know that its client has moved.
           this.#cutAtOf(host) * 1_000 > (sentAt.get(host.name) ?? Infinity),
       ),
-      isRoaming: usedWithin(SETTLED).length > 1,
+      isRoaming:
+        usedWithin(lastAt - registeredAt < SETTLED * 1_000 ? Infinity : SETTLED).length > 1,
       heard: new Map(),
       countsFrom: this.#now,
       leftAt: new Map(),

@@ -1,5 +1,9 @@
-import { formatIPv4, formatIPv6, parseIPv6 } from '../../kernel/ip.ts'
+import { parseIPv6 } from '../../kernel/ip.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
+import type { ClientKey } from '../../core/dns/forward/admission.ts'
+import { latin1 } from '../../core/dns/name.ts'
+
+const V6_NETWORK_BYTES = 8
 
 /** Sets the client address from a socket's address string. IPv4 is parsed without allocating. */
 export function setClient(client: DnsClient, address: string): void {
@@ -15,10 +19,9 @@ export function setClient(client: DnsClient, address: string): void {
   else client.clearAddress()
 }
 
-/** Formats the client's address. Returns '' if it is unknown. */
-export function formatClient({ v4, v6, isV6 }: DnsClient): string {
-  if (isV6) return formatIPv6(v6)
-  return v4 < 0 ? '' : formatIPv4(v4)
+/** Returns the key under which a client's lookups are limited: its IPv4 address, or its /64. */
+export function clientKeyOf({ v4, v6, isV6 }: DnsClient): ClientKey {
+  return isV6 ? latin1(v6.slice(0, V6_NETWORK_BYTES)) : v4 | 0
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Proto } from '../../core/dns/counters.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
 import { EDE } from '../../core/dns/protocol.ts'
 import type { TableReadGuard } from '../../core/dns/table/memory.ts'
-import { formatClient } from './client-address.ts'
+import { clientKeyOf } from './client-address.ts'
 import { isSelfQuery } from './self-query.ts'
 import type { WorkerForwarding, ResolvedQuestion } from './forward/forwarding.ts'
 import type { AnswerCounters } from './answer-counters.ts'
@@ -13,6 +13,8 @@ import type { AnswerCounters } from './answer-counters.ts'
 export const DEFERRED = -3
 const UDP = 0
 const DOT = 2
+/** Read once, because `timeOrigin` is a getter. */
+const TIME_ORIGIN = performance.timeOrigin
 /**
  * How long a UDP query is held if the roles are unknown. A forwarder that asks all members uses the
  * first response, so an immediate SERVFAIL would beat the answers of the others.
@@ -83,7 +85,7 @@ export class QueryHandler {
     const { client } = responder
     client.isTcp = proto > 0
     client.isEncrypted = proto >= DOT
-    client.nowMs = performance.timeOrigin + now
+    client.nowMs = TIME_ORIGIN + now
     forwarding?.prepare(client, now, results)
   }
 
@@ -159,9 +161,7 @@ export class QueryHandler {
   defer(query: SingleQuery, results: readonly ResolvedQuestion[] = NO_RESULTS): void {
     const { responder, forwarding } = this.#deps
     if (this.#mustHold) return this.#hold(query, results)
-    forwarding?.postpone(formatClient(responder.client), results, (more) =>
-      this.answer(query, more),
-    )
+    forwarding?.postpone(clientKeyOf(responder.client), results, (more) => this.answer(query, more))
   }
 
   #hold(query: SingleQuery, results: readonly ResolvedQuestion[]): void {

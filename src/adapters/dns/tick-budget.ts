@@ -21,20 +21,25 @@ export class TickBudget {
   /** Consumes budget for one message. Returns false if this tick's budget is exhausted. */
   tryAcquire(): boolean {
     if (this.#remaining <= 0) return false
-    this.#remaining--
-    this.#schedule()
+    this.#consume(1)
     return true
   }
 
   /** Charges additional budget for the size of the last response. */
   spend(bytes: number): void {
-    this.#remaining -= Math.floor(bytes / BYTES_PER_MESSAGE)
+    this.#consume(Math.floor(bytes / BYTES_PER_MESSAGE))
   }
 
   /** Calls `resume` in a later tick that has budget left. */
   defer(resume: () => void): void {
     this.#waiting.push(resume)
     this.#schedule()
+  }
+
+  /** Refills only an exhausted budget, which saves each lone query a turn of the event loop. */
+  #consume(messages: number): void {
+    this.#remaining -= messages
+    if (this.#remaining <= 0) this.#schedule()
   }
 
   #schedule(): void {

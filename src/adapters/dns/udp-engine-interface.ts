@@ -5,6 +5,7 @@ import type { Responder } from '../../core/dns/answer/responder.ts'
 import type { TableReadGuard } from '../../core/dns/table/memory.ts'
 import type { QueryHandlerDeps } from './query-handler.ts'
 import type { AnswerCounters } from './answer-counters.ts'
+import type { WorkerForwarding } from './forward/forwarding.ts'
 import type { SocketKeeper } from './socket-keeper.ts'
 import type { UdpSettings } from './worker-data.ts'
 
@@ -39,6 +40,8 @@ export interface UdpEngineDeps {
   readonly openFastPath: (client: DnsClient) => FastPath
   readonly gate: RrlPolicy
   readonly forwarding?: QueryHandlerDeps['forwarding']
+  /** Without it, the `forwarding` makes every attempt at a cache miss. */
+  readonly attempts?: Pick<WorkerForwarding, 'openFirstAttempts'> | undefined
   readonly keeper?: SocketKeeper
   readonly names?: QueryHandlerDeps['names']
 }

@@ -132,7 +132,7 @@ class DnsWorker {
     const shared = { reader, counters, forwarding, names, keeper }
     const udp = { ...shared, createResponder, openFastPath, gate, settings: data.udp }
     if (data.udp.isRealtime) becomeRealtime()
-    this.#udp = openEngine(udp)
+    this.#udp = openEngine({ ...udp, attempts: forwarding })
     // Stream transports handle one query at a time, so they share the responder and its output
     // buffer.
     const responder = createResponder(tcpOutput)

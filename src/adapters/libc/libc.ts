@@ -13,30 +13,36 @@ import type * as Ffi from 'node:ffi'
  * - Read errno immediately after the call, from this thread's own location.
  */
 
+/** The type of a pointer argument. For `pointer`, Node would test for buffers in every call. */
+const ADDRESS = 'uint64'
+
 const SIGNATURES = {
   socket: { return: 'int32', arguments: ['int32', 'int32', 'int32'] },
-  bind: { return: 'int32', arguments: ['int32', 'pointer', 'uint32'] },
-  accept4: { return: 'int32', arguments: ['int32', 'pointer', 'pointer', 'int32'] },
-  getsockname: { return: 'int32', arguments: ['int32', 'pointer', 'pointer'] },
-  setsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'uint32'] },
-  getsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'pointer'] },
-  connect: { return: 'int32', arguments: ['int32', 'pointer', 'uint32'] },
-  send: { return: 'int64', arguments: ['int32', 'pointer', 'uint64', 'int32'] },
-  recv: { return: 'int64', arguments: ['int32', 'pointer', 'uint64', 'int32'] },
+  bind: { return: 'int32', arguments: ['int32', ADDRESS, 'uint32'] },
+  accept4: { return: 'int32', arguments: ['int32', ADDRESS, ADDRESS, 'int32'] },
+  getsockname: { return: 'int32', arguments: ['int32', ADDRESS, ADDRESS] },
+  setsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', ADDRESS, 'uint32'] },
+  getsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', ADDRESS, ADDRESS] },
+  connect: { return: 'int32', arguments: ['int32', ADDRESS, 'uint32'] },
+  send: { return: 'int64', arguments: ['int32', ADDRESS, 'uint64', 'int32'] },
+  recv: { return: 'int64', arguments: ['int32', ADDRESS, 'uint64', 'int32'] },
+  // No datagram's length exceeds 31 bits, and a 64-bit result would be allocated as a bigint.
+  read: { return: 'int32', arguments: ['int32', ADDRESS, 'uint64'] },
+  write: { return: 'int32', arguments: ['int32', ADDRESS, 'uint64'] },
   epoll_create1: { return: 'int32', arguments: ['int32'] },
-  epoll_ctl: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer'] },
-  epoll_wait: { return: 'int32', arguments: ['int32', 'pointer', 'int32', 'int32'] },
+  epoll_ctl: { return: 'int32', arguments: ['int32', 'int32', 'int32', ADDRESS] },
+  epoll_wait: { return: 'int32', arguments: ['int32', ADDRESS, 'int32', 'int32'] },
   close: { return: 'int32', arguments: ['int32'] },
   fcntl: { return: 'int32', arguments: ['int32', 'int32', 'int32'] },
-  poll: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] },
-  madvise: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] },
-  sched_setscheduler: { return: 'int32', arguments: ['int32', 'int32', 'pointer'] },
-  recvmmsg: { return: 'int32', arguments: ['int32', 'pointer', 'uint32', 'int32', 'pointer'] },
-  sendmmsg: { return: 'int32', arguments: ['int32', 'pointer', 'uint32', 'int32'] },
+  poll: { return: 'int32', arguments: [ADDRESS, 'uint64', 'int32'] },
+  madvise: { return: 'int32', arguments: [ADDRESS, 'uint64', 'int32'] },
+  sched_setscheduler: { return: 'int32', arguments: ['int32', 'int32', ADDRESS] },
+  recvmmsg: { return: 'int32', arguments: ['int32', ADDRESS, 'uint32', 'int32', ADDRESS] },
+  sendmmsg: { return: 'int32', arguments: ['int32', ADDRESS, 'uint32', 'int32'] },
   __errno_location: { return: 'pointer', arguments: [] },
-  uv_backend_fd: { return: 'int32', arguments: ['pointer'] },
-  uv_backend_timeout: { return: 'int32', arguments: ['pointer'] },
-  uv_update_time: { return: 'void', arguments: ['pointer'] },
+  uv_backend_fd: { return: 'int32', arguments: [ADDRESS] },
+  uv_backend_timeout: { return: 'int32', arguments: [ADDRESS] },
+  uv_update_time: { return: 'void', arguments: [ADDRESS] },
 } as const
 
 /**
@@ -91,6 +97,7 @@ export const SYS = {
   POLLOUT: 4,
   EPOLL_CLOEXEC: 0x8_0000,
   EPOLL_CTL_ADD: 1,
+  EPOLL_CTL_DEL: 2,
   EPERM: 1,
   EINTR: 4,
   EIO: 5,
@@ -150,9 +157,6 @@ export const TIMEVAL_BYTES = 16
  */
 export const CMSG = { LENGTH: 0, LEVEL: 8, TYPE: 12, DATA: 16 } as const
 
-/** Field offsets and size of struct pollfd. */
-export const POLLFD = { FD: 0, EVENTS: 4, RETURNED: 6, SIZE: 8 } as const
-
 /** Field offsets and size of struct epoll_event, which is packed only on x86-64. */
 export const EPOLL_EVENT: Readonly<Record<'EVENTS' | 'FD' | 'SIZE', number>> =
   process.arch === 'x64' ? { EVENTS: 0, FD: 4, SIZE: 12 } : { EVENTS: 0, FD: 8, SIZE: 16 }
@@ -189,6 +193,8 @@ interface LibcFunctions {
   readonly connect: (fd: number, address: bigint, length: number) => number
   readonly send: (fd: number, from: bigint, length: bigint, flags: number) => bigint
   readonly recv: (fd: number, to: bigint, length: bigint, flags: number) => bigint
+  readonly read: (fd: number, to: bigint, length: bigint) => number
+  readonly write: (fd: number, from: bigint, length: bigint) => number
   readonly epoll_create1: (flags: number) => number
   readonly epoll_ctl: (epoll: number, operation: number, fd: number, event: bigint) => number
   readonly epoll_wait: (epoll: number, events: bigint, n: number, ms: number) => number
@@ -248,7 +254,8 @@ export function openLibc(): Libc {
   const errno = new DataView(ffi.toArrayBuffer(library.functions.__errno_location(), 4, false))
   pinned.push(library, errno)
   return {
-    functions: library.functions,
+    // Node's own object is a dictionary, in which V8 cannot treat a function as constant.
+    functions: { ...library.functions },
     allocate: (size) => allocate(ffi, size),
     addressOf: (buffer) => {
       const view = new Uint8Array(buffer)

@@ -124,12 +124,12 @@ test('a restarted worker whose port is in use retries until it can bind', async 
   expect(await client.addresses('order-service.nacos')).toHaveLength(1)
 })
 
-test('a worker that dies leaves no upstream socket open', async () => {
+test('workers that die leave no upstream socket open, whether waiting or kept', async () => {
   await using upstream = await FakeUpstream.start()
   upstream.behaviour = (query, reply) => {
     if (!/dead/i.test(query.name)) WELL_BEHAVED(query, reply)
   }
-  const { server, inspector } = await startInspected(1, `--dns.forward=${upstream.address}`)
+  const { server, inspector } = await startInspected(2, `--dns.forward=${upstream.address}`)
   await using _server = server
   using _inspector = inspector
   const countDescriptors = (): number => readdirSync(`/proc/${server.pid}/fd`).length
@@ -138,6 +138,8 @@ test('a worker that dies leaves no upstream socket open', async () => {
     using client = new DnsClient(server.dns)
     for (let i = 0; i < 50; i++) client.query(`h${i}.dead.com`, 'A', HANG_MS).catch(() => undefined)
     await eventually(() => expect(countDescriptors()).toBeGreaterThan(before + 40))
+    const alive = Array.from({ length: 20 }, (_, i) => client.addresses(`h${i}.alive.com`))
+    expect((await Promise.all(alive)).flat()).toHaveLength(20)
   }
   await inspector.inWorkers('setImmediate(() => { throw new Error("planted") })')
   await server.logged('dns_worker_died')

@@ -26,6 +26,18 @@ export interface UpstreamIo {
   readonly defer: (work: () => void) => void
 }
 
+/** Upstream UDP sockets whose readiness the UDP engine reports itself. */
+export interface PolledSockets {
+  /** Sends a query from a new random port. Returns the socket, or −1 if that is not possible. */
+  open(upstream: UpstreamAddress, packet: Uint8Array): number
+  /** Returns the next datagram, which is valid until the next call. */
+  read(fd: number): Uint8Array | 'empty' | 'error'
+  /** Passes the socket's further datagrams and errors to `events`. */
+  attach(fd: number, events: ExchangeEvents): UpstreamExchange
+  /** Ends the use of a socket that is not attached. */
+  release(fd: number, upstream: UpstreamAddress): void
+}
+
 export const NODE_UPSTREAM_IO: UpstreamIo = {
   send: ({ transport, upstream, packet }, events) =>
     (transport === 'udp' ? queryOverUdp : queryOverTcp)(upstream, packet, events),

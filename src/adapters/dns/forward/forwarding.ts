@@ -2,20 +2,22 @@ import { setTimeout } from 'node:timers/promises'
 import type { DnsClient } from '../../../core/dns/message/client.ts'
 import { AddressSet } from '../../../core/dns/message/address-set.ts'
 import { observeForward, scalarSlot, type Scalar } from '../../../core/dns/counters.ts'
+import type { ClientKey } from '../../../core/dns/forward/admission.ts'
 import { ForwardCache, type NameFilter } from '../../../core/dns/forward/cache.ts'
 import { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import { ForwardedNames, type ResolvedQuestion } from '../../../core/dns/forward/forwarded-names.ts'
 import { LoopProbe } from '../../../core/dns/forward/loop-probe.ts'
-import { HotCache } from '../../../core/dns/forward/hot-cache.ts'
+import { SuffixTable } from '../../../core/dns/forward/suffix-table.ts'
 import { isSpecialUse } from '../../../core/dns/forward/special-use-names.ts'
 import { formatUpstream } from '../../../core/dns/forward/upstream-address.ts'
 import type { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { describeRoute, type RouteState } from '../../../core/dns/forward/route-state.ts'
-import { findBySuffix, ForwardRoutes } from '../../../core/dns/forward/routes.ts'
-import { formatName, nameKey, parseName } from '../../../core/dns/name.ts'
+import { ForwardRoutes } from '../../../core/dns/forward/routes.ts'
+import { formatName, parseName } from '../../../core/dns/name.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { RepeatedFailures } from '../../../kernel/repeated-failures.ts'
-import { clientNetworkOf } from '../../../kernel/ip.ts'
+import type { PolledSockets } from './exchange.ts'
+import { FirstAttempts, type FirstAttemptsDeps, type WaiterHandler } from './first-attempts.ts'
 import type { ForwardRouting, WorkerForwardSettings } from './worker-settings.ts'
 import type { ForwardEvent } from './worker-messages.ts'
 import { Forwarder } from './forwarder.ts'
@@ -56,6 +58,7 @@ export class WorkerForwarding {
   readonly #forwarder: Forwarder
   readonly #upstreams = new UpstreamList()
   readonly #monitorDeps: UpstreamMonitorDeps
+  readonly #attemptDeps: FirstAttemptsDeps
   readonly #monitors = new Map<Upstream, UpstreamMonitor>()
   readonly #countBug = throttleReports()
   readonly #losses = new RepeatedFailures<string>()
@@ -63,11 +66,11 @@ export class WorkerForwarding {
   #listening: ListenAddresses | undefined
 
   constructor(deps: WorkerForwardingDeps) {
-    const { data, send, defer, rng, report } = deps
+    const { data, send, defer, rng, report, hashKeys } = deps
     this.#deps = deps
     this.#routing = data.routing
     this.#allowed = new AddressSet(data.allow)
-    this.#cache = new ForwardCache({ bytesMax: data.cacheBytes, staleMs: data.staleMs })
+    this.#cache = new ForwardCache({ bytesMax: data.cacheBytes, staleMs: data.staleMs, hashKeys })
     const { randomizesCase, ttlMax, negativeTtlMax } = data
     const shared = {
       cache: this.#cache,
@@ -102,10 +105,18 @@ export class WorkerForwarding {
     this.#monitorDeps = { ...shared, onLoop }
     this.forwardedNames = new ForwardedNames(this.#buildRoutes(), {
       ...shared,
-      hotCache: new HotCache(...deps.hashKeys),
       reserved: data.reserved,
     })
     this.forwardedNames.isEnabled = data.routing.isEnabled
+    this.#attemptDeps = { ...shared, names: this.forwardedNames, forwarder: this.#forwarder }
+  }
+
+  /** Lets a UDP engine make first attempts within its own loop. Call this at most once. */
+  openFirstAttempts<Waiter>(
+    sockets: PolledSockets,
+    handler: WaiterHandler<Waiter>,
+  ): FirstAttempts<Waiter> {
+    return new FirstAttempts(this.#attemptDeps, sockets, handler)
   }
 
   get state(): readonly RouteState[] {
@@ -162,7 +173,7 @@ export class WorkerForwarding {
 
   /** Drops the cached answers for a domain and the names below it. Returns their number. */
   flush(domain: string): number {
-    const matches = toFilter(new Map([[nameKey(parseName(domain)), true]]))
+    const matches = toFilter(new Map([[domain, true]]))
     this.#forwarder.restart(matches)
     return this.#cache.flush(matches)
   }
@@ -186,14 +197,14 @@ export class WorkerForwarding {
    * processed again, calls `retry` asynchronously with `results` plus the new result, if any.
    */
   postpone(
-    client: string,
+    client: ClientKey,
     results: readonly ResolvedQuestion[],
     retry: (results: readonly ResolvedQuestion[]) => void,
   ): void {
     this.refresh()
     const { pending } = this.forwardedNames
     if (pending === undefined) return
-    this.#forwarder.resolve(pending, clientNetworkOf(client), (result) =>
+    this.#forwarder.resolve(pending, client, (result) =>
       retry(result === undefined ? results : [...results, result]),
     )
   }
@@ -238,6 +249,8 @@ export class WorkerForwarding {
   }
 
   #rebuildRoutes(): void {
+    // A first attempt relies on the tier that its server had.
+    this.#forwarder.unadopted?.handOverAll()
     const ownBefore = this.#upstreams.own
     const routes = (this.forwardedNames.routes = this.#buildRoutes())
     for (const upstream of this.#upstreams.own.difference(ownBefore)) {
@@ -278,14 +291,13 @@ export class WorkerForwarding {
 
 /** Returns a filter that gives each name the value of its longest suffix. */
 function toFilter(bySuffix: ReadonlyMap<string, boolean>): NameFilter {
-  return (name) => findBySuffix(bySuffix, name) === true
+  const table = new SuffixTable(Array.from(bySuffix, ([text, value]) => [parseName(text), value]))
+  return (bytes, from) => table.find(bytes, from) === true
 }
 
-/** Maps the `nameKey` of each route's suffix to a text that identifies the route's servers. */
+/** Maps each route's suffix to a text that identifies the route's servers. */
 function indexServers({ routes }: ForwardRouting): ReadonlyMap<string, string> {
-  return new Map(
-    routes.map(({ suffix, servers }) => [nameKey(parseName(suffix)), JSON.stringify(servers)]),
-  )
+  return new Map(routes.map(({ suffix, servers }) => [suffix, JSON.stringify(servers)]))
 }
 
 /** Returns a function that counts a failure, and reports the count at most once per `REPORT_MS`. */

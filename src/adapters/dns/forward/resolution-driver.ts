@@ -5,15 +5,26 @@ import {
   type ResolutionAction,
   type ResolutionDeps,
   type ResolutionOutcome,
+  type SentQuery,
 } from '../../../core/dns/forward/resolution.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
-import type { UpstreamExchange, UpstreamIo } from './exchange.ts'
+import type { ExchangeEvents, UpstreamExchange, UpstreamIo } from './exchange.ts'
 
 export interface ResolutionDriverDeps extends UpstreamIo, Pick<ResolutionDeps, 'settings' | 'rng'> {
   readonly now: () => number
   readonly count: (scalar: Scalar, by: number) => void
   /** Runs `work`, and reports an exception instead of throwing. Returns false if there was one. */
   readonly guard: (work: () => void) => boolean
+}
+
+/** A query that has been sent, and whose socket is still open. */
+export interface OpenQuery extends SentQuery {
+  /** Takes over the socket. */
+  readonly attach: (events: ExchangeEvents) => UpstreamExchange
+}
+
+interface ResolutionTask extends Omit<ResolutionDeps, 'settings' | 'rng'> {
+  readonly first?: OpenQuery | undefined
 }
 
 /** The outcome of a lookup that Cairn itself ended, because of a limit or a bug. */
@@ -28,22 +39,30 @@ export class ResolutionDriver {
   readonly #deps: ResolutionDriverDeps
   readonly #onDone: (outcome: ResolutionOutcome) => void
   readonly #exchanges: UpstreamExchange[] = []
+  readonly #first: OpenQuery | undefined
   #timer: NodeJS.Timeout | undefined
   #isDone = false
 
   constructor(
-    { question, route, isProbe = false, onMiss }: Omit<ResolutionDeps, 'settings' | 'rng'>,
+    { question, route, first, isProbe = false, onMiss }: ResolutionTask,
     deps: ResolutionDriverDeps,
     onDone: (outcome: ResolutionOutcome) => void,
   ) {
     const { settings, rng, now } = deps
-    this.resolution = new Resolution({ question, route, isProbe, onMiss, settings, rng }, now())
+    this.resolution = new Resolution(
+      { question, route, first, isProbe, onMiss, settings, rng },
+      now(),
+    )
+    this.#first = first
     this.#deps = deps
     this.#onDone = onDone
   }
 
   start(): void {
-    this.#step((now) => this.resolution.start(now))
+    this.#step((now) => {
+      if (this.#first !== undefined) this.#exchanges[0] = this.#first.attach(this.#eventsFor(0))
+      return this.resolution.start(now)
+    })
   }
 
   /** Cancels the resolution without reporting an outcome. */
@@ -78,10 +97,14 @@ export class ResolutionDriver {
   #send(query: OutgoingQuery): void {
     const { exchange, transport } = query
     this.#deps.count(transport === 'udp' ? 'forward_udp' : 'forward_tcp', 1)
-    this.#exchanges[exchange] = this.#deps.send(query, {
+    this.#exchanges[exchange] = this.#deps.send(query, this.#eventsFor(exchange))
+  }
+
+  #eventsFor(exchange: number): ExchangeEvents {
+    return {
       onPacket: (bytes) => this.#step((now) => this.resolution.receive(exchange, bytes, now)),
       onError: () => this.#step((now) => this.resolution.fail(exchange, now)),
-    })
+    }
   }
 
   #arm(): void {

@@ -19,6 +19,7 @@ export interface ListenAddresses {
  */
 export class UpstreamList {
   #byKey = new Map<string, Upstream>()
+  #lastId = 0
   /** The configured upstreams that are this server's own listen addresses. */
   own: ReadonlySet<string> = new Set()
 
@@ -41,6 +42,7 @@ export class UpstreamList {
         const key = `${suffix} ${formatUpstream(server)} ${server.isTrusted}`
         const upstream = previous.get(key) ?? new Upstream(server, server.isTrusted)
         this.#byKey.set(key, upstream)
+        upstream.id ||= ++this.#lastId
         upstream.tier = server.tier
         upstream.isOwn = isOwn(server)
         if (upstream.isOwn) upstream.failure = 'looping'

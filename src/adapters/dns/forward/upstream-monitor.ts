@@ -7,7 +7,7 @@ import {
 import type { ForwardQuestion } from '../../../core/dns/forward/question.ts'
 import type { ResolutionOutcome } from '../../../core/dns/forward/resolution.ts'
 import type { RouteRule } from '../../../core/dns/forward/routes.ts'
-import type { Upstream } from '../../../core/dns/forward/upstream.ts'
+import { isCutOff, type Upstream } from '../../../core/dns/forward/upstream.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
 import { ResolutionDriver, type ResolutionDriverDeps } from './resolution-driver.ts'
 
@@ -62,6 +62,10 @@ export class UpstreamMonitor {
     for (const driver of this.#drivers) driver.close()
   }
 
+  get #isCutOff(): boolean {
+    return isCutOff(this.#upstream, this.route.upstreams)
+  }
+
   #schedule(waitMs: number): void {
     clearTimeout(this.#timer)
     if (!this.#isClosed) this.#timer = setTimeout(() => void this.#run(), Math.max(0, waitMs))
@@ -72,8 +76,7 @@ export class UpstreamMonitor {
     this.#isSuspect = false
     await this.#probe().catch(this.#deps.onBug)
     this.#idleSince = this.#deps.now()
-    const { isDown, isCutOff } = this.#upstream
-    const pauseMs = isDown || isCutOff ? DOWN_PAUSE_MS : WORKING_PAUSE_MS
+    const pauseMs = this.#upstream.isDown || this.#isCutOff ? DOWN_PAUSE_MS : WORKING_PAUSE_MS
     this.#schedule(this.#isSuspect ? SUSPECT_PAUSE_MS : pauseMs)
   }
 
@@ -86,7 +89,7 @@ export class UpstreamMonitor {
     upstream.hasLostNewNames = verdict === 'cut_off'
     if (verdict === 'working') this.#hasResolvedNewNames = true
     if (wasLooping !== (verdict === 'looping')) this.#deps.onLoop(upstream, !wasLooping)
-    if (verdict === 'working' && upstream.isCutOff) await this.#retryLostName()
+    if (verdict === 'working' && this.#isCutOff) await this.#retryLostName()
   }
 
   async #gatherFindings(wasLooping: boolean): Promise<ProbeFindings> {

@@ -1,20 +1,10 @@
-import type { FastPath } from '../../../core/dns/answer/fast-path.ts'
-import type { DnsClient } from '../../../core/dns/message/client.ts'
-import { QueryHandler, DEFERRED, type SingleQuery } from '../query-handler.ts'
-import { isSelfQuery } from '../self-query.ts'
-import { isReflectionPort, type UdpEngine, type UdpEngineDeps } from '../udp-engine-interface.ts'
+import type { Libc } from '../../libc/libc.ts'
+import type { UdpEngine, UdpEngineDeps } from '../udp-engine-interface.ts'
 import type { BatchSocket } from '../worker-data.ts'
-import { SYS, type Libc } from '../../libc/libc.ts'
-import { LoopWait } from './loop-wait.ts'
-import {
-  BATCH_DATAGRAMS,
-  IN_PLACE_BYTES,
-  ReceiveTable,
-  STRIDE,
-  type SavedDatagram,
-} from './receive-table.ts'
-import { SendTable } from './send-table.ts'
-import { isWildcard, NativeSockets } from './socket.ts'
+import { BatchResponder } from './batch-responder.ts'
+import { EVENTS_MAX, readLoopTimeout } from './event-set.ts'
+import { BATCH_DATAGRAMS } from './receive-table.ts'
+import { isWildcard, NativeSockets, SystemError } from './socket.ts'
 import type { UpstreamSockets } from './upstream-sockets.ts'
 
 /**
@@ -23,7 +13,7 @@ import type { UpstreamSockets } from './upstream-sockets.ts'
  */
 const BATCHES_PER_POLL = 4
 /**
- * Maximum time that the thread sleeps in `poll`. Because sleep is bounded, a much longer gap
+ * Maximum time that the thread sleeps in one wait. Because sleep is bounded, a much longer gap
  * between wake-ups reveals a process stall.
  */
 const POLL_MAX_MS = 250
@@ -33,33 +23,18 @@ const POLL_MAX_MS = 250
  */
 const CLIENT_TIMEOUT_MS = 1_000
 /**
- * Maximum number of queued queries per socket that are answered after the process has stalled. The
- * newest are answered and the rest are dropped.
- */
-const FRESH_MAX = 512
-/**
- * Maximum number of batches read from a socket to discard its backlog after a stall. This is more
- * than a receive buffer holds, so any further datagrams arrived after the stall.
- */
-const STALE_BATCHES_MAX = 256
-/**
  * Time limit for answering queued queries at shutdown, so that clients that keep sending cannot
  * delay it.
  */
 const DRAIN_MAX_MS = 200
-const HEADER_BYTES = 12
-/** Index of UDP in `PROTOS`. */
-const UDP = 0
-/** Byte offset of the ARCOUNT field (number of additional records) in the DNS header. */
-const ARCOUNT = 10
 
 /** Receives all of an engine's sockets, after one is opened and before one is closed. */
 type SocketListener = (sockets: readonly BatchSocket[]) => void
 
 /**
- * DNS-over-UDP server that works in batches: one system call receives up to 64 queries, and another
- * sends their responses. When idle, the thread waits in `poll` for the listening and upstream
- * sockets and for Node's event loop, so timers, TCP and thread messages are still handled.
+ * The batched DNS-over-UDP engine: its listening sockets and its loop. When idle, the thread waits
+ * in one call for the listening and upstream sockets and for Node's event loop, so timers, TCP and
+ * thread messages are still handled.
  */
 export class BatchUdpServer implements UdpEngine {
   readonly canAnswerFromAny = true
@@ -68,24 +43,16 @@ export class BatchUdpServer implements UdpEngine {
   #adopted: readonly BatchSocket[] = []
   readonly #libc: Libc
   readonly #deps: UdpEngineDeps
-  readonly #handler: QueryHandler
-  /** The client that sent the query being answered. */
-  readonly #client: DnsClient
-  readonly #fast: FastPath
+  readonly #responder: BatchResponder
   readonly #sockets: NativeSockets
   readonly #upstreams: UpstreamSockets
-  readonly #wait: LoopWait
-  readonly #v4: ReceiveTable
-  readonly #v6: ReceiveTable
-  readonly #send: SendTable
-  readonly #v6Address = new Uint8Array(16)
   #open: readonly BatchSocket[] = []
-  /** The open sockets, or none after `pause`. */
-  #watched: readonly BatchSocket[] = []
+  /** The open sockets by descriptor, or none after `pause`. */
+  readonly #watched = new Map<number, BatchSocket>()
   #immediate: NodeJS.Immediate | undefined
-  /** The number of responses in the current batch that the metrics omit. */
-  #uncounted = 0
   #wokeAt = performance.now()
+  /** When Node's event loop must run next, if none of its descriptors becomes ready before. */
+  #loopDueAt = performance.now()
   /** Total number of datagrams that the kernel dropped on sockets that are now closed. */
   #closedDrops = 0
 
@@ -98,16 +65,10 @@ export class BatchUdpServer implements UdpEngine {
     this.#upstreams = upstreams
     this.#onChange = onChange
     this.#libc = libc
-    this.#send = new SendTable(libc, true)
     this.#deps = shared
-    const responder = shared.createResponder(this.#send.output)
-    this.#client = responder.client
-    this.#handler = new QueryHandler({ ...shared, responder, proto: UDP })
-    this.#fast = shared.openFastPath(this.#client)
-    this.#sockets = new NativeSockets(libc, this.#deps.settings.floatingAddress)
-    this.#wait = new LoopWait(libc)
-    this.#v4 = new ReceiveTable(libc, false)
-    this.#v6 = new ReceiveTable(libc, true)
+    const sockets = (this.#sockets = new NativeSockets(libc, shared.settings.floatingAddress))
+    const isOpen = (socket: BatchSocket): boolean => this.#open.includes(socket)
+    this.#responder = new BatchResponder(shared, { libc, sockets, upstreams, isOpen })
   }
 
   /** Takes over open sockets, which `listen` uses instead of opening new ones. */
@@ -155,7 +116,7 @@ export class BatchUdpServer implements UdpEngine {
   async drain(): Promise<void> {
     const deadline = performance.now() + DRAIN_MAX_MS
     for (const socket of this.#open) {
-      while (this.#serve(socket) > 0 && performance.now() < deadline);
+      while (this.#responder.serve(socket, performance.now()) > 0 && performance.now() < deadline);
     }
   }
 
@@ -180,30 +141,76 @@ export class BatchUdpServer implements UdpEngine {
   }
 
   #watch(sockets: readonly BatchSocket[]): void {
-    this.#watched = sockets
-    this.#wait.watch([...sockets.map(({ fd }) => fd), this.#upstreams.fd])
+    const { events } = this.#upstreams
+    for (const [fd, socket] of this.#watched) {
+      if (sockets.includes(socket)) continue
+      events.remove(fd)
+      this.#watched.delete(fd)
+    }
+    for (const socket of sockets) {
+      if (this.#watched.has(socket.fd)) continue
+      if (!events.add(socket.fd)) throw new SystemError('epoll_ctl', this.#libc.errno())
+      this.#watched.set(socket.fd, socket)
+    }
   }
 
   /**
    * Serves the UDP sockets until Node's event loop has other work, then runs again through
    * `setImmediate`. While serving, the pending immediate is unref'd; otherwise libuv would always
-   * report that work is due (`loopMs`). It is ref'd again before returning, so that libuv does not
-   * sleep while no code watches the UDP sockets.
+   * report that work is due. It is ref'd again before returning, so that libuv does not sleep while
+   * no code watches the UDP sockets.
    */
   readonly #runTick = (): void => {
-    if (this.#open.length === 0 && this.#upstreams.isIdle) return
+    const isWaiting = !this.#upstreams.isIdle || this.#responder.attempts?.isIdle === false
+    if (this.#open.length === 0 && !isWaiting) return
     const next = setImmediate(this.#runTick)
     this.#immediate = next
     next.unref()
     this.#upstreams.needsEventLoop = false
-    for (;;) {
-      const ms = this.#wait.loopMs
-      this.#wait.wait(ms < 0 || ms > POLL_MAX_MS ? POLL_MAX_MS : ms)
-      this.#checkStall()
-      this.#serveReady()
-      if (ms === 0 || this.#wait.isLoopReady || this.#upstreams.needsEventLoop) break
-    }
+    this.#planLoop()
+    while (this.#runPass()) if (this.#responder.mayHaveStartedTimers) this.#planLoop()
     next.ref()
+  }
+
+  /** Asks libuv when it must run. That costs two calls, so only new timers are a reason. */
+  #planLoop(): void {
+    this.#checkStall(performance.now())
+    this.#responder.mayHaveStartedTimers = false
+    const ms = readLoopTimeout(this.#libc)
+    this.#loopDueAt = this.#wokeAt + (ms < 0 || ms > POLL_MAX_MS ? POLL_MAX_MS : ms)
+  }
+
+  /** Waits once, and serves what is ready. Returns false if Node's event loop must run. */
+  #runPass(): boolean {
+    const upstreams = this.#upstreams
+    const { events } = upstreams
+    const { attempts } = this.#responder
+    const dueAt = Math.min(this.#loopDueAt, attempts?.dueAt ?? Infinity)
+    const waitMs = upstreams.needsEventLoop ? 0 : Math.max(0, Math.ceil(dueAt - this.#wokeAt))
+    const count = events.wait(waitMs)
+    const now = performance.now()
+    this.#checkStall(now)
+    let isLoopDue = now >= this.#loopDueAt
+    // Responses come before new queries, which can then use the freed places within the limits.
+    for (let i = 0; i < count; i++) {
+      const fd = events.fdAt(i)
+      if (fd === events.loopFd) isLoopDue = true
+      else if (!this.#watched.has(fd) && attempts?.receive(fd, now) !== true) upstreams.serve(fd)
+    }
+    this.#responder.flushFetched()
+    if (attempts !== undefined && now >= attempts.dueAt) attempts.expire(now)
+    upstreams.recycle(count >= 0 && count < EVENTS_MAX)
+    for (let i = 0; i < count; i++) {
+      const socket = this.#watched.get(events.fdAt(i))
+      if (socket !== undefined) this.#serve(socket, count === 1 ? now : performance.now())
+    }
+    return !isLoopDue && !upstreams.needsEventLoop
+  }
+
+  #serve(socket: BatchSocket, now: number): void {
+    let count = this.#responder.serve(socket, now)
+    for (let k = 1; k < BATCHES_PER_POLL && count === BATCH_DATAGRAMS; k++)
+      count = this.#responder.serve(socket, performance.now())
   }
 
   /**
@@ -212,182 +219,11 @@ export class BatchUdpServer implements UdpEngine {
    * newer queries. Only a stall makes queries that old: a full socket buffer is normally processed
    * in about 20 ms.
    */
-  #checkStall(): void {
-    const now = performance.now()
+  #checkStall(now: number): void {
     const elapsedMs = now - this.#wokeAt
     this.#wokeAt = now
     if (elapsedMs <= POLL_MAX_MS + CLIENT_TIMEOUT_MS) return
     this.#deps.reader.recordPause()
-    for (const socket of this.#watched) this.#answerNewest(socket)
-  }
-
-  /**
-   * Drains a socket and answers its latest queries newest first, because those clients are still
-   * waiting.
-   */
-  #answerNewest(socket: BatchSocket): void {
-    const table = socket.isV6 ? this.#v6 : this.#v4
-    const started = performance.now()
-    const newest: SavedDatagram[] = []
-    let received = 0
-    for (
-      let k = 0, count = BATCH_DATAGRAMS;
-      k < STALE_BATCHES_MAX && count === BATCH_DATAGRAMS;
-      k++
-    ) {
-      count = this.#receive(socket, table)
-      for (let i = 0; i < count; i++) {
-        if (this.#isQuery(table, i)) newest[received++ % FRESH_MAX] = table.save(i)
-      }
-    }
-    const kept = Math.min(received, FRESH_MAX)
-    for (let i = 1; i <= kept; i++) {
-      const datagram = newest[(received - i) % FRESH_MAX]
-      if (datagram !== undefined) this.#handler.answer(this.#toQuery(socket, datagram, started))
-    }
-    if (received > kept) this.#deps.counters.add('drop_overload', received - kept)
-  }
-
-  #serveReady(): void {
-    if (this.#wait.isReady(this.#watched.length)) this.#upstreams.serve()
-    for (const [i, socket] of this.#watched.entries()) {
-      if (!this.#wait.isReady(i)) continue
-      for (let k = 0; k < BATCHES_PER_POLL; k++) if (this.#serve(socket) < BATCH_DATAGRAMS) break
-    }
-  }
-
-  /** Answers one batch from a socket. Returns the number of datagrams received. */
-  #serve(socket: BatchSocket): number {
-    const table = socket.isV6 ? this.#v6 : this.#v4
-    const count = this.#receive(socket, table)
-    if (count === 0) return 0
-    const started = performance.now()
-    const { reader, counters } = this.#deps
-    this.#countNames(table, count, started)
-    this.#send.begin()
-    this.#uncounted = 0
-    reader.enter()
-    for (let i = 0; i < count; i++) this.#answer(socket, table, i, started)
-    reader.leave()
-    this.#flush(socket.fd, table)
-    const answers = this.#send.answers - this.#uncounted
-    counters.countBatch(UDP, answers, (performance.now() - started) / 1_000)
-    return count
-  }
-
-  /** Counts queried names. Must run before answering, because responses overwrite the queries. */
-  #countNames(table: ReceiveTable, count: number, started: number): void {
-    const { names } = this.#deps
-    if (names === undefined) return
-    const wallMs = performance.timeOrigin + started
-    for (
-      let i = names.nextSample(0, count, wallMs);
-      i >= 0;
-      i = names.nextSample(i + 1, count, wallMs)
-    ) {
-      names.count(table.slots.view, i * STRIDE, table.lengthOf(i))
-    }
-  }
-
-  /** Receives up to one batch. Returns 0 if the socket is empty or a datagram caused an error. */
-  #receive(socket: BatchSocket, table: ReceiveTable): number {
-    table.expectInfo(socket.hasInfo)
-    const { functions } = this.#libc
-    const count = functions.recvmmsg(
-      socket.fd,
-      table.address,
-      BATCH_DATAGRAMS,
-      SYS.MSG_DONTWAIT,
-      0n,
-    )
-    return count < 0 ? 0 : count
-  }
-
-  #answer(socket: BatchSocket, table: ReceiveTable, i: number, started: number): void {
-    if (!this.#isQuery(table, i)) return
-    this.#setClient(table, i)
-    this.#handler.prepare(started)
-    if (this.#answerFast(table, i)) return
-    const base = i * STRIDE
-    const length = this.#handler.respond(table.slots.view, base, table.lengthOf(i), base)
-    if (length > 0) this.#send.add(table, i, length, false)
-    if (length > 0 && isSelfQuery(table.slots.view, base, table.lengthOf(i))) this.#uncounted++
-    if (length === DEFERRED) this.#handler.defer(this.#toQuery(socket, table.save(i), started))
-  }
-
-  /**
-   * Tries the fast path, which writes the response over the query. Returns false if the query does
-   * not qualify.
-   */
-  #answerFast(table: ReceiveTable, i: number): boolean {
-    const { counters, gate } = this.#deps
-    if (!gate.isExempt(this.#client) || counters.isNextLogged()) return false
-    const length = table.lengthOf(i)
-    const responseLength = this.#fast.respond(table.slots.view, i * STRIDE, length, IN_PLACE_BYTES)
-    if (responseLength === 0) return false
-    this.#send.add(table, i, responseLength, true)
-    counters.countFast(this.#fast.summary, UDP, length, responseLength)
-    return true
-  }
-
-  /**
-   * Returns whether datagram `i` should be answered. Rejects, and counts as dropped, datagrams that
-   * are too short, come from a reflection port such as echo, or are responses (QR bit set, RFC 1035
-   * §4.1.1).
-   */
-  #isQuery(table: ReceiveTable, i: number): boolean {
-    const { counters } = this.#deps
-    const { bytes, view } = table.slots
-    if (table.lengthOf(i) < HEADER_BYTES) counters.add('drop_short', 1)
-    else if (isReflectionPort(table.portOf(i))) counters.add('drop_source', 1)
-    else if ((bytes[i * STRIDE + 2] ?? 0) >= 0x80) counters.add('drop_response', 1)
-    else {
-      // An impossible ARCOUNT makes a truncated datagram parse as malformed.
-      if (table.isTruncated(i)) view.setUint16(i * STRIDE + ARCOUNT, 0xffff)
-      return true
-    }
-    return false
-  }
-
-  /** Sets the current client to the sender of datagram `i`. */
-  #setClient(table: ReceiveTable, i: number): void {
-    if (table.isV6) {
-      table.copyV6(i, this.#v6Address)
-      this.#client.setV6(this.#v6Address)
-    } else {
-      this.#client.setV4(table.v4Of(i))
-    }
-  }
-
-  /**
-   * Wraps a saved datagram as a query that is answered on its own, after its batch. No response is
-   * sent if the socket has closed by then.
-   */
-  #toQuery(socket: BatchSocket, datagram: SavedDatagram, started: number): SingleQuery {
-    const table = socket.isV6 ? this.#v6 : this.#v4
-    let slot = 0
-    return {
-      message: table.viewRestored(datagram),
-      started,
-      begin: () => {
-        if (!this.#open.includes(socket)) return -1
-        slot = table.restore(datagram)
-        this.#setClient(table, slot)
-        return slot * STRIDE
-      },
-      end: (length) => {
-        if (length <= 0) return
-        this.#send.begin()
-        this.#send.add(table, slot, length, false)
-        this.#flush(socket.fd, table)
-      },
-    }
-  }
-
-  /** Sends the batch's responses and counts those that the kernel rejects as dropped. */
-  #flush(fd: number, table: ReceiveTable): void {
-    this.#send.seal(table)
-    const dropped = this.#send.flush(fd, table, this.#sockets)
-    if (dropped > 0) this.#deps.counters.add('drop_send', dropped)
+    for (const socket of this.#watched.values()) this.#responder.answerNewest(socket)
   }
 }

@@ -40,6 +40,18 @@ const NAME_STRIDE = 32
  */
 const CONTROL_STRIDE = 40
 const WORDS_PER_HEADER: number = MMSGHDR.SIZE >> 2
+const NAME_WORDS = NAME_STRIDE >> 2
+const CONTROL_WORDS = CONTROL_STRIDE >> 2
+/** Indexes of the parts of a `SavedDatagram`. */
+const SAVED = {
+  LENGTH: 0,
+  CONTROL_LENGTH: 1,
+  NAME: 2,
+  CONTROL: 2 + NAME_WORDS,
+  MESSAGE: 2 + NAME_WORDS + CONTROL_WORDS,
+} as const
+/** Room for nearly any query, so that the memory of a saved datagram can be used again. */
+const USUAL_MESSAGE_WORDS = 32
 const V6_LINK_LOCAL = 0xfe80
 const V6_LINK_MASK = 0xffc0
 
@@ -65,6 +77,8 @@ export class ReceiveTable {
   readonly #controlLow: number
   readonly #headers: NativeBlock
   #hasInfo = false
+  /** The number of leading headers whose control length may have been overwritten. */
+  #usedSlots: number = BATCH_DATAGRAMS
 
   constructor(libc: Libc, isV6: boolean) {
     this.isV6 = isV6
@@ -102,13 +116,16 @@ export class ReceiveTable {
 
   /** Sets whether the next receive call expects destination addresses (packet info). */
   expectInfo(hasInfo: boolean): void {
-    // The kernel overwrites the length, but a zero length stays zero.
-    if (!hasInfo && !this.#hasInfo) return
     this.#hasInfo = hasInfo
-    const capacity = hasInfo ? CONTROL_STRIDE : 0
     const { words } = this.#headers
     const first = MMSGHDR.CONTROL_LENGTH >> 2
-    for (let i = 0; i < BATCH_DATAGRAMS; i++) words[i * WORDS_PER_HEADER + first] = capacity
+    for (let i = 0; i < this.#usedSlots; i++) words[i * WORDS_PER_HEADER + first] = CONTROL_STRIDE
+    this.#usedSlots = BATCH_DATAGRAMS
+  }
+
+  /** Records how many datagrams the receive call has returned, so that fewer headers are reset. */
+  setReceived(count: number): void {
+    this.#usedSlots = count
   }
 
   /** Returns the length of the datagram in slot `i`, at most the slot size. */
@@ -197,35 +214,45 @@ export class ReceiveTable {
     return this.infoBytes
   }
 
-  /** Copies the datagram in slot `i`, so that later batches do not overwrite it. */
-  save(i: number): SavedDatagram {
-    const slot = i * STRIDE
-    return {
-      message: this.slots.bytes.slice(slot, slot + this.lengthOf(i)),
-      name: this.names.bytes.slice(i * NAME_STRIDE, (i + 1) * NAME_STRIDE),
-      control: this.controls.bytes.slice(i * CONTROL_STRIDE, (i + 1) * CONTROL_STRIDE),
-      controlBytes: this.#headers.words[i * WORDS_PER_HEADER + (MMSGHDR.CONTROL_LENGTH >> 2)] ?? 0,
-    }
+  /**
+   * Copies the datagram in slot `i`, so that later batches do not overwrite it. Uses the memory of
+   * `spare` if that is large enough.
+   */
+  save(i: number, spare?: SavedDatagram): SavedDatagram {
+    const messageWords = (this.lengthOf(i) + 3) >> 2
+    const words = SAVED.MESSAGE + Math.max(messageWords, USUAL_MESSAGE_WORDS)
+    const saved = spare !== undefined && spare.length >= words ? spare : new Int32Array(words)
+    const header = i * WORDS_PER_HEADER
+    saved[SAVED.LENGTH] = this.lengthOf(i)
+    saved[SAVED.CONTROL_LENGTH] = this.#headers.words[header + (MMSGHDR.CONTROL_LENGTH >> 2)] ?? 0
+    copyWords(this.names.words, i * NAME_WORDS, saved, SAVED.NAME, NAME_WORDS)
+    copyWords(this.controls.words, i * CONTROL_WORDS, saved, SAVED.CONTROL, CONTROL_WORDS)
+    copyWords(this.slots.words, i * (STRIDE >> 2), saved, SAVED.MESSAGE, messageWords)
+    return saved
   }
 
   /**
-   * Copies a saved datagram into the slot reserved for queries answered outside a batch.
-   * Returns that slot's index.
+   * Copies a saved datagram into slot `i`, and returns `i`. The default is the slot reserved for
+   * queries that are answered outside a batch.
    */
-  restore({ message, name, control, controlBytes }: SavedDatagram): number {
-    this.slots.bytes.set(message, DEFERRED_SLOT * STRIDE)
-    this.names.bytes.set(name, DEFERRED_SLOT * NAME_STRIDE)
-    this.controls.bytes.set(control, DEFERRED_SLOT * CONTROL_STRIDE)
-    const header = DEFERRED_SLOT * WORDS_PER_HEADER
-    this.#headers.words[header + (MMSGHDR.CONTROL_LENGTH >> 2)] = controlBytes
+  restore(saved: SavedDatagram, i: number = DEFERRED_SLOT): number {
+    const length = saved[SAVED.LENGTH] ?? 0
+    const controlBytes = saved[SAVED.CONTROL_LENGTH] ?? 0
+    const { words } = this.#headers
+    words[i * WORDS_PER_HEADER + (MMSGHDR.LENGTH >> 2)] = length
+    words[i * WORDS_PER_HEADER + (MMSGHDR.CONTROL_LENGTH >> 2)] = controlBytes
+    copyWords(saved, SAVED.NAME, this.names.words, i * NAME_WORDS, NAME_WORDS)
+    copyWords(saved, SAVED.CONTROL, this.controls.words, i * CONTROL_WORDS, CONTROL_WORDS)
+    copyWords(saved, SAVED.MESSAGE, this.slots.words, i * (STRIDE >> 2), (length + 3) >> 2)
     this.#hasInfo = controlBytes > 0
-    return DEFERRED_SLOT
+    if (i !== DEFERRED_SLOT) this.#usedSlots = Math.max(this.#usedSlots, i + 1)
+    return i
   }
 
-  /** Returns the bytes to which `restore` copies a datagram's message. */
-  viewRestored({ message }: SavedDatagram): Uint8Array {
+  /** Returns the bytes to which `restore` copies a datagram's message by default. */
+  viewRestored(saved: SavedDatagram): Uint8Array {
     const start = DEFERRED_SLOT * STRIDE
-    return this.slots.bytes.subarray(start, start + message.length)
+    return this.slots.bytes.subarray(start, start + (saved[SAVED.LENGTH] ?? 0))
   }
 
   /**
@@ -242,12 +269,17 @@ export class ReceiveTable {
   }
 }
 
-/** A copy of a datagram that is answered outside its batch. */
-export interface SavedDatagram {
-  readonly message: Uint8Array
-  readonly name: Uint8Array
-  readonly control: Uint8Array
-  readonly controlBytes: number
+/** A copy of a datagram that is answered outside its batch, in the layout `SAVED`. */
+export type SavedDatagram = Int32Array
+
+function copyWords(
+  source: Int32Array,
+  from: number,
+  target: Int32Array,
+  to: number,
+  count: number,
+): void {
+  for (let k = 0; k < count; k++) target[to + k] = source[from + k] ?? 0
 }
 
 function isEqual(words: Int32Array, a: number, b: number, count: number): boolean {

@@ -8,7 +8,7 @@ import {
   SYS,
   type Libc,
 } from '../../libc/libc.ts'
-import { LoopWait } from './loop-wait.ts'
+import { readLoopTimeout } from './event-set.ts'
 import { BATCH_DATAGRAMS, ReceiveTable, STRIDE } from './receive-table.ts'
 import { SendTable } from './send-table.ts'
 import { NativeSockets } from './socket.ts'
@@ -33,7 +33,7 @@ const ANSWER_BYTES = 100
 export function selfTestBatchEngine(open: () => Libc = openLibc): string | undefined {
   try {
     const libc = open()
-    if (new LoopWait(libc).loopMs < -1) return 'cannot read the event loop timeout'
+    if (readLoopTimeout(libc) < -1) return 'cannot read the event loop timeout'
     const sockets = new NativeSockets(libc)
     const hasIPv6 = canOpen(sockets, '::1')
     const isIPv6Only = hasIPv6 && !canOpen(sockets, '127.0.0.1')
@@ -48,8 +48,11 @@ export function selfTestBatchEngine(open: () => Libc = openLibc): string | undef
   }
 }
 
-/** Checks the layout of epoll's events with two new sockets, which are writable at once. */
-function isEpollWorking({ functions, allocate }: Libc): boolean {
+/**
+ * Checks the layout of epoll's events with two new sockets, which are writable at once, and that
+ * libuv's own epoll descriptor can be watched.
+ */
+function isEpollWorking({ functions, allocate, loop }: Libc): boolean {
   const { address, view, bytes } = allocate(4 * EPOLL_EVENT.SIZE)
   const epoll = functions.epoll_create1(SYS.EPOLL_CLOEXEC)
   const fds = [0, 1].map(() => functions.socket(SYS.AF_INET, SYS.SOCK_DGRAM | SYS.SOCK_CLOEXEC, 0))
@@ -60,9 +63,12 @@ function isEpollWorking({ functions, allocate }: Libc): boolean {
   }
   bytes.fill(0)
   functions.epoll_wait(epoll, address, fds.length, 0)
+  const loopFd = functions.uv_backend_fd(loop)
+  const canNest = functions.epoll_ctl(epoll, SYS.EPOLL_CTL_ADD, loopFd, address) === 0
   for (const fd of [...fds, epoll]) functions.close(fd)
-  return fds.every((_, i) =>
-    fds.includes(view.getInt32(i * EPOLL_EVENT.SIZE + EPOLL_EVENT.FD, true)),
+  return (
+    canNest &&
+    fds.every((_, i) => fds.includes(view.getInt32(i * EPOLL_EVENT.SIZE + EPOLL_EVENT.FD, true)))
   )
 }
 
@@ -198,14 +204,13 @@ class RoundTrip {
 
   #receive(on: BatchSocket, table: ReceiveTable): number {
     const { functions } = this.#libc
-    const wait = new LoopWait(this.#libc)
-    wait.watch([on.fd])
     table.expectInfo(on.hasInfo)
     const deadline = performance.now() + WAIT_MS
     do {
-      wait.wait(10)
       const count = functions.recvmmsg(on.fd, table.address, BATCH_DATAGRAMS, SYS.MSG_DONTWAIT, 0n)
       if (count > 0) return count
+      // Without descriptors, `poll` only sleeps.
+      functions.poll(0n, 0n, 10)
     } while (performance.now() < deadline)
     return 0
   }

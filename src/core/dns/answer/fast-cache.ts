@@ -1,7 +1,9 @@
 import type { CachedAnswer } from '../forward/cache.ts'
-import { EntryWriter } from '../forward/cache-entry.ts'
+import type { CacheEntry } from '../forward/cache-entry.ts'
+import { EntryWriter } from '../forward/entry-writer.ts'
+import type { ResolutionOutcome } from '../forward/resolution.ts'
 import type { FastQuery } from '../message/fast-query.ts'
-import { MessageWriter } from '../message/message-writer.ts'
+import { MessageWriter, POINTER_MAX } from '../message/message-writer.ts'
 import type { ResponseSummary } from './response-summary.ts'
 
 /** Offset of the question name, which follows the 12-byte header. */
@@ -11,6 +13,8 @@ const QNAME = 12
  * per address family.
  */
 const BUFFERS_MAX = 2
+/** Returned instead of an offset if the cache has nothing that could be served. */
+export const CACHE_MISS = -1
 
 /**
  * The cache of upstream answers, as seen by the fast path (the optimized handler for common
@@ -21,11 +25,12 @@ export interface FastCacheSource {
   readonly isAllowed: boolean
   /** Current time in ms, on the clock that cache entries use. Set before each query. */
   readonly now: number
-  /**
-   * Returns the cached answer to the query. Returns undefined if there is none or if the general
-   * `Responder` must serve it, for example to start a prefetch.
-   */
+  /** Returns the outcome of the upstream query for which the query has waited, if any. */
+  findFetched(query: FastQuery): ResolutionOutcome | undefined
+  /** Returns the cached answer to the query, which may have expired. */
   findCached(query: FastQuery): CachedAnswer | undefined
+  /** Makes a query that has missed the cache pending. Returns false if it is not forwarded. */
+  beginLookup(query: FastQuery): boolean
   /** Records a cache hit. Called when the cached answer is served. */
   recordHit(cached: CachedAnswer): void
   reportBug(error: unknown): void
@@ -49,8 +54,8 @@ export class FastCacheAnswer {
   }
 
   /**
-   * Writes the cached records and returns their end offset. Returns 0 if nothing was written, in
-   * which case the general `Responder` must answer.
+   * Writes the cached records and returns their end offset. Returns 0 or `CACHE_MISS` if nothing
+   * was written, in which case the general `Responder` can answer.
    */
   write(packet: DataView, base: number, query: FastQuery): number {
     try {
@@ -61,20 +66,41 @@ export class FastCacheAnswer {
     }
   }
 
+  /** Makes a query for which `write` has returned `CACHE_MISS` pending, if it is forwarded. */
+  beginLookup(query: FastQuery): boolean {
+    try {
+      return this.#cache.beginLookup(query)
+    } catch (error) {
+      this.#cache.reportBug(error)
+      return false
+    }
+  }
+
   #write(packet: DataView, base: number, query: FastQuery): number {
-    const cached = this.#cache.findCached(query)
-    if (cached === undefined) return 0
-    const { entry } = cached
+    const cache = this.#cache
+    const options = this.#writeOptions
+    if (!cache.isAllowed) return 0
+    const fetched = cache.findFetched(query)
+    if (fetched !== undefined) {
+      if (fetched.kind === 'failure' || !isComplete(fetched.entry, query)) return 0
+      options.age = options.rotation = 0
+      return this.#writeEntry(packet, base, query, fetched.entry)
+    }
+    const cached = cache.findCached(query)
+    if (cached?.isUsable(cache.now) !== true) return CACHE_MISS
+    // The general `Responder` starts prefetches, and serves stale answers.
+    if (!cached.isYoung(cache.now) || !isComplete(cached.entry, query)) return 0
+    cache.recordHit(cached)
+    options.age = cached.age(cache.now)
+    options.rotation = cached.hits
+    return this.#writeEntry(packet, base, query, cached.entry)
+  }
+
+  #writeEntry(packet: DataView, base: number, query: FastQuery, entry: CacheEntry): number {
     const message = this.#messageFor(packet)
     message.begin(base, query.limit)
     message.at = query.questionEnd
-    // An unfinished CNAME chain ends in a name that needs another lookup.
-    if (entry.isUnfinished || entry.wireBytes > message.freeBytes) return 0
-    this.#cache.recordHit(cached)
-    const options = this.#writeOptions
-    options.age = cached.age(this.#cache.now)
-    options.rotation = cached.hits
-    this.#writer.write(message, entry, QNAME, options)
+    this.#writer.write(message, entry, QNAME, this.#writeOptions)
     const summary = this.#summary
     summary.isForwarded = true
     summary.isAuthentic = entry.isAuthentic
@@ -91,4 +117,9 @@ export class FastCacheAnswer {
     this.#messages = [message, ...this.#messages].slice(0, BUFFERS_MAX)
     return message
   }
+}
+
+/** Returns true if an entry fits as it is, and its CNAME chain needs no further lookup. */
+function isComplete(entry: CacheEntry, { questionEnd, limit }: FastQuery): boolean {
+  return !entry.isUnfinished && questionEnd + entry.wireBytes <= Math.min(limit, POINTER_MAX)
 }

@@ -6,7 +6,7 @@ import { RCODE, TYPE } from '../protocol.ts'
 import { ViewMatcher } from '../locality/views.ts'
 import { ClientSubnet } from '../locality/client-subnet.ts'
 import type { DnsClient } from '../message/client.ts'
-import { FastCacheAnswer, type FastCacheSource } from './fast-cache.ts'
+import { CACHE_MISS, FastCacheAnswer, type FastCacheSource } from './fast-cache.ts'
 import { FastNode } from './fast-node.ts'
 import { FastQuery, OPT_BYTES } from '../message/fast-query.ts'
 import { FastService } from './fast-service.ts'
@@ -100,6 +100,8 @@ export class FastPath {
   readonly #forwardedDomains: ResponderSettings['forwardedDomains']
   readonly #views: ViewMatcher | undefined
   readonly #emptyAnswers: EmptyAnswers | undefined
+  /** True if the last query was for a name that is neither local nor cached. */
+  #isMiss = false
 
   constructor(deps: FastPathDeps) {
     const { memory, settings, rng, client, cache, isTcp = false } = deps
@@ -124,8 +126,7 @@ export class FastPath {
     // Queries with an ECS option take the full path.
     this.#views =
       views.length === 0 ? undefined : new ViewMatcher(views, client, new ClientSubnet([]))
-    // The cache fast path is not yet used over connections.
-    this.#cacheAnswer = cache && !isTcp ? new FastCacheAnswer(cache, summary) : undefined
+    this.#cacheAnswer = cache && new FastCacheAnswer(cache, summary)
   }
 
   /**
@@ -136,6 +137,7 @@ export class FastPath {
    */
   respond(packet: DataView, base: number, length: number, capacity: number): number {
     const query = this.#query
+    this.#isMiss = false
     if (!query.parse(packet, base, length)) return 0
     if (query.limit + OPT_BYTES + SLACK > capacity || isSpecialType(query.type)) return 0
     this.summary.reset(query.type)
@@ -149,11 +151,20 @@ export class FastPath {
       block === 0
         ? this.#writeMiss(packet, base, query, encloser)
         : this.#write(packet, base, query, block)
-    if (end === 0) return 0
+    this.#isMiss = end === CACHE_MISS
+    if (end <= 0) return 0
     if (this.summary.answers === 0 && !this.summary.isForwarded) {
       if (block === 0 || isEmptyName(this.#table, block)) this.#emptyAnswers?.record(hash)
     }
     return this.#finish(packet, base, query, end)
+  }
+
+  /**
+   * Spares the general `Responder` a query that `respond` has just declined for a cache miss.
+   * Returns true if the query's question is now pending, as it would be after the `Responder`.
+   */
+  beginLookup(): boolean {
+    return this.#isMiss && this.#cacheAnswer?.beginLookup(this.#query) === true
   }
 
   /**

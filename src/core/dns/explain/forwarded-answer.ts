@@ -1,11 +1,10 @@
-import { parseDnsResponse } from '../forward/parse-response.ts'
 import { findNonexistentDomain } from '../forward/special-use-names.ts'
-import { formatName, lowerName, parseName } from '../name.ts'
+import { formatName, parseName } from '../name.ts'
 import { EDE, TYPE } from '../protocol.ts'
 import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import type { Explanation } from './explainer.ts'
 import type { ForwardingDetails } from './forwarded.ts'
-import { readAnswerRecords } from './read-answer.ts'
+import { readAnswerRecords, readRcode } from './read-answer.ts'
 import { rcodeName } from './rcode-name.ts'
 
 export interface ForwardedAnswer extends ForwardingDetails {
@@ -41,7 +40,7 @@ export function withForwardedAnswer(
     : (HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded))
   return {
     ...explanation,
-    rcode: rcodeName(parseDnsResponse(message)?.rcode ?? 0),
+    rcode: rcodeName(readRcode(message)),
     answers,
     forwarded,
     suggestion: isFound ? undefined : suggestion,
@@ -60,8 +59,7 @@ export function joinHints(
 }
 
 function specialUseHint(name: string, { suffix }: ForwardingDetails): string | undefined {
-  const domain =
-    suffix === undefined ? findNonexistentDomain(lowerName(parseName(name))) : undefined
+  const domain = suffix === undefined ? findNonexistentDomain(parseName(name)) : undefined
   if (domain === undefined) return undefined
   const rule = 'are forwarded only if dns.forward_zones lists their domain'
   return `names below ${formatName(domain)} ${rule}`

@@ -1,4 +1,4 @@
-import { parseDnsResponse } from '../forward/parse-response.ts'
+import { ReplyIndex } from '../forward/reply-index.ts'
 import { formatName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { formatRdata } from '../records/rdata.ts'
@@ -16,10 +16,17 @@ export interface FormattedRecord {
 /** An unassigned type code, used to format RDATA in the generic hex form. */
 const UNKNOWN_TYPE = 65_534
 
+const reply = new ReplyIndex()
+
+/** Returns the extended response code of a complete DNS message. */
+export function readRcode(bytes: Uint8Array): number {
+  return reply.parse(bytes) ? reply.rcode : 0
+}
+
 /** Parses and formats the answer section of a complete DNS message. */
 export function readAnswerRecords(bytes: Uint8Array): readonly FormattedRecord[] {
-  const { answers = [] } = parseDnsResponse(bytes) ?? {}
-  return answers.map(({ owner, type, ttl, data }) => {
+  return Array.from({ length: reply.parse(bytes) ? reply.answers : 0 }, (_, i) => {
+    const { owner, type, ttl, data } = reply.recordAt(i)
     return { name: formatName(owner), type, ttl, data: formatData(type, data) }
   })
 }

@@ -4,7 +4,7 @@ import type { Upstream } from './upstream.ts'
  * How long a tier's servers are retried before the next tier is asked. A fallback may know other
  * names, so one lost packet must not send a question there.
  */
-const TIER_PATIENCE_MS = 1_200
+export const TIER_PATIENCE_MS = 1_200
 /** A server that is down gets two round trips, and at least this time, before an untried one. */
 const HEAD_START_MS = 50
 

@@ -1,85 +1,107 @@
-import { listCnameTargets, NO_ENTRY, type CacheEntry } from './cache-entry.ts'
-import { nameInKey, questionKey, type ForwardQuestion } from './question.ts'
+import type { FastQuery } from '../message/fast-query.ts'
+import { DOMAIN_NAME_MAX } from '../name.ts'
+import { TYPE } from '../protocol.ts'
+import { hashName } from '../table/name-hash.ts'
+import { CacheArena, SLOT } from './cache-arena.ts'
+import { CacheEntry } from './cache-entry.ts'
+import { tagOf, tagOfQuery, type ForwardQuestion } from './question.ts'
 
-/** Memory overhead of a cache entry's objects and map slot, measured and rounded up. */
-const OVERHEAD_BYTES = 480
-const RECORD_OVERHEAD_BYTES = 80
-/**
- * The share of its entries that a full cache evicts beyond need. Finding the oldest entry of a Map
- * takes time in proportion to the entries deleted before it, so it must be rare.
- */
-const EVICTION_SHARE = 1 / 512
 /** Time for which a stale answer is served before the refresh is retried (RFC 8767 §5). */
 const RECHECK_MS = 30_000
 /** Minimum number of cache hits before an entry is prefetched. */
 const PREFETCH_HITS_MIN = 2
 /** An entry may be prefetched once no more than this fraction of its TTL remains. */
 const PREFETCH_SHARE = 0.1
+/** The number of hits wraps around, and stays a small integer. */
+const HITS_MASK = 0x3fff_ffff
 
-/**
- * Cache hits on the fast path do not update the LRU order. An entry whose LRU position has not been
- * updated for this long is therefore served by the general `Responder`, which updates it.
- */
-const LRU_REFRESH_MS = 10_000
-
-/** Tests a name, given as its `nameKey`. */
-export type NameFilter = (name: string) => boolean
+/** Tests the uncompressed name that begins at `bytes[from]`, in any letter case. */
+export type NameFilter = (bytes: Uint8Array, from: number) => boolean
 
 export interface CacheSettings {
   readonly bytesMax: number
   /** How long after expiry an entry may still be served stale. 0 disables stale answers. */
   readonly staleMs: number
+  /** Seeds for hashing names. They must be those of the zone table, which `FastQuery` uses. */
+  readonly hashKeys: readonly [number, number]
 }
 
-/** A cache entry with its expiry and usage state. Times are in ms on the caller's clock. */
+/**
+ * A view of a cache entry with its expiry and usage state. It is valid until the next `put`. Times
+ * are in ms on the caller's clock.
+ */
 export class CachedAnswer {
-  entry: CacheEntry
-  /** The cache key, or an empty string after eviction. */
-  key: string
-  readonly storedAt: number
-  expiresAt: number
-  hits = 0
-  /** Time until which the stale answer is served without querying upstream. */
-  staleUntil = 0
-  isRefreshing = false
-  /** Time at which the entry's LRU position was last updated. */
-  usedAt: number
-  readonly bytes: number
+  readonly entry: CacheEntry
+  readonly #view: DataView
+  #slot = 0
 
-  constructor(key: string, entry: CacheEntry, now: number, bytes: number) {
-    this.key = key
-    this.entry = entry
-    this.usedAt = now
-    this.storedAt = now
-    this.expiresAt = now + entry.ttl * 1_000
-    this.bytes = bytes
+  constructor({ bytes, view }: CacheArena) {
+    this.entry = new CacheEntry(bytes, view)
+    this.#view = view
+  }
+
+  moveTo(slot: number): this {
+    this.#slot = slot
+    this.entry.at = slot + SLOT.ENTRY
+    return this
+  }
+
+  get hits(): number {
+    return this.#view.getInt32(this.#slot + SLOT.HITS, true)
+  }
+
+  get expiresAt(): number {
+    return this.#view.getFloat64(this.#slot + SLOT.EXPIRES_AT, true)
+  }
+
+  /** Time until which the stale answer is served without querying upstream. */
+  get staleUntil(): number {
+    return this.#view.getFloat64(this.#slot + SLOT.STALE_UNTIL, true)
+  }
+
+  get isRefreshing(): boolean {
+    return this.#view.getUint8(this.#slot + SLOT.IS_REFRESHING) === 1
+  }
+
+  set isRefreshing(isRefreshing: boolean) {
+    this.#view.setUint8(this.#slot + SLOT.IS_REFRESHING, isRefreshing ? 1 : 0)
+  }
+
+  /** Starts the life of the entry. */
+  reset(now: number): void {
+    this.#view.setInt32(this.#slot + SLOT.HITS, 0, true)
+    this.#view.setFloat64(this.#slot + SLOT.STORED_AT, now, true)
+    this.setTimes(now + this.entry.ttl * 1_000, 0)
+    this.isRefreshing = false
+  }
+
+  setTimes(expiresAt: number, staleUntil: number): void {
+    this.#view.setFloat64(this.#slot + SLOT.EXPIRES_AT, expiresAt, true)
+    this.#view.setFloat64(this.#slot + SLOT.STALE_UNTIL, staleUntil, true)
+  }
+
+  addHit(): void {
+    this.#view.setInt32(this.#slot + SLOT.HITS, (this.hits + 1) & HITS_MASK, true)
   }
 
   isFresh(now: number): boolean {
     return now < this.expiresAt
   }
 
-  age(now: number): number {
-    return Math.floor((now - this.storedAt) / 1_000)
+  /** Returns true if the entry can be served without an upstream query, fresh or stale. */
+  isUsable(now: number): boolean {
+    return now < this.expiresAt || now < this.staleUntil
   }
 
-  /**
-   * Returns true if the entry can be served without cache maintenance: it is not near expiry, so it
-   * needs no prefetch, and its LRU position was updated recently.
-   */
-  isFastServable(now: number): boolean {
-    if (now - this.usedAt > LRU_REFRESH_MS) return false
+  /** Returns true if the entry is fresh, and not yet due for a prefetch. */
+  isYoung(now: number): boolean {
     return this.expiresAt - now > this.entry.ttl * 1_000 * PREFETCH_SHARE
   }
 
-  get isEvicted(): boolean {
-    return this.key === ''
-  }
-
-  /** Drops the entry's data, so that remaining references retain almost no memory. */
-  markEvicted(): void {
-    this.entry = NO_ENTRY
-    this.key = ''
+  /** Returns the whole seconds since the entry was cached. */
+  age(now: number): number {
+    const storedAt = this.#view.getFloat64(this.#slot + SLOT.STORED_AT, true)
+    return Math.max(0, Math.floor((now - storedAt) / 1_000))
   }
 
   /**
@@ -87,49 +109,75 @@ export class CachedAnswer {
    * expire. Marks the entry as refreshing, so that later calls return false.
    */
   claimPrefetch(now: number): boolean {
-    if (this.isRefreshing || this.hits < PREFETCH_HITS_MIN) return false
-    if (this.expiresAt - now > this.entry.ttl * 1_000 * PREFETCH_SHARE) return false
+    if (this.isRefreshing || this.hits < PREFETCH_HITS_MIN || this.isYoung(now)) return false
     this.isRefreshing = true
     return true
   }
 }
 
-/** LRU cache of upstream DNS answers, keyed by question and bounded in bytes. */
+/** The cache of upstream DNS answers, keyed by question and bounded in bytes. */
 export class ForwardCache {
   readonly #settings: CacheSettings
-  /** Entries in LRU order, which relies on a Map's insertion order. */
-  readonly #entries = new Map<string, CachedAnswer>()
-  #bytes = 0
-  /** Number of entries evicted to stay within the size limit. */
-  evictions = 0
+  readonly #arena: CacheArena
+  /** The reused view for the fast path, and another for this class. */
+  readonly #found: CachedAnswer
+  readonly #current: CachedAnswer
+  readonly #name = new Uint8Array(DOMAIN_NAME_MAX)
+  readonly #nameView = new DataView(this.#name.buffer)
 
   constructor(settings: CacheSettings) {
     this.#settings = settings
+    this.#arena = new CacheArena(settings.bytesMax)
+    this.#found = new CachedAnswer(this.#arena)
+    this.#current = new CachedAnswer(this.#arena)
   }
 
   get bytes(): number {
-    return this.#bytes
+    return this.#arena.usedBytes
   }
 
   get size(): number {
-    return this.#entries.size
+    return this.#arena.count
+  }
+
+  /** Number of entries evicted to stay within the size limit. */
+  get evictions(): number {
+    return this.#arena.evictions
   }
 
   /** Returns the answer to a question, including an expired one that may be served stale. */
   find(question: ForwardQuestion, now: number): CachedAnswer | undefined {
-    return this.#getAndTouch(questionKey(question), now)
+    const { name } = question
+    const found = this.#arena.find(this.#load(name), tagOf(question), this.#nameView, name.length)
+    return this.#touch(found, now) ? new CachedAnswer(this.#arena).moveTo(found) : undefined
   }
 
+  /** Like `find`, but allocation-free. The next call moves the returned view. */
+  findForQuery(query: FastQuery, now: number): CachedAnswer | undefined {
+    const found = this.#arena.find(query.hash, tagOfQuery(query), query.keyView, query.nameLength)
+    return this.#touch(found, now) ? this.#found.moveTo(found) : undefined
+  }
+
+  /** Returns a keyed hash of a question. */
+  hashOf(question: ForwardQuestion): number {
+    return this.#load(question.name) ^ tagOf(question)
+  }
+
+  /** Replaces the answer to a question with a copy of `entry`, which must not be in the cache. */
   put(question: ForwardQuestion, entry: CacheEntry, now: number): void {
-    const key = questionKey(question)
-    this.#drop(key)
-    if (entry.ttl === 0) return
-    const overhead = OVERHEAD_BYTES + entry.records.length * RECORD_OVERHEAD_BYTES
-    const bytes = entry.wireBytes + key.length + overhead
-    if (bytes > this.#settings.bytesMax) return
-    this.#entries.set(key, new CachedAnswer(key, entry, now, bytes))
-    this.#bytes += bytes
-    if (this.#bytes > this.#settings.bytesMax) this.#evict()
+    const arena = this.#arena
+    const hash = this.#load(question.name)
+    const tag = tagOf(question)
+    const old = arena.find(hash, tag, this.#nameView, question.name.length)
+    if (old !== 0) arena.remove(old)
+    const { view, at, size, ttl } = entry
+    const slot = ttl === 0 ? 0 : arena.insert(hash, tag, size, old)
+    if (slot === 0) return
+    for (let i = 0; i < size; i += 4)
+      arena.view.setInt32(slot + SLOT.ENTRY + i, view.getInt32(at + i, true), true)
+    this.#current.moveTo(slot).reset(now)
+    // A name that is fetched again is in use.
+    if (old !== 0) arena.markUsed(slot)
   }
 
   /**
@@ -149,58 +197,45 @@ export class ForwardCache {
     const cached = this.find(question, now)
     if (cached === undefined) return false
     cached.isRefreshing = false
-    cached.staleUntil = now + RECHECK_MS
+    cached.setTimes(cached.expiresAt, now + RECHECK_MS)
     return true
   }
 
   /** Drops the answers that involve a matching name, and returns their number. */
   flush(matches: NameFilter): number {
     const before = this.size
-    for (const { key } of this.#involving(matches)) this.#drop(key)
+    this.#arena.forEach((slot) => {
+      if (involves(this.#current.moveTo(slot).entry, matches)) this.#arena.remove(slot)
+    })
     return before - this.size
   }
 
   /** Ends the TTL of the answers that involve a matching name. They can still be served stale. */
   expire(matches: NameFilter, now: number): void {
-    for (const cached of this.#involving(matches)) {
-      cached.expiresAt = Math.min(cached.expiresAt, now)
-      cached.staleUntil = 0
-    }
+    this.#arena.forEach((slot) => {
+      const cached = this.#current.moveTo(slot)
+      if (involves(cached.entry, matches)) cached.setTimes(Math.min(cached.expiresAt, now), 0)
+    })
   }
 
-  #involving(matches: NameFilter): Iterable<CachedAnswer> {
-    return this.#entries
-      .values()
-      .filter(({ key, entry }) => matches(nameInKey(key)) || listCnameTargets(entry).some(matches))
+  /** Copies a name to `#nameView`, and returns its hash. */
+  #load(name: Uint8Array): number {
+    const { hashKeys } = this.#settings
+    for (let i = 0; i < name.length; i++) this.#name[i] = name[i] ?? 0
+    return hashName(this.#nameView, 0, name.length, hashKeys[0], hashKeys[1])
   }
 
-  #getAndTouch(key: string, now: number): CachedAnswer | undefined {
-    const cached = this.#entries.get(key)
-    if (cached === undefined) return undefined
-    if (now >= cached.expiresAt + this.#settings.staleMs) {
-      this.#drop(key)
-      return undefined
-    }
-    this.#entries.delete(key)
-    this.#entries.set(key, cached)
-    cached.usedAt = now
-    return cached
+  /** Marks a slot as used. Returns false for no slot, and for one that is too old to be served. */
+  #touch(slot: number, now: number): boolean {
+    if (slot === 0) return false
+    const isKept = now < this.#current.moveTo(slot).expiresAt + this.#settings.staleMs
+    if (isKept) this.#arena.markUsed(slot)
+    else this.#arena.remove(slot)
+    return isKept
   }
+}
 
-  #drop(key: string): void {
-    const cached = this.#entries.get(key)
-    if (cached === undefined) return
-    this.#entries.delete(key)
-    this.#bytes -= cached.bytes
-    cached.markEvicted()
-  }
-
-  #evict(): void {
-    let spare = Math.floor(this.size * EVICTION_SHARE)
-    for (const key of this.#entries.keys()) {
-      if (this.#bytes <= this.#settings.bytesMax && spare-- === 0) return
-      this.#drop(key)
-      this.evictions++
-    }
-  }
+function involves(entry: CacheEntry, matches: NameFilter): boolean {
+  if (matches(entry.bytes, entry.nameAt)) return true
+  return entry.aliases > 0 && entry.listData(TYPE.CNAME).some((target) => matches(target, 0))
 }

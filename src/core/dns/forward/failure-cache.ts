@@ -22,8 +22,11 @@ interface CachedFailure {
  */
 export class FailureCache {
   readonly #failed = new Map<string, CachedFailure>()
+  /** From this time on, no failure matters. An empty cache spares each lookup its key. */
+  #obsoleteAt = 0
 
   has(question: ForwardQuestion, now: number): boolean {
+    if (this.#failed.size > 0 && now >= this.#obsoleteAt) this.clear()
     return this.#failed.size > 0 && now < (this.#failed.get(questionKey(question))?.until ?? 0)
   }
 
@@ -34,6 +37,7 @@ export class FailureCache {
     const waitMs = isRepeated ? Math.min(BACKOFF_MAX_MS, before.waitMs * 2) : BACKOFF_MIN_MS
     this.#failed.delete(key)
     this.#failed.set(key, { until: now + waitMs, waitMs })
+    this.#obsoleteAt = Math.max(this.#obsoleteAt, now + waitMs + BACKOFF_RESET_MS)
     evictOldest(this.#failed, FAILURES_MAX)
   }
 

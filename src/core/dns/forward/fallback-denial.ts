@@ -36,7 +36,7 @@ export function narrowDenial(
 ): CacheEntry {
   const deniesName = entry.isFallback && entry.rcode === RCODE.NXDOMAIN && entry.answers === 0
   return deniesName && !question.isDnssec && hasKeptAddress(question, cache, now)
-    ? { ...entry, rcode: RCODE.NOERROR, isAuthentic: false }
+    ? entry.copy({ rcode: RCODE.NOERROR, isAuthentic: false })
     : entry
 }
 

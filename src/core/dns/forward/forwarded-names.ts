@@ -5,17 +5,12 @@ import type { Scalar } from '../counters.ts'
 import { EDE, RCODE } from '../protocol.ts'
 import { isMetaType } from '../records/type-names.ts'
 import type { ForwardCache, CachedAnswer } from './cache.ts'
-import {
-  EntryWriter,
-  isParentAnswer,
-  type CacheEntry,
-  type EntryWriteOptions,
-} from './cache-entry.ts'
+import { isParentAnswer, type CacheEntry } from './cache-entry.ts'
+import { EntryWriter, type EntryWriteOptions } from './entry-writer.ts'
 import type { FailureCache } from './failure-cache.ts'
 import type { ResolutionOutcome } from './resolution.ts'
 import type { LoopProbe } from './loop-probe.ts'
-import { questionKey, type ForwardQuestion } from './question.ts'
-import { questionTag, type HotCache } from './hot-cache.ts'
+import { isQuestionOf, isSameQuestion, type ForwardQuestion } from './question.ts'
 import { answerSpecialUse, type SpecialUseSettings } from './special-use-names.ts'
 import type { ForwardRoute, ForwardRoutes } from './routes.ts'
 import type { UpstreamAddress } from './upstream-address.ts'
@@ -45,7 +40,7 @@ export interface PendingQuestion {
 
 /** The outcome of a pending upstream query, passed to the client query that waited for it. */
 export interface ResolvedQuestion {
-  readonly key: string
+  readonly question: ForwardQuestion
   readonly outcome: ResolutionOutcome
 }
 
@@ -56,7 +51,7 @@ export interface AnswerSource {
    * as `localhost`.
    */
   readonly route: ForwardRoute | undefined
-  /** The upstream that sent the answer, if any. */
+  /** The upstream that sent the answer, if it still belongs to the route. */
   readonly upstream: UpstreamAddress | undefined
   /** Age of the cached answer in seconds. Undefined if it was just fetched. */
   readonly ageSeconds: number | undefined
@@ -65,7 +60,6 @@ export interface AnswerSource {
 
 export interface ForwardedNamesDeps {
   readonly cache: ForwardCache
-  readonly hotCache: HotCache
   readonly failures: FailureCache
   readonly probe: LoopProbe
   readonly reserved: SpecialUseSettings
@@ -130,9 +124,10 @@ export class ForwardedNames {
    */
   get source(): AnswerSource | undefined {
     if (this.#question === undefined) return undefined
+    const route = this.routes.routeFor(this.#question)
     return {
-      route: this.routes.routeFor(this.#question),
-      upstream: this.#entry?.upstream,
+      route,
+      upstream: route?.upstreams.find(({ id }) => id === this.#entry?.upstreamId),
       ageSeconds: this.#cached?.age(this.now),
       isStale: this.#cached?.isFresh(this.now) === false,
     }
@@ -153,11 +148,7 @@ export class ForwardedNames {
     if (outcome !== undefined) return this.#useOutcome(outcome)
     if (isMetaType(type)) return this.#setError(RCODE.REFUSED, EDE.NOT_SUPPORTED)
     const cached = this.#deps.cache.find(question, this.now)
-    if (cached !== undefined && this.#isUsable(cached)) {
-      const tag = questionTag(type, question.isDnssec, question.isCheckingDisabled)
-      this.#deps.hotCache.set(cached, tag, query.keyView, length)
-      return this.#useCached(cached, question)
-    }
+    if (cached?.isUsable(this.now) === true) return this.#useCached(cached, question)
     return this.#handleMiss(question, (flags & RD) !== 0, cached !== undefined)
   }
 
@@ -177,7 +168,7 @@ export class ForwardedNames {
       return this.#useOutcome(outcome)
     }
     const cached = this.#deps.cache.find(question, this.now)
-    if (cached !== undefined && this.#isUsable(cached)) {
+    if (cached?.isUsable(this.now) === true) {
       this.#question = question
       return this.#useCached(cached, question)
     }
@@ -190,16 +181,30 @@ export class ForwardedNames {
     return FORWARD_LOOKUP.PENDING
   }
 
-  /**
-   * Returns the cached answer for a query on the fast path. Returns undefined if there is none, if
-   * the client may not use recursion, or if the entry needs a prefetch or an LRU update.
-   */
+  /** Returns the outcome of an upstream query that was made for a query on the fast path. */
+  findFetched(query: FastQuery): ResolutionOutcome | undefined {
+    for (const { question, outcome } of this.resolved)
+      if (isQuestionOf(question, query)) return outcome
+    return undefined
+  }
+
+  /** Returns the cached answer for a query on the fast path, which may have expired. */
   findCached(query: FastQuery): CachedAnswer | undefined {
-    if (!this.isAllowed) return undefined
-    const { type, wantsDnssec, idAndFlags, hash, keyView, nameLength } = query
-    const tag = questionTag(type, wantsDnssec, (idAndFlags & CD) !== 0)
-    const cached = this.#deps.hotCache.find(hash, tag, keyView, nameLength)
-    return cached?.isFastServable(this.now) === true ? cached : undefined
+    return this.#deps.cache.findForQuery(query, this.now)
+  }
+
+  /**
+   * Handles a query on the fast path that has no usable cached answer. Returns true if that sets
+   * `pending`, and false if the general `Responder` must answer.
+   */
+  beginLookup(query: FastQuery): boolean {
+    const { key, nameLength, type, wantsDnssec: isDnssec, idAndFlags } = query
+    this.begin()
+    if (isMetaType(type)) return false
+    const isCheckingDisabled = (idAndFlags & CD) !== 0
+    const question = { name: copyName(key, nameLength), type, isDnssec, isCheckingDisabled }
+    const hasStale = this.findCached(query) !== undefined
+    return this.#handleMiss(question, (idAndFlags & RD) !== 0, hasStale) === FORWARD_LOOKUP.PENDING
   }
 
   reportBug(error: unknown): void {
@@ -209,7 +214,7 @@ export class ForwardedNames {
 
   /** Records a hit on a fresh cache entry. */
   recordHit(cached: CachedAnswer): void {
-    cached.hits++
+    cached.addHit()
     this.#deps.count('cache_hits')
   }
 
@@ -232,17 +237,12 @@ export class ForwardedNames {
   }
 
   #findResolved(question: ForwardQuestion): ResolutionOutcome | undefined {
-    const key = questionKey(question)
-    return this.resolved.find((resolved) => resolved.key === key)?.outcome
+    return this.resolved.find((resolved) => isSameQuestion(resolved.question, question))?.outcome
   }
 
   #useOutcome(outcome: ResolutionOutcome): number {
     if (outcome.kind === 'failure') return this.#setError(RCODE.SERVFAIL, outcome.ede)
     return this.#setAnswer(outcome.entry, FRESH, EDE.NONE)
-  }
-
-  #isUsable(cached: CachedAnswer): boolean {
-    return cached.isFresh(this.now) || this.now < cached.staleUntil
   }
 
   #useCached(cached: CachedAnswer, question: ForwardQuestion): number {
@@ -257,7 +257,7 @@ export class ForwardedNames {
       const options = { age: cached.age(this.now), ttl: undefined, rotation: cached.hits }
       return this.#setAnswer(entry, options, EDE.NONE)
     }
-    cached.hits++
+    cached.addHit()
     this.#deps.count('cache_stale')
     const ede = entry.rcode === RCODE.NXDOMAIN ? EDE.STALE_NXDOMAIN : EDE.STALE_ANSWER
     return this.#setAnswer(entry, { age: 0, ttl: STALE_TTL, rotation: cached.hits }, ede)
@@ -309,7 +309,14 @@ export class ForwardedNames {
 
 function questionOf({ key, type, flags, wantsDnssec }: DnsQuery, length: number): ForwardQuestion {
   const isCheckingDisabled = (flags & CD) !== 0
-  return { name: key.slice(0, length), type, isDnssec: wantsDnssec, isCheckingDisabled }
+  return { name: copyName(key, length), type, isDnssec: wantsDnssec, isCheckingDisabled }
+}
+
+/** A loop is faster than `slice` for so few octets. */
+function copyName(key: Uint8Array, length: number): Uint8Array {
+  const name = new Uint8Array(length)
+  for (let i = 0; i < length; i++) name[i] = key[i] ?? 0
+  return name
 }
 
 const FRESH: EntryWriteOptions = { age: 0, ttl: undefined, rotation: 0 }

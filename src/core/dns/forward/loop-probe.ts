@@ -1,8 +1,9 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { latin1, parseName, prefixName } from '../name.ts'
-import { CLASS, RCODE, TYPE } from '../protocol.ts'
+import { RCODE, TYPE } from '../protocol.ts'
 import { encodeTxtStrings } from '../records/txt-rdata.ts'
-import { EntryBuilder, FIXED_BYTES, type CacheEntry } from './cache-entry.ts'
+import type { CacheEntry } from './cache-entry.ts'
+import { buildLocalEntry } from './entry-draft.ts'
 import type { ForwardQuestion } from './question.ts'
 
 /**
@@ -63,13 +64,11 @@ export class LoopProbe {
   answer({ name, type }: ForwardQuestion): CacheEntry | undefined {
     if (type !== TYPE.TXT || name[0] !== this.#label.length + NONCE_LENGTH) return undefined
     if (!latin1(name).startsWith(this.#label, 1)) return undefined
-    const builder = new EntryBuilder()
-    const record = { owner: name, type, class: CLASS.IN, ttl: 0, data: this.#proof }
-    builder.addAnswer(record, 0, 0)
-    return builder.build({ rcode: RCODE.NOERROR, isAuthentic: false, isUnfinished: false, ttl: 0 })
+    return buildLocalEntry(name, { rcode: RCODE.NOERROR, type, ttl: 0, data: this.#proof })
   }
 
-  isProof({ records, answers }: CacheEntry): boolean {
-    return answers === 1 && records[0]?.wire.slice(FIXED_BYTES) === latin1(this.#proof)
+  isProof(entry: CacheEntry): boolean {
+    const [text] = entry.listData(TYPE.TXT)
+    return entry.answers === 1 && text !== undefined && latin1(text) === latin1(this.#proof)
   }
 }

@@ -1,3 +1,4 @@
+import type { FastQuery } from '../message/fast-query.ts'
 import { latin1 } from '../name.ts'
 
 /** A class IN question to send to an upstream server. */
@@ -13,29 +14,48 @@ export interface ForwardQuestion {
   readonly isParentSide?: true
 }
 
-export const DO_BIT = 1
-export const CD_BIT = 2
-const PARENT_BIT = 8
+const DO_BIT = 1
+const CD_BIT = 2
+const PARENT_BIT = 4
+const TYPE_SHIFT = 3
+const FLAG_MASK = (1 << TYPE_SHIFT) - 1
+/** The CD flag in the header of a query. */
+const CD = 0x0010
 
+/** Packs the type and the flags into one number, which tells the questions for a name apart. */
+export function tagOf({
+  type,
+  isDnssec,
+  isCheckingDisabled,
+  isParentSide,
+}: ForwardQuestion): number {
+  return packTag(type, isDnssec, isCheckingDisabled) | (isParentSide ? PARENT_BIT : 0)
+}
+
+/** Returns the `tagOf` the question in a query. */
+export function tagOfQuery({ type, wantsDnssec, idAndFlags }: FastQuery): number {
+  return packTag(type, wantsDnssec, (idAndFlags & CD) !== 0)
+}
+
+/** Returns a Map key: the name, followed by one character for the type and one for the flags. */
 export function questionKey(question: ForwardQuestion): string {
-  return buildKey(question.name, question.type, bitsOf(question))
+  return latin1(question.name) + String.fromCharCode(question.type, tagOf(question) & FLAG_MASK)
 }
 
-/**
- * Builds a cache key: the name, followed by one character for the query type and one for the flag
- * bits.
- */
-function buildKey(name: Uint8Array, type: number, bits: number): string {
-  return latin1(name) + String.fromCharCode(type, bits)
+export function isSameQuestion(a: ForwardQuestion, b: ForwardQuestion): boolean {
+  return tagOf(a) === tagOf(b) && hasName(a, b.name, b.name.length)
 }
 
-/** Returns the `nameKey` of the name in a cache key. */
-export function nameInKey(key: string): string {
-  return key.slice(0, -2)
+export function isQuestionOf(question: ForwardQuestion, query: FastQuery): boolean {
+  return tagOf(question) === tagOfQuery(query) && hasName(question, query.key, query.nameLength)
 }
 
-function bitsOf({ isDnssec, isCheckingDisabled, isParentSide }: ForwardQuestion): number {
-  return (
-    (isDnssec ? DO_BIT : 0) | (isCheckingDisabled ? CD_BIT : 0) | (isParentSide ? PARENT_BIT : 0)
-  )
+function hasName({ name }: ForwardQuestion, other: Uint8Array, length: number): boolean {
+  if (name.length !== length) return false
+  for (let i = 0; i < length; i++) if (name[i] !== other[i]) return false
+  return true
+}
+
+function packTag(type: number, isDnssec: boolean, isCheckingDisabled: boolean): number {
+  return (type << TYPE_SHIFT) | (isDnssec ? DO_BIT : 0) | (isCheckingDisabled ? CD_BIT : 0)
 }

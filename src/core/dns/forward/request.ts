@@ -1,14 +1,16 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import type { ForwardQuestion } from './question.ts'
+import type { RouteRule } from './routes.ts'
+import type { CaseRandomization, Upstream } from './upstream.ts'
 
 /**
  * Maximum UDP response size accepted from upstreams, small enough to avoid fragmentation (DNS flag
  * day 2020).
  */
-export const UPSTREAM_UDP_BYTES = 1_232
+const UPSTREAM_UDP_BYTES = 1_232
 /** Maximum size of a UDP response without EDNS (RFC 1035 §2.3.4). */
-export const NO_EDNS_UDP_BYTES = 512
+const NO_EDNS_UDP_BYTES = 512
 
 const HEADER_BYTES = 12
 const OPT_BYTES = 11
@@ -17,10 +19,6 @@ const AD = 0x0020
 const CD = 0x0010
 const QR = 0x8000
 const OPCODE_BITS = 0x7800
-
-// A view of a small new array would make V8 move that array out of its heap, which is slow.
-const scratch = new Uint8Array(NO_EDNS_UDP_BYTES)
-const view = new DataView(scratch.buffer)
 
 export interface UpstreamRequestOptions {
   /** Whether to randomize the name's letter case (0x20), which the response must echo. */
@@ -41,6 +39,24 @@ export interface UpstreamRequest {
   readonly hasEdns: boolean
   /** Offset of the end of the question section in `packet`. */
   readonly questionEnd: number
+  /** The size of the largest response that the upstream may send over UDP. */
+  readonly responseBytesMax: number
+}
+
+/** Returns how to ask an upstream of a route, given what is known about that upstream. */
+export function chooseRequestOptions(
+  upstream: Upstream,
+  route: RouteRule,
+  randomization: CaseRandomization,
+  now: number,
+): UpstreamRequestOptions {
+  const isPublicDefault = route.suffix.length === 1 && upstream.isPublic
+  const wantsCase = randomization === 'auto' ? isPublicDefault : randomization
+  return {
+    randomizesCase: wantsCase && upstream.preservesCase(now),
+    hasEdns: upstream.hasEdns(now),
+    wantsAuthentic: upstream.isTrusted,
+  }
 }
 
 /**
@@ -55,50 +71,48 @@ export function buildUpstreamRequest(
   const { name, type, isDnssec, isCheckingDisabled } = question
   const { hasEdns, randomizesCase, wantsAuthentic } = options
   const questionEnd = HEADER_BYTES + name.length + 4
-  const end = questionEnd + (hasEdns ? OPT_BYTES : 0)
-  scratch.fill(0, 0, end)
-  view.setUint16(0, rng.u32() >>> 16)
-  view.setUint16(2, RD | (isCheckingDisabled ? CD : 0) | (wantsAuthentic ? AD : 0))
-  view.setUint16(4, 1)
-  view.setUint16(10, hasEdns ? 1 : 0)
-  scratch.set(name, HEADER_BYTES)
-  if (randomizesCase) randomizeCase(scratch.subarray(HEADER_BYTES, HEADER_BYTES + name.length), rng)
-  view.setUint16(questionEnd - 4, type)
-  view.setUint16(questionEnd - 2, CLASS.IN)
+  // A DataView would make V8 move this small array out of its heap, which is slow.
+  const packet = new Uint8Array(questionEnd + (hasEdns ? OPT_BYTES : 0))
+  putUint16(packet, 0, rng.u32() >>> 16)
+  putUint16(packet, 2, RD | (isCheckingDisabled ? CD : 0) | (wantsAuthentic ? AD : 0))
+  putUint16(packet, 4, 1)
+  putUint16(packet, 10, hasEdns ? 1 : 0)
+  for (let i = 0; i < name.length; i++) packet[HEADER_BYTES + i] = name[i] ?? 0
+  if (randomizesCase) randomizeCase(packet, HEADER_BYTES + name.length, rng)
+  putUint16(packet, questionEnd - 4, type)
+  putUint16(packet, questionEnd - 2, CLASS.IN)
   if (hasEdns) {
-    view.setUint16(questionEnd + 1, TYPE.OPT)
-    view.setUint16(questionEnd + 3, UPSTREAM_UDP_BYTES)
-    view.setUint16(questionEnd + 7, isDnssec ? 0x8000 : 0)
+    putUint16(packet, questionEnd + 1, TYPE.OPT)
+    putUint16(packet, questionEnd + 3, UPSTREAM_UDP_BYTES)
+    putUint16(packet, questionEnd + 7, isDnssec ? 0x8000 : 0)
   }
-  return { packet: scratch.slice(0, end), hasEdns, questionEnd }
+  const responseBytesMax = hasEdns ? UPSTREAM_UDP_BYTES : NO_EDNS_UDP_BYTES
+  return { packet, hasEdns, questionEnd, responseBytesMax }
+}
+
+function putUint16(packet: Uint8Array, at: number, value: number): void {
+  packet[at] = value >> 8
+  packet[at + 1] = value
 }
 
 /**
- * Randomizes the case of each letter. Length octets are below 64, so they are never mistaken for
- * letters.
+ * Randomizes the case of each letter of the query name. Length octets are below 64, so they are
+ * never mistaken for letters.
  */
-function randomizeCase(name: Uint8Array, rng: Rng): void {
+function randomizeCase(packet: Uint8Array, nameEnd: number, rng: Rng): void {
   let bits = 0
   let bitsLeft = 0
-  for (let i = 0; i < name.length; i++) {
-    const octet = name[i] ?? 0
+  for (let i = HEADER_BYTES; i < nameEnd; i++) {
+    const octet = packet[i] ?? 0
     if (octet < 0x61 || octet > 0x7a) continue
     if (bitsLeft === 0) {
       bits = rng.u32()
       bitsLeft = 32
     }
-    if (bits & 1) name[i] = octet - 0x20
+    if (bits & 1) packet[i] = octet - 0x20
     bits >>>= 1
     bitsLeft--
   }
-}
-
-/**
- * Changes the question of a matching response to lower case. Compressed names point into the
- * question, and would otherwise show its random case to clients.
- */
-export function restoreCase(response: Uint8Array, { name }: ForwardQuestion): void {
-  response.set(name, HEADER_BYTES)
 }
 
 /** How a received packet matches an upstream request. */
@@ -137,7 +151,8 @@ export function matchResponse({ packet, questionEnd }: UpstreamRequest, bytes: U
 function compareQuestion(packet: Uint8Array, bytes: Uint8Array, end: number): number {
   let match: number = RESPONSE_MATCH.EXACT
   for (let i = HEADER_BYTES; i < end; i++) {
-    const [sent = 0, received = 0] = [packet[i], bytes[i]]
+    const sent = packet[i] ?? 0
+    const received = bytes[i] ?? 0
     if (sent === received) continue
     const isLetter = (sent | 0x20) >= 0x61 && (sent | 0x20) <= 0x7a
     if (i >= end - 4 || !isLetter || (sent ^ received) !== 0x20) return RESPONSE_MATCH.MISMATCH

@@ -3,18 +3,15 @@ import { EDE, RCODE } from '../protocol.ts'
 import { AttemptSchedule } from './attempt-schedule.ts'
 import { isParentAnswer, type CacheEntry } from './cache-entry.ts'
 import type { ForwardQuestion } from './question.ts'
-import { parseDnsResponse, rejectsEdns, type UpstreamResponse } from './parse-response.ts'
+import { REPLY_READER, type TtlLimits } from './reply-reader.ts'
 import {
   RESPONSE_MATCH,
   matchResponse,
-  NO_EDNS_UDP_BYTES,
-  UPSTREAM_UDP_BYTES,
   buildUpstreamRequest,
-  restoreCase,
+  chooseRequestOptions,
   type UpstreamRequest,
 } from './request.ts'
 import type { ForwardRoute } from './routes.ts'
-import { scrubResponse } from './scrub.ts'
 import { orderUpstreams, type CaseRandomization, type Upstream } from './upstream.ts'
 
 /**
@@ -28,11 +25,6 @@ const PARENT_TIMEOUT_MS = 2_000
 const LOOP_TIMEOUT_MS = 1_000
 /** The pauses after which the last usable server is asked again if it refuses, as under a burst. */
 const REFUSAL_PAUSES_MS = [250, 500, 1_000]
-/**
- * Upper limit for the TTLs of a fallback's answer, in seconds. The preferred server may give
- * another answer when it is back. A fallback's denial gets a TTL of 0.
- */
-const FALLBACK_TTL_MAX = 30
 /**
  * After this many received packets that are not a valid response, the query is retried over TCP.
  */
@@ -61,11 +53,15 @@ export type ResolutionAction =
   | { readonly kind: 'ask'; readonly query: OutgoingQuery }
   | { readonly kind: 'done'; readonly outcome: ResolutionOutcome }
 
-interface ResolutionSettings {
+export interface ResolutionSettings extends TtlLimits {
   readonly randomizesCase: CaseRandomization
-  /** Upper limit for cached TTLs, in seconds. */
-  readonly ttlMax: number
-  readonly negativeTtlMax: number
+}
+
+/** A query that has been sent. */
+export interface SentQuery {
+  readonly upstream: Upstream
+  readonly request: UpstreamRequest
+  readonly sentAt: number
 }
 
 export interface ResolutionDeps {
@@ -74,17 +70,16 @@ export interface ResolutionDeps {
   readonly settings: ResolutionSettings
   /** Source of unpredictable random numbers. */
   readonly rng: Rng
+  /** A query over UDP that was sent before the resolution existed. It becomes exchange 0. */
+  readonly first?: SentQuery | undefined
   /** True for a probe, which also asks a looping upstream. */
   readonly isProbe?: boolean
   /** Called when an attempt times out or fails. */
   readonly onMiss?: ((upstream: Upstream) => void) | undefined
 }
 
-interface Exchange {
-  readonly upstream: Upstream
+interface Exchange extends SentQuery {
   readonly via: UpstreamTransport
-  readonly request: UpstreamRequest
-  readonly sentAt: number
   isOpen: boolean
   isTimedOut: boolean
 }
@@ -108,8 +103,6 @@ export class Resolution {
   isPaused = false
   readonly #deps: ResolutionDeps
   readonly #schedule: AttemptSchedule
-  /** The tier of the preferred upstreams. */
-  readonly #firstTier: number
   readonly #exchanges: Exchange[] = []
   readonly #deadline: number
   /** Upstreams that have been queried over TCP. Each upstream gets at most one TCP attempt. */
@@ -128,19 +121,24 @@ export class Resolution {
   #ede: number = EDE.NO_REACHABLE_AUTHORITY
 
   constructor(deps: ResolutionDeps, now: number) {
-    const { question, route, rng, isProbe = false } = deps
-    const order = isProbe ? route.upstreams : orderUpstreams(route.upstreams, rng)
+    const { question, route, rng, first, isProbe = false } = deps
+    const ranked = isProbe ? route.upstreams : orderUpstreams(route.upstreams, rng)
+    const order = first === undefined ? ranked : [...new Set([first.upstream, ...ranked])]
     this.question = question
     this.#deps = deps
     this.#schedule = new AttemptSchedule(order)
-    this.#firstTier = route.upstreams[0]?.tier ?? 0
     this.#lastResort = isProbe ? undefined : findLastResort(route)
     const timeoutMs = question.isParentSide ? PARENT_TIMEOUT_MS : RESOLUTION_TIMEOUT_MS
-    this.#deadline = now + (order.length === 0 ? LOOP_TIMEOUT_MS : timeoutMs)
+    this.#deadline = (first?.sentAt ?? now) + (order.length === 0 ? LOOP_TIMEOUT_MS : timeoutMs)
     this.wakeAt = this.#deadline
   }
 
   start(now: number): ResolutionAction {
+    const { first } = this.#deps
+    if (first !== undefined) {
+      this.#open(first, 'udp', this.#schedule.next(first.sentAt)?.waitMs ?? 0)
+      return WAIT
+    }
     if (this.#lastResort === undefined) return this.#next(now)
     // Servers that seem down get their turn too, because they may only ignore the probe's name.
     return this.#send(this.#lastResort, 'udp', now, this.#lastResort.timeoutMs(0))
@@ -153,7 +151,7 @@ export class Resolution {
 
   /**
    * Handles a packet received from an upstream. `exchangeId` is the `exchange` number of the
-   * `OutgoingQuery` that it may answer. May change `bytes`, and keeps no reference to them.
+   * `OutgoingQuery` that it may answer. `bytes` may change after the call.
    */
   receive(exchangeId: number, bytes: Uint8Array, now: number): ResolutionAction {
     const exchange = this.#exchanges[exchangeId]
@@ -232,28 +230,20 @@ export class Resolution {
     now: number,
     waitMs: number,
   ): ResolutionAction {
-    const { settings, route } = this.#deps
-    const isAuto = settings.randomizesCase === 'auto' && route.suffix.length === 1
-    const wantsCase = settings.randomizesCase === true || (isAuto && upstream.isPublic)
-    const options = {
-      randomizesCase: wantsCase && upstream.preservesCase(now),
-      hasEdns: upstream.hasEdns(now) && !this.#withoutEdns.has(upstream),
-      wantsAuthentic: upstream.isTrusted,
-    }
-    const request = buildUpstreamRequest(this.question, options, this.#deps.rng)
+    const { settings, route, rng } = this.#deps
+    const usual = chooseRequestOptions(upstream, route, settings.randomizesCase, now)
+    const options = this.#withoutEdns.has(upstream) ? { ...usual, hasEdns: false } : usual
+    const request = buildUpstreamRequest(this.question, options, rng)
     const exchange = this.#exchanges.length
-    if (transport === 'tcp') this.#overTcp.add(upstream)
-    this.#exchanges.push({
-      upstream,
-      via: transport,
-      request,
-      sentAt: now,
-      isOpen: true,
-      isTimedOut: false,
-    })
-    this.isPaused = false
-    this.wakeAt = Math.min(this.#deadline, now + waitMs)
+    this.#open({ upstream, request, sentAt: now }, transport, waitMs)
     return { kind: 'ask', query: { exchange, upstream, transport, packet: request.packet } }
+  }
+
+  #open({ upstream, request, sentAt }: SentQuery, via: UpstreamTransport, waitMs: number): void {
+    if (via === 'tcp') this.#overTcp.add(upstream)
+    this.#exchanges.push({ upstream, via, request, sentAt, isOpen: true, isTimedOut: false })
+    this.isPaused = false
+    this.wakeAt = Math.min(this.#deadline, sentAt + waitMs)
   }
 
   /** Retries over TCP, which off-path attackers cannot spoof. Takes two more round trips. */
@@ -304,30 +294,31 @@ export class Resolution {
   }
 
   #onResponse(exchange: Exchange, bytes: Uint8Array, now: number): ResolutionAction {
-    const limit = exchange.request.hasEdns ? UPSTREAM_UDP_BYTES : NO_EDNS_UDP_BYTES
+    const { reply } = REPLY_READER
     const isTruncated = ((bytes[2] ?? 0) & 2) !== 0
     // A truncated response may be unparsable. One above the advertised size may be fragmented, and
     // fragments are easier to forge.
-    if (exchange.via === 'udp' && (isTruncated || bytes.length > limit)) {
+    if (
+      exchange.via === 'udp' &&
+      (isTruncated || bytes.length > exchange.request.responseBytesMax)
+    ) {
       exchange.upstream.recordResponse(now - exchange.sentAt)
       exchange.isOpen = false
       if (!isTruncated) this.#oversized = { exchange, bytes: Uint8Array.from(bytes) }
       return this.#retryOverTcp(exchange, now)
     }
-    restoreCase(bytes, this.question)
-    const answer = parseDnsResponse(bytes)
-    if (answer === undefined || (answer.hasMisplacedOpt && exchange.request.hasEdns))
+    if (!reply.parse(bytes) || (reply.hasMisplacedOpt && exchange.request.hasEdns))
       return this.#onMalformed(exchange, now)
     // A response that is truncated even over TCP cannot be completed by this upstream.
-    if (answer.isTruncated) return this.#reject(exchange, now)
+    if (isTruncated) return this.#reject(exchange, now)
     if (exchange.via === 'udp') exchange.upstream.recordResponse(now - exchange.sentAt)
-    if (exchange.request.hasEdns && rejectsEdns(answer)) {
+    if (exchange.request.hasEdns && rejectsEdns(reply.rcode)) {
       exchange.isOpen = false
       return this.#retryWithoutEdns(exchange, now)
     }
-    if (answer.rcode === RCODE.REFUSED && exchange.upstream.isUsuallyWilling)
+    if (reply.rcode === RCODE.REFUSED && exchange.upstream.isUsuallyWilling)
       this.#refuser = exchange.upstream
-    const entry = this.#scrub(answer, exchange.upstream)
+    const entry = this.#readEntry(exchange.upstream)
     if (entry === undefined) return this.#reject(exchange, now)
     this.#learnEdns(exchange, now)
     return this.#onAnswer(exchange.upstream, entry, now)
@@ -338,9 +329,9 @@ export class Resolution {
     if (via !== 'tcp' || this.#oversized?.exchange.upstream !== upstream) return undefined
     const { exchange, bytes } = this.#oversized
     this.#oversized = undefined
-    restoreCase(bytes, this.question)
-    const answer = parseDnsResponse(bytes)
-    const entry = answer?.hasMisplacedOpt === false ? this.#scrub(answer, upstream) : undefined
+    const { reply } = REPLY_READER
+    const isSound = reply.parse(bytes) && !reply.hasMisplacedOpt
+    const entry = isSound ? this.#readEntry(upstream) : undefined
     if (entry === undefined) return undefined
     this.#learnEdns(exchange, now)
     return this.#onAnswer(upstream, entry, now)
@@ -372,19 +363,11 @@ export class Resolution {
     else if (this.#withoutEdns.has(upstream)) upstream.recordEdnsFailure(now)
   }
 
-  #scrub(answer: UpstreamResponse, upstream: Upstream): CacheEntry | undefined {
-    if (answer.rcode !== RCODE.NOERROR && answer.rcode !== RCODE.NXDOMAIN) return undefined
+  /** Returns the answer in the response that was parsed last, or undefined if it is unusable. */
+  #readEntry(upstream: Upstream): CacheEntry | undefined {
     const { settings, route } = this.#deps
-    const isFallback = upstream.tier > this.#firstTier
-    const entry = scrubResponse(answer, this.question, {
-      isTrusted: upstream.isTrusted,
-      ttlMax: isFallback ? Math.min(settings.ttlMax, FALLBACK_TTL_MAX) : settings.ttlMax,
-      negativeTtlMax: isFallback ? 0 : settings.negativeTtlMax,
-      isInBailiwick: route.isInBailiwick,
-    })
-    if (entry === undefined) return undefined
-    const ttl = this.question.isParentSide && !isParentAnswer(entry) ? 0 : entry.ttl
-    return { ...entry, ttl, upstream, isFallback }
+    const entry = REPLY_READER.read(this.question, route, upstream, settings)
+    return entry?.copy(this.question.isParentSide && !isParentAnswer(entry) ? { ttl: 0 } : {})
   }
 
   /** Handles an unusable response. */
@@ -416,6 +399,11 @@ export class Resolution {
       entry === undefined ? { kind: 'failure', ede: this.#ede } : { kind: 'answer', entry }
     return { kind: 'done', outcome }
   }
+}
+
+/** Returns true if the server may not support EDNS, or this EDNS version (RFC 6891 §7). */
+function rejectsEdns(rcode: number): boolean {
+  return rcode === RCODE.BADVERS || rcode === RCODE.FORMERR || rcode === RCODE.NOTIMP
 }
 
 /**

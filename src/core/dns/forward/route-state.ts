@@ -2,7 +2,7 @@ import { formatName } from '../name.ts'
 import type { ForwardRoute } from './routes.ts'
 import { formatUpstream } from './upstream-address.ts'
 import type { UpstreamFailure } from './upstream-failure.ts'
-import type { Upstream } from './upstream.ts'
+import { isCutOff, type Upstream } from './upstream.ts'
 
 /** What one DNS worker knows about a route. Structured-cloneable. */
 export interface RouteState {
@@ -25,7 +25,7 @@ export function describeRoute({ suffix, upstreams }: ForwardRoute): RouteState {
     upstreams: upstreams.map((upstream) => ({
       server: formatUpstream(upstream),
       tier: upstream.tier,
-      failure: upstream.failure ?? (upstream.isCutOff ? 'refusing' : undefined),
+      failure: upstream.failure ?? (isCutOff(upstream, upstreams) ? 'refusing' : undefined),
       rejectsProbeName: upstream.rejectsProbeName,
       hasKnownName: upstream.lastAnswered !== undefined,
       measuredRttMs: upstream.measuredRttMs,

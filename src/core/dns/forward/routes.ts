@@ -1,5 +1,6 @@
-import { latin1, lowerName, nameKey } from '../name.ts'
+import { nameKey } from '../name.ts'
 import type { ForwardQuestion } from './question.ts'
+import { SuffixTable } from './suffix-table.ts'
 import type { UpstreamAddress } from './upstream-address.ts'
 import type { Upstream } from './upstream.ts'
 
@@ -10,8 +11,8 @@ export interface ForwardRoute {
   /** The upstreams, sorted by tier. */
   readonly upstreams: readonly Upstream[]
   /**
-   * Returns true if queries for `name` are forwarded through this route. Only records for such
-   * names are accepted from the route's upstreams.
+   * Returns true if queries for a lower-case name are forwarded through this route. Only records
+   * for such names are accepted from the route's upstreams.
    */
   readonly isInBailiwick: (name: Uint8Array) => boolean
 }
@@ -44,25 +45,23 @@ export interface ForwardExclusions {
  * suffix wins.
  */
 export class ForwardRoutes {
-  readonly #bySuffix = new Map<string, ForwardRoute>()
+  readonly all: readonly ForwardRoute[]
+  readonly #conditional: SuffixTable<ForwardRoute>
   readonly #default: ForwardRoute | undefined
   readonly #exclusions: ForwardExclusions
 
   constructor(rules: readonly RouteRule[], exclusions: ForwardExclusions) {
     this.#exclusions = exclusions
-    for (const rule of rules) this.#bySuffix.set(nameKey(rule.suffix), this.#createRoute(rule))
-    this.#default = this.#bySuffix.get('\0')
+    const bySuffix = new Map(rules.map((rule) => [nameKey(rule.suffix), this.#createRoute(rule)]))
+    this.all = [...bySuffix.values()]
+    this.#default = bySuffix.get('\0')
+    const conditional = this.all.filter((route) => route !== this.#default)
+    this.#conditional = new SuffixTable(conditional.map((route) => [route.suffix, route]))
   }
 
-  get all(): readonly ForwardRoute[] {
-    return [...this.#bySuffix.values()]
-  }
-
-  /** Returns the conditional route for a lower-case name, or undefined if no rule matches. */
+  /** Returns the conditional route for a name, or undefined if no rule matches. */
   findConditional(name: Uint8Array): ForwardRoute | undefined {
-    if (this.#bySuffix.size === 1 && this.#default !== undefined) return undefined
-    const route = findBySuffix(this.#bySuffix, latin1(name))
-    return route === this.#default ? undefined : route
+    return this.#conditional.find(name)
   }
 
   /** Returns the route for a lower-case, non-local name, or undefined if it is not forwarded. */
@@ -84,17 +83,8 @@ export class ForwardRoutes {
     const route: ForwardRoute = {
       suffix,
       upstreams,
-      isInBailiwick: (name) => this.#isInBailiwick(route, lowerName(name)),
+      isInBailiwick: (name) => this.#isInBailiwick(route, name),
     }
     return route
   }
-}
-
-/** Returns the value for a name or its closest ancestor. All names are given as their `nameKey`. */
-export function findBySuffix<T>(bySuffix: ReadonlyMap<string, T>, name: string): T | undefined {
-  for (let at = 0; at < name.length; at += 1 + name.charCodeAt(at)) {
-    const value = bySuffix.get(name.slice(at))
-    if (value !== undefined) return value
-  }
-  return undefined
 }

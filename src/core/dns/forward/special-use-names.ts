@@ -1,9 +1,10 @@
 import { concat, u32 } from '../../../kernel/bytes.ts'
-import { latin1, nameKey, parseName } from '../name.ts'
-import { CLASS, RCODE, TYPE } from '../protocol.ts'
-import { EntryBuilder, type CacheEntry } from './cache-entry.ts'
+import { parseName } from '../name.ts'
+import { RCODE, TYPE } from '../protocol.ts'
+import type { CacheEntry } from './cache-entry.ts'
+import { buildLocalEntry } from './entry-draft.ts'
 import type { ForwardQuestion } from './question.ts'
-import type { AnswerRecord } from './parse-response.ts'
+import { SuffixTable } from './suffix-table.ts'
 
 export interface SpecialUseSettings {
   /** Answer NXDOMAIN to reverse lookups of private addresses instead of forwarding them. */
@@ -14,6 +15,11 @@ export interface SpecialUseSettings {
 
 /** How names below a special-use suffix are answered. */
 type SpecialUseKind = 'localhost' | 'loopback' | 'none' | 'empty' | 'private'
+
+interface SpecialUseDomain {
+  readonly kind: SpecialUseKind
+  readonly suffix: Uint8Array
+}
 
 /**
  * Special-use domains and reverse zones whose names always get NXDOMAIN. See RFC 6761, 6762 (mDNS),
@@ -40,14 +46,14 @@ const PRIVATE = [
   ...Array.from({ length: 16 }, (_, i) => `${16 + i}.172.in-addr.arpa.`),
   ...['c.f', 'd.f', '8.e.f', '9.e.f', 'a.e.f', 'b.e.f'].map((net) => `${net}.ip6.arpa.`),
 ]
-const KINDS: ReadonlyMap<string, SpecialUseKind> = new Map<string, SpecialUseKind>([
-  ...NONEXISTENT.map((name): [string, SpecialUseKind] => [keyOf(name), 'none']),
-  ...PRIVATE.map((name): [string, SpecialUseKind] => [keyOf(name), 'private']),
-  [keyOf('localhost.'), 'localhost'],
-  [keyOf('127.in-addr.arpa.'), 'loopback'],
-  [keyOf(LOOPBACK6), 'loopback'],
+const DOMAINS = new SuffixTable([
+  ...NONEXISTENT.map((name) => toRow(name, 'none')),
+  ...PRIVATE.map((name) => toRow(name, 'private')),
+  toRow('localhost.', 'localhost'),
+  toRow('127.in-addr.arpa.', 'loopback'),
+  toRow(LOOPBACK6, 'loopback'),
   // Discovery of encrypted resolvers (RFC 9462). This server advertises none.
-  [keyOf('resolver.arpa.'), 'empty'],
+  toRow('resolver.arpa.', 'empty'),
 ])
 
 /** TTL in seconds of answers for special-use names, which never change. */
@@ -64,24 +70,24 @@ export function answerSpecialUse(
   settings: SpecialUseSettings,
 ): CacheEntry | undefined {
   const { name, type } = question
-  const match = findKind(name)
+  const match = DOMAINS.find(name)
   if (match === undefined) {
     const isBlocked = settings.blocksSingleLabels && countLabels(name) === 1
     const isAddress = type === TYPE.A || type === TYPE.AAAA
     return isBlocked && isAddress ? negativeEntry(name, name.length - 1, RCODE.NXDOMAIN) : undefined
   }
-  const { kind, at } = match
-  switch (kind) {
+  const at = name.length - match.suffix.length
+  switch (match.kind) {
     case 'private':
       return settings.blocksPrivateReverse ? negativeEntry(name, at, RCODE.NXDOMAIN) : undefined
     case 'none':
       return negativeEntry(name, at, RCODE.NXDOMAIN)
     case 'localhost':
-      return positiveEntry(type, localhostData(type)) ?? negativeEntry(name, at, RCODE.NOERROR)
+      return positiveEntry(question, localhostData(type)) ?? negativeEntry(name, at, RCODE.NOERROR)
     case 'loopback': {
       const isFullAddress = at === 0 || countLabels(name) === IN_ADDR_LABELS
       const data = type === TYPE.PTR && isFullAddress ? LOCALHOST : undefined
-      return positiveEntry(type, data) ?? negativeEntry(name, at, RCODE.NOERROR)
+      return positiveEntry(question, data) ?? negativeEntry(name, at, RCODE.NOERROR)
     }
     default:
       return negativeEntry(name, at, RCODE.NOERROR)
@@ -93,25 +99,14 @@ export function answerSpecialUse(
  * answers itself for every query type.
  */
 export function isSpecialUse(name: Uint8Array, settings: SpecialUseSettings): boolean {
-  const kind = findKind(name)?.kind
+  const kind = DOMAINS.find(name)?.kind
   return kind === 'private' ? settings.blocksPrivateReverse : kind !== undefined
 }
 
 /** Returns the special-use domain, such as `local.`, in which a name always gets NXDOMAIN. */
 export function findNonexistentDomain(name: Uint8Array): Uint8Array | undefined {
-  const match = findKind(name)
-  return match?.kind === 'none' ? name.subarray(match.at) : undefined
-}
-
-function findKind(
-  name: Uint8Array,
-): { readonly kind: SpecialUseKind; readonly at: number } | undefined {
-  const key = latin1(name)
-  for (let at = 0; (name[at] ?? 0) > 0; at += 1 + (name[at] ?? 0)) {
-    const kind = KINDS.get(key.slice(at))
-    if (kind !== undefined) return { kind, at }
-  }
-  return undefined
+  const match = DOMAINS.find(name)
+  return match?.kind === 'none' ? match.suffix : undefined
 }
 
 function localhostData(type: number): Uint8Array | undefined {
@@ -119,11 +114,11 @@ function localhostData(type: number): Uint8Array | undefined {
   return type === TYPE.AAAA ? new Uint8Array(16).fill(1, 15) : undefined
 }
 
-function positiveEntry(type: number, data: Uint8Array | undefined): CacheEntry | undefined {
-  if (data === undefined) return undefined
-  const builder = new EntryBuilder()
-  builder.addAnswer(record(type, data), 0, 0)
-  return builder.build({ rcode: RCODE.NOERROR, isAuthentic: false, isUnfinished: false, ttl: TTL })
+function positiveEntry(
+  { name, type }: ForwardQuestion,
+  data: Uint8Array | undefined,
+): CacheEntry | undefined {
+  return data && buildLocalEntry(name, { rcode: RCODE.NOERROR, type, ttl: TTL, data })
 }
 
 /**
@@ -132,17 +127,7 @@ function positiveEntry(type: number, data: Uint8Array | undefined): CacheEntry |
  */
 function negativeEntry(name: Uint8Array, at: number, rcode: number): CacheEntry | undefined {
   const data = concat([name.subarray(at), SOA_MAILBOX, SOA_TIMES])
-  const builder = new EntryBuilder()
-  builder.addAuthority(record(TYPE.SOA, data), 0, at)
-  return builder.build({ rcode, isAuthentic: false, isUnfinished: false, ttl: TTL })
-}
-
-/**
- * Builds a record with a placeholder owner name. The real owner is derived from the query name when
- * the response is written.
- */
-function record(type: number, data: Uint8Array): AnswerRecord {
-  return { owner: new Uint8Array(1), type, class: CLASS.IN, ttl: TTL, data }
+  return buildLocalEntry(name, { rcode, type: TYPE.SOA, ttl: TTL, data, zoneAt: at })
 }
 
 function countLabels(name: Uint8Array): number {
@@ -151,6 +136,7 @@ function countLabels(name: Uint8Array): number {
   return count
 }
 
-function keyOf(name: string): string {
-  return nameKey(parseName(name))
+function toRow(domain: string, kind: SpecialUseKind): readonly [Uint8Array, SpecialUseDomain] {
+  const suffix = parseName(domain)
+  return [suffix, { kind, suffix }]
 }

@@ -62,6 +62,8 @@ export class Upstream {
   readonly isTrusted: boolean
   /** True if the address is outside the loopback, private and shared networks. */
   readonly isPublic: boolean
+  /** Identifies the server in cache entries. It is unique within a worker, and 0 until set. */
+  id = 0
   /** A server is a fallback for those with a lower tier. Within a tier, the fastest is used. */
   tier = 0
   /** True if the address is one on which Cairn itself listens. */
@@ -123,12 +125,8 @@ export class Upstream {
     return this.failure !== undefined
   }
 
-  /**
-   * True if the server seems to have lost its uplink. It is reported, but not treated as down,
-   * because it still answers its internal and cached names.
-   */
-  get isCutOff(): boolean {
-    return this.hasLostNewNames || this.#lostDomains.size === LOST_DOMAINS_MIN
+  get hasLostDomains(): boolean {
+    return this.#lostDomains.size === LOST_DOMAINS_MIN
   }
 
   /** True if a refusal suggests overload, because the server has been answering any name. */
@@ -212,6 +210,15 @@ export class Upstream {
   }
 }
 
+/**
+ * Returns true if one of a route's servers seems to have lost its uplink. It is reported, but not
+ * treated as down, because it still answers its internal and cached names. Lost domains count only
+ * until any server answers, because clients may never ask a fallback again.
+ */
+export function isCutOff(upstream: Upstream, all: readonly Upstream[]): boolean {
+  return upstream.hasLostNewNames || all.every(({ hasLostDomains }) => hasLostDomains)
+}
+
 function updateEwma(average: number, sample: number): number {
   return average + (sample - average) * EWMA_WEIGHT
 }
@@ -221,13 +228,19 @@ function updateEwma(average: number, sample: number): number {
  * upstreams that forward queries back to this server.
  */
 export function orderUpstreams(upstreams: readonly Upstream[], rng: Rng): readonly Upstream[] {
-  const usable = upstreams.filter(({ failure }) => failure !== 'looping')
+  const usable = upstreams.some(isLooping)
+    ? upstreams.filter((each) => !isLooping(each))
+    : upstreams
   if (usable.length < 2) return usable
   const ordered = usable.toSorted((a, b) => rank(a) - rank(b))
   if (rng.u32() % EXPLORE_ONE_IN === 0) {
     ordered.unshift(...ordered.splice(1 + (rng.u32() % (ordered.length - 1)), 1))
   }
   return ordered.toSorted((a, b) => a.tier - b.tier)
+}
+
+function isLooping({ failure }: Upstream): boolean {
+  return failure === 'looping'
 }
 
 function rank({ ewmaMs, isDown }: Upstream): number {

@@ -1,6 +1,7 @@
 /** What clients get, and what the status says, while upstream servers misbehave. */
 import { describe, expect, test, vi } from 'vitest'
-import { parseName } from '../../../../src/core/dns/name.ts'
+import { Resolution } from '../../../../src/core/dns/forward/resolution.ts'
+import { formatName, parseName } from '../../../../src/core/dns/name.ts'
 import {
   FIRST,
   NXDOMAIN,
@@ -133,7 +134,7 @@ test('retries outlast a gap of two seconds', async () => {
   const site = await SimulatedSite.start()
   site.first.loss = 1
   setTimeout(() => (site.first.loss = 0), 2_000)
-  await expectAnswers(site.stream(1, 1), 2_260)
+  await expectAnswers(site.stream(1, 1), 2_270)
 })
 
 test('a server that starts during an outage resolves as soon as the outage ends', async () => {
@@ -189,6 +190,21 @@ describe('at a limit', () => {
       await pass(3)
     }
     expect(site.forwarding.failure !== undefined).toBe(isReported)
+  })
+
+  test.each([
+    ['the same client', 1],
+    ['other clients', 5],
+  ])('healthy names need only their first attempt beside dead ones of %s', async (_, clients) => {
+    const site = await SimulatedSite.start(LIMITS)
+    for (let i = 1; i <= clients; i++)
+      void site.stream(100 / clients, 6, 'h#.dead.net', `127.0.0.${i}`)
+    await pass(3)
+    using start = vi.spyOn(Resolution.prototype, 'start')
+    await expectAnswers(site.stream(10, 2), 10, 40)
+    const names = start.mock.contexts.map((each) => formatName((each as Resolution).question.name))
+    expect(names.filter((name) => name.endsWith('.example.com.'))).toEqual([])
+    expect(names).not.toEqual([])
   })
 
   test('a slow name outlives younger lookups in a dead domain', async () => {
@@ -257,6 +273,17 @@ describe('the status', () => {
       expect(problemsOf(site)).toEqual([])
     },
   )
+
+  test('does not blame an unused fallback for three domains that have died', async () => {
+    const site = await SimulatedSite.start({ ...ORDERED, cacheTtlMax: 3 })
+    const names = ['a.com.', 'a.org.', 'a.net.']
+    for (const name of names) await site.resolve(name)
+    site.first.respond = site.second.respond = (name) =>
+      names.includes(name) ? { flags: 0x8182 } : undefined
+    await pass(4)
+    for (const name of [...names, 'alive.com']) await site.resolve(name)
+    expect(problemsOf(site)).toEqual([])
+  })
 
   test('rests on probes whose names never repeat', async () => {
     const site = new SimulatedSite()

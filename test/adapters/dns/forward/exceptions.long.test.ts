@@ -1,11 +1,13 @@
 /** A bug anywhere in the forwarder costs only the queries that meet it. */
 import { expect, test, vi } from 'vitest'
+import { Forwarder } from '../../../../src/adapters/dns/forward/forwarder.ts'
 import { UpstreamMonitor } from '../../../../src/adapters/dns/forward/upstream-monitor.ts'
 import { ForwardAdmission } from '../../../../src/core/dns/forward/admission.ts'
 import { ForwardCache } from '../../../../src/core/dns/forward/cache.ts'
 import { FailureCache } from '../../../../src/core/dns/forward/failure-cache.ts'
 import { ForwardedNames } from '../../../../src/core/dns/forward/forwarded-names.ts'
 import { LoopProbe } from '../../../../src/core/dns/forward/loop-probe.ts'
+import { ReplyIndex } from '../../../../src/core/dns/forward/reply-index.ts'
 import { Resolution } from '../../../../src/core/dns/forward/resolution.ts'
 import { ref } from '../../../core/registry/build.ts'
 import { at } from '../../../core/dns/answer/fixture.ts'
@@ -13,8 +15,11 @@ import { FIRST, problemsOf, settle, SimulatedSite } from './simulated-site.ts'
 
 test.each<[string, { prototype: object }, string]>([
   ['reading the cache', ForwardCache, 'find'],
+  ['making room for a first attempt', Forwarder, 'makeRoom'],
+  ['reading a response', ReplyIndex, 'parse'],
+  ['adopting a first attempt', ForwardAdmission, 'add'],
   ['admitting a lookup', ForwardAdmission, 'findBlocker'],
-  ['displacing a lookup', ForwardAdmission, 'chooseDisplaced'],
+  ['displacing a lookup', ForwardAdmission, 'chooseOverdue'],
   ['starting a lookup', Resolution, 'start'],
   ['opening a socket', SimulatedSite, 'send'],
   ['receiving a packet', Resolution, 'receive'],

@@ -4,7 +4,7 @@ import { NODE_UPSTREAM_IO } from '../../../../src/adapters/dns/forward/exchange.
 import { Forwarder } from '../../../../src/adapters/dns/forward/forwarder.ts'
 import type { ForwardLimits } from '../../../../src/core/dns/forward/admission.ts'
 import { ForwardCache, type CachedAnswer } from '../../../../src/core/dns/forward/cache.ts'
-import { EntryBuilder } from '../../../../src/core/dns/forward/cache-entry.ts'
+import { buildLocalEntry } from '../../../../src/core/dns/forward/entry-draft.ts'
 import { FailureCache } from '../../../../src/core/dns/forward/failure-cache.ts'
 import type {
   ResolvedQuestion,
@@ -27,6 +27,7 @@ export class ForwarderFixture implements Disposable {
   readonly cache: ForwardCache = new ForwardCache({
     bytesMax: 1 << 22,
     staleMs: millis(86_400_000),
+    hashKeys: [1, 2],
   })
   readonly counts: Map<string, number> = new Map()
   readonly forwarder: Forwarder
@@ -66,7 +67,7 @@ export class ForwarderFixture implements Disposable {
     const outcome = (await given.promise)?.outcome
     if (outcome === undefined) return 'stale'
     if (outcome.kind === 'failure') return `failure ${outcome.ede}`
-    return String(outcome.entry.records.at(-1)?.wire.at(-1)?.charCodeAt(0))
+    return String(outcome.entry.listData(1).at(-1)?.at(-1))
   }
 
   /** Prefetches a name, as `ForeignNames` does for entries about to expire. */
@@ -76,10 +77,8 @@ export class ForwarderFixture implements Disposable {
 
   /** Puts an address into the cache. */
   seed(name: string, ttl: number): void {
-    const builder = new EntryBuilder()
     const data = Uint8Array.of(192, 0, 2, 7)
-    builder.addAnswer({ owner: parseName(name), type: 1, class: 1, ttl, data }, 0, 0)
-    const entry = builder.build({ rcode: 0, isAuthentic: false, isUnfinished: false, ttl })
+    const entry = buildLocalEntry(parseName(name), { rcode: 0, type: 1, ttl, data })
     if (entry !== undefined) this.cache.put(questionFor(name), entry, performance.now())
   }
 

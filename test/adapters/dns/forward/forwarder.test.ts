@@ -166,7 +166,8 @@ test('an upstream that supports neither EDNS nor case preservation still works',
     const answers = [`${query.name.toLowerCase()} 300 A 192.0.2.7`]
     reply(answerTo(query.packet, { question, answers, hasOpt: false }))
   }
-  expect(await fixture.resolve('first.example.')).toBe('7')
+  // With few letters, the random case is now and then all lower, and the server seems to keep it.
+  expect(await fixture.resolve(`${'first'.repeat(12)}.example.`)).toBe('7')
   expect(await fixture.resolve('second.example.')).toBe('7')
   const last = upstream.heard.at(-1)
   expect([last?.via, last?.name, last?.packet[11]]).toEqual(['udp', 'second.example.', 0])

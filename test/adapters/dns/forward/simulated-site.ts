@@ -4,7 +4,14 @@ import type {
   ExchangeEvents,
   UpstreamExchange,
 } from '../../../../src/adapters/dns/forward/exchange.ts'
-import { WorkerForwarding } from '../../../../src/adapters/dns/forward/forwarding.ts'
+import {
+  copyResult,
+  type FirstAttempts,
+} from '../../../../src/adapters/dns/forward/first-attempts.ts'
+import {
+  WorkerForwarding,
+  type ResolvedQuestion,
+} from '../../../../src/adapters/dns/forward/forwarding.ts'
 import type { ForwardEvent } from '../../../../src/adapters/dns/forward/worker-messages.ts'
 import { QueryHandler } from '../../../../src/adapters/dns/query-handler.ts'
 import { buildRouting, forwardData } from '../../../../src/app/server/dns/forward-settings.ts'
@@ -17,6 +24,7 @@ import { COUNTER_SLOTS } from '../../../../src/core/dns/counters.ts'
 import type { OutgoingQuery } from '../../../../src/core/dns/forward/resolution.ts'
 import { TableReadGuard } from '../../../../src/core/dns/table/memory.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
+import { SimulatedSockets } from './simulated-sockets.ts'
 import { DnsFixture, query } from '../../../core/dns/answer/fixture.ts'
 import { readMessage } from '../../../core/dns/answer/message-reader.ts'
 import { answerTo, nameIn, type AnswerParts } from '../../../core/dns/forward/upstream-message.ts'
@@ -47,8 +55,12 @@ export interface Lookup {
 
 type QueryType = Parameters<typeof query>[1]
 type DnsSettings = Partial<Settings['dns']>
+type Retry = (results: readonly ResolvedQuestion[]) => void
 
-/** One DNS worker with the default settings, on a simulated clock and network. */
+/**
+ * One DNS worker with the default settings, on a simulated clock and network. Like the batched
+ * engine, it makes the first attempts itself.
+ */
 export class SimulatedSite {
   readonly first: SimulatedUpstream = createUpstream(10)
   readonly second: SimulatedUpstream = createUpstream(40)
@@ -63,6 +75,8 @@ export class SimulatedSite {
   readonly loopProof: string
   readonly #handler: QueryHandler
   readonly #rng = new SeededRng(1)
+  readonly #attempts: FirstAttempts<Retry>
+  #expiry: NodeJS.Timeout | undefined
   #serial = 0
 
   constructor(overrides: DnsSettings = {}) {
@@ -81,6 +95,14 @@ export class SimulatedSite {
       send: (outgoing, events) => this.send(outgoing, events),
       report: (event) => this.events.push(event),
     }))
+    const sockets = new SimulatedSockets(
+      (outgoing, events) => this.send(outgoing, events),
+      (fd) => this.#attempts.receive(fd, performance.now()),
+    )
+    this.#attempts = forwarding.openFirstAttempts<Retry>(sockets, {
+      answerFetched: (retry, results) => retry(results.map(copyResult)),
+      toCallback: (retry) => (result) => retry(result === undefined ? [] : [result]),
+    })
     const { memory, output } = this.dns
     this.#handler = new QueryHandler({
       proto: 0,
@@ -93,7 +115,18 @@ export class SimulatedSite {
       ),
       reader: new TableReadGuard(memory, 0),
       counters: { count: () => {}, add: () => {} },
-      forwarding,
+      forwarding: {
+        prepare: (...all) => forwarding.prepare(...all),
+        refresh: () => forwarding.refresh(),
+        get isPending() {
+          return forwarding.isPending
+        },
+        postpone: (client, results, retry) => {
+          const isFirst = results.length === 0
+          if (isFirst && this.#attempts.add(retry, client, performance.now())) this.#planExpiry()
+          else forwarding.postpone(client, results, retry)
+        },
+      },
     })
     forwarding.setListenAddresses({ addresses: [], port: 53 })
     onTestFinished(() => {
@@ -165,6 +198,16 @@ export class SimulatedSite {
     }
     this.sockets.add(socket)
     return socket
+  }
+
+  #planExpiry(): void {
+    clearTimeout(this.#expiry)
+    if (this.#attempts.isIdle) return
+    const expire = (): void => {
+      this.#attempts.expire(performance.now())
+      this.#planExpiry()
+    }
+    this.#expiry = setTimeout(expire, Math.ceil(this.#attempts.dueAt - performance.now()))
   }
 }
 

@@ -116,7 +116,7 @@ describe.runIf(isBatchEngineAvailable)('the batch engine', () => {
     await expect.poll(() => [earlier.events, later.events]).toEqual([['a'], ['b']])
   })
 
-  test.each(['socket', 'connect', 'send', 'epoll_ctl'])(
+  test.each(['socket', 'connect', 'write', 'epoll_ctl'])(
     'reports a failed %s call, and closes its socket once',
     async (call) => {
       let closed = 0
@@ -128,6 +128,7 @@ describe.runIf(isBatchEngineAvailable)('the batch engine', () => {
       }))
       const { upstreams } = await openEngine({ libc: proxy.libc })
       const peer = await openPeer()
+      closed = 0
       Object.assign(proxy.libc.functions, { [call]: () => proxy.fail(SYS.EPERM) })
       const kept = ask(upstreams, peer, 'a')
       const cancelled = ask(upstreams, peer, 'b')

@@ -173,13 +173,13 @@ describe.runIf(isBatchEngineAvailable).each(ADDRESSES)('at %s', (address) => {
     expectOwn(await harness.answers(120))
   })
 
-  test('forwarding work continues before the thread blocks in poll again', async () => {
+  test('forwarding work continues before the thread blocks again', async () => {
     const forwarding = new StubForwarding()
     const steps: string[] = []
     const { libc } = new LibcProxy(openLibc(), ({ real }) => ({
-      poll: (...all) => {
+      epoll_wait: (...all) => {
         if (forwarding.waiting.length > 0) steps.push('sleeps')
-        return real.poll(...all)
+        return real.epoll_wait(...all)
       },
     }))
     await using harness = await Harness.open(address, { forwarding, libc })

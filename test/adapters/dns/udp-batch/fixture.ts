@@ -1,3 +1,8 @@
+import { ifError } from 'node:assert'
+import { WorkerForwarding } from '../../../../src/adapters/dns/forward/forwarding.ts'
+import type { WorkerForwardSettings } from '../../../../src/adapters/dns/forward/worker-settings.ts'
+import { LocalZones } from '../../../../src/core/dns/forward/local-zones.ts'
+import { TABLE_HEADER } from '../../../../src/core/dns/table/layout.ts'
 import { RrlPolicy, type RrlSettings } from '../../../../src/core/dns/rrl/rrl-policy.ts'
 import { RATE_TABLE_BYTES } from '../../../../src/core/dns/rrl/rate-limiter.ts'
 import { TOP_NAMES_BYTES } from '../../../../src/core/dns/top-names/minute-bucket.ts'
@@ -32,6 +37,8 @@ export interface TestBatchOptions {
   readonly gate?: RrlSettings
   readonly inherited?: readonly BatchSocket[]
   readonly forwarding?: StubForwarding
+  /** Gives the engine the real forwarder, without its probes. */
+  readonly forward?: WorkerForwardSettings
 }
 
 type Retry = (more: readonly ResolvedQuestion[]) => void
@@ -54,17 +61,22 @@ export class StubForwarding implements NonNullable<UdpEngineDeps['forwarding']> 
   /** Never prefetches. */
   refresh(): void {}
 
-  postpone(_client: string, given: readonly ResolvedQuestion[], retry: Retry): void {
+  postpone(_client: unknown, given: readonly ResolvedQuestion[], retry: Retry): void {
     this.waiting.push(() => retry([...given, FAILED]))
   }
 }
 
-const FAILED: ResolvedQuestion = { key: '', outcome: { kind: 'failure', ede: 0 } }
+const FAILED: ResolvedQuestion = {
+  question: { name: Uint8Array.of(0), type: 1, isDnssec: false, isCheckingDisabled: false },
+  outcome: { kind: 'failure', ede: 0 },
+}
 
 /** A complete batched UDP engine over a DNS fixture, with sockets in this thread. */
 export interface TestBatchServer {
   readonly front: BatchUdpServer
   readonly upstreams: UpstreamSockets
+  readonly descriptors: DescriptorTable
+  readonly forwarder: WorkerForwarding | undefined
   readonly responder: Responder
   /** Returns the open sockets, as last reported for a successor worker. */
   readonly sockets: () => readonly BatchSocket[]
@@ -84,23 +96,27 @@ export function openBatchServer(
   const names = new SharedArrayBuffer(TOP_NAMES_BYTES)
   let responder: Responder | undefined
   let sockets: readonly BatchSocket[] = inherited
+  const descriptors = new DescriptorTable()
+  const upstreams = new UpstreamSockets(libc, descriptors)
+  const real = options.forward && openForwarding(fixture, options.forward, upstreams, slots)
+  const cache = real?.forwardedNames
   const shared: UdpEngineDeps = {
     reader: new TableReadGuard(fixture.memory, 0),
     counters: new AnswerCounters(slots),
     settings: { engine: 'batch', isRealtime: false, receiveBufferBytes: 1 << 22 },
     createResponder: (output) => {
       const rng = new SeededRng(3)
-      responder = new Responder(fixture.memory, { ...settings, rrl: gate }, rng, output)
+      responder = new Responder(fixture.memory, { ...settings, rrl: gate }, rng, output, cache)
       return responder
     },
     openFastPath: (client) =>
-      new FastPath({ memory: fixture.memory, settings, rng: new SeededRng(4), client }),
+      new FastPath({ memory: fixture.memory, settings, rng: new SeededRng(4), client, cache }),
     gate,
-    forwarding,
+    forwarding: real ?? forwarding,
+    attempts: real,
     names: new NameCounter(names, new SeededRng(5)),
   }
   const onChange = (open: readonly BatchSocket[]): void => void (sockets = open)
-  const upstreams = new UpstreamSockets(libc, new DescriptorTable())
   const front = new BatchUdpServer(shared, libc, upstreams, onChange)
   front.adopt(inherited)
   if (responder === undefined) throw new Error('the engine has no responder')
@@ -108,6 +124,8 @@ export function openBatchServer(
   return {
     front,
     upstreams,
+    descriptors,
+    forwarder: real,
     responder,
     sockets: () => sockets,
     count: (scalar) => readScalar([slots], scalar)[0] ?? 0,
@@ -116,6 +134,26 @@ export function openBatchServer(
       return counted.names.map(({ name, count }) => `${name} ${count}`)
     },
   }
+}
+
+function openForwarding(
+  { memory }: DnsFixture,
+  data: WorkerForwardSettings,
+  { send, defer }: UpstreamSockets,
+  slots: Float64Array,
+): WorkerForwarding {
+  const zones = new LocalZones(memory)
+  const seedAt = (offset: number): number => memory.view.getInt32(TABLE_HEADER.SEED + offset, true)
+  return new WorkerForwarding({
+    data,
+    hashKeys: [seedAt(0), seedAt(4)],
+    slots,
+    isAuthoritative: (name) => zones.has(name),
+    send,
+    defer,
+    rng: new SeededRng(6),
+    report: (event) => ifError(event.kind === 'bug' ? event.message : undefined),
+  })
 }
 
 function openGate(settings: RrlSettings = GATE): RrlPolicy {

@@ -124,7 +124,9 @@ function emptyCache(isAllowed: boolean): FastCacheSource {
   return {
     isAllowed,
     now: 0,
+    findFetched: () => undefined,
     findCached: () => undefined,
+    beginLookup: () => false,
     reportBug: () => {},
     recordHit: () => {},
   }

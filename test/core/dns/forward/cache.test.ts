@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ForwardCache } from '../../../../src/core/dns/forward/cache.ts'
-import { EntryBuilder, type CacheEntry } from '../../../../src/core/dns/forward/cache-entry.ts'
+import type { CacheEntry } from '../../../../src/core/dns/forward/cache-entry.ts'
+import { buildLocalEntry } from '../../../../src/core/dns/forward/entry-draft.ts'
 import { FailureCache } from '../../../../src/core/dns/forward/failure-cache.ts'
 import type { ForwardQuestion } from '../../../../src/core/dns/forward/question.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
@@ -10,20 +11,25 @@ function question(name: string, more: Partial<ForwardQuestion> = {}): ForwardQue
 }
 
 /** Returns a cache entry with one record of `bytes` data bytes. */
-function entry(bytes = 4, ttl = 300, rcode = 0): CacheEntry {
-  const builder = new EntryBuilder()
-  const data = new Uint8Array(bytes)
-  builder.addAnswer({ owner: new Uint8Array(1), type: 16, class: 1, ttl, data }, 0, 0)
-  const built = builder.build({ rcode, isAuthentic: false, isUnfinished: false, ttl })
+function entry({ name }: ForwardQuestion, bytes = 4): CacheEntry {
+  const built = buildLocalEntry(name, { rcode: 0, type: 16, ttl: 300, data: new Uint8Array(bytes) })
   if (built === undefined) throw new Error('too large')
   return built
 }
 
+function put(cache: ForwardCache, asked: ForwardQuestion, bytes?: number): void {
+  cache.put(asked, entry(asked, bytes), 0)
+}
+
+function openCache(bytesMax: number, staleMs = 0): ForwardCache {
+  return new ForwardCache({ bytesMax, staleMs, hashKeys: [1, 2] })
+}
+
 describe('the cache', () => {
-  test('stays within its byte limit by evicting the least recently used entry', () => {
-    const cache = new ForwardCache({ bytesMax: 100_000, staleMs: 0 })
+  test('stays within its byte limit by evicting entries that are not used', () => {
+    const cache = openCache(100_000)
     for (let i = 0; i < 1_000; i++) {
-      cache.put(question(`n${i}.example.`), entry(500), 0)
+      put(cache, question(`n${i}.example.`), 500)
       // A frequently used entry is not evicted.
       expect(cache.find(question('n0.example.'), 0)).toBeDefined()
       expect(cache.bytes).toBeLessThanOrEqual(100_000)
@@ -35,8 +41,8 @@ describe('the cache', () => {
   })
 
   test('does not count replaced or expired entries', () => {
-    const cache = new ForwardCache({ bytesMax: 100_000, staleMs: 1_000 })
-    for (let i = 0; i < 100; i++) cache.put(question('a.example.'), entry(100 + i), 0)
+    const cache = openCache(100_000, 1_000)
+    for (let i = 0; i < 100; i++) put(cache, question('a.example.'), 100 + i)
     expect(cache.size).toBe(1)
     expect(cache.find(question('a.example.'), 300_999)).toBeDefined()
     expect(cache.find(question('a.example.'), 301_000)).toBeUndefined()
@@ -44,33 +50,31 @@ describe('the cache', () => {
   })
 
   test('rejects an entry larger than the cache', () => {
-    const cache = new ForwardCache({ bytesMax: 1_000, staleMs: 0 })
-    cache.put(question('a.example.'), entry(600), 0)
+    const cache = openCache(1_000)
+    put(cache, question('a.example.'), 950)
     expect(cache.size).toBe(0)
   })
 
   test('keys entries by name, type, DO and CD', () => {
-    const cache = new ForwardCache({ bytesMax: 100_000, staleMs: 0 })
+    const cache = openCache(100_000)
     const questions = [
       question('a.example.'),
       question('a.example.', { type: 28 }),
       question('a.example.', { isDnssec: true }),
       question('a.example.', { isCheckingDisabled: true }),
+      question('a.example.', { isParentSide: true }),
       question('b.example.'),
       question('a\\000.example.'),
     ]
-    for (const entryKey of questions) cache.put(entryKey, entry(), 0)
+    for (const entryKey of questions) put(cache, entryKey)
     expect(cache.size).toBe(questions.length)
   })
 
-  test('an answer larger than a message cannot be built', () => {
-    const builder = new EntryBuilder()
-    const data = new Uint8Array(40_000)
-    const record = { owner: new Uint8Array(1), type: 16, class: 1, ttl: 1, data }
-    builder.addAnswer(record, 0, 0)
-    builder.addAnswer(record, 0, 0)
-    const facts = { rcode: 0, isAuthentic: false, isUnfinished: false, ttl: 1 }
-    expect(builder.build(facts)).toBeUndefined()
+  test('evicts nothing while replaced entries have left enough room', () => {
+    const cache = openCache(10_000)
+    put(cache, question('rare.example.'))
+    for (let i = 0; i < 1_000; i++) put(cache, question('a.example.'), 8 * (i % 50))
+    expect([cache.size, cache.evictions]).toEqual([2, 0])
   })
 })
 

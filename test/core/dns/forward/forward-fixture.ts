@@ -15,8 +15,6 @@ import {
 import { ForwardedDomains } from '../../../../src/core/dns/forward/forwarded-domains.ts'
 import { LoopProbe } from '../../../../src/core/dns/forward/loop-probe.ts'
 import { LocalZones } from '../../../../src/core/dns/forward/local-zones.ts'
-import { questionKey } from '../../../../src/core/dns/forward/question.ts'
-import { HotCache } from '../../../../src/core/dns/forward/hot-cache.ts'
 import { isSpecialUse } from '../../../../src/core/dns/forward/special-use-names.ts'
 import { ForwardRoutes } from '../../../../src/core/dns/forward/routes.ts'
 import { Upstream } from '../../../../src/core/dns/forward/upstream.ts'
@@ -62,7 +60,7 @@ export class ForwardFixture {
   readonly upstreamQueries: string[] = []
   readonly counts: Map<Scalar, number> = new Map()
   now = 1_000
-  /** The number of responses from the fast path. */
+  /** The number of responses from the fast path that needed no upstream query. */
   fastCount = 0
   upstreamReply: FakeUpstream = () => undefined
   readonly #responder: Responder
@@ -77,6 +75,7 @@ export class ForwardFixture {
     this.cache = new ForwardCache({
       bytesMax: options.bytesMax ?? 1 << 20,
       staleMs: options.staleMs ?? 86_400_000,
+      hashKeys: [seedOf(this.dns, 0), seedOf(this.dns, 4)],
     })
     const own = new LocalZones(this.dns.memory)
     const upstream = (address: string): Upstream => new Upstream({ address, port: 53 }, isTrusted)
@@ -93,7 +92,6 @@ export class ForwardFixture {
     })
     this.forwarded = new ForwardedNames(routes, {
       cache: this.cache,
-      hotCache: new HotCache(seedOf(this.dns, 0), seedOf(this.dns, 4)),
       failures: this.#failures,
       probe: new LoopProbe({ label: 'f00d', proof: 'proven' }),
       reserved,
@@ -131,8 +129,13 @@ export class ForwardFixture {
       this.forwarded.now = this.now
       this.forwarded.resolved = given
       this.forwarded.isLastAttempt = given.length >= 8
-      const short = given.length === 0 ? this.#answerFast(packet) : undefined
+      const short = this.#answerFast(packet)
+      if (short !== undefined && given.length === 0) this.fastCount++
       if (short !== undefined) return short
+      if (this.#fast?.beginLookup() === true && this.forwarded.pending !== undefined) {
+        this.#resolve(this.forwarded.pending, given)
+        continue
+      }
       const view = new DataView(packet.buffer)
       const length = this.#responder.respond(view, 0, packet.length, 0)
       ok(length > 0, `no response for ${nameIn(packet)}`)
@@ -151,7 +154,6 @@ export class ForwardFixture {
       ok(Buffer.compare(slot.subarray(0, packet.length), packet) === 0)
       return undefined
     }
-    this.fastCount++
     return slot.slice(0, length)
   }
 
@@ -174,7 +176,7 @@ export class ForwardFixture {
       this.#failures.record(question, this.now)
       if (this.cache.holdStale(question, this.now)) return
     }
-    given.push({ key: questionKey(question), outcome })
+    given.push({ question, outcome })
   }
 
   #runResolution({ question, route }: PendingQuestion): ResolutionOutcome {

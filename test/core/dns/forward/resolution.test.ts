@@ -43,12 +43,11 @@ function queryOf(move: ResolutionAction): OutgoingQuery {
   return move.query
 }
 
-/** Returns the last four octets of the answer, or else the failure or step kind. */
+/** Returns the last address of the answer, or else the failure or step kind. */
 function resultOf(move: ResolutionAction): string {
   if (move.kind !== 'done') return move.kind
   if (move.outcome.kind === 'failure') return `failure ${move.outcome.ede}`
-  const wire = move.outcome.entry.records.at(-1)?.wire ?? ''
-  return Buffer.from(wire.slice(-4), 'latin1').join('.')
+  return move.outcome.entry.listData(1).at(-1)?.join('.') ?? ''
 }
 
 function idOf(packet: Uint8Array): number {

@@ -2,9 +2,9 @@ import { array, assert, integer, nat, property, tuple, uint8Array } from 'fast-c
 import { expect, test } from 'vitest'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
-import { parseDnsResponse } from '../../../../src/core/dns/forward/parse-response.ts'
+import { ReplyIndex } from '../../../../src/core/dns/forward/reply-index.ts'
 import { matchResponse, buildUpstreamRequest } from '../../../../src/core/dns/forward/request.ts'
-import { scrubResponse } from '../../../../src/core/dns/forward/scrub.ts'
+import { readReply, TTL_MAX } from './read-reply.ts'
 import { answerTo } from './upstream-message.ts'
 
 const QUESTION = {
@@ -14,12 +14,6 @@ const QUESTION = {
   isCheckingDisabled: false,
 }
 const STYLE = { randomizesCase: true, hasEdns: true, wantsAuthentic: false }
-const RULES = {
-  isTrusted: false,
-  ttlMax: 100,
-  negativeTtlMax: 100,
-  isInBailiwick: () => true,
-}
 
 const good = answerTo(buildUpstreamRequest(QUESTION, STYLE, new SeededRng(1)).packet, {
   answers: ['www.example. 9 CNAME a.example.', 'a.example. 9 A 192.0.2.1'],
@@ -29,8 +23,7 @@ const good = answerTo(buildUpstreamRequest(QUESTION, STYLE, new SeededRng(1)).pa
 test('random octets never throw', () => {
   assert(
     property(uint8Array({ maxLength: 600 }), (bytes) => {
-      const answer = parseDnsResponse(bytes)
-      if (answer !== undefined) scrubResponse(answer, QUESTION, RULES)
+      readReply(bytes, QUESTION)
     }),
     { numRuns: 2_000 },
   )
@@ -42,9 +35,8 @@ test('a mutated response never throws and respects the TTL limit', () => {
     property(array(change, { minLength: 1, maxLength: 6 }), (changes) => {
       const bytes = good.slice()
       for (const [at, octet] of changes) bytes[at] = octet
-      const answer = parseDnsResponse(bytes)
-      const entry = answer && scrubResponse(answer, QUESTION, RULES)
-      if (entry !== undefined) expect(entry.ttl).toBeLessThanOrEqual(100)
+      const entry = readReply(bytes, QUESTION)
+      if (entry !== undefined) expect(entry.ttl).toBeLessThanOrEqual(TTL_MAX)
     }),
     { numRuns: 3_000 },
   )
@@ -82,12 +74,12 @@ test.each<[string, Uint8Array]>([
   ['a record beyond the end', withOwner([0]).subarray(0, -1)],
   ['a count beyond the end', withOwner([0]).with(7, 2)],
 ])('rejects %s', (_, bytes) => {
-  expect(parseDnsResponse(bytes)).toBeUndefined()
+  expect(new ReplyIndex().parse(bytes)).toBe(false)
 })
 
 test('reads a response with 4,000 records', () => {
-  const bytes = withOwner([0], 4_000)
-  expect(parseDnsResponse(bytes)?.answers).toHaveLength(4_000)
+  const reply = new ReplyIndex()
+  expect([reply.parse(withOwner([0], 4_000)), reply.answers]).toEqual([true, 4_000])
 })
 
 test.each<[string, number, readonly number[], string]>([
@@ -99,8 +91,7 @@ test.each<[string, number, readonly number[], string]>([
 ])('names in record data are decompressed only where allowed: %s', (_, type, data, hex) => {
   // The owner `a.` is at offset 12.
   const record = [1, 97, 0, type >> 8, type & 255, 0, 1, 0, 0, 0, 9, 0, data.length, ...data]
-  const answer = parseDnsResponse(
-    Uint8Array.from([0, 0, 0x81, 0x80, 0, 0, 0, 1, 0, 0, 0, 0, ...record]),
-  )
-  expect(answer?.answers[0]?.data.toHex()).toBe(hex)
+  const reply = new ReplyIndex()
+  reply.parse(Uint8Array.from([0, 0, 0x81, 0x80, 0, 0, 0, 1, 0, 0, 0, 0, ...record]))
+  expect(reply.recordAt(0).data.toHex()).toBe(hex)
 })

@@ -108,21 +108,21 @@ describe('the fast path with the forwarding cache', () => {
   })
 
   test('an evicted entry is queried again', () => {
-    const fixture = open(true, 2_000)
+    const fixture = open(true, 500)
     for (let i = 0; i < 3; i++) answerOf(fixture, MANY)
-    expect(fixture.fastCount).toBe(1)
-    for (const name of ['one.example.', 'alias.example.', 'empty.example.', 'none.example.']) {
+    expect(fixture.fastCount).toBe(2)
+    for (const name of KNOWN.filter((known) => known !== MANY.name)) {
       answerOf(fixture, { ...MANY, name })
     }
     expect(fixture.cache.evictions).toBeGreaterThan(0)
     const queryCount = fixture.upstreamQueries.length
     answerOf(fixture, MANY)
-    expect(fixture.fastCount).toBe(1)
+    expect(fixture.fastCount).toBe(2)
     expect(fixture.upstreamQueries).toHaveLength(queryCount + 1)
   })
 
   test('a frequently queried entry stays in the cache', () => {
-    const fixture = open(true, 5_000)
+    const fixture = open(true, 1_000)
     for (let i = 0; i < 60; i++) {
       answerOf(fixture, { ...MANY, waitMs: 900 })
       fixture.upstreamReply = (name) => RESPONSES[name] ?? { answers: [`${name} 300 A 192.0.2.7`] }
@@ -137,7 +137,7 @@ describe('the fast path with the forwarding cache', () => {
     const fixture = open(true)
     const step = MANY
     for (let i = 0; i < 3; i++) answerOf(fixture, step)
-    expect(fixture.fastCount).toBe(1)
+    expect(fixture.fastCount).toBe(2)
     fixture.upstreamReply = () => ({ answers: ['many.example. 300 A 192.0.2.99'] })
     const changed = answerOf(fixture, { ...step, waitMs: 300_000 })
     expect(changed).toContain('c0000263')

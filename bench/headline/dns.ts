@@ -21,12 +21,15 @@ const ROWS: readonly DnsRow[] = [
   { row: 'From a zone file, 10,000 per second', mix: 'static', rate: 10_000 },
   { row: 'Cached, 10,000 per second', mix: 'cache', rate: 10_000 },
   { row: 'Forwarded, 1,000 per second', mix: 'cache', rate: 1_000, isUncached: true },
+  { row: 'Forwarded at saturation', mix: 'cache', isUncached: true },
 ]
 /** Enough queries for V8 to compile a path. */
 const WARM_UP_QUERIES = 30_000
 /** A server that was suspended first runs its overdue timers. */
 const RESUME_MS = 200
 const LEAD_SECONDS = 0.2
+/** More misses per second than a server and its upstream manage, so that no name is repeated. */
+const MISSES_MAX = 60_000
 
 /** Measures the CPU time per answer. Only the server under measurement runs. */
 export async function compareDns(comparison: Comparison): Promise<void> {
@@ -57,7 +60,9 @@ export async function compareDns(comparison: Comparison): Promise<void> {
         server.resume()
         await sleep(RESUME_MS)
         const load: DnsLoad = {
-          ...(isUncached ? takeNewNames((rate ?? 0) * (seconds + 1)) : { names }),
+          ...(isUncached
+            ? takeNewNames(Math.ceil((rate ?? MISSES_MAX) * (seconds + 0.5)))
+            : { names }),
           // 128 queries fit into a receive buffer of the default size.
           ...(rate === undefined ? { window: 8, isSpread: true } : { window: 256, rate }),
           sockets: 16,
@@ -67,11 +72,19 @@ export async function compareDns(comparison: Comparison): Promise<void> {
           seconds,
           warmupSeconds: LEAD_SECONDS,
         }
-        const { cpu, answered, sent, lost, skipped, faults, disturbed } = await ask(load, native)
+        const result = await ask(load, native)
+        const { cpu, answered, sent, lost, skipped, faults, disturbed, latency } = result
         server.pause()
         const failed = Object.values(faults).reduce((sum, count) => sum + count, lost + skipped)
+        const figures = [{ row, value: cpu.run / 1_000 / answered, unit: ' µs' }]
+        if (isUncached && rate === undefined) {
+          if (sent > load.names) comparison.note(`${row}: ${server.name} got repeated names.`)
+          figures.push({ row: `${row}: answers`, value: answered / seconds, unit: '/s' })
+        } else if (isUncached && latency !== undefined) {
+          figures.push({ row: `${row}: median latency`, value: latency.p50, unit: ' µs' })
+        }
         return {
-          figures: [{ row, value: cpu.run / 1_000 / answered, unit: ' µs' }],
+          figures,
           failedShare: failed / (sent + skipped),
           // The upstream server's work is no disturbance.
           disturbed: isUncached ? 0 : disturbed,

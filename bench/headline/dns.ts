@@ -20,6 +20,7 @@ const ROWS: readonly DnsRow[] = [
   { row: 'SRV at saturation', mix: 'srv' },
   { row: 'From a zone file, 10,000 per second', mix: 'static', rate: 10_000 },
   { row: 'Cached, 10,000 per second', mix: 'cache', rate: 10_000 },
+  { row: 'A over TCP, pipelined', mix: 'tcp' },
   { row: 'Forwarded, 1,000 per second', mix: 'cache', rate: 1_000, isUncached: true },
   { row: 'Forwarded at saturation', mix: 'cache', isUncached: true },
 ]
@@ -52,7 +53,10 @@ export async function compareDns(comparison: Comparison): Promise<void> {
     return { names: count, firstName: unusedName - count }
   }
   for (const { row, mix, rate, isUncached = false } of rows) {
-    const able = contenders.filter(({ canForward }) => canForward || mix !== 'cache')
+    // By default, the peers limit the connections, or the queries on each.
+    const able = contenders.filter(({ server, canForward }) =>
+      mix === 'tcp' ? builds.has(server.name) : canForward || mix !== 'cache',
+    )
     await comparison.takeTurns(row, able, {
       warmUpSeconds: ({ server }) =>
         builds.has(server.name) ? WARM_UP_QUERIES / (rate ?? 10_000) : 1,

@@ -163,7 +163,7 @@ export class CheckResultSync {
     const results = [...this.#changed].flatMap(([path, target]) => this.#resultsFor(path, target))
     this.#changed.clear()
     if (results.length === 0) return []
-    const stamp = this.#stamp()
+    const stamp = { ...this.#stamp(), owners: this.#deps.membership.owners }
     const messages = countMessages(results.map(({ path }) => path))
     return Array.from({ length: messages }, (_, part) => {
       const batch = results.filter((_result, i) => i % messages === part)

@@ -26,6 +26,8 @@ const SLACK = 5
 const REPAIR = 30
 /** A client that has sent its heartbeats to one member for this long is bound to it. */
 const SETTLED = 120
+/** A member that has run in a majority for this long can tell a starting peer who is alive. */
+const STEADY = 75
 /** A verdict that preceded the end of a restart by less than this may not have been saved. */
 const UNSAVED = 10
 /** The judge's period. */
@@ -61,8 +63,10 @@ export class LivenessJudge {
   readonly #deaths = new Map<ClusterClient, Death>()
   readonly #pending: CheckedInstance[] = []
   readonly #views = new Map<string, CheckedView>()
-  /** When the messages of one member last could not reach another, by `FROM TO`. */
+  /** When two members last could not exchange reports, by both names. */
   readonly #cutAt = new Map<string, number>()
+  /** When each member last could not exchange reports with a majority. */
+  readonly #minorityAt = new Map<SimHost, number>()
   /** When each member was last down. */
   readonly #downAt = new Map<SimHost, number>()
   /** When each member last missed the store's changes. */
@@ -96,9 +100,9 @@ export class LivenessJudge {
     for (const host of this.#hosts) {
       if (!host.isStarted) this.#downAt.set(host, now)
       if (host.storeFault !== undefined) this.#behindAt.set(host, now)
-      for (const to of this.#hosts) {
-        if (!this.#reaches(host, to)) this.#cutAt.set(`${host.name} ${to.name}`, now)
-      }
+      const lost = this.#hosts.filter((to) => !this.#reaches(host, to) || !this.#reaches(to, host))
+      for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
+      if (2 * lost.length >= this.#hosts.length) this.#minorityAt.set(host, now)
     }
     for (const client of this.#sim.clients) {
       const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
@@ -134,7 +138,7 @@ export class LivenessJudge {
           // A gRPC client may die between a move and its next registration.
           host.name === diedOn ||
           // A member that was cut off does not know that its client has moved.
-          this.#cutAtOf(host) * 1_000 > (sentAt.get(host.name) ?? Infinity),
+          this.#cutAtOf(host, this.#hosts) * 1_000 > (sentAt.get(host.name) ?? Infinity),
       ),
       isRoaming:
         usedWithin(lastAt - registeredAt < SETTLED * 1_000 ? Infinity : SETTLED).length > 1,
@@ -146,8 +150,13 @@ export class LivenessJudge {
   }
 
   #advance(death: Death, { isGrpc }: ClusterClient): void {
-    // A timeout may begin anew at a start.
-    if (this.#hosts.some(({ isStarted }) => !isStarted)) {
+    // A timeout begins anew when the client's member starts, or another that finds no sound peer.
+    const isSteady = (host: SimHost): boolean =>
+      !host.hasStalledWithin(STEADY * 1_000) &&
+      this.#now - Math.max(this.#downAt.get(host) ?? 0, this.#minorityAt.get(host) ?? 0) > STEADY
+    const restartsCount = (host: SimHost): boolean =>
+      !host.isStarted && (death.readers.includes(host) || !this.#hosts.some(isSteady))
+    if (this.#hosts.some(restartsCount)) {
       death.countsFrom = this.#now
       death.heard.clear()
     }
@@ -159,14 +168,18 @@ export class LivenessJudge {
     }
   }
 
-  /** Returns true if a cut has lately kept a member from hearing another, or from being heard. */
+  /** Returns true if a member has lately been without a majority. */
   #isCutOff(host: SimHost): boolean {
-    return this.#now - this.#cutAtOf(host) < REPAIR
+    return this.#now - (this.#minorityAt.get(host) ?? -Infinity) < REPAIR
   }
 
-  #cutAtOf({ name }: SimHost): number {
-    const links = this.#hosts.flatMap((other) => [`${other.name} ${name}`, `${name} ${other.name}`])
-    return Math.max(...links.map((link) => this.#cutAt.get(link) ?? -Infinity))
+  /** Returns true if a member has lately been cut from one of some others. */
+  #isCutFrom(host: SimHost, others: readonly SimHost[]): boolean {
+    return this.#now - this.#cutAtOf(host, others) < REPAIR
+  }
+
+  #cutAtOf({ name }: SimHost, others: readonly SimHost[]): number {
+    return Math.max(...others.map((other) => this.#cutAt.get(`${name} ${other.name}`) ?? -Infinity))
   }
 
   #judgeHost(host: SimHost): void {
@@ -184,12 +197,17 @@ export class LivenessJudge {
     const since = (client.registeredAt ?? Infinity) / 1_000
     // No member can keep a client that it does not hear of, or that takes too long to return.
     if (this.#now - since < REPAIR || client.isUnlucky || this.#isCutOff(host)) return
+    const from = (this.#now - 2 * REPAIR) * 1_000
+    const used = this.#hosts.filter(({ name }) => (client.sentAt.get(name) ?? -Infinity) > from)
+    if (this.#isCutFrom(host, used)) return
     this.#judge('live', isServed, () => `${describe(client)} lives, but left ${host.name}`)
   }
 
   #judgeDead(host: SimHost, client: ClusterClient, death: Death, isServed: boolean): void {
     // A member that cannot hear the others has no limit, and gets their records afterwards.
     if (this.#isCutOff(host)) return void death.leftAt.delete(host)
+    // The client's member may have later evidence, which arrives when the cut heals.
+    if (this.#isCutFrom(host, death.readers)) death.leftAt.delete(host)
     const now = this.#now
     const text = `${describe(client)} died at ${death.at} s`
     const leftAt = death.leftAt.get(host)
@@ -210,7 +228,8 @@ export class LivenessJudge {
     const heardBy = (hosts: readonly SimHost[]): number =>
       Math.min(...hosts.map((host) => death.heard.get(host) ?? 0))
     // Nobody knows the member of a client that was last heard before a start or behind a cut.
-    const isLost = death.countsFrom > death.at || death.readers.some((one) => this.#isCutOff(one))
+    const isLost =
+      death.countsFrom > death.at || death.readers.some((one) => this.#isCutFrom(one, this.#hosts))
     const heard = heardBy(isLost ? this.#hosts : death.readers)
     if (isGrpc) {
       const since = (this.#now - BOUND.wave.quiet - SLACK) * 1_000

@@ -40,6 +40,11 @@ const SWEEP_TIMES = 8
  * wait for the next round.
  */
 const ROUND_MS = 5
+/**
+ * The further budget for services whose responses wait. It must keep up with the requests of one
+ * tick, but stay below the duration at which the request scheduler takes the event loop for slow.
+ */
+const AWAITED_ROUND_MS = 40
 /** Time budget at startup, enough to keep up with the loading of saved instances. */
 const LOADING_ROUND_MS = 50
 /**
@@ -81,7 +86,7 @@ interface Dirty {
 export class TablePublisher implements ZonePublisher {
   readonly #options: PublisherOptions
   readonly #dirty = new Map<string, Dirty>()
-  /** IDs of the small services for which a response waits. The next round compiles them all. */
+  /** IDs of the small services for which a response waits. A round compiles them first. */
   readonly #awaited = new Set<string>()
   #hashings = { second: 0, count: 0 }
   /** End of the pause of large services. */
@@ -213,12 +218,7 @@ export class TablePublisher implements ZonePublisher {
     this.#isScheduled = false
     const snapshot = this.#snapshot
     if (snapshot === undefined) return
-    // The requests of one tick have a budget of their own, which limits this work.
-    for (const id of this.#awaited) {
-      const dirty = this.#dirty.get(id)
-      if (dirty !== undefined) this.#attempt(id, dirty, snapshot)
-    }
-    this.#awaited.clear()
+    this.#compileAwaited(snapshot)
     const started = performance.now()
     let now = started
     for (const [id, dirty] of this.#dirty) {
@@ -229,6 +229,15 @@ export class TablePublisher implements ZonePublisher {
     this.#options.table.finishRound(this.#compiledRevision(snapshot.revision))
     if (this.#dirty.size > 0) this.#schedule(now - started > budgetMs ? 0 : this.#nextDelayMs(now))
     this.#scheduleSweep()
+  }
+
+  #compileAwaited(snapshot: Snapshot): void {
+    const until = performance.now() + AWAITED_ROUND_MS
+    for (const id of this.#awaited) {
+      this.#awaited.delete(id)
+      const dirty = this.#dirty.get(id)
+      if (dirty !== undefined && this.#attempt(id, dirty, snapshot) > until) return
+    }
   }
 
   /** Compiles a pending service, or schedules a retry if it does not fit. Returns the end time. */

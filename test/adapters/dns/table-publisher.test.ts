@@ -214,6 +214,15 @@ describe('a wait for DNS', () => {
     expect(publisher.backlog).toBe(0)
   })
 
+  test('takes several rounds if many responses wait', async () => {
+    const { table, publisher } = build()
+    table.costMs = 30
+    const services = ['a', 'b', 'c', 'd', 'e'].map((name) => ref(name))
+    publisher.publish(services, at(1))
+    await Promise.all(services.map(async (service) => publisher.whenPublished('small', service)))
+    expect(table.did).toEqual(['a', 'b', 'c', 'settle 0', 'd', 'e', 'settle 1'])
+  })
+
   test.each([ref('heavy'), undefined])('includes a large service on request', async (service) => {
     const { publisher } = build()
     publisher.publish([ref('heavy')], at(1))

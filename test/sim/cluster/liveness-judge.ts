@@ -102,7 +102,9 @@ export class LivenessJudge {
       if (host.storeFault !== undefined) this.#behindAt.set(host, now)
       const lost = this.#hosts.filter((to) => !this.#reaches(host, to) || !this.#reaches(to, host))
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
-      if (2 * lost.length >= this.#hosts.length) this.#minorityAt.set(host, now)
+      // A stall interrupts the repair after a cut.
+      const isInterrupted = !host.isReady && this.#isCutOff(host)
+      if (2 * lost.length >= this.#hosts.length || isInterrupted) this.#minorityAt.set(host, now)
     }
     for (const client of this.#sim.clients) {
       const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
@@ -268,7 +270,13 @@ export class LivenessJudge {
         !isServed,
         () => `${text}, and ${host.name} serves it unchecked`,
       )
-    const countsFrom = Math.max(since, this.#behindAt.get(host) ?? 0, ...this.#downAt.values())
+    // An owner that is heard, but hears neither peers nor store, cannot learn that it is behind.
+    // Over TCP, it would not be heard either.
+    const deafUntil = this.#hosts.map((one) =>
+      Math.min(this.#behindAt.get(one) ?? 0, this.#minorityAt.get(one) ?? 0),
+    )
+    const behindAt = this.#behindAt.get(host) ?? 0
+    const countsFrom = Math.max(since, behindAt, ...deafUntil, ...this.#downAt.values())
     const isCurrent = this.#hosts.some((one) => (this.#behindAt.get(one) ?? 0) < since)
     if (!isCurrent || this.#now - countsFrom < BOUND.check || this.#isCutOff(host)) return
     this.#judge('passed', isServed, () => `${text}, but is still pending on ${host.name}`)

@@ -44,7 +44,7 @@ export interface MergeContext {
    * updates from peers. If false, the record comes from a snapshot.
    */
   readonly isLive: boolean
-  /** False if this member has followed its peers until a brief stall, and so lacks no old record. */
+  /** False if this member has followed its peers until a brief stall, so it lacks no old record. */
   readonly wasAbsent: boolean
   /** False if expired instances stay, so that no record is too old. */
   readonly removesInstances: boolean

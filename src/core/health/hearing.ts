@@ -38,7 +38,7 @@ export function isLost({ reportedAt }: Hearing, now: number): boolean {
   return now - reportedAt >= DEAD_MS
 }
 
-/** Returns the hearing of a process that has ended, and may not have reported its last heartbeat. */
+/** Returns the hearing of an ended process, which may not have reported its last heartbeat. */
 export function ended(hearing: Hearing): Hearing {
   const { reportedAt: from, gaps } = hearing
   const to = Math.max(from + DEFAULT_LEASE_TIMES.intervalMs, gaps.at(-1)?.to ?? from)

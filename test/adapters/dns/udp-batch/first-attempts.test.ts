@@ -2,7 +2,9 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { DescriptorTable } from '../../../../src/adapters/dns/udp-batch/descriptor-table.ts'
 import { listRenewingFamilies } from '../../../../src/adapters/dns/udp-batch/port-self-test.ts'
+import { UpstreamSockets } from '../../../../src/adapters/dns/udp-batch/upstream-sockets.ts'
 import { openLibc, SOCKADDR, SYS, type Libc } from '../../../../src/adapters/libc/libc.ts'
 import { buildRouting, forwardData } from '../../../../src/app/server/dns/forward-settings.ts'
 import { resolveSettings } from '../../../../src/app/settings/read.ts'
@@ -60,7 +62,7 @@ async function openSite(libc: Libc = openLibc()) {
     })
   const lookUp = async (name: string): Promise<string> =>
     (await ask(name)).answers.map(({ data }) => data).join(' ')
-  return { upstream, engine, ask, lookUp, resolutions }
+  return { upstream, engine, port, ask, lookUp, resolutions }
 }
 
 /** Returns a stand-in for a kernel that reports the ports from `choose`, and 0 when disconnected. */
@@ -167,6 +169,24 @@ describe.runIf(isBatchEngineAvailable)('a first attempt', () => {
     expect(engine.count('forward_discarded')).toBe(0)
   })
 
+  test('answers each of its queries from the address that was asked', async () => {
+    const { upstream, engine, port } = await openSite()
+    const addresses = ['127.0.0.1', '127.0.0.2']
+    await engine.front.listen('127.0.0.2', port)
+    onTestFinished(() => engine.front.close('127.0.0.2'))
+    const held = Promise.withResolvers<void>()
+    upstream.behaviour = (heard, reply) => void held.promise.then(() => WELL_BEHAVED(heard, reply))
+    const sources: string[] = []
+    await using client = createSocket('udp4', (bytes, { address }) => {
+      sources[bytes.readUInt16BE()] = address
+    })
+    for (const [id, address] of addresses.entries())
+      client.send(query(NAME, 'A', { id }), port, address)
+    await expect.poll(() => engine.count('cache_misses')).toBe(2)
+    held.resolve()
+    await expect.poll(() => sources).toEqual(addresses)
+  })
+
   test.each([
     ['kept if they get random ports', scatter, true],
     ['closed if the kernel counts up', (round: number) => 30_000 + round, false],
@@ -184,6 +204,29 @@ describe.runIf(isBatchEngineAvailable)('a first attempt', () => {
     expect(listed).toBe(1 + (isKept ? socket.mock.calls.length : 0))
   })
 })
+
+test.runIf(isBatchEngineAvailable)(
+  'a kept socket waits until it is known to be empty',
+  async () => {
+    await using server = createSocket('udp4')
+    await once(server.bind(0, '127.0.0.1'), 'listening')
+    const descriptors = new DescriptorTable()
+    onTestFinished(() => descriptors.closeAll())
+    const sockets = new UpstreamSockets(withPorts(scatter).libc, descriptors)
+    sockets.isPolled = true
+    const peer = server.address()
+    const open = (): number => sockets.open(peer, query(NAME, 'A'))
+    const kept = open()
+    sockets.release(kept, peer)
+    // The first wait precedes the release of the port, and the second may have omitted the socket.
+    for (const isComplete of [true, false]) {
+      sockets.recycle(isComplete)
+      expect(open()).not.toBe(kept)
+    }
+    sockets.recycle(true)
+    expect(open()).toBe(kept)
+  },
+)
 
 test.runIf(isBatchEngineAvailable).each<[string, (round: number) => number, number, boolean]>([
   ['draws random ports', scatter, 0, true],

@@ -5,9 +5,10 @@ import {
   type DistroMessage,
   type NamedVersion,
 } from '../../core/distro/messages.ts'
-import { isNewerVersion } from '../../core/distro/record.ts'
+import { isNewerVersion, OPEN } from '../../core/distro/record.ts'
 import { BUCKETS } from '../../core/distro/replicas.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
+import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
 import type { SyncRequest } from './request-throttle.ts'
 import type { DistroRecords } from './records.ts'
 
@@ -20,12 +21,18 @@ type VersionsMessage = Extract<DistroMessage, { readonly kind: 'versions' }>
  */
 export class AntiEntropy {
   readonly #records: DistroRecords
+  readonly #state: Pick<MemberStateMachine, 'may'>
   readonly #send: (to: MemberName, message: DistroMessage) => void
   /** The number of records sent to peers that lacked them or had an older version. */
   repaired = 0
 
-  constructor(records: DistroRecords, send: (to: MemberName, message: DistroMessage) => void) {
+  constructor(
+    records: DistroRecords,
+    state: Pick<MemberStateMachine, 'may'>,
+    send: (to: MemberName, message: DistroMessage) => void,
+  ) {
     this.#records = records
+    this.#state = state
     this.#send = send
   }
 
@@ -37,8 +44,8 @@ export class AntiEntropy {
   }
 
   #onDigest(from: MemberName, digest: number): void {
-    if (digest === this.#records.replicas.digest) return
-    this.#send(from, { kind: 'buckets', digests: this.#records.replicas.digests })
+    if (digest === this.#records.replicas.digest) this.#records.restoreHeldBy(from)
+    else this.#send(from, { kind: 'buckets', digests: this.#records.replicas.digests })
   }
 
   #onBuckets(from: MemberName, remote: Readonly<Uint32Array>): void {
@@ -50,9 +57,11 @@ export class AntiEntropy {
       buckets = []
       versions = []
     }
+    const isEqual = (bucket: number): boolean =>
+      local[2 * bucket] === remote[2 * bucket] && local[2 * bucket + 1] === remote[2 * bucket + 1]
+    this.#records.restoreHeldBy(from, (name) => isEqual(name % BUCKETS))
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
-      const at = 2 * bucket
-      if (local[at] === remote[at] && local[at + 1] === remote[at + 1]) continue
+      if (isEqual(bucket)) continue
       buckets.push(bucket)
       for (const { name, at: time, by, stage } of this.#records.replicas.bucket(bucket)) {
         versions.push({ name, at: time, by, stage })
@@ -79,7 +88,19 @@ export class AntiEntropy {
   }
 
   sendRecords(to: MemberName, names: readonly RecordId[]): void {
-    this.repaired += names.length
-    for (const records of this.#records.pack(names)) this.#send(to, { kind: 'records', records })
+    const sent = names.filter((name) => this.#mayOffer(to, name))
+    this.repaired += sent.length
+    for (const records of this.#records.pack(sent)) this.#send(to, { kind: 'records', records })
+  }
+
+  /**
+   * A member that has been away may have missed the end of a live peer's connection. Only that peer
+   * can correct such a record, and any other would take the instance back.
+   */
+  #mayOffer(to: MemberName, name: RecordId): boolean {
+    if (this.#state.may('speak_for_cluster')) return true
+    const { holder, stage } = this.#records.replicas.get(name) ?? {}
+    if (stage !== OPEN || holder === undefined || holder.member === to) return true
+    return !this.#records.ages.isLivePeer(holder)
   }
 }

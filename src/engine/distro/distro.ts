@@ -93,7 +93,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     )
     this.#reporter = new StatusReporter(deps, this.records)
     const send = (to: MemberName, message: DistroMessage): void => this.#send(to, message)
-    this.antiEntropy = new AntiEntropy(this.records, send)
+    this.antiEntropy = new AntiEntropy(this.records, deps.state, send)
     this.#decisions = new ExpiryDecisions(deps, this.records)
     this.#checkResults = new CheckResultSync(deps, this.records)
     this.#fitness = new Fitness(deps)
@@ -108,9 +108,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
       this.#handleRequest(from, request),
     )
     deps.stalls.onStall((stallMs) => this.#onStall(stallMs))
-    deps.membership.onLivenessChange((_peer, isAlive) => {
-      if (isAlive) this.records.restoreHeldInstances()
-    })
     deps.registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
       this.#batcher.sendIfDue()
@@ -269,7 +266,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const isPeerComplete = result.isComplete && this.#deps.peers.others.length > 0
     this.records.stale.removeUnconfirmed(isPeerComplete, this.#deps.state.may('vouch_for_records'))
     this.records.finishLoading()
-    this.records.restoreHeldInstances()
     this.#checkResults.applyDeferred()
     this.#deps.state.apply({ kind: 'loaded', ...result })
     this.#deps.membership.refresh()

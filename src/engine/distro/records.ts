@@ -27,6 +27,7 @@ import {
 } from '../../core/distro/record.ts'
 import { Replicas, type ReplicaRecord } from '../../core/distro/replicas.ts'
 import { judgeLease, plainSituation } from '../../core/health/lease-verdict.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import {
@@ -524,20 +525,22 @@ export class DistroRecords {
 
   /**
    * Restores the instances that stayed, unhealthy, while the peer with their connection was lost.
-   * Where expired instances are removed, anti-entropy brings them back instead.
+   * `isConfirmed` is true if that peer has the same record, so that the connection is still open.
+   * Where expired instances are removed, anti-entropy sends them again instead.
    */
-  restoreHeldInstances(): void {
+  restoreHeldBy(peer: MemberName, isConfirmed: (name: RecordId) => boolean = () => true): void {
     const { health, registry, clock } = this.#deps
     if (health.removesInstances) return
-    const changes = Array.from(this.replicas.all()).flatMap((replica): RegistryChange[] => {
-      const before = this.ages.holderAgeOf(replica) < DEAD_MS && this.instanceOf(replica)
-      if (!before || before.unheardConnection === undefined) return []
+    const changes: RegistryChange[] = []
+    for (const replica of this.replicas.all()) {
+      if (replica.holder?.member !== peer || !isConfirmed(replica.name)) continue
+      const before = this.instanceOf(replica)
+      if (!before?.unheardConnection || this.ages.holderAgeOf(replica) >= DEAD_MS) continue
       const fields = { healthy: before.down === undefined, unheardConnection: undefined }
       const after = withInstanceFields(before, fields, clock.wall())
-      return [
-        { kind: 'instance_put', ref: replica.ref, after, reason: 'recovered', origin: 'member' },
-      ]
-    })
+      const { ref } = replica
+      changes.push({ kind: 'instance_put', ref, after, reason: 'recovered', origin: 'member' })
+    }
     registry.commit(changes)
   }
 

@@ -13,6 +13,10 @@ const REGRESSION_SEEDS = [
   3170,
   // A restart loses a heartbeat, and the next one waits for a stalling member.
   3948,
+  // Without expiry, a cut heals after the member behind it has closed a connection.
+  7186,
+  // A member that was cut off offers a connection that has ended to a third member.
+  7285,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -93,7 +93,7 @@ const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     '2 a stalls 80',
     '70 unhealthy (expiry_disabled)',
     '82 a hears its connection',
-    '86 healthy',
+    '90 healthy',
   ],
 }
 

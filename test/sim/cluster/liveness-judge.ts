@@ -28,7 +28,7 @@ const REPAIR = 30
 const SETTLED = 120
 /** A member that has run in a majority for this long can tell a starting peer who is alive. */
 const STEADY = 75
-/** A verdict that preceded the end of a restart by less than this may not have been saved. */
+/** A change that preceded the end of a restart by less than this may not have been saved. */
 const UNSAVED = 10
 /** The judge's period. */
 const STEP = 0.5
@@ -104,7 +104,8 @@ export class LivenessJudge {
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
       // A stall interrupts the repair after a cut.
       const isInterrupted = !host.isReady && this.#isCutOff(host)
-      if (2 * lost.length >= this.#hosts.length || isInterrupted) this.#minorityAt.set(host, now)
+      const isAlone = 2 * lost.length >= this.#hosts.length || !this.#isLinked(host)
+      if (isAlone || isInterrupted) this.#minorityAt.set(host, now)
     }
     for (const client of this.#sim.clients) {
       const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
@@ -115,16 +116,24 @@ export class LivenessJudge {
     }
   }
 
-  /**
-   * Returns true if status reports get through, directly or relayed by a sound member. As over TCP,
-   * a member that has no link in both directions is cut off.
-   */
+  /** Returns true if status reports get through, directly or relayed by a sound member. */
   #reaches(from: SimHost, to: SimHost): boolean {
-    const { network } = this.#sim
-    const isOpen = (one: SimHost, other: SimHost): boolean => !network.isCut(one.name, other.name)
-    const isLinked = this.#hosts.some((by) => by !== to && isOpen(by, to) && isOpen(to, by))
-    const isRelayed = this.#hosts.some((by) => isSound(by) && isOpen(from, by) && isOpen(by, to))
-    return isOpen(from, to) || (isLinked && isRelayed)
+    return (
+      this.#isOpen(from, to) ||
+      this.#hosts.some((by) => isSound(by) && this.#isOpen(from, by) && this.#isOpen(by, to))
+    )
+  }
+
+  /** Returns false if a member has no link that works in both directions, as TCP needs. */
+  #isLinked(host: SimHost): boolean {
+    const peers = this.#hosts.filter((peer) => peer !== host)
+    return (
+      peers.length === 0 || peers.some((by) => this.#isOpen(by, host) && this.#isOpen(host, by))
+    )
+  }
+
+  #isOpen(from: SimHost, to: SimHost): boolean {
+    return !this.#sim.network.isCut(from.name, to.name)
   }
 
   #deathOf({ sentAt, registeredAt = Infinity, diedOn }: ClusterClient): Death {
@@ -199,6 +208,8 @@ export class LivenessJudge {
     const since = (client.registeredAt ?? Infinity) / 1_000
     // No member can keep a client that it does not hear of, or that takes too long to return.
     if (this.#now - since < REPAIR || client.isUnlucky || this.#isCutOff(host)) return
+    const sinceAck = (this.#downAt.get(host) ?? 0) - (client.ackedAt ?? 0) / 1_000
+    if (this.#hosts.length === 1 && sinceAck > 0 && sinceAck < UNSAVED) return
     const from = (this.#now - 2 * REPAIR) * 1_000
     const used = this.#hosts.filter(({ name }) => (client.sentAt.get(name) ?? -Infinity) > from)
     if (this.#isCutFrom(host, used)) return
@@ -210,6 +221,9 @@ export class LivenessJudge {
     if (this.#isCutOff(host)) return void death.leftAt.delete(host)
     // The client's member may have later evidence, which arrives when the cut heals.
     if (this.#isCutFrom(host, death.readers)) death.leftAt.delete(host)
+    // So may a wave that this member has missed, as long as another member keeps the instance.
+    const isKept = (one: SimHost): boolean => !death.leftAt.has(one) && !this.#isCutOff(one)
+    if (client.isGrpc && this.#hasWave && this.#hosts.some(isKept)) death.leftAt.delete(host)
     const now = this.#now
     const text = `${describe(client)} died at ${death.at} s`
     const leftAt = death.leftAt.get(host)
@@ -225,6 +239,11 @@ export class LivenessJudge {
     death.able.add(host)
   }
 
+  get #hasWave(): boolean {
+    const since = (this.#now - BOUND.wave.quiet - SLACK) * 1_000
+    return this.#sim.clients.some(({ returnedAt = -Infinity }) => returnedAt > since)
+  }
+
   #isOverdue({ isGrpc }: ClusterClient, death: Death): boolean {
     const elapsed = this.#now - death.countsFrom
     const heardBy = (hosts: readonly SimHost[]): number =>
@@ -233,11 +252,7 @@ export class LivenessJudge {
     const isLost =
       death.countsFrom > death.at || death.readers.some((one) => this.#isCutFrom(one, this.#hosts))
     const heard = heardBy(isLost ? this.#hosts : death.readers)
-    if (isGrpc) {
-      const since = (this.#now - BOUND.wave.quiet - SLACK) * 1_000
-      const hasWave = this.#sim.clients.some(({ returnedAt = -Infinity }) => returnedAt > since)
-      return heard > (hasWave ? BOUND.wave.total : BOUND.connection) + SLACK
-    }
+    if (isGrpc) return heard > (this.#hasWave ? BOUND.wave.total : BOUND.connection) + SLACK
     const silence = death.isRoaming ? Math.min(heard, elapsed - BOUND.roaming) : heard
     return silence > BOUND.heartbeat + (this.#hosts.length > 1 ? BOUND.owner : 0) + SLACK
   }

@@ -6,7 +6,7 @@ import {
   acceptFirstResponse,
   planFirstAttempt,
   type FirstAttempt,
-} from '../../../core/dns/forward/first-attempt.ts'
+} from '../../../core/dns/forward/first-attempt-rules.ts'
 import type {
   ForwardedNames,
   PendingQuestion,

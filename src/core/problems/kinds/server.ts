@@ -385,8 +385,8 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
     severity: 'error',
     isOutage: true,
     meaning:
-      'Every upstream server of a forwarded domain fails its probe, or `dns.resolv_conf` is ' +
-      'the only source of default servers and names none.',
+      'Every upstream server of a forwarded domain fails its probe or has lost its uplink, or ' +
+      '`dns.resolv_conf` is the only source of default servers and names none.',
     effect: 'The affected names get stale answers from the cache, or SERVFAIL.',
     alert: 'CairnForwardingDown',
     describe: ({ on, subject, detail }) => ({

@@ -10,7 +10,7 @@ import type { NamingLimits } from '../naming/quota.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { Membership } from '../cluster/membership.ts'
-import { DEAD_MS } from '../../core/cluster/timing.ts'
+import { DEAD_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
 import type { WireRecord } from '../../core/distro/messages.ts'
 import {
@@ -73,7 +73,15 @@ export class RecordAges {
     }
     const { renewedAt, reader, roamingCount } = lease
     const ageMs = this.#ageForOlderPeers(lease) ?? now - renewedAt
-    return { ageMs, origin: reader && { reader, roamingCount } }
+    // A restarted reader would begin the timeout anew, although the verdict has been given.
+    if (reader === undefined || this.#isSilent(lease)) return { ageMs, origin: undefined }
+    return { ageMs, origin: { reader, roamingCount } }
+  }
+
+  #isSilent({ ref, key, renewedAt, times }: InstanceLease): boolean {
+    const { clock, registry } = this.#deps
+    const isOverdue = clock.now() - renewedAt > times.unhealthyMs - HEARTBEAT_SKEW_MS
+    return isOverdue && registry.find(ref, key)?.healthy === false
   }
 
   #departureOf({ ref, key }: ReplicaRecord): ConnectionEvidence | undefined {

@@ -68,6 +68,12 @@ const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     '24 healthy (count_restarted)',
     '28 unhealthy (count_restarted)',
   ],
+  'a restarted member does not revive its client that the peers have marked': [
+    '1 c reads a heartbeat',
+    '5 c dies',
+    '26 c restarts',
+    '28 unhealthy (waits_for_owner)',
+  ],
   'a gRPC client has 60 s to leave a member that has died': [
     '1 a accepts a connection',
     '10 a dies',

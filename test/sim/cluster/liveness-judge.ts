@@ -224,6 +224,7 @@ export class LivenessJudge {
     // So may a wave that this member has missed, as long as another member keeps the instance.
     const isKept = (one: SimHost): boolean => !death.leftAt.has(one) && !this.#isCutOff(one)
     if (client.isGrpc && this.#hasWave && this.#hosts.some(isKept)) death.leftAt.delete(host)
+    if (client.isGrpc && this.#hasLostHolder(client)) death.leftAt.delete(host)
     const now = this.#now
     const text = `${describe(client)} died at ${death.at} s`
     const leftAt = death.leftAt.get(host)
@@ -237,6 +238,15 @@ export class LivenessJudge {
     if (death.able.has(host))
       this.#judge('dead', !isServed, () => `${text}, but ${host.name} still serves it`)
     death.able.add(host)
+  }
+
+  /** Returns true if a client's member has restarted before a cut-off peer could compare records. */
+  #hasLostHolder({ sentAt }: ClusterClient): boolean {
+    return this.#hosts.some((holder) => {
+      const downAt = this.#downAt.get(holder) ?? 0
+      const isRecent = sentAt.has(holder.name) && this.#now - downAt < BOUND.connection
+      return isRecent && this.#minorityAt.values().some((at) => at > downAt - REPAIR)
+    })
   }
 
   get #hasWave(): boolean {

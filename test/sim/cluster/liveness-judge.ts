@@ -225,13 +225,17 @@ export class LivenessJudge {
     const isKept = (one: SimHost): boolean => !death.leftAt.has(one) && !this.#isCutOff(one)
     if (client.isGrpc && this.#hasWave && this.#hosts.some(isKept)) death.leftAt.delete(host)
     if (client.isGrpc && this.#hasLostHolder(client)) death.leftAt.delete(host)
+    // A starting member takes over what a peer still keeps.
+    const downAt = this.#downAt.get(host) ?? 0
+    const wasKept = this.#hosts.some((one) => (death.leftAt.get(one) ?? Infinity) > downAt)
+    if (wasKept && (death.leftAt.get(host) ?? Infinity) < downAt) death.leftAt.delete(host)
     const now = this.#now
     const text = `${describe(client)} died at ${death.at} s`
     const leftAt = death.leftAt.get(host)
     if (leftAt === undefined) {
       // A member may lack a registration that is still on its way.
       if (!isServed && now - death.at > SLACK) death.leftAt.set(host, now)
-    } else if (Math.abs((this.#downAt.get(host) ?? 0) - leftAt) < UNSAVED) death.leftAt.delete(host)
+    } else if (Math.abs(downAt - leftAt) < UNSAVED) death.leftAt.delete(host)
     else this.#judge('returned', !isServed, () => `${text}, but returned to ${host.name}`)
     if (!this.#isOverdue(client, death)) return
     // A member gives its first verdict 0.1 s after a load.

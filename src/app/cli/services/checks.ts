@@ -225,7 +225,8 @@ function describeMembers({ members }: Partial<RawResult>): string {
   )
   return Array.from(byResult, ([result, all]) => {
     const names = all.map(({ member }) => asString(member)).toSorted()
-    return `${result === 'silent' ? 'got no response' : result} on ${names.join(' and ')}`
+    const list = [names.slice(0, -1).join(', '), names.at(-1)].filter(Boolean).join(' and ')
+    return `${result === 'silent' ? 'got no response' : result} on ${list}`
   }).join(', ')
 }
 

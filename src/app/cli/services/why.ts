@@ -91,8 +91,10 @@ async function explainAddress(
 function expiryLines({ instances }: RawExplanation): readonly string[] {
   return asObjects<ExplainedInstance>(instances).flatMap(({ host, port, expiry }) => {
     if (expiry === undefined) return []
-    const { removedAt, text } = asObject<ExplainedInstance['expiry']>(expiry)
-    const fate = removedAt === null ? 'stays for now' : `will be removed at ${asString(removedAt)}`
+    const { removedAt, rule, text } = asObject<ExplainedInstance['expiry']>(expiry)
+    // An overload postpones the removal for as long as it lasts.
+    const verb = rule === 'overloaded' ? 'will not be removed before' : 'will be removed at'
+    const fate = removedAt === null ? 'stays for now' : `${verb} ${asString(removedAt)}`
     return `Expiry: ${formatAddress(asString(host), Number(port))} ${fate}: ${asString(text)}`
   })
 }

@@ -683,6 +683,14 @@ groups:
           summary: >-
             Member {{ $labels.member }} has been starting for ten minutes.
           runbook_url: docs/operations/alerts.md#cairnstartslow
+      - alert: CairnMemberUnfit
+        expr: max by (job, member) (cairn_cluster_problems{problem="member_unfit"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Member {{ $labels.member }} keeps pausing or misses changes of etcd.
+          runbook_url: docs/operations/alerts.md#cairnmemberunfit
       - alert: CairnEtcdNearlyFull
         expr: max by (job) (cairn_cluster_problems{problem="etcd_nearly_full"}) > 0
         for: 5m

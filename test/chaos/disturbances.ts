@@ -178,6 +178,11 @@ export class Disturbances {
     return !this.#unsettled.some((period) => contains(period, time))
   }
 
+  /** Returns whether a member may still be listed as unfit, which outlasts other problems. */
+  mayBeUnfit(time: number): boolean {
+    return this.#unsettled.some(({ start, end }) => contains({ start, end: end + FIT_MS }, time))
+  }
+
   /** Returns whether a question may get no answer. `subject` is that of an `Answer`, or `http`. */
   mayFail(member: site.MemberName, subject: string, asked: Period): boolean {
     const { faults, stalls, crashes } = this.#history

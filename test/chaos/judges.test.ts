@@ -346,6 +346,8 @@ test.each<[string, readonly string[], Partial<History>]>([
   ['another call ends it', ['available'], { faults: failing('statfs'), crashes: CRASH }],
   ['a problem follows a fault', [], { faults: [CUT], statuses: problemAt(220, 'peer_lost') }],
   ['that problem stays', ['alarm'], { faults: [CUT], statuses: problemAt(260, 'peer_lost') }],
+  ['a member is still unfit', [], { faults: [CUT], statuses: problemAt(260, 'member_unfit') }],
+  ['it stays unfit', ['alarm'], { faults: [CUT], statuses: problemAt(320, 'member_unfit') }],
   ['equal versions are said to differ', ['alarm'], { statuses: problemAt(99, 'versions_differ') }],
   [
     'the site implies a problem',

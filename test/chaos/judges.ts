@@ -329,6 +329,7 @@ function judgeAlarms(history: History, disturbances: Disturbances): readonly Fin
   return [...Map.groupBy(statuses, ({ member }) => member)].flatMap(([member, own]) => {
     const verdicts = own.map(({ time, isReady, hasFailed, problems }): Verdict => {
       const alarms = problems.flatMap(({ code, message, subjects: [name = ''] }) => {
+        if (code === 'member_unfit' && disturbances.mayBeUnfit(time)) return []
         if (message !== undefined) return isImplied[code] ? [] : `${code}: ${message}`
         // The clients of the other services keep crashing.
         return CHECKED_SERVICES.includes(name) ? `${code}: ${name}` : []

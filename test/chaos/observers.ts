@@ -31,6 +31,7 @@ const HARMLESS: ReadonlySet<string> = new Set<ProblemCode>([
   'disk_low',
   'forwarding_down',
   'forwarding_failing',
+  'member_unfit',
   'upstream_down',
   'versions_differ',
 ])

@@ -102,6 +102,8 @@ export interface ClusterFacts {
   readonly isStandalone?: boolean
   /** The members whose revision stays behind. */
   readonly behind?: readonly string[]
+  /** The unfit members. They are known from status reports, even while they do not reply. */
+  readonly unfit?: readonly string[]
   readonly services?: ServiceFacts
   /** Wall-clock ms. */
   readonly now: number

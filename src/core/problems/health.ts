@@ -46,13 +46,17 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   const unaware = outage === undefined ? [] : namesWhere(servers, ({ canWrite }) => canWrite)
   const isExplained = ({ code, members }: Problem): boolean =>
     code === 'requests_failing' && members.every((name) => unaware.includes(name))
+  const unfit = servers.filter(({ name, state }) => state !== 'DOWN' && facts.unfit?.includes(name))
+  // A short silence of an unfit member is one of its pauses, which a restart would not end.
+  const unpaused = servers.filter((each) => each.state !== 'SUSPICIOUS' || !unfit.includes(each))
   const problems = [
     ...(outage === undefined ? [] : [outage]),
     // These precede the problems of etcd and the members, which they may cause.
     ...findServerProblems(servers).filter((problem) => !isExplained(problem)),
     ...(outage === undefined ? findCutOffMembers(servers) : []),
     ...(facts.behind ?? []).map((name) => createProblem('member_behind', { members: [name] })),
-    ...findStoppedServers(servers, outage === undefined),
+    ...findStoppedServers(unpaused, outage === undefined),
+    ...unfit.map(({ name }) => createProblem('member_unfit', { members: [name] })),
     ...findLostPeers(servers),
     ...findEtcdProblems(sorted),
     ...findEtcdVersionProblems(facts.raft),

@@ -80,6 +80,11 @@ export class Membership {
     return this.#owners
   }
 
+  /** The living members whose last status report said that they are unfit. See `Fitness`. */
+  get unfit(): readonly MemberName[] {
+    return this.#living.filter((name) => this.#unfit.has(name))
+  }
+
   /** The cluster size, including this member and unreachable ones. */
   get size(): number {
     return 1 + this.#ports.peers.others.length

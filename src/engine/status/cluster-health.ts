@@ -94,7 +94,8 @@ export class ClusterHealthMonitor {
     const isStandalone = cluster.store() === undefined
     const behind = this.#lag.update(reports, clock.now())
     const now = clock.wall()
-    const health = assessCluster({ now, raft, servers, services, isStandalone, behind })
+    const unfit = engine.cluster?.membership.unfit ?? []
+    const health = assessCluster({ now, raft, servers, services, isStandalone, behind, unfit })
     if (isForwardingWorse(self, servers)) this.#forwardsWorseSince ??= clock.now()
     else this.#forwardsWorseSince = undefined
     this.#latest = { self, isStandalone, raft, health, floatingAddresses: findHolders(servers) }

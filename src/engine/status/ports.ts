@@ -123,7 +123,10 @@ interface WebhookFacts {
 interface MemberFacts {
   readonly distro: { readonly isReady: boolean; readonly isSettled: boolean }
   readonly state: { may(action: 'speak_for_cluster'): boolean }
-  readonly membership: { readonly members: readonly MemberView[] }
+  readonly membership: {
+    readonly members: readonly MemberView[]
+    readonly unfit: readonly string[]
+  }
   readonly queries: Pick<ClusterQueries, 'self' | 'handle' | 'query'>
 }
 

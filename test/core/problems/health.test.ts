@@ -69,6 +69,16 @@ test.each([
   expect(assess({}, names)).toMatchObject({ verdict, problems: [] })
 })
 
+test.each([
+  ['UP', 'Needs attention', 'member_unfit'],
+  ['SUSPICIOUS', 'Needs attention', 'member_unfit'],
+  ['DOWN', 'Degraded', 'member_down'],
+] as const)('an unfit member that is %s and does not reply gives %s', (state, verdict, code) => {
+  const health = assess({ c: { server: { state, report: undefined } } }, 'abc', { unfit: ['c'] })
+  expect(health.verdict).toContain(verdict)
+  expect(health.problems).toMatchObject([{ code, members: ['c'] }])
+})
+
 test.each<[string, Changes, string, readonly string[]]>([
   ['a witness', { c: { server: null } }, 'healthy 1', []],
   [

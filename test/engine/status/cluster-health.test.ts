@@ -19,7 +19,7 @@ function hang(): Promise<never> {
 
 function withSilentPeer(silentMs: number): Facts {
   return asMember({
-    membership: { members: [{ name: 'b' as MemberName, state: 'alive', silentMs }] },
+    membership: { members: [{ name: 'b' as MemberName, state: 'alive', silentMs }], unfit: [] },
   })
 }
 

@@ -95,8 +95,12 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   member_behind: asMember({}, { revision: 2, lastChange: 2 }),
   member_starting: peer({ state: 'STARTING' }),
   member_down: peer({ state: 'DOWN' }),
+  member_unfit: asMember({ membership: { members: [], unfit: ['c'] } }),
   peer_lost: asMember({
-    membership: { members: [{ name: 'b' as MemberName, state: 'alive', silentMs: MONTH }] },
+    membership: {
+      members: [{ name: 'b' as MemberName, state: 'alive', silentMs: MONTH }],
+      unfit: [],
+    },
   }),
   two_members: etcd({}, ['a', 'b']),
   etcd_down: etcd({ status: undefined }),

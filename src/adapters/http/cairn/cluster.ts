@@ -33,9 +33,7 @@ export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
         ...(deps.requireTls === true && { requiresTls: true }),
         health,
         floatingAddresses,
-        states: machines.flatMap(({ name: member, states = [] }) =>
-          states.map((state) => ({ member, state })),
-        ),
+        states: listStates(machines, health),
       } satisfies ClusterResponse)
     },
   })
@@ -124,4 +122,18 @@ function peerContactToJson({ name, silentMs }: PeerLastSeen): PeerLivenessJson {
 /** Returns a member's host, without the port and without IPv6 brackets. */
 function hostOf({ address }: ListedMember): string {
   return address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1')
+}
+
+/** Returns the members' unusual states, including that of an unfit member that did not reply. */
+function listStates(
+  machines: readonly { readonly name: string; readonly states?: readonly string[] | undefined }[],
+  { problems }: ClusterResponse['health'],
+): ClusterResponse['states'] {
+  const reported = machines.flatMap(({ name: member, states = [] }) =>
+    states.map((state) => ({ member, state })),
+  )
+  const silent = problems
+    .flatMap(({ code, members }) => (code === 'member_unfit' ? members : []))
+    .filter((name) => !reported.some(({ member, state }) => member === name && state === 'unfit'))
+  return [...reported, ...silent.map((member) => ({ member, state: 'unfit' }))]
 }

@@ -30,6 +30,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '其客户端无法保存变更，且可能得到过时的结果。',
     '请在该节点上查找原因：',
   ],
+  member_unfit: [
+    '节点 {members} 反复停顿，或收不到 etcd 的变更。',
+    '其服务已交给状态正常的节点（如果有）。停顿持续期间，该节点上已停止的客户端可能仍留在 DNS 中。',
+    '请检查该节点是否有程序占用 CPU、CPU 配额不足、使用交换空间或与 etcd 失联。如短期内无法修复，请停止该节点的 Cairn。在该节点上查找原因：',
+  ],
   member_behind: [
     '节点 {members} 的数据版本持续落后于集群。',
     '其客户端会得到过时的实例和配置。',

@@ -21,6 +21,7 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly member_behind: unknown
   readonly member_starting: unknown
   readonly member_down: { readonly canRemove: boolean }
+  readonly member_unfit: unknown
   readonly peer_lost: unknown
   readonly two_members: unknown
   readonly etcd_down: { readonly host: string; readonly responds: boolean }
@@ -171,6 +172,29 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
         : `Start the host, or run on ${on}`,
       // A hung server counts as unreachable too, and `start` would leave it alone.
       command: 'systemctl restart cairn',
+    }),
+  },
+  member_unfit: {
+    label: 'Member is unfit',
+    severity: 'warning',
+    // The state outlasts its cause by a minute, and scripts wait for `healthy` between restarts.
+    degrades: false,
+    meaning: 'A member has paused repeatedly, or has missed a change of etcd, in the last minute.',
+    effect:
+      "The member's services have moved to the fit members, if there are any. " +
+      'While it keeps pausing, its dead clients can stay in DNS.',
+    alert: {
+      name: 'CairnMemberUnfit',
+      for: '5m',
+      severity: 'warning',
+      summary: 'Member {member} keeps pausing or misses changes of etcd.',
+    },
+    describe: ({ on }) => ({
+      message: `Member ${on} is unfit: it keeps pausing, or misses changes of etcd.`,
+      advice:
+        `Look for busy programs, a CPU quota, swapping or a lost etcd on ${on}. ` +
+        'If the repair takes long, stop Cairn there. Find the cause there',
+      command: 'journalctl -u cairn -p warning',
     }),
   },
   peer_lost: {

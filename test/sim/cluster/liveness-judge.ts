@@ -24,6 +24,8 @@ const BOUND = {
 const SLACK = 5
 /** After a cut, the members need this long to load and compare their records. */
 const REPAIR = 30
+/** After a partition, a member gives its clients 40 s to return, and looks again every 10 s. */
+const RECOVERY = 55
 /** A client that has sent its heartbeats to one member for this long is bound to it. */
 const SETTLED = 120
 /** A member that has run in a majority for this long can tell a starting peer who is alive. */
@@ -102,10 +104,8 @@ export class LivenessJudge {
       if (host.storeFault !== undefined) this.#behindAt.set(host, now)
       const lost = this.#hosts.filter((to) => !this.#reaches(host, to) || !this.#reaches(to, host))
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
-      // A stall interrupts the repair after a cut.
-      const isInterrupted = !host.isReady && this.#isCutOff(host)
       const isAlone = 2 * lost.length >= this.#hosts.length || !this.#isLinked(host)
-      if (isAlone || isInterrupted) this.#minorityAt.set(host, now)
+      if (isAlone) this.#minorityAt.set(host, now)
     }
     for (const client of this.#sim.clients) {
       const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
@@ -181,7 +181,7 @@ export class LivenessJudge {
 
   /** Returns true if a member has lately been without a majority. */
   #isCutOff(host: SimHost): boolean {
-    return this.#now - (this.#minorityAt.get(host) ?? -Infinity) < REPAIR
+    return this.#now - (this.#minorityAt.get(host) ?? -Infinity) < RECOVERY
   }
 
   /** Returns true if a member has lately been cut from one of some others. */

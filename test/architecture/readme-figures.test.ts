@@ -6,6 +6,7 @@ const SOURCES = [
   ['Memory under those registrations', 1, 2],
   ['A at saturation', 1, 2],
   ['From a zone file, 10,000 per second', 1, 2, 3, 4],
+  ['Forwarded, 1,000 per second', 1, 3, 4],
 ] as const
 
 const rowsOf = (path: string) =>

@@ -16,7 +16,8 @@ Needs root, for its own namespaces. Halfway through each scene, some clients die
   calm            nothing happens; shows what the site costs
   crowded:SHARE   busy programs leave a server SHARE percent of its core
   throttle:SHARE  a server runs for only SHARE ms of each 100 ms
-  pause           a server is stopped for the whole scene
+  pause           a server is stopped for the whole scene. In a cluster, use --beats 0, because
+                  those clients know only one member
   flood           one client sends requests over 1,000 kept and 1,000 ever new connections
 
   --seconds 70    the length of each scene

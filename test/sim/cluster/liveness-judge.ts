@@ -73,6 +73,8 @@ export class LivenessJudge {
   readonly #downAt = new Map<SimHost, number>()
   /** When each member last missed the store's changes. */
   readonly #behindAt = new Map<SimHost, number>()
+  /** When a member last heard all its peers, but reached none. Over TCP, it would hear none. */
+  #muteAt = -Infinity
 
   constructor(sim: ClusterSimulation) {
     this.#sim = sim
@@ -104,8 +106,10 @@ export class LivenessJudge {
       if (host.storeFault !== undefined) this.#behindAt.set(host, now)
       const lost = this.#hosts.filter((to) => !this.#reaches(host, to) || !this.#reaches(to, host))
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
-      const isAlone = 2 * lost.length >= this.#hosts.length || !this.#isLinked(host)
-      if (isAlone) this.#minorityAt.set(host, now)
+      const isUnlinked = this.#hosts.length > 1 && this.#peersLinkedTo(host).length === 0
+      if (2 * lost.length >= this.#hosts.length || isUnlinked) this.#minorityAt.set(host, now)
+      const hearsAll = this.#hosts.every((peer) => this.#isOpen(peer, host))
+      if (isUnlinked && hearsAll) this.#muteAt = now
     }
     for (const client of this.#sim.clients) {
       const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
@@ -124,11 +128,10 @@ export class LivenessJudge {
     )
   }
 
-  /** Returns false if a member has no link that works in both directions, as TCP needs. */
-  #isLinked(host: SimHost): boolean {
-    const peers = this.#hosts.filter((peer) => peer !== host)
-    return (
-      peers.length === 0 || peers.some((by) => this.#isOpen(by, host) && this.#isOpen(host, by))
+  /** Returns the peers whose link to a member works in both directions, as TCP needs. */
+  #peersLinkedTo(host: SimHost): readonly SimHost[] {
+    return this.#hosts.filter(
+      (by) => by !== host && this.#isOpen(by, host) && this.#isOpen(host, by),
     )
   }
 
@@ -166,7 +169,7 @@ export class LivenessJudge {
       !host.hasStalledWithin(STEADY * 1_000) &&
       this.#now - Math.max(this.#downAt.get(host) ?? 0, this.#minorityAt.get(host) ?? 0) > STEADY
     const restartsCount = (host: SimHost): boolean =>
-      !host.isStarted && (death.readers.includes(host) || !this.#hosts.some(isSteady))
+      !host.isStarted && (death.readers.includes(host) || !this.#peersLinkedTo(host).some(isSteady))
     if (this.#hosts.some(restartsCount)) {
       death.countsFrom = this.#now
       death.heard.clear()
@@ -225,6 +228,9 @@ export class LivenessJudge {
     const isKept = (one: SimHost): boolean => !death.leftAt.has(one) && !this.#isCutOff(one)
     if (client.isGrpc && this.#hasWave && this.#hosts.some(isKept)) death.leftAt.delete(host)
     if (client.isGrpc && this.#hasLostHolder(client)) death.leftAt.delete(host)
+    // A mute member does not know that it was cut off, and briefly offers outdated records.
+    const isRepairing = this.#now > this.#muteAt && this.#now < this.#muteAt + REPAIR
+    if (client.isGrpc && isRepairing) death.leftAt.delete(host)
     // A starting member takes over what a peer still keeps.
     const downAt = this.#downAt.get(host) ?? 0
     const wasKept = this.#hosts.some((one) => (death.leftAt.get(one) ?? Infinity) > downAt)

@@ -43,7 +43,7 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a server's own stalls count as silence",
-    seed: 85,
+    seed: 7,
     file: HEARINGS,
     find: 'if (gap.to <= gap.from || wasDead) return 0',
     put: 'return 0',

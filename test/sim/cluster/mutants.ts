@@ -133,14 +133,14 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an owner expires instances right after a partition',
-    seed: 176,
+    seed: 125,
     file: STATE,
     find: 'now - majoritySince >= STABLE_MS',
     put: 'true',
   },
   {
     name: 'an owner without a majority keeps acting as the owner',
-    seed: 210,
+    seed: 108,
     file: STATE,
     find: 'if (!event.hasMajority) return { ...state, majoritySince: undefined }',
     put: '',

@@ -14,6 +14,13 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
     put: 'true',
   },
   {
+    name: 'every member expires instances without waiting for the owner',
+    seed: 111,
+    file: 'src/engine/distro/distro.ts',
+    find: '!hasSuccessor && !this.#isAuthority({ ref })',
+    put: 'false',
+  },
+  {
     name: 'an omission ends the pending state',
     seed: 21,
     file: 'src/engine/distro/check-result-sync.ts',

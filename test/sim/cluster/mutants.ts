@@ -111,13 +111,6 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     put: '',
   },
   {
-    name: 'every member expires instances without waiting for the owner',
-    seed: 110,
-    file: DRIVER,
-    find: '!hasSuccessor && !this.#isAuthority({ ref })',
-    put: 'false',
-  },
-  {
     name: 'clients are accepted before the initial sync',
     seed: 3,
     file: LOADER,

@@ -859,6 +859,38 @@ groups:
           summary: >-
             DNSSEC signatures of {{ $labels.subject }} have expired.
           runbook_url: docs/operations/alerts.md#cairnsignaturesexpired
+      - alert: CairnRecordsUnserved
+        expr: max by (job, instance) (cairn_server_problems{problem="records_unserved"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Stored DNS records are not served on {{ $labels.instance }}.
+          runbook_url: docs/operations/alerts.md#cairnrecordsunserved
+      - alert: CairnRecordsNeedUpgrade
+        expr: max by (job, subject) (cairn_server_problems{problem="records_need_upgrade"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Stored DNS records are not served by {{ $labels.subject }}, whose release is too old.
+          runbook_url: docs/operations/alerts.md#cairnrecordsneedupgrade
+      - alert: CairnRecordsHidden
+        expr: max by (job, instance, subject) (cairn_server_problems{problem="records_hidden"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The zone {{ $labels.subject }} hides stored DNS records on {{ $labels.instance }}.
+          runbook_url: docs/operations/alerts.md#cairnrecordshidden
+      - alert: CairnZoneUnfinished
+        expr: max by (job, subject) (cairn_server_problems{problem="zone_unfinished"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The import of the zone {{ $labels.subject }} has not finished.
+          runbook_url: docs/operations/alerts.md#cairnzoneunfinished
       - alert: CairnMemberDuplicated
         expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
         for: 1m

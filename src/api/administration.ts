@@ -4,6 +4,9 @@ export interface Me {
   /** True if authentication is disabled. */
   readonly isOpen: boolean
   readonly isAdmin: boolean
+  /** True if the user may read at least one DNS record. */
+  readonly mayReadRecords?: boolean
+  readonly mayWriteRecords?: boolean
   /** The namespaces that the user can at least partly read. */
   readonly namespaces: readonly VisibleNamespace[]
   /** The server version, or null until the user signs in. */

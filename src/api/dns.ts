@@ -11,6 +11,8 @@ export interface DnsExplainResponse {
   readonly rcode: string
   /** Explains why the answer is empty or outdated. */
   readonly hint?: string | undefined
+  /** Names the stored record, stored zone or zone file that has the queried name. */
+  readonly source?: string | undefined
   /** The number of records omitted because the caller may not read their service. */
   readonly hidden?: number | undefined
   /**

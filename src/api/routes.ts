@@ -8,6 +8,7 @@ import type * as history from './history.ts'
 import type * as hosts from './hosts.ts'
 import type * as overview from './overview.ts'
 import type * as primary from './primary.ts'
+import type * as records from './records.ts'
 import type * as services from './services.ts'
 import type * as webhooks from './webhooks.ts'
 
@@ -20,6 +21,18 @@ export interface ApiResponses {
   'GET /dns/zones': dns.ZonesResponse
   'GET /dns/forwarding': dns.ForwardingResponse
   'DELETE /dns/cache': dns.CacheFlushResponse
+  'GET /records': records.RecordListResponse
+  'POST /record': records.RecordChangeResponse
+  'PUT /record': records.RecordChangeResponse
+  'DELETE /record': records.RecordChangeResponse
+  'POST /records/import': records.RecordImportResponse
+  'GET /records/export': records.RecordExportResponse
+  'GET /records/history': records.RecordHistoryResponse
+  'DELETE /records/lock': { changed: boolean }
+  'GET /zones': records.ZoneListResponse
+  'POST /zone': records.RecordChangeResponse
+  'PUT /zone': records.RecordChangeResponse
+  'DELETE /zone': records.RecordChangeResponse
   'GET /series': overview.SeriesResponse
   'GET /me': admin.Me
   'GET /overview': overview.OverviewResponse

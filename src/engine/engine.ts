@@ -386,6 +386,7 @@ export function createEngine(
       cluster,
       namespaces,
       configs,
+      featureGate,
     },
     settings,
   )
@@ -396,6 +397,7 @@ export function createEngine(
 
   async function start(): Promise<void> {
     await durable.start()
+    await queries.records.start()
     const onPage = (page: ReadonlyMap<string, string>): void => {
       queries.nameStatuses.restore(page)
       queries.notifier?.restore(page)
@@ -434,6 +436,7 @@ export function createEngine(
       durable,
       queries.nameStatuses,
       queries.notifier,
+      queries.records,
       queries.clusterHistory,
       changeLogger,
     ]

@@ -1,3 +1,5 @@
+import type { ZoneTable } from '../core/dns/compile/zone-table.ts'
+import type { DnsEntry } from '../core/dns/stored/entries.ts'
 import type { Millis } from '../kernel/brand.ts'
 import type { Rng } from '../kernel/rng.ts'
 import type { CatalogCounts } from '../core/bridge/service-count-check.ts'
@@ -418,6 +420,10 @@ export interface EnginePorts {
   /** Defaults to the wall clock. */
   readonly expiryClock?: ExpiryClock
   readonly zones: ZonePublisher
+  /** The table into which stored records are compiled. Absent if the engine serves no DNS. */
+  readonly zoneTable?: ZoneTable | undefined
+  /** Receives whole writes of records and zones once DNS serves them, for zone transfers. */
+  readonly onRecordsServed?: ((entries: readonly DnsEntry[]) => void) | undefined
   readonly telemetry: Telemetry
   readonly store: DurableStore
   readonly copy: EphemeralStore

@@ -8,6 +8,7 @@ services:
       dockerfile: src/packaging/Containerfile.source
     environment:
       CAIRN_ACCESS_ALLOW_UNAUTHENTICATED: 'true'
+      CAIRN_ACCESS_UNLOCK_RECORDS: 'true'
       # Without this list, any web page could reach the open server through DNS rebinding.
       # IP addresses and localhost are always accepted.
       CAIRN_HTTP_HOSTS: cairn,nacos,host.docker.internal

@@ -116,6 +116,9 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/dns/why-record/': dns('records', 'table', 'message', 'locality', 'selection'),
   'src/core/dns/forward/': dns('records', 'table', 'message'),
   'src/core/dns/transfer/': dns('zone', 'message'),
+  'src/core/dns/stored/': {
+    imports: [...dns('records', 'table', 'zone', 'compile', 'transfer').imports, 'src/core/store/'],
+  },
   'src/core/dns/query-log/': dns('message'),
   'src/core/dns/top-names/': dns(),
   'src/core/dns/answer/': dns(
@@ -174,10 +177,11 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge', 'cluster'),
   'src/engine/roles/': engine('auth', 'health', 'cluster'),
   'src/engine/notify/': engine('auth', 'cluster'),
+  'src/engine/records/': engine('auth', 'cluster'),
   'src/engine/name-status/': { ...engine('push', 'health', 'cluster'), types: [API] },
   'src/engine/history/': {
     ...engine('auth', 'config', 'cluster', 'notify', 'name-status'),
-    types: [API, 'src/engine/roles/'],
+    types: [API, 'src/engine/roles/', 'src/engine/records/'],
   },
   'src/engine/queries/': {
     ...engine(
@@ -191,6 +195,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'notify',
       'name-status',
       'history',
+      'records',
     ),
     types: [API, 'src/engine/bridge/', 'src/engine/distro/', 'src/engine/roles/'],
   },

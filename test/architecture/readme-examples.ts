@@ -12,8 +12,8 @@
  * must resolve to the address, also after the instance was deregistered.
  * - `test:skip because="..."` is not run and gives the reason.
  *
- * `test:file name="web.toml"` marks a `toml` block that the later `test:server` examples can read.
- * Those examples run in a temporary directory.
+ * `test:file name="web.toml"` marks a `toml` or `text` block that the later `test:server` examples
+ * can read. Those examples run in a temporary directory.
  */
 const KINDS = ['start', 'server', 'register', 'loop', 'skip'] as const
 
@@ -48,7 +48,7 @@ function attributeOf(attributes: string, name: string): string {
   return new RegExp(`\\b${name}="([^"]*)"`).exec(attributes)?.[1] ?? ''
 }
 
-const FILE_BLOCK = /<!-- test:file name="([^"]+)" -->\s*^```toml\n([\s\S]*?)^```$/gm
+const FILE_BLOCK = /<!-- test:file name="([^"]+)" -->\s*^```(?:toml|text)\n([\s\S]*?)^```$/gm
 
 /** Returns the latest content of each file that a document shows before a line, by file name. */
 export function filesBefore(markdown: string, line: number): ReadonlyMap<string, string> {

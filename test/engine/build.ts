@@ -1,7 +1,7 @@
 import { millis } from '../../src/kernel/brand.ts'
 import type { Instance } from '../../src/core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../src/core/registry/state.ts'
-import type { ExpiryClock, PeerFeatures } from '../../src/engine/ports.ts'
+import type { EnginePorts, ExpiryClock, PeerFeatures } from '../../src/engine/ports.ts'
 import { createEngine, type Engine, type EngineSettings } from '../../src/engine/engine.ts'
 import type { HealthOptions } from '../../src/engine/health/lease-expiry.ts'
 import type { NamingLimits } from '../../src/engine/naming/quota.ts'
@@ -70,11 +70,13 @@ export function buildUnstarted(
     clock = new SimClock(),
     expiryClock = { now: () => clock.wall() },
     features,
+    ports,
     ...settings
   }: Partial<EngineSettings & EngineSettings['health']> & {
     readonly clock?: SimClock
     readonly expiryClock?: ExpiryClock
     readonly features?: PeerFeatures
+    readonly ports?: Partial<EnginePorts>
   } = {},
   copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
   store: MemoryStore = new MemoryStore(),
@@ -103,6 +105,7 @@ export function buildUnstarted(
       prober,
       passwords,
       ...(features && { features }),
+      ...ports,
     },
     { limits, configs: DEFAULT_CONFIG_LIMITS, health, ...settings },
   )

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { realpathSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
@@ -10,9 +9,7 @@ import { readZone } from '../../core/dns/zone/read-zone.ts'
 import { findSignatureExpiry, type SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
 import { formatZoneError, type ZoneRecord } from '../../core/dns/zone/diagnostics.ts'
 import { readSavedZone } from './saved-zones.ts'
-
-/** Maximum size of a zone file, far above any hand-maintained zone. */
-const FILE_BYTES_MAX = 256 * 1024 * 1024
+import { decodeZoneText, FILE_BYTES_MAX } from './zone-text.ts'
 
 export interface ZoneLoadRequest {
   readonly directory: string
@@ -88,28 +85,6 @@ export function readZoneText(path: string, bytesMax: number = FILE_BYTES_MAX): s
   if (!stats.isFile()) throw new CairnError('invalid_argument', `${path} is not a file`)
   if (stats.size > bytesMax) throw new CairnError('too_large', `${path} is too large`)
   return decodeZoneText(readFileSync(path))
-}
-
-/**
- * Decodes a zone file. For encodings other than UTF-8 and UTF-16, such as Latin-1, non-ASCII bytes
- * are preserved as `\DDD` escapes.
- */
-function decodeZoneText(bytes: Buffer): string {
-  if (isUtf8(bytes)) return bytes.toString('utf8')
-  // PowerShell writes UTF-16 by default.
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return bytes.toString('utf16le')
-  const beyondAscii = bytes.reduce((count, byte) => count + (byte >> 7), 0)
-  if (bytes.length + 3 * beyondAscii > FILE_BYTES_MAX) {
-    throw new CairnError(
-      'too_large',
-      'the file is too large once its non-UTF-8 bytes are escaped: convert it to UTF-8',
-    )
-  }
-  return bytes
-    .toString('latin1')
-    .replace(/\\?([\x80-\xff])|\\[^]/g, (match, character?: string) =>
-      character === undefined ? match : `\\${character.charCodeAt(0)}`,
-    )
 }
 
 /**

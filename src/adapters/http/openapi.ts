@@ -107,6 +107,7 @@ const TYPES: Partial<Readonly<Record<ParamName, Schema>>> = {
   skip: INTEGER,
   limit: INTEGER,
   minutes: INTEGER,
+  reverse: BOOLEAN,
   days: INTEGER,
 }
 

@@ -23,6 +23,7 @@ import { declareDnsStateMetrics } from './metrics/dns-state.ts'
 import { declareDnsTransferMetrics } from './metrics/dns-transfer.ts'
 import { declareDnsMetrics } from './metrics/dns.ts'
 import { declareGrpcMetrics, type GrpcStats, type ObserveGrpc } from './metrics/grpc.ts'
+import { declareRecordMetrics } from './metrics/records.ts'
 import { declareNotifyMetrics } from './metrics/webhooks.ts'
 import { declareHistoryMetrics, type ServiceHistoryStats } from './metrics/history.ts'
 import { declareHttpMetrics, type HttpStats, type ObserveHttp } from './metrics/http.ts'
@@ -129,6 +130,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareStorageMetrics(registry, storage, engine)
   declareHistoryMetrics(from(sources.history))
   declareBackupMetrics(from(sources.backups))
+  declareRecordMetrics(from(() => engine()?.records))
   declareNotifyMetrics(from(() => engine()?.notifier?.stats))
   declareCheckMetrics(from(() => engine()?.probes.read()))
   const render = declareNamingMetrics(registry, sources)

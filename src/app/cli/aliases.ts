@@ -7,9 +7,19 @@ type Aliases = ReadonlyMap<string, string>
 
 /** Alone, a plural stands for the noun's `list`. `services` is a command of its own. */
 export const PLURALS: Aliases = new Map(
-  ['instance', 'host', 'config', 'namespace', 'user', 'role', 'key', 'webhook', 'bridge'].map(
-    (noun) => [`${noun}s`, noun],
-  ),
+  [
+    'instance',
+    'host',
+    'record',
+    'zone',
+    'config',
+    'namespace',
+    'user',
+    'role',
+    'key',
+    'webhook',
+    'bridge',
+  ].map((noun) => [`${noun}s`, noun]),
 )
 
 const COMMANDS: Aliases = new Map([['access', 'auth'], ...PLURALS])

@@ -23,6 +23,7 @@ import { INSTANCE_NOUN, parseServiceNoun, SERVICE_NOUN } from './services/noun-u
 import { WEBHOOK_NOUN } from './webhook/usage.ts'
 import { parsePrometheusCommand, PROMETHEUS_USAGE } from './prometheus/usage.ts'
 import { parseServiceCommand, SERVICE_VERBS, SERVICE_USAGES } from './services/usage.ts'
+import { parseRecordCommand, RECORD_NOUN, ZONE_NOUN } from './record/usage.ts'
 import { CANARY_USAGE, parseCanaryCommand } from './services/canary-usage.ts'
 import { parseStatusCommand, STATUS_USAGE } from './status/usage.ts'
 import { parseUnitCommand, UNIT_USAGE } from './unit/usage.ts'
@@ -173,6 +174,16 @@ const HOST = implement(
   async (args, context) => (await import('./host/commands.ts')).runHost(args, context),
 )
 
+const RECORD = implement(RECORD_NOUN, parseRecordCommand, async (args, context) =>
+  (await import('./record/commands.ts')).runRecord(args, context),
+)
+
+const ZONE = implement(
+  ZONE_NOUN,
+  (words, flags) => parseArguments(ZONE_NOUN, words, flags),
+  async (args, context) => (await import('./record/zones.ts')).runZone(args, context),
+)
+
 const SERVICE = implement(
   SERVICE_NOUN,
   (words, flags) => parseServiceNoun(SERVICE_NOUN, words, flags),
@@ -273,6 +284,8 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['service', withNamespaceNames(SERVICE)],
   ['instance', withNamespaceNames(INSTANCE)],
   ['host', HOST],
+  ['record', RECORD],
+  ['zone', ZONE],
   ...SERVICES,
   ['canary', withNamespaceNames(CANARY)],
   ['namespace', NAMESPACE],

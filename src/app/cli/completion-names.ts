@@ -31,6 +31,8 @@ const SOURCES = new Map<string, Source>([
   ['DATAID', ['configs', 'configs', 'name'] satisfies SourceAt<'configs'>],
   ['NAMESPACE', ['me', 'namespaces', 'id'] satisfies SourceAt<'me'>],
   ['HOST', ['hosts', 'hosts', 'ip'] satisfies SourceAt<'hosts'>],
+  ['RECORD', ['records', 'records', 'name'] satisfies SourceAt<'records'>],
+  ['ZONE', ['zones', 'zones', 'zone'] satisfies SourceAt<'zones'>],
   ['USER', ['users', '', 'name'] satisfies SourceAt<'users'>],
   ['ROLE', ['roles', '', 'role'] satisfies SourceAt<'roles'>],
 ])

@@ -10,7 +10,7 @@ import { SHORT_FLAGS } from './define-command.ts'
 const ANY_HOST = { name: '', cores: 1 }
 const COMMON_FLAGS = ['--server', '--config', '--help', '--version']
 /** The placeholders of a synopsis whose values `cairn completion names` lists. */
-const NAME_KINDS = /^\[?(SERVICE|NAMESPACE|DATAID|HOST|USER|ROLE)\]?$/
+const NAME_KINDS = /^\[?(SERVICE|NAMESPACE|DATAID|HOST|USER|ROLE|RECORD|ZONE)\]?$/
 
 /**
  * Generates the bash completion script, which zsh also loads through bashcompinit. The shell
@@ -105,7 +105,8 @@ function argumentCases(name: string, { usage, verbs, verbHelp }: CommandUsage): 
   if (name === 'deploy') return []
   const own = usage.replace(/^(why|doctor) \S+/, '$1 SERVICE')
   const names = [...(verbHelp ?? [['*', { usage: own }] as const])].flatMap(([verb, help]) => {
-    return help.usage.split(' ').flatMap((word, i) => {
+    const words = help.usage.replace(/^(record (?!add)\w+) \[?NAME\]?/, '$1 RECORD')
+    return words.split(' ').flatMap((word, i) => {
       const [, kind] = NAME_KINDS.exec(word) ?? []
       return kind === undefined ? [] : `${i}:${name}:${verb}:*) kind=${kind}`
     })

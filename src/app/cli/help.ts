@@ -49,6 +49,7 @@ const COMMAND_GROUPS: Readonly<Record<string, string>> = {
   'Look and diagnose': 'status why history doctor',
   'Manage objects, with list, show, add, set, delete and more':
     'service instance host config namespace user role key webhook',
+  'Name hosts and domains': 'record zone',
   'Change services': 'apply export register canary primary reinstate',
   'Run servers': 'server settings auth tls cluster deploy backup restore cache prometheus',
   'Work with Nacos': 'import bridge',

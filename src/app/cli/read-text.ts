@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync } from 'node:fs'
+import { decodeZoneText } from '../../adapters/dns/zone-text.ts'
 import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import type { SettingsError } from '../settings/toml.ts'
 
@@ -9,8 +10,15 @@ export function describeReadError(error: unknown): string {
     : `cannot be read: ${errorMessage(error)}`
 }
 
-/** Reads UTF-8 or UTF-16 text, without a byte order mark and with `\n` as the line ending. */
-export function readText(path: string, mebibytesMax: number): string | SettingsError {
+/**
+ * Reads UTF-8 or UTF-16 text, without a byte order mark and with `\n` as the line ending. With
+ * `escapesOthers`, the non-ASCII bytes of another encoding become `\DDD`, as in a zone file.
+ */
+export function readText(
+  path: string,
+  mebibytesMax: number,
+  escapesOthers = false,
+): string | SettingsError {
   let bytes: Buffer | undefined
   try {
     bytes = readUpTo(path, mebibytesMax * 2 ** 20)
@@ -19,6 +27,8 @@ export function readText(path: string, mebibytesMax: number): string | SettingsE
   }
   if (bytes === undefined) return { where: path, what: `larger than ${mebibytesMax} MiB` }
   const encoding = encodingOf(bytes)
+  if (escapesOthers && encoding === 'utf-8' && !isUtf8(bytes))
+    bytes = Buffer.from(decodeZoneText(bytes))
   const text = new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n')
   const invalidAt = text.search(encoding === 'utf-8' && isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/)
   if (invalidAt < 0) return text

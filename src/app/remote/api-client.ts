@@ -205,6 +205,9 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'DELETE /cairn/v1/service/check',
   'PUT /cairn/v1/service/definition',
   'DELETE /cairn/v1/service/definition',
+  'POST /cairn/v1/record',
+  'PUT /cairn/v1/record',
+  'DELETE /cairn/v1/record',
 ])
 
 const TRIES_MAX = 3
@@ -389,7 +392,8 @@ export async function explainDenial(
 ): Promise<string> {
   const denial = NACOS_DENIAL.exec(message)?.[0]
   const hasKey = url.password !== ''
-  if (denial === undefined) return hasKey ? message : `${message}. ${NO_KEY}`
+  if (denial === undefined)
+    return hasKey || message.includes('sudo') ? message : `${message}. ${NO_KEY}`
   if (!hasKey) return `authentication required. ${NO_KEY}`
   // Only the key that the local server wrote to its data directory comes with a user name.
   if (url.username !== '') return STALE_OPERATOR_KEY

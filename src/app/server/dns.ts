@@ -21,7 +21,7 @@ import type { COMPLETENESS } from '../../core/dns/table/layout.ts'
 import { EMPTY_ANSWERS_BYTES, EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import { createTable, type TableMemory } from '../../core/dns/table/memory.ts'
 import type { Engine } from '../../engine/engine.ts'
-import type { EngineClock, Telemetry } from '../../engine/ports.ts'
+import type { EngineClock, EnginePorts, Telemetry } from '../../engine/ports.ts'
 import type { ZoneDelivery } from '../../engine/status/zone-faults.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
@@ -136,6 +136,12 @@ export class DnsSubsystem {
       localNets: this.#follower.localNets,
     }
     this.explainer = new Explainer(memory, { ...shared.responder, ...live }, rng)
+  }
+
+  /** What the engine needs to serve and transfer stored records. */
+  get recordPorts(): Pick<EnginePorts, 'zoneTable' | 'onRecordsServed'> {
+    const transfers = this.#transfers
+    return { zoneTable: this.#table, onRecordsServed: transfers?.changeStored.bind(transfers) }
   }
 
   /** Starts loading the worker threads before `start`, in parallel with other startup work. */

@@ -345,6 +345,7 @@ export class HttpListeners {
         forwarding,
         workers: dns,
         zones: this.#options.zones,
+        records: engine.records.store,
         aliases: engine.namespaces.aliases,
         titleOf: (id) => engine.namespaces.nameOf(id),
         snapshot: () => engine.registry.snapshot,

@@ -4,6 +4,8 @@ import { addFirstAdmin } from './first-admin.ts'
 import { saveOperatorKey } from './operator-key.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { FairScheduler } from '../../kernel/fair-scheduler.ts'
+import { HEAD_KEY } from '../../core/dns/stored/entries.ts'
+import { singleKeyRange } from '../../core/store/write.ts'
 import { limitListCache } from '../../core/nacos/list-cache.ts'
 import { createEngine, type Engine, type EngineSettings } from '../../engine/engine.ts'
 import { createServerStatus, type ServerStatus } from '../../engine/status/server-status.ts'
@@ -152,7 +154,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     // a large registry loads while the server runs.
     const usable = Promise.race([loading, engine.registry.load.whenLarge])
     // Zones and forwarded names must not wait for dead peers, which cannot answer them either.
-    await Promise.all([usable, options.isAlone ? dns.start() : undefined])
+    await Promise.all([
+      usable,
+      options.isAlone ? startDnsAlone(subsystems, storage, loading) : undefined,
+    ])
     cluster?.checkVersions()
     await initAuth(engine, settings, storage)
     engine.featureGate?.start()
@@ -217,6 +222,17 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   }
 }
 
+/** Starts DNS without waiting for the registry, but not before it has the stored records. */
+async function startDnsAlone(
+  { engine, dns }: Subsystems,
+  { store }: Storage,
+  loading: Promise<void>,
+): Promise<void> {
+  const { entries } = await store.read(singleKeyRange(HEAD_KEY))
+  if (entries.length > 0) await Promise.race([engine.records.store.loaded, loading])
+  await dns.start()
+}
+
 /** Stops everything except DNS, whose workers do not depend on the engine. */
 async function stopSubsystems(subsystems: Subsystems): Promise<void> {
   const { engine, http, grpc, cluster, checks, passwords, pushes } = subsystems
@@ -264,9 +280,10 @@ async function initAuth(
     isMember: engine.cluster !== undefined,
     wasClosed: readAccessMode(server.dataDir) === 'closed',
   })
-  engine.anonymousAccess.watch((isOpen) =>
-    saveAccessMode(server.dataDir, isOpen ? 'open' : 'closed'),
-  )
+  engine.anonymousAccess.watch((isOpen) => {
+    saveAccessMode(server.dataDir, isOpen ? 'open' : 'closed')
+    void engine.records.lock.observe(isOpen && !isLoopbackOnly(server.listen))
+  })
   await addFirstAdmin(engine, access.firstAdminFile)
   engine.sessions.prepareSigningKey()
 }
@@ -313,6 +330,7 @@ function createSubsystems(
     clock,
     telemetry,
     zones: dns.publisher,
+    ...dns.recordPorts,
     rng,
     prober,
     passwords,
@@ -472,7 +490,8 @@ function engineSettings(settings: Settings): EngineSettings {
   const dns = { answers, failOpen, aliases, keepPrimaryMs: settings.health.keepPrimaryMs }
   const logins = { loginMs, consoleSession }
   const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
-  return { ...bounds, configs: config, health, ...dns, hookNetworks, ...logins }
+  const records = { recordsMax: settings.dns.recordsMax, isUnlocked: settings.access.unlockRecords }
+  return { ...bounds, configs: config, health, ...dns, hookNetworks, ...logins, records }
 }
 
 function egressSettings({ health }: Settings): ProbeEgressSettings {

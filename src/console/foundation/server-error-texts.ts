@@ -11,6 +11,18 @@ export const SERVER_MESSAGES: readonly (readonly [template: string, chinese: str
     'the change was stored, but this member has not applied it yet',
     '修改已保存，但此节点尚未生效。',
   ],
+  ['"*" is not a valid address', '“$1”不是有效的地址。'],
+  ['"*" is not a DNS name: *', '“$1”不是有效的域名，只能包含字母、数字、连字符、下划线和点。'],
+  ['* cannot coexist with other data (*)', '$1 不能与其他记录（$2）共存。'],
+  ['* is a second CNAME at this name', '$1：一个名称只能有一条 CNAME 记录。'],
+  ['the reverse record of * already points to *', '$1 的反向解析已指向 $2'],
+  ['* is in the zone file of *, which would hide it*', '$1 属于区域文件 $2，请修改或导入该文件。'],
+  ['* is in *, which Cairn generates from its services*', '$1 属于服务区域 $2，请使用其他名称。'],
+  ['you may not change the DNS records of *', '没有修改此名称的权限：$1'],
+  [
+    'DNS records are locked, because*',
+    '认证曾在网络上关闭，DNS 记录已锁定。请在服务器上运行 sudo cairn auth enable 或 sudo cairn record unlock。',
+  ],
   ['user * already exists', '用户 $1 已存在。'],
   ['user * does not exist', '用户 $1 不存在。'],
   [

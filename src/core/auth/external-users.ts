@@ -74,6 +74,7 @@ export function findEmptyRoles(
 ): readonly RoleName[] {
   return [...new Set([...roles.values()].flat())].filter((name) => {
     if (name === ADMIN_ROLE || name === METRICS_ROLE) return false
+    if ((stored.role(name)?.recordRights?.length ?? 0) > 0) return false
     return (stored.role(name)?.rights ?? builtInPermissions(name) ?? []).length === 0
   })
 }

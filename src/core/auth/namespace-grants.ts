@@ -47,7 +47,7 @@ export function planAnonymousRevocation(
     const all = permissionsOf(name, findRole)
     const rights = all.filter((permission) => permission.namespace !== namespace)
     if (rights.length === all.length) continue
-    if (rights.length === 0) roles.delete(name)
+    if (rights.length + (findRole(name)?.recordRights?.length ?? 0) === 0) roles.delete(name)
     else if (!accounts.some((other) => other !== anonymous && other.roles.includes(name)))
       changes.push(roleEntry({ ...findRole(name), name, rights }))
   }

@@ -10,6 +10,7 @@ import {
   type RoleName,
 } from './ids.ts'
 import { actionOf, parseRight, resourceOf, type Permission } from './permissions.ts'
+import type { RecordRight } from './record-rights.ts'
 import type { Account, Administrators, ApiKey, Role, SigningKey } from './state.ts'
 import type { RevokedSessions } from './revoked-sessions.ts'
 import type { EntryChange } from '../store/write.ts'
@@ -116,7 +117,22 @@ export function roleEntry(role: Role): EntryChange {
 
 export function readRole(name: string, value: string): Role {
   const json = parseRecordJson(value)
-  return { ...json, name: parseRoleName(name), rights: asArray(json['rights']).map(readPermission) }
+  const role = {
+    ...json,
+    name: parseRoleName(name),
+    rights: asArray(json['rights']).map(readPermission),
+  }
+  const stored = json['recordRights']
+  return stored === undefined
+    ? role
+    : { ...role, recordRights: asArray(stored).map(readRecordRight) }
+}
+
+function readRecordRight(value: unknown): RecordRight {
+  const json = asObject(value)
+  const { names, action } = json
+  if (action !== 'r' && action !== 'w' && action !== 'rw') throw invalid('invalid action')
+  return { ...json, names: requireString(names), action }
 }
 
 function readPermission(value: unknown): Permission {

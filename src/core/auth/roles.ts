@@ -7,6 +7,7 @@ import {
   type RequiredPermission,
   type Permission,
 } from './permissions.ts'
+import { coversRecord, type RecordRight } from './record-rights.ts'
 import type { Account, Role } from './state.ts'
 import type { ServiceScope } from '../registry/host-rules.ts'
 
@@ -77,6 +78,8 @@ export interface EffectivePermissions {
   readonly isAdmin: boolean
   readonly roles: ReadonlySet<RoleName>
   readonly permissions: readonly Permission[]
+  /** Absent if there are none. */
+  readonly recordRights?: readonly RecordRight[] | undefined
 }
 
 export const NO_PERMISSIONS: EffectivePermissions = {
@@ -92,7 +95,9 @@ export function resolvePermissions(
   find: (name: RoleName) => Role | undefined,
 ): EffectivePermissions {
   const permissions = roles.flatMap((name) => find(name)?.rights ?? builtInPermissions(name) ?? [])
-  return { isAdmin, roles: new Set(roles), permissions }
+  const recordRights = roles.flatMap((name) => find(name)?.recordRights ?? [])
+  const all = { isAdmin, roles: new Set(roles), permissions }
+  return recordRights.length === 0 ? all : { ...all, recordRights }
 }
 
 export function mergePermissions(
@@ -103,7 +108,29 @@ export function mergePermissions(
     isAdmin: a.isAdmin || b.isAdmin,
     roles: a.roles.union(b.roles),
     permissions: b.permissions.length === 0 ? a.permissions : [...a.permissions, ...b.permissions],
+    recordRights: b.recordRights?.concat(a.recordRights ?? []) ?? a.recordRights,
   }
+}
+
+export function hasPermissions(granted: EffectivePermissions): boolean {
+  return granted.permissions.length > 0 || hasRecordRight(granted, 'read')
+}
+
+/** Returns true if the verb is permitted on at least one DNS record. */
+export function hasRecordRight(
+  { isAdmin, recordRights = [] }: EffectivePermissions,
+  verb: RequiredPermission['verb'],
+): boolean {
+  return isAdmin || recordRights.some(({ action }) => verb === 'read' || action !== 'r')
+}
+
+export function isPermittedOnRecord(
+  { isAdmin, recordRights = [] }: EffectivePermissions,
+  verb: RequiredPermission['verb'],
+  name: string,
+  isBelow: boolean,
+): boolean {
+  return isAdmin || recordRights.some((right) => coversRecord(right, verb, name, isBelow))
 }
 
 export function isPermitted(granted: EffectivePermissions, required: RequiredPermission): boolean {

@@ -1,6 +1,7 @@
 import type { Millis } from '../../kernel/brand.ts'
 import type { AccountName, RoleName, SecurityStamp } from './ids.ts'
 import type { Permission } from './permissions.ts'
+import type { RecordRight } from './record-rights.ts'
 import type { RevokedSessions } from './revoked-sessions.ts'
 
 /**
@@ -60,6 +61,8 @@ export function bcryptSaltOf(hash: string | undefined): string | undefined {
 export interface Role {
   readonly name: RoleName
   readonly rights: readonly Permission[]
+  /** The permissions for DNS records. Since 0.9.0. */
+  readonly recordRights?: readonly RecordRight[] | undefined
 }
 
 /** The accounts that have full access. */

@@ -177,3 +177,8 @@ export const RCODES_COUNTED: readonly string[] = [
   'BADCOOKIE',
   'other',
 ]
+
+/** Returns true for the types that describe a zone. A record outside zones never hides them. */
+export function isZoneCutType(type: number): boolean {
+  return type === TYPE.DS || type === TYPE.DNSKEY || type === TYPE.NS || type === TYPE.SOA
+}

@@ -37,6 +37,7 @@ export type ParamName =
   | OverrideParam
   | CheckParam
   | DefinitionParam
+  | RecordParam
 
 type ClusterParam = 'checkPort' | 'useInstancePort4Check' | 'healthChecker' | 'valid'
 
@@ -171,6 +172,20 @@ type CheckParam =
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
 
+type RecordParam =
+  | 'values'
+  | 'ttl'
+  | 'reverse'
+  | 'zone'
+  | 'domain'
+  | 'origin'
+  | 'after'
+  | 'soa'
+  | 'serial'
+  | 'ns'
+  | 'keepRecords'
+  | 'wait'
+
 type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
@@ -240,6 +255,18 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   allowEmpty: SHORT,
   owner: 128,
   ownUnit: SHORT,
+  values: 262_144,
+  ttl: SHORT,
+  reverse: SHORT,
+  zone: 4 * 255,
+  domain: 4 * 255,
+  origin: 4 * 255,
+  after: 4 * 255,
+  soa: 4_096,
+  serial: SHORT,
+  ns: 4_096,
+  keepRecords: SHORT,
+  wait: SHORT,
   valid: SHORT,
   // 64 names with their commas.
   clusters: 64 * 65,

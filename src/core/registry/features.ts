@@ -15,7 +15,7 @@ export const LEVELS = {
   V0_7: 5,
   /** Members merge drains and overrides by versions of their own. */
   V0_8: 6,
-  /** Members understand that a peer gives up its services for a time. */
+  /** Members understand that a peer gives up its services for a time, and serve stored records. */
   V0_9: 7,
 } as const
 

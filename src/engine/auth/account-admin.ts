@@ -42,6 +42,7 @@ import {
   type ApiKey,
 } from '../../core/auth/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
+import { recordResourceOf, type RecordRight } from '../../core/auth/record-rights.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from './authorizer.ts'
 import type { AdminAction, ChangePassword } from './actions.ts'
@@ -375,6 +376,31 @@ export class AccountAdmin {
       const remaining = permissions.filter((other) => !isSamePermission(other, permission))
       if (remaining.length === permissions.length) return NOT_FOUND
       return { changes: [roleEntry({ ...role, name, rights: remaining })], outcome: DONE }
+    })
+  }
+
+  /** Adds or removes a permission for DNS records. Returns `unchanged` if it already is so. */
+  setRecordRight(
+    grant: Grant<AdminAction>,
+    name: RoleName,
+    right: RecordRight,
+    isGiven: boolean,
+  ): MaybePromise<Done | 'unchanged'> {
+    checkRole(name)
+    const subject = `${name} ${recordResourceOf(right)} ${right.action}`
+    const operation = isGiven ? 'right_given' : 'right_taken'
+    return this.#deps.audit.write<Done | 'unchanged'>(grant, operation, subject, () => {
+      const role = this.#deps.accounts.role(name)
+      const before = role?.recordRights ?? []
+      const others = before.filter((it) => it.names !== right.names || it.action !== right.action)
+      if (others.length < before.length === isGiven) return { changes: [], outcome: 'unchanged' }
+      if (others.length >= PERMISSIONS_MAX)
+        throw limitError('permissions per role', PERMISSIONS_MAX)
+      if (role === undefined && this.#deps.accounts.sizes.roles >= ROLES_MAX)
+        throw limitError('roles', ROLES_MAX)
+      const rights = role?.rights ?? builtInPermissions(name) ?? []
+      const recordRights = isGiven ? [...others, right] : others
+      return { changes: [roleEntry({ ...role, name, rights, recordRights })], outcome: DONE }
     })
   }
 

@@ -1,6 +1,7 @@
 import { ANONYMOUS, type AccountName } from '../../core/auth/ids.ts'
 import { resourceOf, type RequiredPermission } from '../../core/auth/permissions.ts'
 import {
+  hasRecordRight,
   isPermitted,
   canAccessNamespace,
   isPermittedOnAny,
@@ -39,6 +40,8 @@ export type Action =
   | BrowseChanges
   | ReadOwnAccount
   | ReadMetrics
+  | ReadRecords
+  | WriteRecords
   | ChangePassword
 
 /** An action that needs no permission, such as a health check or login. */
@@ -156,6 +159,16 @@ export interface ChangePassword {
   readonly account: AccountName
 }
 
+/** Permission to read some DNS records. Each name is then checked separately. */
+export interface ReadRecords {
+  readonly action: 'read_records'
+}
+
+/** Permission to change some DNS records. Each name is then checked separately. */
+export interface WriteRecords {
+  readonly action: 'write_records'
+}
+
 export interface ReadMetrics {
   readonly action: 'metrics'
 }
@@ -173,6 +186,7 @@ export const WRITE_ACTIONS: ReadonlySet<Action['action']> = new Set<Action['acti
   'copy_configs',
   'remove_configs',
   'change_password',
+  'write_records',
 ])
 
 export function summarizeAction(action: Action): Pick<AccessRecord, 'namespace' | 'does'> {
@@ -229,6 +243,9 @@ export function allows(
       return permissions.permissions.length > 0
     case 'drain_hosts':
       return permittedServices(permissions, 'write').length > 0
+    case 'read_records':
+    case 'write_records':
+      return hasRecordRight(permissions, action.action === 'read_records' ? 'read' : 'write')
     case 'remove_configs':
       return mayWriteAnyConfig(permissions)
     case 'listen_configs':

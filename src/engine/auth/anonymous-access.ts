@@ -66,6 +66,8 @@ const STAYS_CLOSED_MESSAGE =
  */
 export class AnonymousAccess {
   readonly #deps: AnonymousAccessDeps
+  /** Returns further entries for the write that enables authentication. */
+  entriesOnClose: ((grant: Grant<AdminAction>) => readonly EntryChange[]) | undefined
 
   constructor(deps: AnonymousAccessDeps) {
     this.#deps = deps
@@ -120,6 +122,7 @@ export class AnonymousAccess {
       const names = new Set(accounts.administrators?.names)
       names.delete(ANONYMOUS)
       const changes = accounts.isOpen ? [administratorsEntry({ names })] : []
+      if (accounts.isOpen) changes.push(...(this.entriesOnClose?.(grant) ?? []))
       const { roles } = this.#anonymous
       if (namespace === undefined) {
         changes.push(this.#withRoles(roles.filter((role) => role === METRICS_ROLE)))

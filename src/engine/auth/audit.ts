@@ -71,9 +71,9 @@ export class Audit implements EntryConsumer<AuditRecord | undefined>, Disposable
   ): MaybePromise<Outcome> {
     const outcome = this.#deps.durable.write(grant, () => {
       const decision = decide()
-      const { changes, outcome } = decision
+      const { changes } = decision
       if (changes.length === 0) return decision
-      return { changes: [...changes, this.#entryOf(grant, operation, subject)], outcome }
+      return { ...decision, changes: [...changes, this.#entryOf(grant, operation, subject)] }
     })
     return this.log(grant, operation, subject, outcome)
   }

@@ -3,7 +3,10 @@ import { ANONYMOUS, OPERATOR_ACCOUNT, type AccountName } from '../../core/auth/i
 import { parseApiKey } from '../../core/auth/api-keys.ts'
 import type { RequiredPermission } from '../../core/auth/permissions.ts'
 import {
+  hasRecordRight,
+  hasPermissions,
   isPermitted,
+  isPermittedOnRecord,
   canAccessNamespace,
   isPermittedOnAny,
   NO_PERMISSIONS,
@@ -123,9 +126,7 @@ class AccessGrant<W extends Action> {
     return this.#action
   }
 
-  /**
-   * A key shared by all grants with the same account, namespace and access mode (read or write).
-   */
+  /** A key shared by all grants with the same account, namespace and mode (read or write). */
   get kind(): string {
     const { does, namespace = '' } = summarizeAction(this.#action)
     return `${this.account} ${does} ${namespace}`
@@ -186,6 +187,15 @@ class AccessGrant<W extends Action> {
     return this.#holds(true, (permissions) => isPermitted(permissions, required))
   }
 
+  /** Returns true if the caller may access a DNS name, or with `isBelow`, all names below it. */
+  mayAccessRecords(verb: RequiredPermission['verb'], name: string, isBelow: boolean): boolean {
+    return isPermittedOnRecord(this.#permissions, verb, name, isBelow)
+  }
+
+  mayAccessSomeRecords(verb: RequiredPermission['verb']): boolean {
+    return hasRecordRight(this.#permissions, verb)
+  }
+
   serviceScopes(verb: RequiredPermission['verb']): readonly ServiceScope[] {
     return permittedServices(this.#permissions, verb)
   }
@@ -206,9 +216,7 @@ class AccessGrant<W extends Action> {
     return isPermittedOnAny(this.#permissions, required)
   }
 
-  /**
-   * Whether this process may have stalled since the request was sent, or its client has given up.
-   */
+  /** Whether this process may have stalled since the request was sent, or its client has left. */
   get isStale(): boolean {
     const { sentAfter, stalls, isAbandoned } = this.#origin
     return stalls !== undefined && (sentAfter < stalls.lastStall() || isAbandoned?.() === true)
@@ -260,10 +268,7 @@ function rejectStaleWrite<W extends Action>(grant: Grant<W>): Grant<W> {
   return grant
 }
 
-/**
- * Error messages for authentication failures. They match Nacos, whose web console shows its login
- * page on these messages.
- */
+/** The messages of Nacos for authentication failures, on which its console shows the login page. */
 export const AUTH_FAILURE_MESSAGES: Readonly<Record<AuthFailure, string>> = {
   none: 'unknown user!',
   wrong_password: 'unknown user!',
@@ -308,10 +313,7 @@ export interface LongLivedGrant {
   readonly program: string
 }
 
-/**
- * Number of denials that a client receives without delay in one burst. Further denials are delayed.
- * The allowance refills by one every 2 s.
- */
+/** The denials that a client receives without delay in one burst. Further ones are delayed. */
 const DENIAL_BURST = 20
 const DENIAL_REFILL_MS = 2_000
 const DENIED_CLIENTS_MAX = 20_000
@@ -558,10 +560,6 @@ interface RequestSource {
 
 function hasApiKey({ token, password }: Credentials): boolean {
   return parseApiKey(token || password) !== undefined
-}
-
-function hasPermissions({ isAdmin, permissions }: EffectivePermissions): boolean {
-  return isAdmin || permissions.length > 0
 }
 
 /** Returns true if the grant's holder may read the config. */

@@ -78,6 +78,16 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
   }
 
+  /** Lists the other members that are known to be below the level. */
+  listOlderMembers(level: FeatureLevel): readonly MemberName[] {
+    const { features } = this.#deps
+    return features.others.filter((name) => {
+      return (
+        (features.featureLevelOf(name) ?? this.#stored.get(this.prefix + name) ?? level) < level
+      )
+    })
+  }
+
   #obstacles(needed: FeatureLevel): readonly string[] {
     return this.#deps.features.others.flatMap((name) => this.#obstacle(name, needed) ?? [])
   }

@@ -28,11 +28,12 @@ import type { PastServiceState, PastService } from '../../core/history/service-a
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { ReadService, BrowseChanges } from '../auth/actions.ts'
+import type { ReadRecords, ReadService, BrowseChanges } from '../auth/actions.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, HistoryStore } from '../ports.ts'
 import { yieldToEventLoop } from '../time/time-slicer.ts'
 import { maySeeChange } from './recent-change.ts'
+import { RECORD_SCOPE } from './record-history.ts'
 import type { HistoryWriter } from './history-writer.ts'
 
 /**
@@ -142,6 +143,18 @@ export class ClusterHistory implements Disposable {
     if (grant.isAdmin) names.push(nameFilterOf(''))
     const subjects = ['instance', 'service', 'config', 'member'] as const
     return this.#list({ names, subjects }, query, (change) => maySeeChange(grant, change))
+  }
+
+  /** Returns a page of the changes of one DNS name, or of all that the caller may read. */
+  listRecordChanges(
+    grant: Grant<ReadRecords>,
+    name: string | undefined,
+    query: HistoryPageQuery,
+  ): Promise<HistoryPage> {
+    const names = [nameFilterOf(RECORD_SCOPE.namespace, RECORD_SCOPE.group, name)]
+    return this.#list({ names, subjects: ['config'] }, query, (change) =>
+      grant.mayAccessRecords('read', change.name, false),
+    )
   }
 
   [Symbol.dispose](): void {

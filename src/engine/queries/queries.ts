@@ -34,8 +34,12 @@ import { PrometheusTargets } from './prometheus-targets.ts'
 import { ClusterHistory } from '../history/history.ts'
 import { HistoryWriter } from '../history/history-writer.ts'
 import { DnsBarrier } from '../naming/dns-barrier.ts'
+import { createRecordHistory } from '../history/record-history.ts'
 import { HostTraffic } from './host-traffic.ts'
 import type { HostRules } from '../naming/host-rules.ts'
+import type { AnonymousAccess } from '../auth/anonymous-access.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
+import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
@@ -61,6 +65,8 @@ export interface Queries {
   readonly notifier: WebhookNotifier | undefined
   /** Manages webhooks. Undefined if no webhook adapter is configured. */
   readonly hookAdmin: WebhookAdmin | undefined
+  /** The stored DNS records and zones. */
+  readonly records: Records
 }
 
 interface QuerySources {
@@ -78,6 +84,8 @@ interface QuerySources {
   readonly configs: ConfigStore
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
+  readonly anonymousAccess: AnonymousAccess
+  readonly featureGate: FeatureGate | undefined
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined
 }
@@ -97,6 +105,7 @@ export interface QuerySettings {
   readonly eventStreamsMax?: number
   /** Networks that webhooks configured over HTTP may target. Defaults to none. */
   readonly hookNetworks?: readonly string[]
+  readonly records?: RecordSettings
 }
 
 export function createQueries(
@@ -107,6 +116,7 @@ export function createQueries(
     failOpen = true,
     eventStreamsMax: streamsMax,
     hookNetworks: networks = [],
+    records: recordSettings,
   }: QuerySettings,
 ): Queries {
   const { history, webhooks } = ports
@@ -138,6 +148,7 @@ export function createQueries(
     serviceQueries,
     notifier,
     hookAdmin,
+    records: new Records({ ...deps, onChange: createRecordHistory(historyWriter) }, recordSettings),
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),

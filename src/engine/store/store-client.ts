@@ -41,6 +41,11 @@ export interface Decision<Outcome> {
    * is deleted.
    */
   readonly absentKey?: string | undefined
+  /**
+   * Set if every write under this key prefix also changes the key of the first change, which is
+   * never deleted. That key then guards the others, which need no preconditions or markers.
+   */
+  readonly guardedPrefix?: string | undefined
 }
 
 /** The request on whose behalf a write is made. */
@@ -182,6 +187,11 @@ export class StoreClient implements Disposable {
   /** The revision of the store that this member has applied. */
   get appliedRevision(): Revision {
     return this.#applied
+  }
+
+  /** True during a full sync, in which the consumers may hold parts of two states. */
+  get isReloading(): boolean {
+    return this.#unseen !== undefined
   }
 
   /** Number of store entries, excluding those under `archive/`. */
@@ -376,6 +386,12 @@ export class StoreClient implements Disposable {
     let decision = first
     try {
       for (let tries = 1; decision.changes.length > 0; tries++) {
+        // During a reload, the first key can be newer than the entries that it guards.
+        if (decision.guardedPrefix !== undefined && this.isReloading) {
+          if (!(await this.#until(() => !this.isReloading))) throw expiredRequestError()
+          decision = decide()
+          continue
+        }
         const write = this.#writeOf(decision)
         const written = await (this.#groups?.commit(write, writer) ?? this.#commit(write, writer))
         if (written !== 'conflict') {
@@ -385,7 +401,7 @@ export class StoreClient implements Disposable {
             'the change was stored, but this member has not applied it yet',
           )
         }
-        if (tries === ATTEMPTS_MAX)
+        if (tries >= ATTEMPTS_MAX)
           throw new CairnError('conflict', 'the write conflicts with concurrent changes: try again')
         if (context.isStale) throw stalledRequestError()
         if (this.#deps.clock.now() > until) throw expiredRequestError()
@@ -400,8 +416,10 @@ export class StoreClient implements Disposable {
     }
   }
 
-  #writeOf({ changes, absentKey }: Decision<unknown>): StoreWrite {
-    const guarded = guardWrite(changes, (key) => this.#revisions.has(key))
+  #writeOf({ changes, absentKey, guardedPrefix: prefix }: Decision<unknown>): StoreWrite {
+    const exposed =
+      prefix === undefined ? changes : changes.filter(({ key }, i) => !i || !key.startsWith(prefix))
+    const guarded = guardWrite(exposed, (key) => this.#revisions.has(key))
     const keys = [...guarded.keys, absentKey, this.#fencing?.ownKey].filter(
       (key) => key !== undefined,
     )

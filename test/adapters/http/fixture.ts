@@ -70,7 +70,7 @@ export interface TestHttpResponse {
 class TableZones implements ZonePublisher {
   whenPublished: NonNullable<ZonePublisher['whenPublished']> = () => undefined
   readonly #memory = createTable(1 << 22, 1, 2)
-  readonly #table = new ZoneTable(this.#memory, tableSettings())
+  readonly table: ZoneTable = new ZoneTable(this.#memory, tableSettings())
   readonly explainer: Explainer
 
   constructor() {
@@ -80,20 +80,20 @@ class TableZones implements ZonePublisher {
       { ...RESPONDER, nameAliases: spellings },
       new SeededRng(1),
     )
-    this.#table.setComplete('always')
+    this.table.setComplete('always')
   }
 
   get isFull(): boolean {
-    return this.#table.isFull
+    return this.table.isFull
   }
 
   hasNames(ref: ServiceRef, label?: string): boolean {
-    return this.#table.hasNames(ref, label)
+    return this.table.hasNames(ref, label)
   }
 
   publish(touched: readonly ServiceRef[], snapshot: Snapshot): void {
-    for (const ref of touched) this.#table.publish(ref, snapshot)
-    this.#table.finishRound(snapshot.revision)
+    for (const ref of touched) this.table.publish(ref, snapshot)
+    this.table.finishRound(snapshot.revision)
   }
 }
 
@@ -146,6 +146,7 @@ export class HttpFixture implements AsyncDisposable {
       {
         clock: this.clock,
         zones,
+        zoneTable: zones.table,
         telemetry,
         store,
         copy,
@@ -274,6 +275,7 @@ export class HttpFixture implements AsyncDisposable {
       recentChanges: this.member.recentChanges,
       changeStreams: this.member.changeStreams,
       clusterHistory: this.member.clusterHistory,
+      records: this.member.records,
       hookAdmin: this.member.hookAdmin,
       switches: this.member.switches,
       access: this.member.access,

@@ -131,6 +131,7 @@ const PARAMS = new URLSearchParams({
   command: 'doSnapshot',
   type: 'text',
   decision: 'promote',
+  values: 'a',
 })
 
 const ROLES = { ann: 'reader@other', ben: 'reader@public', eve: 'writer@public' }
@@ -185,6 +186,7 @@ test.each(CALLERS)(
       const query = new URLSearchParams(PARAMS)
       if (/\/auth\/|v1\/(?:users|roles)/.test(path)) query.set('password', 'secret12')
       else query.delete('username')
+      if (/\/records?$/.test(path)) query.set('type', 'TXT')
       if (path.endsWith('/capacity')) query.delete('group')
       // Avoid the delay applied to rapid repeated denials.
       fixture.clock.pass(2_000)

@@ -239,7 +239,7 @@ test.each([
   ['undeploy', 'unknown command undeploy'],
   ['host undrian', 'unknown subcommand host undrian, did you mean undrain?'],
   ['events -f', 'unknown command events, did you mean cairn history --follow?'],
-  ['service set web --ttl 5s', 'unknown flag --ttl; write KEY=VALUE, such as ttl=5s'],
+  ['service set web --ttl 5s', '--ttl does not apply to service; write KEY=VALUE, such as ttl=5s'],
   ['instance drain web :80 --weight 2', '--weight does not apply to instance drain'],
   ['server settings', 'expected one command, but got server and settings'],
   ['--dns.tttl 4s', 'unknown flag --dns.tttl, did you mean --dns.ttl?'],

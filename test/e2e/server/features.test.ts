@@ -265,3 +265,10 @@ test('the API lists a renamed setting under its released and current names', asy
     from: '--access.token-ttl',
   })
 })
+
+test('a stored record is served, and why names it', async () => {
+  await api().call('POST', '/cairn/v1/record?name=printer&values=10.9.0.5&reverse=true')
+  await expectAnswer('printer', '10.9.0.5')
+  const { stdout } = await runCairn(['why', 'printer', `--server=${server().url}`])
+  expect(stdout).toContain('Source: the stored record printer.')
+})

@@ -135,6 +135,16 @@ const NOUNS = [
     show: 'show ops',
     shown: { users: ['robot'] },
   },
+  {
+    noun: 'record',
+    name: 'nas.lan',
+    add: 'add nas.lan 10.0.0.5',
+    list: 'list',
+    listed: { name: 'nas.lan.', value: '10.0.0.5' },
+    set: 'set nas.lan 10.0.0.6 --ttl 5m',
+    show: 'show nas.lan',
+    shown: [{ value: '10.0.0.6', ttl: 300 }],
+  },
 ]
 
 const MISSING = { code: 4, stdout: '', stderr: expect.stringContaining('does not exist') }
@@ -182,6 +192,10 @@ test.concurrent.each([
   'user show none',
   'user set none --generate',
   'role show none',
+  'record show none',
+  'zone show none',
+  'zone set none --serial 1',
+  'zone delete none',
   'key list none',
   'key add none',
   'key delete none',

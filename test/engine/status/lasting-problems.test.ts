@@ -3,6 +3,7 @@
  * the status ports report. `lasting-problems.long.test.ts` restarts real sources of such facts.
  */
 import { expect, test } from 'vitest'
+import type { RecordProblemCode } from '../../../src/core/problems/kinds/records.ts'
 import type { ServiceFacts } from '../../../src/core/problems/facts.ts'
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import { PROBLEM_KINDS, type ProblemCode } from '../../../src/core/problems/problem-codes.ts'
@@ -65,6 +66,10 @@ function delivery(change: Partial<ZoneDelivery>): Facts {
 
 function signatures(expiresAt: number): Facts {
   return delivery({ signatures: new Map([['lan', { warnAt: 0, expiresAt }]]) })
+}
+
+function records(code: RecordProblemCode): Facts {
+  return { engine: { records: { listFaults: () => [serverFault(code, 'lan.')] } } }
 }
 
 function certificate(endsAt: number): Facts {
@@ -166,6 +171,10 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   signatures_expired: signatures(NOW - DAY),
   zone_broken: { dns: { zones: () => [{ zone: 'lan.', records: 3, errors: 1 }] } },
   zone_unserved: { dns: { zones: () => [{ zone: 'lan.', records: 0, errors: 1 }] } },
+  records_unserved: records('records_unserved'),
+  records_need_upgrade: records('records_need_upgrade'),
+  records_hidden: records('records_hidden'),
+  zone_unfinished: records('zone_unfinished'),
   checks_cut_off: { engine: { probes: { read: () => ({ isIsolated: true }) } } },
   clients_cut_off: { engine: { health: { isIsolated: true } } },
   backup_overdue: {

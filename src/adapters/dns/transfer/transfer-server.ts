@@ -25,7 +25,7 @@ const CHUNK_BYTES = 64 * 1024
 const WINDOW = 2
 
 export interface TransferServerOptions {
-  readonly zones: TransferZones
+  readonly zones: Pick<TransferZones, 'find'>
   readonly keys: readonly TsigKey[]
   readonly now: WallSeconds
   readonly telemetry: Pick<Telemetry, 'event'>

@@ -3,6 +3,7 @@ import {
   RejectedSecondaries,
   type SecondaryRequest,
 } from '../../../core/dns/transfer/secondary-requests.ts'
+import type { DnsEntry } from '../../../core/dns/stored/entries.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
 import type {
@@ -100,6 +101,10 @@ export class TransferThread {
   changeZone(apex: Uint8Array, records: Uint8Array<ArrayBuffer> | undefined): void {
     if (records === undefined) this.#send({ kind: 'unload', apex })
     else this.#send({ kind: 'load', apex, records }, [records.buffer])
+  }
+
+  changeStored(entries: readonly DnsEntry[]): void {
+    this.#send({ kind: 'stored', entries })
   }
 
   /** Starts notifying secondaries, including for zones that were loaded earlier. */

@@ -1,6 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { TransferZones } from '../../../core/dns/transfer/zones.ts'
-import { formatName, lowerName } from '../../../core/dns/name.ts'
+import { formatName, lowerName, nameKey, parseName } from '../../../core/dns/name.ts'
+import { TransferredZones } from '../../../core/dns/stored/transferred-zones.ts'
 import { unpackRecords } from '../../../core/dns/zone/packed-records.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
 import { ZoneNotifier } from './notifier.ts'
@@ -8,9 +9,10 @@ import { TransferServer } from './transfer-server.ts'
 import type { FromTransferThread, ToTransferThread, TransferData } from './worker-messages.ts'
 import { readSerialsFile, writeSerialsFile } from './serials-file.ts'
 
-/** The zone transfer thread. Holds the records of zone files and generates transfer messages. */
+/** The zone transfer thread. Holds the records of zones and generates transfer messages. */
 class TransferWorker {
   readonly #zones: TransferZones
+  readonly #stored = new TransferredZones()
   readonly #serialsFile: string
   readonly #server: TransferServer
   readonly #notifier: ZoneNotifier
@@ -25,7 +27,9 @@ class TransferWorker {
       telemetry: { event: reportEvent },
       onCount: () => this.#reportCounts(),
     }
-    this.#server = new TransferServer({ ...shared, zones: this.#zones, keys, transfersMax })
+    // A file precedes the stored zone of the same name.
+    const zones = { find: (key: string) => this.#zones.find(key) ?? this.#stored.find(key) }
+    this.#server = new TransferServer({ ...shared, zones, keys, transfersMax })
     this.#notifier = new ZoneNotifier({ ...shared, secondaries })
   }
 
@@ -39,7 +43,12 @@ class TransferWorker {
       this.#server.dropWorker(command.line)
     } else if (command.kind === 'unload') {
       this.#zones.unload(command.apex)
+      if (this.#stored.has(formatName(command.apex))) this.#notifier.onZoneChanged(command.apex)
       this.#reportZones()
+    } else if (command.kind === 'stored') {
+      for (const apex of this.#stored.apply(command.entries).map((name) => parseName(name))) {
+        if (this.#zones.find(nameKey(apex)) === undefined) this.#notifier.onZoneChanged(apex)
+      }
     } else if (command.kind === 'start') {
       this.#notifier.start()
     } else {

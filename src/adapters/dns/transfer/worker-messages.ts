@@ -1,4 +1,5 @@
 import type { SecondaryRequest } from '../../../core/dns/transfer/secondary-requests.ts'
+import type { DnsEntry } from '../../../core/dns/stored/entries.ts'
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
@@ -77,6 +78,8 @@ export type ToTransferThread =
       /** The zone's records, packed by `packRecords`. The buffer is transferred, not copied. */
       readonly records: Uint8Array<ArrayBuffer>
     }
+  /** Whole writes of stored records and zones. */
+  | { readonly kind: 'stored'; readonly entries: readonly DnsEntry[] }
   | { readonly kind: 'unload'; readonly apex: Uint8Array }
   /**
    * The server can now answer secondaries, so start notifying them, including for zones loaded

@@ -180,6 +180,7 @@ function explanationToJson(
     client: question.client,
     rcode,
     hint,
+    source: explanation.source,
     hidden,
     meant,
     meantNamespace: meant && explanation.otherNamespace,

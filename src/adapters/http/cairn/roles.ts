@@ -12,10 +12,15 @@ import {
   resourceOf,
   type Permission,
 } from '../../../core/auth/permissions.ts'
+import {
+  parseRecordRight,
+  recordResourceOf,
+  type RecordRight,
+} from '../../../core/auth/record-rights.ts'
 import { ADMIN_ROLE, builtInPermissions } from '../../../core/auth/roles.ts'
 import { requiredParam } from '../../../core/nacos/params.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
@@ -58,13 +63,17 @@ function permissionsToJson(
   role: RoleName,
 ): readonly PermissionJson[] {
   const permissions = accounts.role(role)?.rights ?? builtInPermissions(role) ?? []
-  return permissions.map((permission) => {
+  const rights = permissions.map((permission) => {
     return {
       resource: resourceOf(permission),
       action: actionOf(permission),
       except: permission.except,
     }
   })
+  const recordRights = (accounts.role(role)?.recordRights ?? []).map((right) => {
+    return { resource: recordResourceOf(right), action: right.action }
+  })
+  return [...rights, ...recordRights]
 }
 
 function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly AnyEndpoint[] {
@@ -113,22 +122,29 @@ function permissionEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[]
     isAboutAccounts: true,
     parse: parseRolePermission,
     access: admin,
-    handle: ({ role, right }, grant) =>
-      mapMaybePromise(accountAdmin.addPermission(grant, role, right), (outcome) =>
-        jsonReply({ changed: outcome === 'done' }),
-      ),
+    async handle({ role, right }, grant) {
+      const outcome = await ('names' in right
+        ? accountAdmin.setRecordRight(grant, role, right, true)
+        : accountAdmin.addPermission(grant, role, right))
+      return jsonReply({ changed: outcome === 'done' })
+    },
   })
   const forbid = endpoint({
     route: 'DELETE /roles/rights',
     isAboutAccounts: true,
     parse: parseRolePermission,
     access: admin,
-    handle: ({ role, right }, grant) =>
-      mapMaybePromise(accountAdmin.removePermission(grant, role, right), (outcome) => {
-        if (outcome === 'done') return EMPTY_JSON_REPLY
-        const permission = `${resourceOf(right)} ${actionOf(right)}`
-        throw new CairnError('not_found', `role ${role} does not have permission ${permission}`)
-      }),
+    async handle({ role, right }, grant) {
+      const outcome = await ('names' in right
+        ? accountAdmin.setRecordRight(grant, role, right, false)
+        : accountAdmin.removePermission(grant, role, right))
+      if (outcome === 'done') return EMPTY_JSON_REPLY
+      const permission =
+        'names' in right
+          ? `${recordResourceOf(right)} ${right.action}`
+          : `${resourceOf(right)} ${actionOf(right)}`
+      throw new CairnError('not_found', `role ${role} does not have permission ${permission}`)
+    },
   })
   return [allow, forbid]
 }
@@ -145,10 +161,10 @@ function parseUserAndRole({ params }: ApiRequest): {
 
 function parseRolePermission({ params }: ApiRequest): {
   readonly role: RoleName
-  readonly right: Permission
+  readonly right: Permission | RecordRight
 } {
-  return {
-    role: parseRoleName(requiredParam(params, 'role')),
-    right: parseRight(requiredParam(params, 'resource'), requiredParam(params, 'action')),
-  }
+  const role = parseRoleName(requiredParam(params, 'role'))
+  const resource = requiredParam(params, 'resource')
+  const action = requiredParam(params, 'action')
+  return { role, right: parseRecordRight(resource, action) ?? parseRight(resource, action) }
 }

@@ -19,6 +19,8 @@ import { hostEndpoints } from './hosts.ts'
 import { overrideEndpoints } from './override.ts'
 import { overviewEndpoint } from './overview.ts'
 import { persistentInstanceEndpoint } from './register.ts'
+import { recordEndpoints } from './records.ts'
+import { zoneEndpoints } from './zones.ts'
 import { cairnRoleEndpoints } from './roles.ts'
 import { routingEndpoint, thresholdEndpoint } from './routing.ts'
 import {
@@ -63,6 +65,8 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     ...historyEndpoints(deps),
     overviewEndpoint(deps),
     ...dnsStateEndpoints(deps),
+    ...recordEndpoints(deps),
+    ...zoneEndpoints(deps),
     settingsEndpoint(deps),
     explainEndpoint(deps),
     strictModeEndpoint(deps),

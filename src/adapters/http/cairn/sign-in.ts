@@ -161,6 +161,8 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     zone,
     dns: { address, port },
     hasGrpc: deps.hasGrpc,
+    mayReadRecords: grant.mayAccessSomeRecords('read'),
+    mayWriteRecords: grant.mayAccessSomeRecords('write'),
     ...(deps.sso !== undefined && { ssoUrl: deps.sso.consoleUrl }),
     ...(isExternal(deps.accounts.find(grant.account)) && { sso: true }),
   }

@@ -97,6 +97,8 @@ const ROLE = defineCommand({
   where * matches any text:
     cairn role allow deploy 'prod:*:config/*' rw
     cairn role allow auditor '*:*:*' r
+  Only the resource record/NAME covers DNS records:
+    cairn role allow lab 'record/*.lab.corp.example' rw
 `,
 })
 

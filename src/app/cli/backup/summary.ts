@@ -2,6 +2,7 @@ import type { BackupIdentity } from '../../../adapters/backup/encryption.ts'
 import { readVerifiedLines } from '../../../adapters/backup/read-backup.ts'
 import { AUDIT_PREFIX } from '../../../core/auth/audit-records.ts'
 import { ADMINISTRATORS_KEY, AUTH_PREFIX } from '../../../core/auth/records.ts'
+import { LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/entries.ts'
 import { SERVICE_PREFIX } from '../../../core/registry/records.ts'
 import { PRIMARY_PREFIX } from '../../../core/roles/primary-record.ts'
 import { isFileLine } from '../../../core/store/backup-files.ts'
@@ -11,9 +12,11 @@ import { findDrainedHost } from './drained-hosts.ts'
 
 /** The parts of a backup from which a restore is planned, collected in one pass. */
 export class BackupSummary {
-  /** The number of entries, without the list of administrators, which even a new server stores. */
+  /** The number of entries, without those that even a new server stores. */
   count = 0
   hasFiles = false
+  hasRecordLock = false
+  readonly zones: Map<string, string> = new Map()
   readonly access: Map<string, string> = new Map()
   readonly audit: Map<string, string> = new Map()
   readonly primaries: Map<string, string> = new Map()
@@ -32,13 +35,16 @@ export class BackupSummary {
   }
 
   add({ key, value }: EntryChange): void {
-    if (key !== ADMINISTRATORS_KEY) this.count++
+    if (key === LOCK_KEY) this.hasRecordLock = value !== undefined
+    else if (key !== ADMINISTRATORS_KEY) this.count++
     const host = value === undefined ? undefined : findDrainedHost(key, value)
     if (host === undefined) this.drainedHosts.delete(key)
     else this.drainedHosts.set(key, host)
     if (value === undefined) {
-      for (const part of [this.access, this.audit, this.primaries, this.services]) part.delete(key)
-    } else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)
+      const parts = [this.access, this.audit, this.primaries, this.services, this.zones]
+      for (const part of parts) part.delete(key)
+    } else if (key.startsWith(ZONE_PREFIX)) this.zones.set(key, value)
+    else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)
     else if (key.startsWith(AUDIT_PREFIX)) this.audit.set(key, value)
     else if (key.startsWith(PRIMARY_PREFIX)) this.primaries.set(key, value)
     else if (key.startsWith(SERVICE_PREFIX)) this.services.add(key)

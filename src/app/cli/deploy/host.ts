@@ -171,6 +171,12 @@ export class DeployHost implements Disposable {
     await this.#runOrThrow(['check_back'], script)
   }
 
+  /** Returns true if the server has stored DNS records, and undefined if it does not tell. */
+  async hasRecords(): Promise<boolean | undefined> {
+    const { code, stdout } = await this.#runScript(['count_records'])
+    return code === 0 ? Number(stdout) > 1 : undefined
+  }
+
   /** Makes this member trust `ca` too. Given an empty text, it creates a CA and returns it. */
   trustCa(ca: string): Promise<string> {
     return this.#runOrThrow(['trust_ca'], Buffer.from(ca))

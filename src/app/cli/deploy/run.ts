@@ -8,6 +8,7 @@ import { parseToml } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
+import { describeLostRecords } from './lost-records.ts'
 import { installEtcd, makeCluster, replaceCa } from './cluster.ts'
 import {
   applyFloatingAddress,
@@ -75,7 +76,7 @@ export async function runDeploy(
     ...floatingFaults(args, jobs),
   ]
   if (unaddressed.length > 0) return stop(unaddressed, jobs)
-  const plan = formatDeployPlan(jobs)
+  const plan = formatDeployPlan(jobs) + (await describeLostRecords(jobs))
   if (args.isDryRun) {
     if (!args.isJson) write(plan)
     return finish([], jobs, [])

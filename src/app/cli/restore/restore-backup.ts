@@ -30,6 +30,7 @@ import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../../server/storage.ts'
 import { describeRestoredDrains } from '../backup/drained-hosts.ts'
 import { planRestoredPrimaries } from './primaries.ts'
+import { planRestoredDns } from './zones.ts'
 import { backUpStoppedStore } from '../backup/stopped-store.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { localServerUrl } from '../local-server-url.ts'
@@ -227,6 +228,7 @@ async function restoreKeepingAuth(
   const assumeClosed = mode === undefined ? hasOperatorKey(dataDir) : mode === 'closed'
   const plan = planRestoredAccess(current.access, backup.access, assumeClosed)
   const primaries = planRestoredPrimaries(backup, current)
+  const dns = planRestoredDns(backup, current)
   const audit = planRestoredAudit(current.audit, backup.audit, {
     at: millis(Date.now()),
     account: OPERATOR_ACCOUNT,
@@ -238,14 +240,14 @@ async function restoreKeepingAuth(
   const revived = listRevivedAccess(current.access, backup.access)
   async function* entries(): AsyncGenerator<BackupEntry, void> {
     yield* readBackup(target, identity)
-    for (const change of [...plan.changes, ...primaries.changes, ...audit])
+    for (const change of [...plan.changes, ...primaries.changes, ...dns.changes, ...audit])
       yield { ...change, revision: revision(1) }
   }
   await replace(entries())
   if (plan.requiresAuth) saveAccessMode(dataDir, 'closed')
   if (plan.warning !== undefined) print(plan.warning)
   const drains = describeRestoredDrains(backup.drainedHosts, current.drainedHosts)
-  for (const warning of [...primaries.warnings, ...drains]) print(warning)
+  for (const warning of [...primaries.warnings, ...drains, ...dns.warnings]) print(warning)
   if (revived.length > 0) print('The restore has brought back this access:')
   for (const line of revived) print(`  ${sanitizeForTerminal(line)}`)
 }

@@ -52,6 +52,7 @@ export async function runWhy(
     const isTable = args.output === 'table'
     const rows = formatRows(rowsOf(explanation, address, isTable), args.output, INSTANCE_HEADINGS)
     const details = [
+      ...(explanation.source === undefined ? [] : [`Source: ${asString(explanation.source)}`]),
       ...(address === undefined ? [] : [addressLine(address)]),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),

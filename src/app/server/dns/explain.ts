@@ -17,6 +17,8 @@ import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
 import type { NamespaceAliases } from '../../../engine/namespaces/namespace-aliases.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { dnsViewsOf } from '../../settings/dns-views.ts'
+import { describeSource } from './record-source.ts'
+import type { RecordStore } from '../../../engine/records/record-store.ts'
 import type { DnsForwarding } from './forwarding.ts'
 
 interface ExplainDeps {
@@ -25,6 +27,7 @@ interface ExplainDeps {
   /** Returns the display name of a namespace, or else its ID. */
   readonly titleOf: (namespace: string) => string
   readonly snapshot: () => Snapshot
+  readonly records: RecordStore
   readonly zones: () => readonly ZoneState[]
   readonly settings: Pick<Settings, 'dns'>
   readonly forwarding: Pick<DnsForwarding, 'isEnabled'>
@@ -72,7 +75,12 @@ export function createExplainHandler(
   return (question, grant) => {
     const zone = dns.zone[0] ?? ''
     const explain = (query: ExplainQuery): Explanation => explainOne(query, grant)
-    const explanation = explainUserInput(question, zone, explain, forwarding.isEnabled)
+    const found = explainUserInput(question, zone, explain, forwarding.isEnabled)
+    // A typed name of one label means a service, or else the stored record of that name.
+    const name = `${question.name.toLowerCase()}.`
+    const isRecord = found.service === undefined && deps.records.tree.nodes.get(name)?.entry
+    const own = isRecord && found.name !== name ? explain({ ...question, name }) : found
+    const explanation = { ...own, source: describeSource(deps.records, own) }
     if (explanation.cnameTarget === undefined)
       return addForwarded(deps, noteRejectedFile(deps, explanation), question, grant)
     if (!isReadable(explanation, grant)) return explanation

@@ -8,6 +8,7 @@ import type { DefineSetting } from '../define-setting.ts'
 
 export interface AccessSettings {
   readonly open: boolean
+  readonly unlockRecords: boolean
   readonly requireTls: boolean
   readonly firstAdminFile: string
   readonly loginMs: Millis
@@ -24,6 +25,9 @@ export function describeAccess(define: DefineSetting): AccessSettings {
     open: define('access.allow_unauthenticated', BOOLEAN, false, {
       doc: 'Allow network access without authentication, until you run cairn auth enable.',
       formerKey: 'access.open',
+    }),
+    unlockRecords: define('access.unlock_records', BOOLEAN, false, {
+      doc: 'Let users change DNS records although authentication is or was disabled on a network.',
     }),
     // Not shared, because a host that joins may not have a certificate yet.
     requireTls: define('access.require_tls', BOOLEAN, false, {

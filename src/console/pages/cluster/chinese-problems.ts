@@ -250,6 +250,26 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '该文件中的名称无法解析。',
     '请修正或删除区域文件。列出错误：',
   ],
+  records_unserved: [
+    '{members} 无法提供已存储的 DNS 记录：{detail}',
+    '这些名称缺失，或仍返回旧值。',
+    '请增大 dns.table_bytes 或删除记录。列出记录：',
+  ],
+  records_need_upgrade: [
+    '{subjects} 的版本低于 0.9.0，无法提供已存储的 DNS 记录。',
+    '该节点会转发或拒绝这些名称，记录也无法添加或修改。',
+    '请升级所有节点，或将记录移入区域文件。查看版本：',
+  ],
+  records_hidden: [
+    '{members} 上的区域 {subjects} 遮蔽了 {detail} 个名称的已存储记录。',
+    'DNS 使用该区域应答，忽略已存储的记录。',
+    '如已导入该区域文件，请将其删除，否则请删除这些记录。列出记录：',
+  ],
+  zone_unfinished: [
+    '区域 {subjects} 的导入尚未完成。',
+    '该区域暂不提供服务。',
+    '如导入已中断，请重新导入。放弃导入：',
+  ],
   zone_serial_unchanged: [
     '{members} 上的区域 {subjects} 已修改，但序列号没有超过 {detail}。',
     '辅服务器继续返回旧记录。',

@@ -27,12 +27,16 @@ const permissionTexts = defineTexts(
       `${VERBS.en[action]} ${englishTarget(subject, name)}` +
       `${group === '*' ? '' : ` in group ${group}`} ` +
       (namespace === '*' ? 'in all namespaces' : `in ${namespace}`),
+    records: (action: PermissionJson['action'], names: string) =>
+      `${VERBS.en[action]} the DNS records of ${names === '*' ? 'all names' : names}`,
     except: (namespaces: readonly string[]) => ` except ${namespaces.join(', ')}`,
   },
   {
     label: (action, { namespace, group, subject, name }) =>
       `${VERBS.zh[action]}${namespace === '*' ? '所有命名空间' : ` ${namespace} `}中` +
       `${group === '*' ? '' : `分组 ${group} `}的${chineseTarget(subject, name)}`,
+    records: (action, names) =>
+      `${VERBS.zh[action]}${names === '*' ? '所有名称' : ` ${names} `}的 DNS 记录`,
     except: (namespaces) => `（${namespaces.join('、')} 除外）`,
   },
 )
@@ -58,6 +62,8 @@ export function roleLabel(role: string): string {
 
 /** Describes a permission in words, such as `Read all configs in prod`. */
 export function permissionLabel({ resource, action, except }: PermissionJson): string {
+  const [, names] = /^record\/(.+)$/.exec(resource) ?? []
+  if (names !== undefined) return permissionTexts().records(action, names)
   const pattern = parseResource(resource)
   if (pattern === undefined) return `${resource} ${action}`
   const texts = permissionTexts()

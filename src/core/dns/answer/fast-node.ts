@@ -64,6 +64,8 @@ export class FastNode {
     const table = this.#table
     const apex = this.#apexOf(block)
     const flags = table.getInt32(apex + BLOCK.FLAGS, true)
+    // A name outside all zones has no SOA.
+    if ((flags & BLOCK_FLAG.LOOSE) !== 0) return query.questionEnd
     // Denial proofs need the full path.
     if (query.wantsDnssec && (flags & BLOCK_FLAG.SIGNED) !== 0) return 0
     const set = this.#findSoa(apex, query.wantsDnssec)

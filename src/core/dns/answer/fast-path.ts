@@ -1,8 +1,16 @@
 import type { Rng } from '../../../kernel/rng.ts'
-import { BLOCK, BLOCK_FLAG, TABLE_HEADER, BLOCK_KIND, NODE } from '../table/layout.ts'
+import {
+  BLOCK,
+  BLOCK_FLAG,
+  TABLE_HEADER,
+  BLOCK_KIND,
+  canEnclose,
+  NODE,
+  REGISTRY_FLAGS,
+} from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
 import { NameFinder } from '../table/name-index.ts'
-import { RCODE, TYPE } from '../protocol.ts'
+import { isZoneCutType, RCODE, TYPE } from '../protocol.ts'
 import { ViewMatcher } from '../locality/views.ts'
 import { ClientSubnet } from '../locality/client-subnet.ts'
 import type { DnsClient } from '../message/client.ts'
@@ -46,7 +54,8 @@ const NO_VIEWS: readonly number[] = []
 const NOT_AUTHORITATIVE: number = BLOCK_FLAG.CUT | BLOCK_FLAG.OCCLUDED | BLOCK_FLAG.UNREADY
 
 /** Flags of a name that only the general `Responder` answers. */
-const FULL_PATH_NAME: number = NOT_AUTHORITATIVE | BLOCK_FLAG.CNAME | BLOCK_FLAG.BY_ROLE
+const FULL_PATH_NAME: number =
+  NOT_AUTHORITATIVE | BLOCK_FLAG.CNAME | BLOCK_FLAG.BY_ROLE | BLOCK_FLAG.WILDCARD_ONLY
 /** Flags of a closest encloser below which only the general `Responder` answers. */
 const FULL_PATH_ENCLOSER: number =
   NOT_AUTHORITATIVE | BLOCK_FLAG.DNAME | BLOCK_FLAG.WILDCARD | BLOCK_FLAG.MONGODB
@@ -177,6 +186,7 @@ export class FastPath {
     if ((flags & FULL_PATH_NAME) !== 0 || !this.#isComplete(flags)) return 0
     const isNode = table.getInt32(block + BLOCK.KIND, true) === BLOCK_KIND.NODE
     if (!isNode) return this.#services.write(packet, base, query, block)
+    if ((flags & BLOCK_FLAG.LOOSE) !== 0 && isZoneCutType(query.type)) return 0
     if (this.#isEmptyNonTerminal(block)) {
       // The name may have records in one of the client's views, or upstream.
       if ((this.#views?.find().length ?? 0) > 0 || this.#mayBeForwarded(query)) return 0
@@ -234,7 +244,7 @@ export class FastPath {
   #findEncloser({ keyView, labelAt, labelCount, nameLength }: FastQuery): number {
     for (let i = 1; i <= labelCount; i++) {
       const block = this.#finder.find(keyView, labelAt[i] ?? 0, nameLength)
-      if (block !== 0) return block
+      if (block !== 0 && canEnclose(this.#table.getInt32(block + BLOCK.FLAGS, true))) return block
     }
     return 0
   }
@@ -270,9 +280,7 @@ export class FastPath {
    * zone generated from the service registry can be incomplete, while the registry is loading.
    */
   #isComplete(flags: number): boolean {
-    return (
-      (flags & BLOCK_FLAG.DYNAMIC) === 0 || this.#table.getInt32(TABLE_HEADER.COMPLETE, true) > 0
-    )
+    return (flags & REGISTRY_FLAGS) === 0 || this.#table.getInt32(TABLE_HEADER.COMPLETE, true) > 0
   }
 
   /**

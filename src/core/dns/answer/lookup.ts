@@ -3,9 +3,11 @@ import {
   BLOCK_FLAG,
   TABLE_HEADER,
   BLOCK_KIND,
+  canEnclose,
   COMPLETENESS,
   KEY_MARK,
   NODE,
+  REGISTRY_FLAGS,
   ZONE_SLOTS,
 } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
@@ -181,7 +183,12 @@ export class NameLookup {
    */
   get isIncomplete(): boolean {
     const isComplete = this.#table.getInt32(TABLE_HEADER.COMPLETE, true) > COMPLETENESS.no
-    return !isComplete && this.hasFlag(this.block, BLOCK_FLAG.DYNAMIC)
+    return !isComplete && this.hasFlag(this.block, REGISTRY_FLAGS)
+  }
+
+  /** True if a stored record outside all zones answers the last name looked up. */
+  get isLoose(): boolean {
+    return this.block !== 0 && this.hasFlag(this.block, BLOCK_FLAG.LOOSE)
   }
 
   /**
@@ -255,7 +262,8 @@ export class NameLookup {
   ): void {
     this.selectors.reset()
     const block = this.#finder.find(view, 0, length)
-    if (block !== 0) this.#setResult(LOOKUP_RESULT.NAME, block)
+    const exists = block !== 0 && !this.hasFlag(block, BLOCK_FLAG.WILDCARD_ONLY)
+    if (exists) this.#setResult(LOOKUP_RESULT.NAME, block)
     else this.#findInexact(key, view, length, labelAt, labelCount)
   }
 
@@ -290,7 +298,7 @@ export class NameLookup {
   }
 
   get #mayBeInView(): boolean {
-    return this.block !== 0 && this.hasFlag(this.block, BLOCK_FLAG.DYNAMIC) && !this.#hasData
+    return this.block !== 0 && this.hasFlag(this.block, REGISTRY_FLAGS) && !this.#hasData
   }
 
   /** True if the name exists and is not an empty non-terminal. */
@@ -374,7 +382,7 @@ export class NameLookup {
   ): number {
     for (let i = 1; i <= labelCount; i++) {
       const block = this.#finder.find(view, labelAt[i] ?? 0, length)
-      if (block !== 0) {
+      if (block !== 0 && canEnclose(this.#flags(block))) {
         this.block = block
         return i
       }
@@ -407,8 +415,10 @@ export class NameLookup {
     wildcard[1] = WILDCARD_LABEL
     for (let i = encloserAt; i < length; i++) wildcard[2 + i - encloserAt] = key[i] ?? 0
     const block = this.#finder.find(this.#wildcardView, 0, 2 + length - encloserAt)
-    if (block === 0) this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
-    else this.#setResult(LOOKUP_RESULT.WILDCARD, block)
+    if (block !== 0) this.#setResult(LOOKUP_RESULT.WILDCARD, block)
+    // The wildcard has just been removed.
+    else if (this.isLoose) this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
+    else this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
   }
 
   /**

@@ -1,4 +1,4 @@
-import { EDE, RCODE, TYPE } from '../protocol.ts'
+import { EDE, isZoneCutType, RCODE, TYPE } from '../protocol.ts'
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
 import type { LocalZones } from '../forward/local-zones.ts'
@@ -120,7 +120,8 @@ export class Resolver {
     const { key, keyView, labelAt } = query
     this.#lookup.run(key, keyView, query.nameLength, labelAt, query.labelCount)
     this.qnameResult = this.#lookup.result
-    if (query.type === TYPE.DS && this.#answerFromParent(query)) return
+    const isOfParent = query.type === TYPE.DS || (isZoneCutType(query.type) && this.#lookup.isLoose)
+    if (isOfParent && this.#answerFromParent(query)) return
     this.#followChain(query)
     this.#writeTrailingSections()
   }
@@ -143,14 +144,15 @@ export class Resolver {
   }
 
   /**
-   * Forwards a recursive DS query for a local or forwarded zone whose parent is not local. Returns
-   * false if the query must be answered like any other.
+   * Forwards a recursive DS query for a local or forwarded zone whose parent is not local, or a
+   * query about the zone of a name that a record outside all zones overrides. Returns false if
+   * the query must be answered like any other.
    */
   #answerFromParent(query: DnsQuery): boolean {
     const { key, nameLength, flags } = query
     const forwarded = this.#forwarded
     if (forwarded?.isAllowed !== true || (flags & RD) === 0 || nameLength === 1) return false
-    if (this.#localZones.has(key.subarray(1 + (key[0] ?? 0), nameLength))) return false
+    if (this.#localZones.hasZone(key.subarray(1 + (key[0] ?? 0), nameLength))) return false
     const isApex =
       this.#lookup.result !== LOOKUP_RESULT.NOT_LOCAL ||
       forwarded.routes.findConditional(key.subarray(0, nameLength))?.suffix.length === nameLength

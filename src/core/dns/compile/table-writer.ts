@@ -101,6 +101,24 @@ export class TableWriter {
   }
 
   /**
+   * Serves a name from `node`, whatever the other methods store under that name, until `uncover`.
+   * The owner must be lower-case.
+   */
+  cover(node: NodeContent): void {
+    const block = this.makeNode(node)
+    try {
+      this.retire(this.#index.cover(node.owner, block))
+    } catch (error) {
+      this.arena.retire(block)
+      throw error
+    }
+  }
+
+  uncover(key: Uint8Array): void {
+    this.retire(this.#index.uncover(key))
+  }
+
+  /**
    * Stores the table offset of a zone's apex records, so that lookups in the zone can find the SOA.
    * The apex name must be added to the name index separately.
    */

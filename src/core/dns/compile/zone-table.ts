@@ -48,6 +48,9 @@ export interface ZoneTableSettings extends AnswerPolicy, NamingOptions {
   readonly views?: readonly { readonly namespaces: readonly string[] }[]
 }
 
+/** Adapts the stored records to a zone file. `image` is undefined if the file is being removed. */
+type FileFollower = (apex: Uint8Array, image: ZoneImage | undefined) => Generator<undefined, void>
+
 interface ServiceEntry {
   /** The last published version of the service, used to find changed instances. */
   service: RegistryService | undefined
@@ -84,7 +87,16 @@ export class ZoneTable {
    */
   readonly #dynamic: Readonly<Record<'names' | 'reverse', readonly ApexContent[]>>
   readonly #services = new ShardedMap<string, ServiceEntry>()
+  /** The apexes of the stored zones, which take their names from enclosing zone files. */
+  readonly #storedApexes = new Map<string, Uint8Array>()
+  #fileFollower: FileFollower | undefined
+  /** True while a generator rebuilds zone files. */
+  #isRebuilding = false
   #hasPeers = false
+  /** The targets of the NS records of the generated zones. */
+  #serverNames: readonly Uint8Array[]
+  /** Called after each `setMembers`. */
+  onMembers: (() => void) | undefined
 
   constructor(memory: TableMemory, settings: ZoneTableSettings) {
     checkNoNesting(settings.zones, settings.reverseZones)
@@ -101,6 +113,7 @@ export class ZoneTable {
     this.#dynamicApexes = [...zones, ...reverse].map(({ apex }) => apex)
     const primaryApex = zones[0]?.apex ?? new Uint8Array(1)
     const { negativeTtl, nameServers } = settings
+    this.#serverNames = [prefixName(['ns1'], primaryApex)]
     this.#dynamic = {
       names: zones.map((id) => ({ ...id, serverApex: id.apex, negativeTtl })),
       reverse: reverse.map((id) => ({ ...id, serverApex: primaryApex, negativeTtl })),
@@ -120,6 +133,20 @@ export class ZoneTable {
     // Never treat `ns` as an alias in this case, so that answers do not reveal whether the
     // restricted namespace exists.
     if (this.#viewsByNamespace.has('ns')) writer.setNsTaken(true)
+  }
+
+  /** For the compiler of stored records. */
+  get writer(): TableWriter {
+    return this.#writer
+  }
+
+  get generatedZones(): Readonly<Record<'names' | 'reverse', readonly ApexContent[]>> {
+    return this.#dynamic
+  }
+
+  /** The names that resolve to the members. */
+  get serverNames(): readonly Uint8Array[] {
+    return this.#serverNames
   }
 
   get nameCount(): number {
@@ -211,6 +238,10 @@ export class ZoneTable {
   setMembers(members: readonly DnsMember[]): void {
     const writer = this.#writer
     this.#hasPeers = members.length > 1
+    const [first] = this.#dynamic.names
+    if (this.#hasPeers && first !== undefined) this.#serverNames = memberNames(members, first.apex)
+    else this.#serverNames = [prefixName(['ns1'], first?.apex ?? new Uint8Array(1))]
+    this.onMembers?.()
     for (const content of this.#dynamic.names) {
       if (this.#hasPeers) putMemberServers(writer, content, members)
       putMemberList(writer, content, members)
@@ -326,13 +357,47 @@ export class ZoneTable {
     // A zone keeps its number permanently, even after removal, because there are few zones.
     const zone = this.#staticZones.get(id) ?? new StaticZone(this.#writer, apex)
     this.#staticZones.set(id, zone)
-    yield* this.#change(zone, image)
+    yield* this.#exclusively(this.#change(zone, image))
+    yield* this.#fileFollower?.(apex, image) ?? []
   }
 
   /** Removes a zone that was loaded from a file, yielding periodically. */
   *removeStatic(apex: Uint8Array): Generator<undefined, void> {
     const zone = this.#staticZones.get(latin1(lowerName(apex)))
-    if (zone?.isLoaded === true) yield* this.#change(zone, undefined)
+    if (zone?.isLoaded !== true) return
+    // Stored records take over first, so that their names resolve throughout.
+    yield* this.#fileFollower?.(zone.apex, undefined) ?? []
+    yield* this.#exclusively(this.#change(zone, undefined))
+  }
+
+  /** Sets the follower of zone files. Call it before any file is installed. */
+  followFiles(follower: FileFollower): void {
+    this.#fileFollower = follower
+  }
+
+  /** Takes the names of a stored zone from the zone files that enclose it, or returns them. */
+  *setStoredZone(apex: Uint8Array, isServed: boolean): Generator<undefined, void> {
+    if (isServed) this.#storedApexes.set(latin1(apex), apex)
+    else this.#storedApexes.delete(latin1(apex))
+    for (const outer of this.#staticZones.values()) {
+      if (outer.apex.length >= apex.length || !isSubdomain(apex, outer.apex)) continue
+      yield* this.#exclusively(this.#rebuild(outer))
+    }
+  }
+
+  *#rebuild(zone: StaticZone): Generator<undefined, void> {
+    if (zone.isLoaded) yield* this.#change(zone, zone.image)
+  }
+
+  /** Files and stored zones change independently, but a file can have only one pending version. */
+  *#exclusively(steps: Generator<undefined, void>): Generator<undefined, void> {
+    while (this.#isRebuilding) yield undefined
+    this.#isRebuilding = true
+    try {
+      yield* steps
+    } finally {
+      this.#isRebuilding = false
+    }
   }
 
   /**
@@ -377,7 +442,8 @@ export class ZoneTable {
     const others = [...this.#staticZones.values()].filter(
       (other) => other !== zone && other !== removed && (other.isLoaded || other === added),
     )
-    return [...this.#dynamicApexes, ...others.map((other) => other.apex)]
+    const stored = this.#storedApexes.values()
+    return [...this.#dynamicApexes, ...stored, ...others.map((other) => other.apex)]
   }
 }
 

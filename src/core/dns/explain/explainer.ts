@@ -103,6 +103,8 @@ export interface Explanation {
   readonly answers: readonly FormattedRecord[]
   /** Human-readable reason why there is no answer, or a suggested name. */
   readonly hint?: string | undefined
+  /** The stored record, stored zone or zone file that has the queried name, in words. */
+  readonly source?: string | undefined
   /** A similar name that belongs to an existing service. */
   readonly suggestion?: string | undefined
   /** The display name of the suggestion's namespace, if the query named another namespace. */

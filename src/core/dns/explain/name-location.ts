@@ -62,7 +62,10 @@ export function locateName(
   const isEmpty = result === LOOKUP_RESULT.NAME && types.length === 0
   return {
     kind: isService ? 'service' : isEmpty ? 'parent' : (KINDS[result] ?? 'none'),
-    zone: apex === 0 ? undefined : suffixOf(key, view.getInt32(apex + NODE.NAME_LENGTH, true)),
+    zone:
+      apex === 0 || lookup.isLoose
+        ? undefined
+        : suffixOf(key, view.getInt32(apex + NODE.NAME_LENGTH, true)),
     types,
   }
 }

@@ -1,4 +1,5 @@
 import { nameKey } from '../name.ts'
+import { TYPE } from '../protocol.ts'
 import type { ForwardQuestion } from './question.ts'
 import { SuffixTable } from './suffix-table.ts'
 import type { UpstreamAddress } from './upstream-address.ts'
@@ -71,8 +72,9 @@ export class ForwardRoutes {
   }
 
   /** Returns the route for a question, or undefined if it is not forwarded. */
-  routeFor({ name, isParentSide }: ForwardQuestion): ForwardRoute | undefined {
-    return this.routeOf(isParentSide ? name.subarray(1 + (name[0] ?? 0)) : name)
+  routeFor({ name, type, isParentSide }: ForwardQuestion): ForwardRoute | undefined {
+    const isAbove = isParentSide === true && type === TYPE.DS
+    return this.routeOf(isAbove ? name.subarray(1 + (name[0] ?? 0)) : name)
   }
 
   #isInBailiwick(route: ForwardRoute, name: Uint8Array): boolean {

@@ -129,6 +129,10 @@ export const BLOCK_FLAG = {
    * set on a published block whose replacement does not fit.
    */
   ROLES_UNKNOWN: 512,
+  /** A stored name outside all zones. It says nothing about the names below it. */
+  LOOSE: 0x400,
+  /** Set with `LOOSE` on a name that exists only as the parent of a wildcard. */
+  WILDCARD_ONLY: 0x800,
   /** The service's first section has a `CNAME_SET`, which only the full path can answer from. */
   CNAME: 0x1000,
   /**
@@ -137,7 +141,17 @@ export const BLOCK_FLAG = {
    * size (2 octets).
    */
   MONGODB: 0x2000,
+  /** A stored name in a generated reverse zone, where instances have the unclaimed addresses. */
+  AMONG_INSTANCES: 0x4000,
 } as const
+
+/** The flags of a name below which the service registry can add names. */
+export const REGISTRY_FLAGS: number = BLOCK_FLAG.DYNAMIC | BLOCK_FLAG.AMONG_INSTANCES
+
+/** Returns true if a name with these flags can be the closest encloser of the names below it. */
+export function canEnclose(flags: number): boolean {
+  return (flags & (BLOCK_FLAG.LOOSE | BLOCK_FLAG.WILDCARD)) !== BLOCK_FLAG.LOOSE
+}
 
 /**
  * Prefix bytes for internal table keys, each followed by a name. They are invalid as label lengths,

@@ -92,7 +92,13 @@ export class NameFinder {
 /** Maximum key length: a 255-octet name plus a one-byte `KEY_MARK` prefix. */
 const KEY_MAX = 256
 
-/** Writer side of the table's name index, which adds, repoints and removes names. */
+/** Stands for the block beneath a cover if the name exists only as that cover. */
+const NO_NAME = -1
+
+/**
+ * Writer side of the table's name index, which adds, repoints and removes names. While a name is
+ * covered, readers see the cover, and all other methods work on the name beneath it.
+ */
 export class NameIndex {
   readonly #memory: TableMemory
   readonly #arena: Arena
@@ -100,6 +106,8 @@ export class NameIndex {
   readonly finder: NameFinder
   readonly #key = new Uint8Array(KEY_MAX)
   readonly #keyView = new DataView(this.#key.buffer)
+  /** The block beneath each covered entry. */
+  readonly #beneath = new Map<number, number>()
   #size = 0
 
   constructor(memory: TableMemory, arena: Arena) {
@@ -119,7 +127,8 @@ export class NameIndex {
   }
 
   get(key: Uint8Array): number {
-    return this.finder.find(this.#viewOf(key), 0, key.length)
+    const entry = this.entryOf(key)
+    return entry === 0 ? 0 : (this.#beneathOf(entry) ?? this.#blockAt(entry))
   }
 
   /**
@@ -134,13 +143,32 @@ export class NameIndex {
       this.#insert(key, hash, block)
       return 0
     }
-    return Atomics.exchange(this.#memory.words, (entry + ENTRY.BLOCK) >> 2, block)
+    return this.exchange(entry, block)
   }
 
   /** Returns the name's index entry, or 0. */
   entryOf(key: Uint8Array): number {
-    const view = this.#viewOf(key)
-    return this.finder.findEntry(view, 0, key.length, this.finder.hash(view, 0, key.length))
+    const entry = this.#findEntry(key)
+    return this.#beneathOf(entry) === NO_NAME ? 0 : entry
+  }
+
+  /** Shows readers `block` for a name. Returns the block of the previous cover, or 0. */
+  cover(key: Uint8Array, block: number): number {
+    const existing = this.#findEntry(key)
+    if (this.#beneath.has(existing)) return this.#show(existing, block)
+    const entry = existing === 0 ? this.reserve(key) : existing
+    const hidden = this.#show(entry, block)
+    this.#beneath.set(entry, existing === 0 ? NO_NAME : hidden)
+    return 0
+  }
+
+  /** Shows readers the name beneath a cover again. Returns the cover's block, or 0. */
+  uncover(key: Uint8Array): number {
+    const entry = this.#findEntry(key)
+    const hidden = this.#beneath.get(entry)
+    if (hidden === undefined) return 0
+    this.#beneath.delete(entry)
+    return hidden === NO_NAME ? this.remove(key) : this.#show(entry, hidden)
   }
 
   /**
@@ -151,6 +179,7 @@ export class NameIndex {
     const view = this.#viewOf(key)
     const hash = this.finder.hash(view, 0, key.length)
     const entry = this.finder.findEntry(view, 0, key.length, hash)
+    if (this.#beneathOf(entry) === NO_NAME) this.#beneath.set(entry, 0)
     return entry === 0 ? this.#insert(key, hash, 0) : entry
   }
 
@@ -159,7 +188,10 @@ export class NameIndex {
    * offset of the previous block, or 0.
    */
   exchange(entry: number, block: number): number {
-    return Atomics.exchange(this.#memory.words, (entry + ENTRY.BLOCK) >> 2, block)
+    const hidden = this.#beneathOf(entry)
+    if (hidden === undefined) return this.#show(entry, block)
+    this.#beneath.set(entry, block)
+    return Math.max(0, hidden)
   }
 
   /** Removes the name. Returns the block that it pointed at, or 0. */
@@ -168,11 +200,29 @@ export class NameIndex {
     const hash = this.finder.hash(view, 0, key.length)
     const entry = this.finder.findEntry(view, 0, key.length, hash)
     if (entry === 0) return 0
-    const block = this.#memory.view.getInt32(entry + ENTRY.BLOCK, true)
+    if (this.#beneathOf(entry) !== undefined) return this.exchange(entry, NO_NAME)
+    const block = this.#blockAt(entry)
     this.#segments.remove(hash, this.finder.slot)
     this.#arena.retire(entry)
     this.#size--
     return block
+  }
+
+  #findEntry(key: Uint8Array): number {
+    const view = this.#viewOf(key)
+    return this.finder.findEntry(view, 0, key.length, this.finder.hash(view, 0, key.length))
+  }
+
+  #beneathOf(entry: number): number | undefined {
+    return this.#beneath.size === 0 ? undefined : this.#beneath.get(entry)
+  }
+
+  #blockAt(entry: number): number {
+    return this.#memory.view.getInt32(entry + ENTRY.BLOCK, true)
+  }
+
+  #show(entry: number, block: number): number {
+    return Atomics.exchange(this.#memory.words, (entry + ENTRY.BLOCK) >> 2, block)
   }
 
   #insert(key: Uint8Array, hash: number, block: number): number {

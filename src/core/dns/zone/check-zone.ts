@@ -1,4 +1,4 @@
-import { formatName, isSubdomain, nameKey, sameName } from '../name.ts'
+import { formatName, isSubdomain, nameKey, ROOT, sameName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { canonicalRdata } from '../records/rdata-names.ts'
 import { typeName } from '../records/type-names.ts'
@@ -70,6 +70,21 @@ export function checkZone(
     ttl,
     rdata,
   }))
+}
+
+/** Validates the records of one name, which have no duplicates. An oversized set is an error. */
+export function checkName(
+  records: readonly SourceRecord[],
+  isApex: boolean,
+  errors: ZoneDiagnostics,
+): void {
+  const nodes = new Map<string, ZoneNode>()
+  for (const record of records) ensureRrset(nodes, record).records.push(record)
+  for (const node of nodes.values()) {
+    checkAliases(node, errors)
+    for (const set of node.values()) checkSize(set, errors)
+  }
+  checkPlacement(nodes, (isApex ? records[0]?.owner : undefined) ?? ROOT, errors, errors)
 }
 
 function checkOwner(record: SourceRecord, apex: Uint8Array, errors: ZoneDiagnostics): boolean {

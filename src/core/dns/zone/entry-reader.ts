@@ -66,11 +66,18 @@ export class EntryReader {
   }
 
   readText(text: string): void {
+    const entries = this.readEntries(text)
+    while (entries.next().done !== true);
+  }
+
+  /** Like `readText`, but yields after each entry. */
+  *readEntries(text: string): Generator<undefined, void> {
     const { file } = this.#scope
     for (const entry of tokenize(text, this.#context.errors, file)) {
       this.#read(entry)
       // More errors would not help the user. Stopping also ends recursive includes.
       if (this.#context.errors.isTruncated) return
+      yield undefined
     }
   }
 

@@ -3,6 +3,7 @@ import { formatCommand } from '../../../kernel/command-line.ts'
 import { ETCD_YAML_PROBLEMS, type EtcdYamlProblemCode } from './etcd-yaml.ts'
 import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
 import { ZONE_PROBLEMS, type ZoneProblemCode } from './zones.ts'
+import { RECORD_PROBLEMS, type RecordProblemCode } from './records.ts'
 import { WEBHOOK_PROBLEMS, type WebhookProblemCode } from './webhooks.ts'
 
 export const CRASH_WINDOW_MS = 900_000
@@ -38,6 +39,7 @@ export type ServerProblemCode =
   | 'upstream_down'
   | ZoneProblemCode
   | 'zone_broken'
+  | RecordProblemCode
   | 'checks_cut_off'
   | 'clients_cut_off'
   | 'backup_overdue'
@@ -417,6 +419,7 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
     }),
   },
   ...ZONE_PROBLEMS,
+  ...RECORD_PROBLEMS,
   zone_broken: {
     label: 'A zone file has errors',
     severity: 'warning',

@@ -9,6 +9,7 @@ import { NamespaceAliases } from '../../../../src/engine/namespaces/namespace-al
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { at, DnsFixture } from '../../../core/dns/answer/fixture.ts'
 import { ref } from '../../../core/registry/build.ts'
+import { build } from '../../../engine/build.ts'
 
 const CLIENT = '203.0.113.5'
 
@@ -25,6 +26,7 @@ async function explainAs(...readable: readonly string[]): Promise<Explanation> {
   ok('settings' in resolved)
   const explain = createExplainHandler({
     zones: () => [],
+    records: (await build()).member.records.store,
     explainer: new Explainer(dns.memory, dns.settings, new SeededRng(1)),
     aliases: new NamespaceAliases(dns),
     titleOf: (id) => id,

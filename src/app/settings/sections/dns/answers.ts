@@ -8,6 +8,7 @@ import {
 import { tryParse } from '../../../../kernel/try-parse.ts'
 import {
   duration,
+  integer,
   BOOLEAN,
   ok,
   PATH,
@@ -29,6 +30,7 @@ export interface DnsAnswerSettings {
   /** The DNS zones that serve the registry, at least one, in lowercase with a trailing dot. */
   readonly zone: readonly string[]
   readonly zonesDir: string
+  readonly recordsMax: number
   readonly ttlSeconds: number
   readonly negativeTtlSeconds: number
   readonly warmUpMs: Millis
@@ -92,6 +94,9 @@ export function describeDnsAnswers(define: DefineSetting, name: string): DnsAnsw
     }),
     zonesDir: define('dns.zones_dir', PATH, './zones', {
       doc: 'Directory of zone files. The file example.test.zone defines the zone example.test.',
+    }),
+    recordsMax: define('dns.records_max', integer(0, 2_000_000), 200_000, {
+      doc: 'Maximum number of stored DNS records. Zone files do not count.',
     }),
     ttlSeconds: define('dns.ttl', wholeSeconds('0s', '3600s'), 0, {
       doc: 'TTL of service records. 0s prevents caching, so that weights apply to every query.',

@@ -1,0 +1,212 @@
+import type {
+  RecordChangeResponse,
+  RecordExportResponse,
+  RecordHistoryResponse,
+  RecordImportResponse,
+  RecordListResponse,
+  RecordSetJson,
+} from '../../../api/records.ts'
+import { typeName } from '../../../core/dns/records/type-names.ts'
+import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
+import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
+import type { RecordTree } from '../../../core/dns/stored/record-tree.ts'
+import { parseRecordType, parseTtl } from '../../../core/dns/stored/values.ts'
+import type { ParamName } from '../../../core/nacos/param-names.ts'
+import {
+  booleanParam,
+  optionalParam,
+  requiredParam,
+  type RequestParams,
+} from '../../../core/nacos/params.ts'
+import { parseOwner } from '../../../core/registry/owners.ts'
+import type { ReadRecords, WriteRecords } from '../../../engine/auth/actions.ts'
+import type { RecordOutcome } from '../../../engine/records/record-changes.ts'
+import { ignore, invalid } from '../../../kernel/errors.ts'
+import type { JsonObject } from '../../../kernel/json.ts'
+import { admin } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { parsePrecondition } from '../precondition.ts'
+import { isoDate, jsonReply, listReply, stringifyRows } from './json-replies.ts'
+import { parseListLimit } from './limit-param.ts'
+
+const LIST_LIMIT = 1_000
+const HISTORY_LIMIT = 100
+const HISTORY_LIMIT_MAX = 1_000
+/** The values of one set fit in a DNS message, and each byte may be escaped twice. */
+const SET_BYTES_MAX = 512 * 1_024
+
+const ACTIONS = { POST: 'add', PUT: 'set', DELETE: 'delete' } as const
+
+export const readsRecords = (): ReadRecords => ({ action: 'read_records' })
+const writesRecords = (): WriteRecords => ({ action: 'write_records' })
+
+/** Returns the endpoints behind `cairn record`. */
+export function recordEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  const unlock = endpoint({
+    route: 'DELETE /records/lock',
+    parse: () => undefined,
+    access: admin,
+    handle: async (_, grant) => {
+      return jsonReply({ changed: (await deps.records.lock.lift(grant)) === 'done' })
+    },
+  })
+  const exportAll = endpoint({
+    route: 'GET /records/export',
+    parse: ({ params }) => parseOptional(params, 'zone', parseZoneName),
+    access: readsRecords,
+    async handle(zone, grant) {
+      const content = await deps.records.queries.export(grant, zone)
+      return jsonReply({ content } satisfies RecordExportResponse)
+    },
+  })
+  const changes = (['POST', 'PUT', 'DELETE'] as const).map((verb) => changeEndpoint(deps, verb))
+  return [
+    listEndpoint(deps),
+    ...changes,
+    importEndpoint(deps),
+    exportAll,
+    historyEndpoint(deps),
+    unlock,
+  ]
+}
+
+function listEndpoint(deps: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /records',
+    parse: ({ params }) => ({
+      search: optionalParam(params, 'search').toLowerCase(),
+      name: parseOptional(params, 'name', parseRecordName),
+      zone: parseOptional(params, 'zone', parseZoneName),
+      type: parseOptional(params, 'type', parseRecordType),
+      after: optionalParam(params, 'after'),
+      limit: parseListLimit(params, LIST_LIMIT),
+    }),
+    access: readsRecords,
+    async handle(filter, grant) {
+      const { count, sets, next = null } = await deps.records.queries.list(grant, filter)
+      const rows = await stringifyRows(deps.clock, sets, (set): RecordSetJson => {
+        const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
+        const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
+        const place = { source, zone: set.zone || null, isServed, mayChange }
+        return { name, type: typeName(set.type), ttl, values, reverse, owner, ...place }
+      })
+      return listReply<RecordListResponse>({ count, next }, 'records', rows)
+    },
+  })
+}
+
+function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoint {
+  const action = ACTIONS[method]
+  const isDelete = action === 'delete'
+  return endpoint({
+    route: `${method} /record`,
+    ...(!isDelete && { bytesMax: Math.min(SET_BYTES_MAX, deps.limits.bodyBytesMax) }),
+    parse: ({ params }) => ({
+      name: parseRecordName(requiredParam(params, 'name')),
+      type: parseOptional(params, 'type', parseRecordType),
+      text: (isDelete ? optionalParam : requiredParam)(params, 'values'),
+      ...(!isDelete && {
+        ttl: parseOptional(params, 'ttl', parseTtl),
+        isReverse: parseOptional(params, 'reverse', () => booleanParam(params, 'reverse', false)),
+      }),
+      precondition: parsePrecondition(params),
+      ...parseWriteFlags(params),
+    }),
+    access: writesRecords,
+    async handle({ text, precondition, isDryRun, isWaiting, ...typed }, grant) {
+      const values = text.split('\n').flatMap((line) => line.trim() || [])
+      // Parsing many values takes milliseconds, so it follows the authorization.
+      const edits = parseEdits({ ...typed, action, values })
+      const checkPrerequisites = (tree: RecordTree): void =>
+        precondition(readSets(tree, typed.name, edits))
+      const request = { edits, isDryRun, checkPrerequisites }
+      const outcome = await deps.records.changes.change(grant, request)
+      return jsonReply(await confirmOutcome(deps, outcome, isWaiting, typed.name))
+    },
+  })
+}
+
+/** Returns the name's sets by type, for the parameter `expected`. An edited type may be null. */
+function readSets(tree: RecordTree, name: string, edits: readonly RecordEdit[]): JsonObject {
+  const absent = edits.map(({ type = 0 }) => [typeName(type), null])
+  const present = (tree.nodes.get(name)?.entry?.sets ?? []).map(
+    ({ type, values, ttl, reverse = [] }) => {
+      return [typeName(type), { values, ttl, reverse }]
+    },
+  )
+  return Object.fromEntries([...absent, ...present])
+}
+
+function importEndpoint(deps: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'POST /records/import',
+    bytesMax: deps.limits.bodyBytesMax,
+    parse: (http) => ({
+      http,
+      text: requiredParam(http.params, 'content'),
+      domain: parseOptional(http.params, 'domain', parseZoneName),
+      origin: parseOptional(http.params, 'origin', parseZoneName),
+      owner: parseOptional(http.params, 'owner', parseOwner),
+      isPrune: booleanParam(http.params, 'prune', false),
+      isForce: booleanParam(http.params, 'force', false),
+      ...parseWriteFlags(http.params),
+    }),
+    access: writesRecords,
+    async handle({ http, ...request }, grant) {
+      // A large import takes over a thousand writes, which can outlast the idle timeout.
+      http.hold(ignore)
+      if (request.isPrune && request.owner === undefined) {
+        throw invalid('prune=true requires the "owner" parameter')
+      }
+      const outcome = await deps.records.changes.importFile(grant, request)
+      const response = { ...outcome, ...(await confirmOutcome(deps, outcome, request.isWaiting)) }
+      return jsonReply(response satisfies RecordImportResponse)
+    },
+  })
+}
+
+function historyEndpoint(deps: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /records/history',
+    parse: ({ params }) => ({
+      name: parseOptional(params, 'name', parseRecordName),
+      limit: parseListLimit(params, HISTORY_LIMIT, HISTORY_LIMIT_MAX),
+    }),
+    access: readsRecords,
+    async handle({ name, limit }, grant) {
+      const query = { until: { at: Number.MAX_SAFE_INTEGER, skip: 0 }, limit }
+      const page = await deps.clusterHistory.listRecordChanges(grant, name, query)
+      const changes = page.changes.flatMap(({ at, name, by = null, edits = [] }) =>
+        edits.map(({ field: type, from, to }) => ({ at: isoDate(at), name, type, from, to, by })),
+      )
+      return jsonReply({ changes, silentMembers: page.silent } satisfies RecordHistoryResponse)
+    },
+  })
+}
+
+export function parseOptional<Value>(
+  params: RequestParams,
+  name: ParamName,
+  parse: (text: string) => Value,
+): Value | undefined {
+  const text = optionalParam(params, name)
+  return text === '' ? undefined : parse(text)
+}
+
+export function parseWriteFlags(params: RequestParams): Record<'isDryRun' | 'isWaiting', boolean> {
+  const isDryRun = booleanParam(params, 'dryRun', false)
+  return { isDryRun, isWaiting: booleanParam(params, 'wait', false) && !isDryRun }
+}
+
+/** Waits for the members if asked, even without a change: an earlier request may have made it. */
+export async function confirmOutcome(
+  { records }: Pick<HttpDeps, 'records'>,
+  { changes, counts }: RecordOutcome,
+  isWaiting: boolean,
+  name?: string,
+): Promise<RecordChangeResponse> {
+  const names = name === undefined ? changes.map((change) => change.name) : [name]
+  const missedMembers = isWaiting ? await records.delivery.wait(names) : []
+  return { changed: changes.length > 0, changes, counts, missedMembers }
+}

@@ -1,0 +1,77 @@
+import type { ZoneJson, ZoneListResponse } from '../../../api/records.ts'
+import { TYPE } from '../../../core/dns/protocol.ts'
+import { withSerial } from '../../../core/dns/stored/entries.ts'
+import { parseZoneName } from '../../../core/dns/stored/names.ts'
+import { parseValue } from '../../../core/dns/stored/values.ts'
+import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'
+import type { ListedZone } from '../../../engine/records/record-queries.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { ignore } from '../../../kernel/errors.ts'
+import { admin } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { jsonReply } from './json-replies.ts'
+import { confirmOutcome, parseOptional, parseWriteFlags, readsRecords } from './records.ts'
+
+/** Returns the endpoints behind `cairn zone`. */
+export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  const list = endpoint({
+    route: 'GET /zones',
+    parse: () => undefined,
+    access: readsRecords,
+    async handle(_, grant) {
+      const zones = await deps.records.queries.listZones(grant)
+      return jsonReply({ zones: zones.map(zoneToJson) } satisfies ZoneListResponse)
+    },
+  })
+  const remove = endpoint({
+    route: 'DELETE /zone',
+    parse: (http) => ({
+      http,
+      apex: parseZoneName(requiredParam(http.params, 'name')),
+      keepsRecords: booleanParam(http.params, 'keepRecords', false),
+      ...parseWriteFlags(http.params),
+    }),
+    access: admin,
+    async handle({ http, apex, isWaiting, ...options }, grant) {
+      http.hold(ignore)
+      const outcome = await deps.records.changes.removeZone(grant, apex, options)
+      return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
+    },
+  })
+  return [list, putEndpoint(deps, 'POST'), putEndpoint(deps, 'PUT'), remove]
+}
+
+function putEndpoint(deps: HttpDeps, method: 'POST' | 'PUT'): AnyEndpoint {
+  return endpoint({
+    route: `${method} /zone`,
+    parse: ({ params }) => ({
+      apex: parseZoneName(requiredParam(params, 'name')),
+      soa: parseOptional(params, 'soa', (text) => parseValue(TYPE.SOA, text)),
+      serial: parseOptional(params, 'serial', parseSerial),
+      nameServers: parseOptional(params, 'ns', parseNameServers),
+      ...parseWriteFlags(params),
+    }),
+    access: admin,
+    async handle({ isWaiting, ...fields }, grant) {
+      const request = { ...fields, isNew: method === 'POST' }
+      const outcome = await deps.records.changes.putZone(grant, request)
+      return jsonReply(await confirmOutcome(deps, outcome, isWaiting, fields.apex))
+    },
+  })
+}
+
+function parseSerial(text: string): number {
+  if (/^\d{1,10}$/.test(text) && Number(text) < 2 ** 32) return Number(text)
+  throw invalid(`serial must be a number from 0 to ${2 ** 32 - 1}`)
+}
+
+/** Returns no names for `auto`, which lets Cairn generate them. */
+function parseNameServers(text: string): readonly string[] {
+  return text === 'auto' ? [] : text.split(',').map((name) => parseZoneName(name.trim()))
+}
+
+function zoneToJson({ stored, serial, ...zone }: ListedZone): ZoneJson {
+  const soa = stored === undefined ? null : withSerial(stored.soa, stored.serial)
+  return { ...zone, source: stored === undefined ? 'file' : 'stored', serial: serial ?? null, soa }
+}

@@ -1,0 +1,87 @@
+/** The records of one type at one name. */
+export interface RecordSetJson {
+  /** In lower case, with a final dot. */
+  readonly name: string
+  readonly type: string
+  readonly ttl: number
+  /** In zone file syntax. */
+  readonly values: readonly string[]
+  /** The addresses among `values` whose PTR follows this record. */
+  readonly reverse: readonly string[]
+  readonly owner: string | null
+  /**
+   * Only `stored` sets can be changed. `derived` is an SOA, a generated NS, or a PTR that follows
+   * an address. `file` is a record of a zone file.
+   */
+  readonly source: 'stored' | 'derived' | 'file'
+  readonly zone: string | null
+  /** False if another zone hides the set, or if the import of its zone has not finished. */
+  readonly isServed: boolean
+  readonly mayChange: boolean
+}
+
+export interface RecordListResponse {
+  /** The number of matching sets in all pages. */
+  readonly count: number
+  readonly records: readonly RecordSetJson[]
+  /** The value of `after` for the next page, or null on the last page. */
+  readonly next: string | null
+}
+
+export interface RecordChangeJson {
+  readonly name: string
+  /** A record type, or `zone`. */
+  readonly type: string
+  /** The previous values in words. Empty if there were none. */
+  readonly from: string
+  readonly to: string
+}
+
+export interface RecordChangeResponse {
+  readonly changed: boolean
+  /** The first 1,000 changes. */
+  readonly changes: readonly RecordChangeJson[]
+  /** The numbers of record sets. */
+  readonly counts: { readonly added: number; readonly changed: number; readonly removed: number }
+  /** With `wait=true`, the members that have not confirmed that they serve the change. */
+  readonly missedMembers: readonly string[]
+}
+
+export interface RecordImportResponse extends RecordChangeResponse {
+  readonly format: 'hosts' | 'zone'
+  /** The lines of a hosts file with a loopback, link-local, multicast or unspecified address. */
+  readonly skippedLines: number
+  readonly notes: readonly string[]
+}
+
+export interface RecordExportResponse {
+  readonly content: string
+}
+
+export interface PastRecordChangeJson extends RecordChangeJson {
+  readonly at: string
+  readonly by: string | null
+}
+
+export interface RecordHistoryResponse {
+  /** Newest first. */
+  readonly changes: readonly PastRecordChangeJson[]
+  readonly silentMembers: readonly string[]
+}
+
+export interface ZoneJson {
+  readonly zone: string
+  readonly source: 'stored' | 'file'
+  /** `hidden` by a zone file, `importing` until its import has finished, or a `broken` file. */
+  readonly state: 'served' | 'hidden' | 'importing' | 'broken'
+  readonly records: number
+  readonly serial: number | null
+  /** Null for a zone file. */
+  readonly soa: string | null
+  /** Empty for a zone file. */
+  readonly nameServers: readonly string[]
+}
+
+export interface ZoneListResponse {
+  readonly zones: readonly ZoneJson[]
+}

@@ -1,0 +1,206 @@
+import type {
+  PastRecordChangeJson,
+  RecordExportResponse,
+  RecordHistoryResponse,
+  RecordListResponse,
+  RecordSetJson,
+} from '../../../api/records.ts'
+import { typeNumber } from '../../../core/dns/records/type-names.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import { ChangeReport, confirm, countOf, notFoundError, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { isOn } from '../flags.ts'
+import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
+import { importFile } from './import.ts'
+import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { askUpstream } from './upstream.ts'
+import type { RecordArgs } from './usage.ts'
+
+type RawSet = Unvalidated<RecordSetJson>
+
+/** The types that a new record outside zones is most likely to hide. */
+const COMMON_TYPES = ['A', 'AAAA', 'MX', 'TXT']
+const SOURCE_NOTES: Readonly<Record<string, string>> = {
+  file: 'zone file, read-only',
+  derived: 'generated',
+}
+
+/** Runs `cairn record`, and returns the exit code. */
+export function runRecord(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const changes = { add: put, set: put, delete: remove, import: importFile, unlock }
+  return { list, show, history, export: exportRecords, ...changes }[args.verb](args, context)
+}
+
+async function fetchSets(url: string, filter: Form): Promise<readonly RawSet[]> {
+  let all: readonly RawSet[] = []
+  for (let after = ''; ;) {
+    const query = { ...filter, after, limit: '10000' }
+    const { records, next } = asObject<RecordListResponse>(await getCairnApi(url, 'records', query))
+    all = all.concat(asObjects<RecordSetJson>(records))
+    after = asString(next)
+    if (after === '') return all
+  }
+}
+
+function formatSets(sets: readonly RawSet[], { output }: RecordArgs): string {
+  const rows = sets.flatMap((set) =>
+    asStrings(set.values).map((value) => toRow(set, value, output === 'table')),
+  )
+  return formatRows(rows, output)
+}
+
+function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
+  const { name, type, ttl, source, isServed } = set
+  const record = { name: asString(name), type: asString(type), ttl: Number(ttl), value }
+  const reverse = asStrings(set.reverse).includes(value)
+  const owner = asString(set.owner)
+  if (!isTable) {
+    const place = { source: asString(source), zone: asString(set.zone) }
+    return { ...record, reverse, owner, ...place, served: isServed === true }
+  }
+  const notes = [
+    reverse && 'reverse',
+    owner && `owner ${owner}`,
+    SOURCE_NOTES[asString(source)],
+    isServed === false && 'not served',
+  ]
+  return { ...record, note: notes.filter(Boolean).join(', ') }
+}
+
+async function list(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const {
+    positionals: [search = ''],
+    flags,
+  } = args
+  const filter = { search, zone: flags.get('zone') ?? '', type: flags.get('type') ?? '' }
+  const sets = await fetchSets(context.url, filter)
+  context.write(formatSets(sets, args))
+  if (sets.length === 0 && args.output === 'table') context.writeStderr('no records found\n')
+  return 0
+}
+
+async function show(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const name = requireName(args)
+  const sets = await fetchSets(context.url, { name })
+  if (sets.length === 0) throw notFoundError('record', name)
+  context.write(formatSets(sets, args))
+  return 0
+}
+
+function requireName({ positionals: [name = ''] }: RecordArgs): string {
+  if (name.trim() === '') throw invalid('NAME is empty')
+  return name
+}
+
+/** Reads `NAME [TYPE] VALUE...`. */
+function parseRecord(args: RecordArgs): Record<'name' | 'type' | 'values', string> {
+  const [, first = '', ...rest] = args.positionals
+  // A single word that is also a type, such as `mx`, is a host name.
+  const hasType = typeNumber(first) !== undefined && (rest.length > 0 || args.verb === 'delete')
+  const values = args.positionals.slice(hasType ? 2 : 1)
+  // An empty variable in a script must not widen a deletion to the whole set.
+  if (values.some((value) => value.trim() === '' || value.includes('\n'))) {
+    throw invalid('a value must not be empty or have several lines')
+  }
+  if (hasType && rest.length > 1 && /^\d+$/.test(rest[0] ?? '') && !/^(?:TXT|A)$/i.test(first)) {
+    const command = formatCommand(`record ${args.verb}`, [requireName(args), first, rest.join(' ')])
+    throw invalid(`each argument is one record, so quote a value that has spaces: ${command}`)
+  }
+  return { name: requireName(args), type: hasType ? first : '', values: values.join('\n') }
+}
+
+async function put(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const { flags, verb } = args
+  const record = parseRecord(args)
+  const form = { ...record, ttl: flags.get('ttl') ?? '', reverse: flags.get('reverse') ?? '' }
+  const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'record', form]
+  // The dry run keeps a refused name from being sent to the upstream servers.
+  const isChange = (await sendChange(args, context, request, true)).changed === true
+  const upstream = isChange ? await listUpstreamTypes(context.url, record.name) : []
+  const outcome = await sendChange(args, context, request)
+  const code = reportOutcome(args, context, outcome)
+  if (verb === 'add' && outcome.changed !== true)
+    warn(context, `${record.name} already has that value`)
+  const own = new Set(listChanges(outcome).map(({ type }) => type))
+  if (upstream.length === 0 || own.size === 0) return code
+  const hidden = own.has('CNAME')
+    ? []
+    : upstream.filter((type) => !own.has(type) && type !== 'CNAME')
+  if (hidden.length > 0) {
+    warn(context, `this also hides the upstream ${hidden.join(', ')} records of ${record.name}`)
+  }
+  context.writeStderr(
+    'The record overrides an upstream name. Cached aliases of that name follow after their TTL, ' +
+      'or after cairn cache flush.\n',
+  )
+  return code
+}
+
+/** Returns the types that a name has upstream, if Cairn still forwards it. */
+async function listUpstreamTypes(url: string, name: string): Promise<readonly string[]> {
+  const first = await askUpstream(url, name, 'A')
+  if (first.state !== 'exists') return []
+  const others = await Promise.all(
+    COMMON_TYPES.slice(1).map((type) => askUpstream(url, name, type)),
+  )
+  return [...new Set([first, ...others].flatMap(({ types }) => types))]
+}
+
+async function remove(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const record = parseRecord(args)
+  const request: ChangeRequest = ['DELETE', 'record', record]
+  if (args.mayAsk && context.ask !== undefined && !isOn(args.flags, 'dry-run')) {
+    const { length } = listChanges(await sendChange(args, context, request, true))
+    const what = record.values.replaceAll('\n', ', ') || countOf(length, 'record set')
+    if (length > 0) await confirm(args, context, `Delete ${what} of ${record.name}?`)
+  }
+  const outcome = await sendChange(args, context, request)
+  if (outcome.changed === true) return reportOutcome(args, context, outcome)
+  const others = await fetchSets(context.url, { name: record.name, type: record.type })
+  const fixed = others.find(({ source }) => source !== 'stored')
+  if (fixed !== undefined && others.every(({ source }) => source !== 'stored')) {
+    const origin =
+      fixed.source === 'file'
+        ? `is in the zone file of ${asString(fixed.zone)}: edit that file`
+        : 'is generated from a zone or from an address record: change that instead'
+    throw new CairnError('conflict', `${record.name} ${asString(fixed.type)} ${origin}`)
+  }
+  throw notFoundError('record', args.positionals.join(' '))
+}
+
+async function exportRecords(
+  args: RecordArgs,
+  { url, write }: ClientCommandContext,
+): Promise<number> {
+  const [zone] = args.positionals
+  if (zone?.trim() === '') throw invalid('ZONE is empty; omit it to export all records')
+  const response = await getCairnApi(url, 'records/export', { zone: zone ?? '' })
+  const content = asString(asObject<RecordExportResponse>(response).content)
+  write(args.output === 'table' ? content : formatObject({ content }, args.output))
+  return 0
+}
+
+async function history(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const query = { name: args.positionals[0] ?? '', limit: args.flags.get('limit') ?? '' }
+  const { changes, silentMembers } = asObject<RecordHistoryResponse>(
+    await getCairnApi(context.url, 'records/history', query),
+  )
+  const columns = ['at', 'name', 'type', 'from', 'to', 'by'] as const
+  const rows = asObjects<PastRecordChangeJson>(changes).map((change) =>
+    Object.fromEntries(columns.map((column) => [column, asString(change[column])])),
+  )
+  context.write(formatRows(rows, args.output, { at: 'time' }))
+  if (rows.length === 0 && args.output === 'table') context.writeStderr('no changes found\n')
+  const silent = asStrings(silentMembers)
+  if (silent.length > 0) warn(context, `no response from ${silent.join(', ')}`)
+  return 0
+}
+
+async function unlock(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const { changed } = asObject(await callCairnApi(context.url, 'DELETE', 'records/lock'))
+  const change = 'unlocked the DNS records for administrators and roles with a permission for them'
+  return new ChangeReport(args, context).add(changed === true ? change : undefined).finish()
+}

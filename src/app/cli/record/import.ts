@@ -1,0 +1,75 @@
+import { basename } from 'node:path'
+import type { RecordImportResponse } from '../../../api/records.ts'
+import { CairnError, hasCode, invalid } from '../../../kernel/errors.ts'
+import { asObject, asStrings } from '../../../kernel/json.ts'
+import { countOf, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { isOn } from '../flags.ts'
+import { readText } from '../read-text.ts'
+import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { confirmNewZone } from './upstream.ts'
+import type { RecordArgs } from './usage.ts'
+
+/** The highest value of `http.body_max`. */
+const FILE_MIB_MAX = 64
+/** The names that BIND, Cairn and Windows give to the file of a zone. */
+const ZONE_FILE_NAME = /^db\.([\w-]+(?:\.[\w-]+)+)$|^([\w-]+(?:\.[\w-]+)*)\.(?:zone|dns)$/
+/** The number of new zones that are looked up upstream. */
+const CHECKED_ZONES_MAX = 20
+
+/** Runs `cairn record import`, and returns the exit code. */
+export async function importFile(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const {
+    positionals: [path = ''],
+    flags,
+  } = args
+  const content = readText(path === '-' ? '/dev/stdin' : path, FILE_MIB_MAX, true)
+  if (typeof content !== 'string') {
+    const code = content.what === 'no such file' ? 'not_found' : 'invalid_argument'
+    throw new CairnError(code, `${content.where}: ${content.what}`)
+  }
+  if (content.trim() === '') throw invalid(`${path}: the file has no records`)
+  const [, prefixed, suffixed] = ZONE_FILE_NAME.exec(basename(path)) ?? []
+  const form = {
+    content,
+    origin: prefixed ?? suffixed ?? '',
+    domain: flags.get('domain') ?? '',
+    owner: flags.get('owner') ?? '',
+    prune: String(isOn(flags, 'prune')),
+    force: String(isOn(flags, 'force')),
+  }
+  const request: ChangeRequest = ['POST', 'records/import', form]
+  const locate = (message: string): string =>
+    path === '-' ? message : message.replaceAll(/^line (?=\d+:)/gm, () => `${path}:`)
+  try {
+    if (args.mayAsk && /\sSOA\s|"SOA"/i.test(content)) await confirmZones(args, context, request)
+    const outcome = await sendChange(args, context, request)
+    const { notes, skippedLines } = asObject<RecordImportResponse>(outcome)
+    const skipped = Number(skippedLines)
+    const code = reportOutcome(args, context, outcome, { skippedLines: skipped })
+    warn(context, ...asStrings(notes).map(locate))
+    if (skipped > 0 && args.output === 'table') {
+      const kinds = 'loopback, link-local, multicast or unspecified'
+      context.write(`Skipped ${countOf(skipped, 'line')} with a ${kinds} address\n`)
+    }
+    return code
+  } catch (error) {
+    if (error instanceof CairnError && hasCode(error, 'invalid_argument')) {
+      throw invalid(locate(error.message))
+    }
+    throw error
+  }
+}
+
+async function confirmZones(
+  args: RecordArgs,
+  context: ClientCommandContext,
+  request: ChangeRequest,
+): Promise<void> {
+  const changes = listChanges(await sendChange(args, context, request, true))
+  const added = changes.filter(({ type, from }) => type === 'zone' && from === '')
+  const mayAsk = !isOn(args.flags, 'dry-run')
+  for (const { name } of added.slice(0, CHECKED_ZONES_MAX)) {
+    await confirmNewZone({ mayAsk }, context, name)
+  }
+}

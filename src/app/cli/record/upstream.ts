@@ -1,0 +1,59 @@
+/** Asks what the upstream servers answer for a name, before a record or a zone hides that. */
+import type { AnswerRecordJson, DnsExplainResponse } from '../../../api/dns.ts'
+import { parseZoneName } from '../../../core/dns/stored/names.ts'
+import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import { callCairnApi } from '../../remote/api-client.ts'
+import { confirm, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+
+/** A dead upstream server must not hold up the record that works around it. */
+const TIMEOUT_MS = 2_000
+
+export interface UpstreamAnswer {
+  /** `denied` also covers a name that is not forwarded. */
+  readonly state: 'exists' | 'denied' | 'unknown'
+  /** The types of the name's own records in the answer. */
+  readonly types: readonly string[]
+  /** The zone of a zone file that has the name, or names below it. */
+  readonly file?: string | undefined
+}
+
+export async function askUpstream(
+  url: string,
+  name: string,
+  type: string,
+): Promise<UpstreamAnswer> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const response = await callCairnApi(url, 'GET', 'dns/explain', { name, type }, signal).catch(
+    () => undefined,
+  )
+  const explanation = asObject<DnsExplainResponse>(response)
+  const { rcode, answer, place, forwarded, name: asked } = explanation
+  const { kind } = asObject<DnsExplainResponse['place']>(place)
+  const records = asObjects<AnswerRecordJson>(answer)
+  if (response === undefined || (kind === 'elsewhere' && rcode === 'SERVFAIL' && forwarded)) {
+    return { state: 'unknown', types: [] }
+  }
+  if (rcode !== 'NOERROR') return { state: 'denied', types: [] }
+  const [, file] = /^the zone file of ([^,]+)/.exec(asString(explanation.source)) ?? []
+  if (forwarded === undefined) return { state: 'denied', types: [], file }
+  const own = records.filter((record) => record.name === asked)
+  return { state: 'exists', types: own.map((record) => asString(record.type)) }
+}
+
+/** Warns and asks if a new zone would stop names that an upstream server or a zone file has. */
+export async function confirmNewZone(
+  args: { readonly mayAsk: boolean },
+  context: ClientCommandContext,
+  zone: string,
+): Promise<void> {
+  const first = await askUpstream(context.url, zone, 'A')
+  const isInOtherFile = first.file !== undefined && first.file !== parseZoneName(zone)
+  const { state } = first.state === 'denied' ? await askUpstream(context.url, zone, 'SOA') : first
+  if (state === 'denied' && !isInOtherFile) return
+  const fact = state === 'unknown' ? 'may resolve' : 'resolves'
+  const source = isInOtherFile ? `the zone file of ${first.file}` : 'an upstream server'
+  const effect = 'With the zone, its names that have no stored record stop resolving'
+  warn(context, `${zone} ${fact} through ${source}. ${effect}`)
+  await confirm(args, context, `Add the zone ${zone}?`)
+}

@@ -1,0 +1,160 @@
+import type { CommandUsage } from '../command-types.ts'
+import {
+  defineCommand,
+  OUTPUT_FLAG,
+  parseArguments,
+  switchFlag,
+  valueFlag,
+  YES_FLAG,
+  type CommandArgs,
+} from '../define-command.ts'
+import { isOn, type FlagValues } from '../flags.ts'
+
+export type WriteFlag = 'dry-run' | 'wait'
+type RecordVerb =
+  | 'list'
+  | 'show'
+  | 'add'
+  | 'set'
+  | 'delete'
+  | 'import'
+  | 'export'
+  | 'history'
+  | 'unlock'
+type RecordFlag =
+  | WriteFlag
+  | 'zone'
+  | 'type'
+  | 'ttl'
+  | 'reverse'
+  | 'domain'
+  | 'owner'
+  | 'prune'
+  | 'force'
+  | 'limit'
+export type RecordArgs = CommandArgs<RecordVerb, RecordFlag>
+
+type ZoneVerb = 'list' | 'show' | 'add' | 'set' | 'delete'
+type ZoneFlag = WriteFlag | 'ns' | 'soa' | 'serial' | 'keep-records'
+export type ZoneArgs = CommandArgs<ZoneVerb, ZoneFlag>
+
+const WRITE_FLAGS = {
+  'dry-run': switchFlag('show the changes without making them'),
+  wait: switchFlag('wait until all members serve the change; exit 1 if one does not'),
+}
+const VALUE_FLAGS = {
+  ttl: valueFlag('DURATION', "default: the record's current TTL, or 60s"),
+  reverse: switchFlag('give the address a PTR record that follows this record'),
+  ...WRITE_FLAGS,
+}
+
+export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
+  name: 'record',
+  summary: 'DNS records for hosts, aliases and overrides',
+  flags: OUTPUT_FLAG,
+  subcommands: {
+    list: {
+      synopsis: '[TEXT]',
+      summary: 'list the records whose name or value contains TEXT, also those of zone files',
+      flags: {
+        zone: valueFlag('DOMAIN', 'only this name and the names below it'),
+        type: valueFlag('TYPE', 'only records of this type'),
+      },
+    },
+    show: { synopsis: 'NAME', summary: 'list the records of one name' },
+    add: { synopsis: 'NAME [TYPE] VALUE...', summary: 'add values to a name', flags: VALUE_FLAGS },
+    set: {
+      synopsis: 'NAME [TYPE] VALUE...',
+      summary: "replace a name's values of one type, or its addresses with an alias",
+      flags: VALUE_FLAGS,
+    },
+    delete: {
+      synopsis: 'NAME [TYPE] [VALUE...]',
+      summary: 'delete values, all records of a type, or all records of a name',
+      flags: { ...WRITE_FLAGS, ...YES_FLAG },
+    },
+    import: {
+      synopsis: 'FILE',
+      summary: 'import a hosts file or a zone file; - is standard input',
+      flags: {
+        domain: valueFlag('DOMAIN', "add this domain to short names, or use it as a zone's origin"),
+        owner: valueFlag('LABEL', 'mark the records as those of this file'),
+        prune: switchFlag("delete the owner's records that the file lacks"),
+        force: switchFlag('replace records that differ and have another owner, or none'),
+        ...WRITE_FLAGS,
+        ...YES_FLAG,
+      },
+    },
+    export: {
+      synopsis: '[ZONE]',
+      summary: 'print a stored zone as a zone file, or all stored records for import',
+    },
+    history: {
+      synopsis: '[NAME]',
+      summary: 'list the latest changes, with their authors',
+      flags: { limit: valueFlag('NUMBER', 'maximum number of changes; default: 100') },
+    },
+    unlock: {
+      synopsis: '',
+      summary: 'let users change records again after authentication was disabled on a network',
+    },
+  },
+  notes: `  Names are absolute. An address implies the type A or AAAA, and a host name
+  CNAME. Quote a value that has spaces.
+    cairn record add nas.corp.example 10.0.0.5 --reverse
+    cairn record add '*.apps.corp.example' ingress.nacos
+    cairn record add corp.example MX '10 mail.corp.example'
+    cairn record import /etc/hosts --domain corp.example
+`,
+})
+
+const APEX_FLAGS = {
+  ns: valueFlag('NAME,...', "the zone's name servers; default: auto, which is all members"),
+  soa: valueFlag('VALUE', 'the seven fields of the SOA, as in a zone file'),
+  serial: valueFlag('NUMBER', 'replace the serial'),
+  ...WRITE_FLAGS,
+}
+
+export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
+  name: 'zone',
+  summary: 'domains for which Cairn is the authority',
+  flags: OUTPUT_FLAG,
+  subcommands: {
+    list: { synopsis: '', summary: 'list the stored zones and the zone files' },
+    show: { synopsis: 'ZONE', summary: "show a zone's state, serial and name servers" },
+    add: {
+      synopsis: 'DOMAIN',
+      summary: 'stop forwarding a domain, and answer it from its records alone',
+      flags: { ...APEX_FLAGS, ...YES_FLAG },
+    },
+    set: {
+      synopsis: 'ZONE',
+      summary: 'change the name servers, the SOA or the serial',
+      flags: APEX_FLAGS,
+      needsOneOf: ['ns', 'soa', 'serial'],
+    },
+    delete: {
+      synopsis: 'ZONE',
+      summary: 'delete a zone and its records',
+      flags: {
+        'keep-records': switchFlag('keep the records, and forward the other names again'),
+        ...WRITE_FLAGS,
+        ...YES_FLAG,
+      },
+    },
+  },
+  notes: `  Records need no zone. With one, unknown names get NXDOMAIN instead of being
+  forwarded, and secondary servers can transfer the domain. To import or export
+  a zone file, see cairn help record.
+`,
+})
+
+export function parseRecordCommand(
+  words: readonly string[],
+  flags: FlagValues<string>,
+): RecordArgs | string {
+  const args = parseArguments(RECORD_NOUN, words, flags)
+  return typeof args !== 'string' && isOn(flags, 'prune') && !flags.has('owner')
+    ? '--prune requires --owner'
+    : args
+}

@@ -1,0 +1,76 @@
+import type { ZoneJson, ZoneListResponse } from '../../../api/records.ts'
+import { parseZoneName } from '../../../core/dns/stored/names.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+import { confirm, countOf, notFoundError } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { isOn } from '../flags.ts'
+import { formatObject, formatRows } from '../format-output.ts'
+import { countsOf, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { confirmNewZone } from './upstream.ts'
+import type { ZoneArgs } from './usage.ts'
+
+/** Runs `cairn zone`, and returns the exit code. */
+export function runZone(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
+  return { list, show, add: put, set: put, delete: remove }[args.verb](args, context)
+}
+
+async function fetchZones(url: string): Promise<readonly Unvalidated<ZoneJson>[]> {
+  return asObjects<ZoneJson>(asObject<ZoneListResponse>(await getCairnApi(url, 'zones')).zones)
+}
+
+async function list({ output }: ZoneArgs, context: ClientCommandContext): Promise<number> {
+  const rows = (await fetchZones(context.url)).map(({ zone, source, state, records, serial }) => {
+    return {
+      zone: asString(zone),
+      source: asString(source),
+      state: asString(state),
+      records: Number(records),
+      serial: Number(serial),
+    }
+  })
+  context.write(formatRows(rows, output))
+  if (rows.length === 0 && output === 'table') context.writeStderr('no zones found\n')
+  return 0
+}
+
+async function show(args: ZoneArgs, { url, write }: ClientCommandContext): Promise<number> {
+  const name = parseZoneName(args.positionals[0] ?? '')
+  const all = (await fetchZones(url)).filter(({ zone }) => zone === name)
+  const found = all.find(({ source }) => source === 'stored') ?? all[0]
+  if (found === undefined) throw notFoundError('zone', name)
+  const { zone, source, state, records, serial, soa, nameServers } = found
+  const table = { zone, source, state, records, serial, SOA: soa, NS: asStrings(nameServers) }
+  write(formatObject(args.output === 'table' ? table : found, args.output))
+  return 0
+}
+
+async function put(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
+  const {
+    positionals: [name = ''],
+    flags,
+    verb,
+  } = args
+  const fields = (['ns', 'soa', 'serial'] as const).map((flag) => [flag, flags.get(flag) ?? ''])
+  const form = { name, ...Object.fromEntries(fields) }
+  const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'zone', form]
+  if (verb === 'add' && (await sendChange(args, context, request, true)).changed === true) {
+    await confirmNewZone({ mayAsk: args.mayAsk && !isOn(flags, 'dry-run') }, context, name)
+  }
+  return reportOutcome(args, context, await sendChange(args, context, request))
+}
+
+async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
+  const {
+    positionals: [name = ''],
+    flags,
+  } = args
+  const keepRecords = String(isOn(flags, 'keep-records'))
+  const request: ChangeRequest = ['DELETE', 'zone', { name, keepRecords }]
+  if (args.mayAsk && context.ask !== undefined && !isOn(flags, 'dry-run')) {
+    const { removed } = countsOf(await sendChange(args, context, request, true))
+    const question = `Delete the zone ${name} with ${countOf(removed, 'record set')}?`
+    if (removed > 0) await confirm(args, context, `${question} Those names will stop resolving.`)
+  }
+  return reportOutcome(args, context, await sendChange(args, context, request))
+}

@@ -1,0 +1,20 @@
+import { LOCK_KEY } from '../../../core/dns/stored/entries.ts'
+import { planRestoredZones } from '../../../core/dns/stored/zone-plan.ts'
+import { listNames } from '../../../core/problems/list-names.ts'
+import type { EntryChange } from '../../../core/store/write.ts'
+import type { BackupSummary } from '../backup/summary.ts'
+
+/** Raises the serials of a backup's zones, and keeps the lock on records. */
+export function planRestoredDns(
+  backup: BackupSummary,
+  current: BackupSummary,
+): { readonly changes: readonly EntryChange[]; readonly warnings: readonly string[] } {
+  const { changes, unknown } = planRestoredZones(backup.zones, current.zones)
+  const warning =
+    `warning: the current serial of ${listNames(unknown)} is unknown. If a secondary has a ` +
+    'higher one than cairn zone list shows, run: cairn zone set ZONE --serial NUMBER'
+  return {
+    changes: current.hasRecordLock ? [...changes, { key: LOCK_KEY, value: '{}' }] : changes,
+    warnings: unknown.length > 0 ? [warning] : [],
+  }
+}

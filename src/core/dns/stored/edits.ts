@@ -1,0 +1,92 @@
+/** The changes of single record sets, which commands, the console and dynamic updates share. */
+import { invalid } from '../../../kernel/errors.ts'
+import { TYPE } from '../protocol.ts'
+import type { RecordDraft } from './draft.ts'
+import { findSet, type RecordSet } from './entries.ts'
+import {
+  checkStorableType,
+  DEFAULT_RECORD_TTL,
+  distinctValues,
+  inferType,
+  isAddressType,
+  parseValue,
+  SET_VALUES_MAX,
+  valueKey,
+} from './values.ts'
+
+export interface RecordEdit {
+  /** `add` extends a set, `set` replaces it, and `delete` removes values, a set or all sets. */
+  readonly action: 'add' | 'set' | 'delete'
+  readonly name: string
+  /** Undefined only to delete all sets of the name. */
+  readonly type: number | undefined
+  /** In their stored form. Empty to delete the whole set. */
+  readonly values: readonly string[]
+  /** Undefined keeps the set's TTL. */
+  readonly ttl?: number | undefined
+  /** Whether the addresses get a PTR. If undefined, `set` lets existing PTRs follow. */
+  readonly isReverse?: boolean | undefined
+}
+
+/** Parses typed values. Without a type, returns an edit for each type that the values imply. */
+export function parseEdits(typed: RecordEdit): readonly RecordEdit[] {
+  const { action, type, values } = typed
+  if (values.length > SET_VALUES_MAX) throw invalid(`a set has at most ${SET_VALUES_MAX} values`)
+  if (type !== undefined) checkStorableType(type)
+  if (values.length === 0) {
+    if (action !== 'delete') throw invalid('a record needs a value')
+    return [typed]
+  }
+  const byType = Map.groupBy(values, (value) => type ?? inferType(value))
+  if (byType.size > 1 && byType.has(TYPE.CNAME)) {
+    const word = byType.get(TYPE.CNAME)?.[0] ?? ''
+    parseValue(TYPE.CNAME, word)
+    throw invalid(`"${word.slice(0, 40)}" is neither a record type nor an address`)
+  }
+  return Array.from(byType, ([each, texts]) => {
+    if (typed.isReverse === true && !isAddressType(each)) {
+      throw invalid('only A and AAAA records can have a reverse record')
+    }
+    return { ...typed, type: each, values: texts.map((text) => parseValue(each, text)) }
+  })
+}
+
+export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
+  const { action, name, type } = edit
+  if (type === undefined) return draft.put(name, [])
+  const sets = draft.setsOf(name)
+  const before = findSet(sets, type)
+  const after = action === 'delete' ? withoutValues(before, edit) : withValues(before, type, edit)
+  const others = sets.filter(
+    (set) => set !== before && !(action === 'set' && replacesType(type, set.type)),
+  )
+  draft.put(name, after === undefined ? others : [...others, after])
+}
+
+/** A name changes between addresses and an alias in one step, so that it always resolves. */
+export function replacesType(type: number, other: number): boolean {
+  return type === TYPE.CNAME ? isAddressType(other) : isAddressType(type) && other === TYPE.CNAME
+}
+
+function withValues(before: RecordSet | undefined, type: number, edit: RecordEdit): RecordSet {
+  const kept = edit.action === 'add' ? (before?.values ?? []) : []
+  const values = distinctValues(type, [...kept, ...edit.values])
+  const claimed = before?.reverse ?? []
+  // An address that replaces one with a PTR takes the PTR over.
+  const inherits = claimed.some((address) => !values.includes(address))
+  const reverse = values.filter((value) => {
+    if (edit.isReverse !== undefined && edit.values.includes(value)) return edit.isReverse
+    return claimed.includes(value) || (inherits && before?.values.includes(value) === false)
+  })
+  const ttl = edit.ttl ?? before?.ttl ?? DEFAULT_RECORD_TTL
+  return { ...before, type, ttl, values, reverse: reverse.length > 0 ? reverse : undefined }
+}
+
+function withoutValues(before: RecordSet | undefined, edit: RecordEdit): RecordSet | undefined {
+  if (before === undefined || edit.values.length === 0) return undefined
+  const removed = new Set(edit.values.map((value) => valueKey(before.type, value)))
+  const values = before.values.filter((value) => !removed.has(valueKey(before.type, value)))
+  const reverse = before.reverse?.filter((address) => values.includes(address)) ?? []
+  if (values.length === 0) return undefined
+  return { ...before, values, reverse: reverse.length > 0 ? reverse : undefined }
+}

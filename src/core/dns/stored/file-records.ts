@@ -1,0 +1,53 @@
+/** Reads the records of a zone file back from its compiled image, to list them. */
+import { blockAt, keyAt, nodeCount, type ZoneImage } from '../compile/zone-image.ts'
+import { formatName, sameName } from '../name.ts'
+import { TYPE } from '../protocol.ts'
+import { formatRdata } from '../records/rdata.ts'
+import { KEY_MARK, NEGATIVE_SOA, NODE, RRSET } from '../table/layout.ts'
+import { findSet, serialIn, type RecordSet } from './entries.ts'
+
+/** Offsets in a compiled record, whose owner is a compression pointer. */
+const TTL_AT = 6
+const LENGTH_AT = 10
+const RDATA_AT = 12
+
+/** Yields each name of a zone file with its records, except the signatures and NSEC3 records. */
+export function* listFileRecords(
+  image: ZoneImage,
+): Generator<readonly [name: string, sets: readonly RecordSet[]]> {
+  for (let node = 0; node < nodeCount(image); node++) {
+    const key = keyAt(image, node)
+    if ((key[0] ?? 0) < KEY_MARK.PARENT_SIDE)
+      yield [formatName(key), readSets(blockAt(image, node))]
+  }
+}
+
+/** Returns undefined if the file has never loaded. */
+export function findFileSerial(image: ZoneImage): number | undefined {
+  for (let node = 0; node < nodeCount(image); node++) {
+    if (!sameName(keyAt(image, node), image.apex)) continue
+    const soa = findSet(readSets(blockAt(image, node)), TYPE.SOA)?.values[0]
+    return soa === undefined ? undefined : serialIn(soa)
+  }
+  return undefined
+}
+
+function readSets(block: Uint8Array): readonly RecordSet[] {
+  const view = new DataView(block.buffer, block.byteOffset, block.byteLength)
+  const sets: RecordSet[] = []
+  for (let i = 0; i < view.getInt32(NODE.RRSET_COUNT, true); i++) {
+    const field = (offset: number): number =>
+      view.getInt32(NODE.RRSETS + i * RRSET.SIZE + offset, true)
+    const type = field(RRSET.TYPE)
+    if (type >= NEGATIVE_SOA) continue
+    const start = field(RRSET.OFFSET)
+    const values: string[] = []
+    for (let at = start; values.length < field(RRSET.COUNT);) {
+      const end = at + RDATA_AT + view.getUint16(at + LENGTH_AT)
+      values.push(formatRdata(type, block.subarray(at + RDATA_AT, end)))
+      at = end
+    }
+    sets.push({ type, ttl: view.getUint32(start + TTL_AT), values })
+  }
+  return sets
+}

@@ -1,0 +1,88 @@
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { ZoneDiagnostics } from '../zone/diagnostics.ts'
+import type { RecordSet } from './entries.ts'
+import { SET_VALUES_MAX } from './values.ts'
+
+/** The number of errors or notes that a response lists. */
+const MESSAGES_MAX = 10
+
+interface ImportedSet extends RecordSet {
+  ttl: number
+  readonly values: string[]
+  reverse: string[] | undefined
+  /** The line of the set's first record. */
+  readonly line: number
+}
+
+export interface ImportedRecord {
+  readonly name: string
+  readonly type: number
+  readonly ttl: number
+  readonly value: string
+  readonly line: number
+  readonly isReverse?: boolean | undefined
+  readonly owner?: string | undefined
+}
+
+/** The content of a hosts file or zone file, and what is wrong with it. */
+export class ImportedFile {
+  readonly format: 'hosts' | 'zone'
+  readonly names: Map<string, ImportedSet[]> = new Map()
+  readonly zones: Map<string, { soa: string; ttl: number; line: number }> = new Map()
+  readonly errors: ZoneDiagnostics = new ZoneDiagnostics('')
+  readonly notes: ZoneDiagnostics = new ZoneDiagnostics('')
+  /** The lines of a hosts file whose address means nothing to other hosts. */
+  skippedLines = 0
+  readonly #recordsMax: number
+  #recordCount = 0
+
+  constructor(format: ImportedFile['format'], recordsMax: number) {
+    this.format = format
+    this.#recordsMax = recordsMax
+  }
+
+  add({ name, type, ttl, value, line, isReverse, owner }: ImportedRecord): void {
+    const sets = this.names.getOrInsertComputed(name, () => [])
+    let set = sets.find((other) => other.type === type)
+    if (set === undefined)
+      sets.push((set = { type, ttl, values: [], reverse: undefined, owner, line }))
+    set.ttl = Math.min(set.ttl, ttl)
+    if (isReverse === true && set.reverse?.includes(value) !== true)
+      (set.reverse ??= []).push(value)
+    if (set.values.includes(value)) return
+    if (set.values.push(value) > SET_VALUES_MAX) {
+      throw new CairnError('too_large', `line ${line}: a set has at most ${SET_VALUES_MAX} values`)
+    }
+    if (++this.#recordCount > this.#recordsMax) {
+      const limit = `${this.#recordsMax} records (dns.records_max)`
+      throw new CairnError('too_large', `the file has more than ${limit}`)
+    }
+  }
+
+  /** Runs `read`, and records its error for the line. A denial or a limit ends the import. */
+  attempt(line: number, read: () => void): void {
+    try {
+      read()
+    } catch (error) {
+      if (!(error instanceof CairnError) || error.code === 'too_large') throw error
+      if (error.code === 'permission_denied') throw error
+      this.errors.add({ line, column: 1 }, error.message)
+    }
+  }
+
+  note(line: number, message: string): void {
+    this.notes.add({ line, column: 1 }, message)
+  }
+
+  /** Throws the first errors, one per line of the message, if there are any. */
+  checkErrors(): void {
+    const errors = listMessages(this.errors)
+    if (errors.length > 0) throw invalid([...errors, 'nothing was imported'].join('\n'))
+  }
+}
+
+export function listMessages(diagnostics: ZoneDiagnostics): readonly string[] {
+  const all = diagnostics.list()
+  const shown = all.slice(0, MESSAGES_MAX).map(({ line, message }) => `line ${line}: ${message}`)
+  return all.length > MESSAGES_MAX ? [...shown, 'and more'] : shown
+}

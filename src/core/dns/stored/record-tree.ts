@@ -1,0 +1,190 @@
+import { parseName } from '../name.ts'
+import { TYPE } from '../protocol.ts'
+import type { ZoneRecord } from '../zone/diagnostics.ts'
+import {
+  findSet,
+  listClaims,
+  withSerial,
+  type DnsEntry,
+  type HeadEntry,
+  type NameEntry,
+  type RecordSet,
+  type ZoneEntry,
+} from './entries.ts'
+import { parentOf } from './names.ts'
+import { toRdata } from './values.ts'
+
+/** A name that has records or a zone, or an ancestor of such a name. */
+export interface NameNode {
+  readonly name: string
+  readonly parent: NameNode | undefined
+  children: Set<NameNode> | undefined
+  entry: NameEntry | undefined
+  zone: ZoneEntry | undefined
+  /**
+   * The names whose address has its PTR here, each with its TTL. There are several only between two
+   * writes of an import.
+   */
+  claims: Map<string, number> | undefined
+}
+
+/** The size that a record counts for beside its name and value, in characters. */
+const RECORD_OVERHEAD = 32
+
+/** The stored records and zones of a site, as a tree of names. Changing a name costs its depth. */
+export class RecordTree {
+  head: HeadEntry | undefined
+  readonly #nodes = new Map<string, NameNode>()
+  readonly #zones = new Map<string, ZoneEntry>()
+  #recordCount = 0
+  #length = 0
+
+  /** The number of stored values. Neither an SOA nor a PTR that follows an address counts. */
+  get recordCount(): number {
+    return this.#recordCount
+  }
+
+  /** The size of all records in characters. */
+  get length(): number {
+    return this.#length
+  }
+
+  get zones(): ReadonlyMap<string, ZoneEntry> {
+    return this.#zones
+  }
+
+  get nodes(): ReadonlyMap<string, NameNode> {
+    return this.#nodes
+  }
+
+  apply(change: DnsEntry): void {
+    if (change.kind === 'head') this.head = change.entry
+    else if (change.kind === 'name') this.#putName(change.name, change.entry)
+    else if (change.kind === 'zone') this.#putZone(change.name, change.entry)
+  }
+
+  /** Returns a name and the names below it, each before its children. */
+  listSubtree(name: string, isLeftOut?: (node: NameNode) => boolean): readonly NameNode[] {
+    const top = this.#nodes.get(name)
+    const nodes = top === undefined ? [] : [top]
+    // The loop also visits the nodes that it appends.
+    for (const { children } of nodes) {
+      for (const child of children ?? []) if (isLeftOut?.(child) !== true) nodes.push(child)
+    }
+    return nodes
+  }
+
+  /** Returns the names of a zone, without those of the stored zones below it. */
+  listZone(apex: string): readonly NameNode[] {
+    return this.listSubtree(apex, ({ zone }) => isComplete(zone))
+  }
+
+  /** Returns the records of a zone for a transfer, with the SOA first. */
+  listZoneRecords(apex: string): readonly ZoneRecord[] {
+    return this.listZone(apex).flatMap((node) => {
+      const owner = parseName(node.name)
+      return listServedSets(node).flatMap(({ type, ttl, values }) =>
+        values.map((value) => ({ owner, type, ttl, rdata: toRdata(type, value) })),
+      )
+    })
+  }
+
+  #putName(name: string, entry: NameEntry | undefined): void {
+    const node = this.#ensure(name)
+    const before = node.entry?.sets
+    node.entry = entry
+    this.#recordCount += countValues(entry?.sets) - countValues(before)
+    this.#length += lengthOf(name, entry?.sets) - lengthOf(name, before)
+    for (const [reverse] of listClaims(before)) {
+      const target = this.#ensure(reverse)
+      target.claims?.delete(name)
+      if (target.claims?.size === 0) target.claims = undefined
+      this.#prune(target)
+    }
+    for (const [reverse, ttl] of listClaims(entry?.sets)) {
+      const target = this.#ensure(reverse)
+      target.claims = (target.claims ?? new Map<string, number>()).set(name, ttl)
+    }
+    this.#prune(node)
+  }
+
+  #putZone(apex: string, zone: ZoneEntry | undefined): void {
+    const node = this.#ensure(apex)
+    node.zone = zone
+    if (zone === undefined) this.#zones.delete(apex)
+    else this.#zones.set(apex, zone)
+    this.#prune(node)
+  }
+
+  #ensure(name: string): NameNode {
+    const existing = this.#nodes.get(name)
+    if (existing !== undefined) return existing
+    const parentName = parentOf(name)
+    const parent = parentName === undefined ? undefined : this.#ensure(parentName)
+    const node: NameNode = {
+      name,
+      parent,
+      children: undefined,
+      entry: undefined,
+      zone: undefined,
+      claims: undefined,
+    }
+    if (parent !== undefined) (parent.children ??= new Set()).add(node)
+    this.#nodes.set(name, node)
+    return node
+  }
+
+  #prune(node: NameNode): void {
+    const isUsed = node.entry ?? node.zone ?? node.claims ?? node.children
+    if (isUsed !== undefined || this.#nodes.get(node.name) !== node) return
+    this.#nodes.delete(node.name)
+    const { parent } = node
+    if (parent === undefined) return
+    parent.children?.delete(node)
+    if (parent.children?.size === 0) parent.children = undefined
+    this.#prune(parent)
+  }
+}
+
+/** Returns true if a zone exists and its import, if any, has finished. */
+export function isComplete(zone: ZoneEntry | undefined): zone is ZoneEntry {
+  return zone !== undefined && zone.pendingSince === undefined
+}
+
+/** Returns true if an unfinished import of a new zone has created the name. */
+export function isStaged(node: NameNode): boolean {
+  let at: NameNode | undefined = node
+  while (at !== undefined && at.zone === undefined) at = at.parent
+  return (node.entry?.since ?? -1) >= (at?.zone?.pendingSince ?? Infinity)
+}
+
+/** Returns the PTR that follows an address record, unless the name has a PTR or CNAME itself. */
+export function findFollowingPtr({ claims, entry }: NameNode): RecordSet | undefined {
+  if (claims === undefined) return undefined
+  if (findSet(entry?.sets, TYPE.PTR) ?? findSet(entry?.sets, TYPE.CNAME)) return undefined
+  // Every member must choose the same name.
+  const [name = ''] = [...claims.keys()].toSorted()
+  return { type: TYPE.PTR, ttl: claims.get(name) ?? 0, values: [name] }
+}
+
+/** Returns what DNS serves at a name: its records, and those that Cairn derives. */
+export function listServedSets(node: NameNode): readonly RecordSet[] {
+  const own = node.entry === undefined || isStaged(node) ? [] : node.entry.sets
+  const ptr = findFollowingPtr(node)
+  const sets = ptr === undefined ? own : [...own, ptr]
+  if (!isComplete(node.zone)) return sets
+  const { soa, serial, ttl, servers } = node.zone
+  const generated = findSet(own, TYPE.NS) ? [] : [{ type: TYPE.NS, ttl, values: servers }]
+  return [{ type: TYPE.SOA, ttl, values: [withSerial(soa, serial)] }, ...generated, ...sets]
+}
+
+export function countValues(sets: readonly RecordSet[] = []): number {
+  return sets.reduce((sum, { values }) => sum + values.length, 0)
+}
+
+export function lengthOf(name: string, sets: readonly RecordSet[] = []): number {
+  let length = sets.length === 0 ? 0 : name.length
+  for (const { values } of sets)
+    for (const value of values) length += RECORD_OVERHEAD + value.length
+  return length
+}

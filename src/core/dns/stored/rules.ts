@@ -1,0 +1,190 @@
+/** Decides whether a changed name is permitted and valid. Removing records is always valid. */
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { parseName } from '../name.ts'
+import { TYPE } from '../protocol.ts'
+import { typeName } from '../records/type-names.ts'
+import { checkName } from '../zone/check-zone.ts'
+import { ZoneDiagnostics } from '../zone/diagnostics.ts'
+import { listSetChanges, type RecordDraft } from './draft.ts'
+import { findSet, type RecordSet } from './entries.ts'
+import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
+import { isWildcard, listSuffixes, parentOf, reverseNameOf } from './names.ts'
+import { needsZone } from './stored-table.ts'
+import { SET_VALUES_MAX, toRdata } from './values.ts'
+
+export interface RuleContext {
+  readonly others: OtherZones
+  /** Returns true if the caller may change the name, or with `isBelow`, all names below it. */
+  readonly mayChange: (name: string, isBelow: boolean) => boolean
+  /** The zones that the change imports. These may be unfinished, or hidden by their own file. */
+  readonly imported?: Pick<ReadonlySet<string>, 'has'>
+}
+
+const NO_POSITION = { line: 1, column: 1 }
+
+/** Throws unless the draft's change of a name is permitted and valid. */
+export function checkChange(draft: RecordDraft, name: string, context: RuleContext): void {
+  const { before, after } = draft.names.get(name) ?? {}
+  const changes = listSetChanges(name, before?.sets, after?.sets)
+  checkPermission(
+    name,
+    changes.map(({ type }) => type),
+    context,
+  )
+  const grown = changes.flatMap((change) => {
+    const old = new Set(change.before?.values)
+    const isShrunk = change.after?.values.every((value) => old.has(value)) ?? true
+    return isShrunk ? [] : (change.after ?? [])
+  })
+  if (grown.length > 0) {
+    checkPlace(draft, name, grown, context)
+    checkSets(draft, name)
+    checkRedirection(draft, name)
+    checkOwnPtr(draft, name)
+  }
+  for (const change of changes) {
+    const old = new Set(change.before?.reverse)
+    for (const address of change.after?.reverse ?? []) {
+      if (old.has(address)) continue
+      checkPermission(reverseNameOf(address), [], context)
+      const obstacle = findClaimObstacle(draft, name, address, context)
+      if (obstacle !== undefined) throw new CairnError('conflict', obstacle)
+    }
+  }
+}
+
+/** Throws `permission_denied` unless the caller may change these types at the name. */
+export function checkPermission(
+  name: string,
+  types: readonly number[],
+  { mayChange }: Pick<RuleContext, 'mayChange'>,
+): void {
+  const base = isWildcard(name) ? (parentOf(name) ?? name) : name
+  const denied = !mayChange(name, false)
+    ? name
+    : (isWildcard(name) || types.some(needsZone)) && !mayChange(base, true)
+      ? `all names below ${base}`
+      : undefined
+  if (denied === undefined) return
+  throw new CairnError('permission_denied', `you may not change the DNS records of ${denied}`)
+}
+
+/** Returns why the PTR of an address cannot point to the name, or undefined if it can. */
+export function findClaimObstacle(
+  draft: RecordDraft,
+  name: string,
+  address: string,
+  context: RuleContext,
+): string | undefined {
+  if (isWildcard(name)) return 'a wildcard cannot have a reverse record'
+  const reverse = reverseNameOf(address)
+  const sets = draft.setsOf(reverse)
+  const own = findSet(sets, TYPE.PTR) ?? findSet(sets, TYPE.CNAME)
+  const rival = [...draft.listClaimants(reverse), ...(own?.values ?? [])].find(
+    (other) => other.toLowerCase() !== name,
+  )
+  if (rival !== undefined) return `the reverse record of ${address} already points to ${rival}`
+  const source = sourceIn(draft, reverse, context)
+  return isHiding(draft, source, context) ? describeHiding(reverse, source) : undefined
+}
+
+/** Throws unless the sets of a name fit together, by the rules for zone files. */
+export function checkSets(draft: RecordDraft, name: string): void {
+  const sets = draft.setsOf(name)
+  const isApex = draft.zoneAt(name) !== undefined
+  if (isApex && findSet(sets, TYPE.CNAME)) {
+    throw invalid(`${name} is the name of a zone, which cannot be an alias: give it addresses`)
+  }
+  if (findSet(sets, TYPE.CNAME)?.values.some((target) => target.toLowerCase() === name)) {
+    throw invalid(`${name} cannot be an alias of itself`)
+  }
+  const owner = parseName(name)
+  const records = sets.flatMap(({ type, ttl, values }) => {
+    if (values.length > SET_VALUES_MAX) throw invalid(`a set has at most ${SET_VALUES_MAX} values`)
+    return values.map((value) => {
+      return { owner, type, ttl, rdata: toRdata(type, value), position: NO_POSITION }
+    })
+  })
+  const errors = new ZoneDiagnostics('')
+  checkName(records, isApex, errors)
+  const [error] = errors.list()
+  if (error !== undefined) throw invalid(error.message)
+}
+
+export function describeHiding(name: string, { kind, apex }: NameSource): string {
+  return kind === 'file'
+    ? `${name} is in the zone file of ${apex}, which would hide it: edit that file, or import ` +
+        'it with cairn record import and then delete it'
+    : `${name} is in ${apex}, which Cairn generates from its services: choose another name, or ` +
+        'use cairn instance add'
+}
+
+function sourceIn(draft: RecordDraft, name: string, { others }: RuleContext): NameSource {
+  return findNameSource(name, { has: (apex) => draft.zoneAt(apex) !== undefined }, others)
+}
+
+/** A stored zone may hold the delegation to a zone of another kind, and its glue. */
+function isHiding(draft: RecordDraft, source: NameSource, { imported }: RuleContext): boolean {
+  if (!hidesRecords(source) || imported?.has(source.apex) === true) return false
+  const [, ...above] = listSuffixes(source.apex)
+  const isDelegated =
+    draft.zoneAt(source.apex) === undefined &&
+    findSet(draft.setsOf(source.apex), TYPE.NS) !== undefined &&
+    above.some((apex) => draft.zoneAt(apex) !== undefined)
+  return !isDelegated
+}
+
+function checkPlace(
+  draft: RecordDraft,
+  name: string,
+  grown: readonly RecordSet[],
+  context: RuleContext,
+): void {
+  const source = sourceIn(draft, name, context)
+  if (isHiding(draft, source, context)) {
+    throw new CairnError('conflict', describeHiding(name, source))
+  }
+  const { kind, apex } = source
+  if (draft.zoneAt(apex)?.pendingSince !== undefined && context.imported?.has(apex) !== true) {
+    const advice = 'wait for it, repeat it, or delete the zone'
+    throw new CairnError('conflict', `the import of the zone ${apex} has not finished: ${advice}`)
+  }
+  if (kind !== 'none' && kind !== 'reverse') return
+  const set = grown.find(({ type }) => needsZone(type))
+  const what = set ? `${typeName(set.type)} records need` : 'a wildcard in a reverse zone needs'
+  if (set !== undefined || (kind === 'reverse' && isWildcard(name))) {
+    throw invalid(`${name}: ${what} a stored zone; see cairn help zone add`)
+  }
+}
+
+/** No name may be below a DNAME (RFC 6672 §2.4). */
+function checkRedirection(draft: RecordDraft, name: string): void {
+  for (const suffix of listSuffixes(name)) {
+    if (suffix !== name && findSet(draft.setsOf(suffix), TYPE.DNAME)) {
+      throw belowDname(name, suffix)
+    }
+    if (draft.zoneAt(suffix) !== undefined) break
+  }
+  if (findSet(draft.setsOf(name), TYPE.DNAME) === undefined) return
+  for (const node of draft.tree.listZone(name).slice(1)) {
+    if (draft.setsOf(node.name).length > 0 || node.claims !== undefined) {
+      throw belowDname(node.name, name)
+    }
+  }
+}
+
+function belowDname(below: string, above: string): CairnError {
+  return invalid(`${below} is below the DNAME of ${above} (RFC 6672 §2.4)`)
+}
+
+function checkOwnPtr(draft: RecordDraft, name: string): void {
+  const sets = draft.setsOf(name)
+  const own = findSet(sets, TYPE.PTR) ?? findSet(sets, TYPE.CNAME)
+  const [claimant] = own === undefined ? [] : draft.listClaimants(name)
+  if (claimant === undefined || own?.values.every((value) => value.toLowerCase() === claimant))
+    return
+  throw new CairnError(
+    'conflict',
+    `${name} follows the address record of ${claimant}: set that record with --reverse=false first`,
+  )
+}

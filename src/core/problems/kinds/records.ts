@@ -1,0 +1,79 @@
+/** The problems of a server that does not serve all stored DNS records. */
+import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
+
+export type RecordProblemCode =
+  | 'records_unserved'
+  | 'records_need_upgrade'
+  | 'records_hidden'
+  | 'zone_unfinished'
+
+export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, DashboardEntry> = {
+  records_unserved: {
+    label: 'DNS records are not served',
+    severity: 'error',
+    meaning: 'Stored DNS records do not fit in the DNS table.',
+    effect: 'Those names are missing, or keep their previous values.',
+    alert: {
+      name: 'CairnRecordsUnserved',
+      for: '1m',
+      severity: 'critical',
+      summary: 'Stored DNS records are not served on {instance}.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `Stored DNS records are not served on ${on}: ${detail}`,
+      advice: 'Raise dns.table_bytes, or delete records. To list them',
+      command: 'cairn record list',
+    }),
+  },
+  records_need_upgrade: {
+    label: 'A member is too old for DNS records',
+    severity: 'error',
+    meaning: 'DNS records are stored, and another member runs a release before 0.9.0.',
+    effect: 'That member forwards or refuses those names, and records cannot be added or changed.',
+    alert: {
+      name: 'CairnRecordsNeedUpgrade',
+      for: '1m',
+      severity: 'critical',
+      summary: 'Stored DNS records are not served by {subject}, whose release is too old.',
+    },
+    describe: ({ subject }) => ({
+      message: `Stored DNS records are not served by ${subject}, whose release is before 0.9.0.`,
+      advice: 'Upgrade every member, or move the records to zone files. To see the versions',
+      command: 'cairn cluster status',
+    }),
+  },
+  records_hidden: {
+    label: 'A zone hides stored DNS records',
+    severity: 'warning',
+    meaning: 'A zone file or the service zone has names for which DNS records are stored.',
+    effect: 'DNS answers from that zone, and ignores the stored records.',
+    alert: {
+      name: 'CairnRecordsHidden',
+      for: '15m',
+      severity: 'warning',
+      summary: 'The zone {subject} hides stored DNS records on {instance}.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `The zone ${subject} on ${on} hides the stored records of ${detail} name(s).`,
+      advice: 'Delete the zone file if you have imported it, or else those records. To list them',
+      command: `cairn record list --zone ${subject}`,
+    }),
+  },
+  zone_unfinished: {
+    label: 'The import of a zone has not finished',
+    severity: 'warning',
+    meaning: 'The import of a new zone is running, or was interrupted.',
+    effect: 'The zone is not served yet.',
+    alert: {
+      name: 'CairnZoneUnfinished',
+      for: '15m',
+      severity: 'warning',
+      summary: 'The import of the zone {subject} has not finished.',
+    },
+    describe: ({ subject }) => ({
+      message: `The import of the zone ${subject} has not finished.`,
+      advice: 'Unless it is still running, repeat the import. To give it up',
+      command: `cairn zone delete ${subject}`,
+    }),
+  },
+}

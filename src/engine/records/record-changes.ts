@@ -1,0 +1,237 @@
+import { TYPE } from '../../core/dns/protocol.ts'
+import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
+import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
+import { applyEdit, type RecordEdit } from '../../core/dns/stored/edits.ts'
+import { listMessages } from '../../core/dns/stored/imported-file.ts'
+import { planImport, type ImportOptions } from '../../core/dns/stored/plan-import.ts'
+import { readImport, type ImportSource } from '../../core/dns/stored/read-import.ts'
+import { isComplete, isStaged, type RecordTree } from '../../core/dns/stored/record-tree.ts'
+import { checkChange, checkPermission, type RuleContext } from '../../core/dns/stored/rules.ts'
+import { needsZone } from '../../core/dns/stored/stored-table.ts'
+import { putZone, type ZoneFields } from '../../core/dns/stored/zone-plan.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { AdminAction, WriteRecords } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EngineClock } from '../ports.ts'
+import type { StoreClient } from '../store/store-client.ts'
+import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
+import type { RecordLock } from './record-lock.ts'
+import type { RecordStore } from './record-store.ts'
+import type { RecordWriter } from './record-writer.ts'
+import { runSliced } from './run-sliced.ts'
+
+/** The number of changes that an outcome lists. */
+const LISTED_MAX = 1_000
+
+export interface RecordOutcome {
+  /** The first changes, starting with those of zones. */
+  readonly changes: readonly DescribedChange[]
+  readonly counts: Readonly<Record<'added' | 'changed' | 'removed', number>>
+}
+
+export interface ImportOutcome extends RecordOutcome {
+  readonly format: 'hosts' | 'zone'
+  readonly skippedLines: number
+  readonly notes: readonly string[]
+}
+
+interface DryRun {
+  readonly isDryRun?: boolean | undefined
+}
+
+export interface ChangeRequest extends DryRun {
+  /** Applied in order, and written together or not at all. */
+  readonly edits: readonly RecordEdit[]
+  /**
+   * Throws unless the prerequisites hold. The write succeeds only if no record or zone has changed
+   * since the last call.
+   */
+  readonly checkPrerequisites?: ((tree: RecordTree) => void) | undefined
+}
+
+export interface ZoneRequest extends ZoneFields, DryRun {
+  readonly apex: string
+  readonly isNew: boolean
+  /** Replaces the NS records at the apex. With none, Cairn generates them. */
+  readonly nameServers?: readonly string[] | undefined
+}
+
+interface RecordChangesDeps {
+  readonly store: RecordStore
+  readonly writer: RecordWriter
+  readonly lock: RecordLock
+  readonly durable: Pick<StoreClient, 'afterSync'>
+  readonly clock: Pick<EngineClock, 'now' | 'after'>
+  readonly recordsMax: number
+}
+
+/** The use cases that change stored records and zones. */
+export class RecordChanges {
+  readonly #deps: RecordChangesDeps
+  #isPlanning = false
+
+  constructor(deps: RecordChangesDeps) {
+    this.#deps = deps
+  }
+
+  /** Changes records in one conditional write, which may affect 99 names and zones. */
+  change(grant: Grant<WriteRecords>, request: ChangeRequest): Promise<RecordOutcome> {
+    const { edits, checkPrerequisites } = request
+    const decide = (): RecordDraft => {
+      const draft = new RecordDraft(this.#deps.store.tree)
+      const rules = this.#rulesFor(grant)
+      for (const { name } of edits) checkPermission(name, [], rules)
+      checkPrerequisites?.(draft.tree)
+      for (const edit of edits) applyEdit(draft, edit)
+      for (const name of draft.names.keys()) checkChange(draft, name, rules)
+      return draft
+    }
+    const isFence = edits.some(({ action }) => action === 'delete')
+    return this.#writeOnce(grant, request, decide, { isFence })
+  }
+
+  /** Creates or changes a zone. A new zone adopts the records below it. */
+  putZone(grant: Grant<AdminAction>, request: ZoneRequest): Promise<RecordOutcome> {
+    const { store } = this.#deps
+    const { apex: name, isNew, nameServers: values } = request
+    const decide = (): RecordDraft => {
+      const draft = new RecordDraft(store.tree)
+      const before = draft.zoneAt(name)
+      if (before === undefined && !isNew) throw zoneNotFound(name)
+      if (before !== undefined && !isComplete(before)) {
+        const advice = 'wait for it, repeat it, or delete the zone'
+        throw new CairnError('conflict', `the import of ${name} has not finished: ${advice}`)
+      }
+      if (before === undefined && store.others.files.has(name)) {
+        const advice = 'import it with cairn record import, and then delete it'
+        throw new CairnError('conflict', `a zone file has the zone ${name}: ${advice}`)
+      }
+      putZone(draft, name, request, store.zoneContext)
+      if (values !== undefined) {
+        const action = values.length === 0 ? 'delete' : 'set'
+        applyEdit(draft, { action, name, type: TYPE.NS, values })
+      }
+      if (isNew && before !== undefined && !draft.isEmpty) {
+        throw new CairnError('conflict', `zone ${name} already exists; see cairn help zone set`)
+      }
+      return draft
+    }
+    const zone = { operation: 'zone_set', subject: name } as const
+    return this.#writeOnce(grant, request, decide, { zone })
+  }
+
+  /**
+   * Deletes a zone with its records. With `keepsRecords`, only those that need a zone are deleted.
+   * Deleting an unfinished zone removes only what its import has created.
+   */
+  removeZone(
+    grant: Grant<AdminAction>,
+    apex: string,
+    { keepsRecords, isDryRun }: DryRun & { readonly keepsRecords: boolean },
+  ): Promise<RecordOutcome> {
+    const { tree } = this.#deps.store
+    function* plan(): Generator<undefined, RecordDraft> {
+      const zone = tree.zones.get(apex)
+      if (zone === undefined) throw zoneNotFound(apex)
+      const draft = new RecordDraft(tree)
+      for (const node of tree.listSubtree(apex, (below) => below.zone !== undefined)) {
+        const sets = node.entry?.sets ?? []
+        if (isComplete(zone)) {
+          draft.put(node.name, keepsRecords ? sets.filter(({ type }) => !needsZone(type)) : [])
+        } else if (isStaged(node)) draft.put(node.name, [])
+        yield undefined
+      }
+      draft.putZone(apex, undefined)
+      return draft
+    }
+    return this.#writePlan(grant, isDryRun, plan())
+  }
+
+  /** Imports a hosts file or a zone file. An invalid file changes nothing. */
+  async importFile(
+    grant: Grant<WriteRecords>,
+    request: ImportSource & ImportOptions & DryRun,
+  ): Promise<ImportOutcome> {
+    const { store, recordsMax } = this.#deps
+    const rules = this.#rulesFor(grant)
+    let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
+    function* plan(): Generator<undefined, RecordDraft> {
+      const file = yield* readImport(request, recordsMax)
+      const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin }
+      const draft = yield* planImport(store.tree, file, request, context)
+      const { format, skippedLines } = file
+      facts = { format, skippedLines, notes: listMessages(file.notes) }
+      return draft
+    }
+    const outcome = await this.#writePlan(grant, request.isDryRun, plan())
+    return { format: 'zone', skippedLines: 0, notes: [], ...facts, ...outcome }
+  }
+
+  #rulesFor(grant: Grant<WriteRecords>): RuleContext {
+    return {
+      others: this.#deps.store.others,
+      mayChange: (name, isBelow) => grant.mayAccessRecords('write', name, isBelow),
+    }
+  }
+
+  async #writeOnce(
+    grant: Grant<WriteRecords | AdminAction>,
+    { isDryRun }: DryRun,
+    decide: () => RecordDraft,
+    options: Parameters<RecordWriter['write']>[2],
+  ): Promise<RecordOutcome> {
+    const { writer, lock, clock } = this.#deps
+    lock.check(grant)
+    const draft = isDryRun === true ? decide() : await writer.write(grant, decide, options)
+    if (isDryRun === true) writer.check(grant, draft)
+    return runSliced(clock, summarize(draft, []))
+  }
+
+  /** A plan takes much memory, so a member makes one at a time. */
+  async #writePlan(
+    grant: Grant<WriteRecords | AdminAction>,
+    isDryRun: boolean | undefined,
+    plan: Generator<undefined, RecordDraft>,
+  ): Promise<RecordOutcome> {
+    const { writer, lock, durable, clock } = this.#deps
+    lock.check(grant)
+    if (this.#isPlanning) {
+      throw new CairnError('overloaded', 'another import or deletion of a zone is running')
+    }
+    this.#isPlanning = true
+    try {
+      await durable.afterSync(grant, () => undefined)
+      const draft = await runSliced(clock, plan)
+      writer.check(grant, draft)
+      const steps: PlanStep[] = []
+      const outcome = await runSliced(clock, summarize(draft, steps))
+      if (isDryRun !== true) await writer.writeSteps(grant, steps)
+      return outcome
+    } finally {
+      this.#isPlanning = false
+    }
+  }
+}
+
+/** Describes a draft, and appends its steps to `steps`. */
+function* summarize(draft: RecordDraft, steps: PlanStep[]): Generator<undefined, RecordOutcome> {
+  const changes = Array.from(draft.zones, ([apex, zone]) => describeZoneChange(apex, zone))
+  const counts = { added: 0, changed: 0, removed: 0 }
+  for (const step of listSteps(draft)) {
+    steps.push(step)
+    if (step.kind !== 'name') continue
+    for (const change of listSetChanges(step.name, step.before?.sets, step.after?.sets)) {
+      counts[change.before === undefined ? 'added' : change.after ? 'changed' : 'removed']++
+      if (changes.length < LISTED_MAX) changes.push(describeSetChange(change))
+    }
+    yield undefined
+  }
+  return { changes, counts }
+}
+
+export function zoneNotFound(apex: string): CairnError {
+  return new CairnError(
+    'not_found',
+    `zone ${apex} does not exist in the store; see cairn zone list`,
+  )
+}

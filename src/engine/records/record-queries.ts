@@ -1,0 +1,236 @@
+import { formatName } from '../../core/dns/name.ts'
+import { TYPE } from '../../core/dns/protocol.ts'
+import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/entries.ts'
+import { ALL_RECORDS_HEADER, formatSet } from '../../core/dns/stored/export-format.ts'
+import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
+import { hidesRecords } from '../../core/dns/stored/name-source.ts'
+import { listSuffixes } from '../../core/dns/stored/names.ts'
+import {
+  countValues,
+  isComplete,
+  isStaged,
+  listServedSets,
+  type NameNode,
+} from '../../core/dns/stored/record-tree.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { ReadRecords } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EngineClock } from '../ports.ts'
+import { zoneNotFound } from './record-changes.ts'
+import type { RecordStore } from './record-store.ts'
+import { runSliced } from './run-sliced.ts'
+
+/** Each scan visits every name, and an export holds them all. */
+const SCANS_MAX = 16
+
+export interface RecordFilter {
+  /** Lower-case text that the name or a value contains. */
+  readonly search: string
+  readonly name: string | undefined
+  /** A domain whose names are listed. */
+  readonly zone: string | undefined
+  readonly type: number | undefined
+  /** The name after which the page starts. */
+  readonly after: string
+  /** The number of names in the page. */
+  readonly limit: number
+}
+
+export interface ListedSet extends RecordSet {
+  readonly name: string
+  /** `derived` is an SOA, a generated NS, or a PTR that follows an address. */
+  readonly source: 'stored' | 'derived' | 'file'
+  /** The zone of the record. Empty outside zones. */
+  readonly zone: string
+  readonly isServed: boolean
+}
+
+export interface RecordPage {
+  /** The number of matching sets in all pages. */
+  readonly count: number
+  readonly sets: readonly ListedSet[]
+  readonly next: string | undefined
+}
+
+export interface ListedZone {
+  readonly zone: string
+  readonly records: number
+  readonly serial: number | undefined
+  /** Undefined for a zone file. */
+  readonly stored: ZoneEntry | undefined
+  readonly nameServers: readonly string[]
+  readonly state: 'served' | 'hidden' | 'importing' | 'broken'
+}
+
+type Steps<Result> = Generator<undefined, Result>
+
+interface RecordQueriesDeps {
+  readonly store: RecordStore
+  readonly clock: Pick<EngineClock, 'now' | 'after'>
+}
+
+/** Lists and exports the records that a caller may read. */
+export class RecordQueries {
+  readonly #deps: RecordQueriesDeps
+  #scans = 0
+
+  constructor(deps: RecordQueriesDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns a page of the stored records and those of zone files, sorted by name. */
+  list(grant: Grant<ReadRecords>, filter: RecordFilter): Promise<RecordPage> {
+    return this.#scan(this.#list(grant, filter))
+  }
+
+  listZones(grant: Grant<ReadRecords>): Promise<readonly ListedZone[]> {
+    return this.#scan(this.#listZones(grant))
+  }
+
+  /** Returns a zone file of one stored zone, or of all stored records that the caller may read. */
+  export(grant: Grant<ReadRecords>, apex: string | undefined): Promise<string> {
+    return this.#scan(this.#export(grant, apex))
+  }
+
+  async #scan<Result>(steps: Steps<Result>): Promise<Result> {
+    if (this.#scans >= SCANS_MAX) throw new CairnError('overloaded', 'too many lists of records')
+    this.#scans++
+    try {
+      return await runSliced(this.#deps.clock, steps)
+    } finally {
+      this.#scans--
+    }
+  }
+
+  *#list(grant: Grant<ReadRecords>, filter: RecordFilter): Steps<RecordPage> {
+    const { after, limit } = filter
+    let count = 0
+    // Sorting all matches would block the thread, so only the first names are kept.
+    let page = new Map<string, Found[]>()
+    let bound: string | undefined
+    const truncate = (): void => {
+      const names = [...page.keys()].toSorted()
+      bound = names[limit] ?? bound
+      page = new Map(names.slice(0, limit).map((name) => [name, page.get(name) ?? []]))
+    }
+    for (const found of this.#listCandidates(filter)) {
+      yield undefined
+      const { name } = found
+      const sets = found.sets.filter((set) => matches(found, set, filter))
+      if (sets.length === 0 || !grant.mayAccessRecords('read', name, false)) continue
+      count += sets.length
+      if (name <= after || (bound !== undefined && name >= bound)) continue
+      page.getOrInsertComputed(name, () => []).push({ ...found, sets })
+      if (page.size > 2 * limit) truncate()
+    }
+    truncate()
+    const sets: ListedSet[] = []
+    for (const found of page.values()) {
+      sets.push(...found.flatMap((each) => this.#describe(each)))
+      yield undefined
+    }
+    return { count, sets, next: bound === undefined ? undefined : sets.at(-1)?.name }
+  }
+
+  *#listCandidates({ name: only }: RecordFilter): Generator<Found> {
+    const { tree, others } = this.#deps.store
+    for (const node of only === undefined ? tree.nodes.values() : [tree.nodes.get(only)]) {
+      if (node === undefined) continue
+      const sets = isStaged(node) ? (node.entry?.sets ?? []) : listServedSets(node)
+      yield { name: node.name, sets, node }
+    }
+    for (const [file, image] of others.files) {
+      if (only !== undefined && file !== '.' && !listSuffixes(only).includes(file)) continue
+      for (const [name, sets] of listFileRecords(image)) yield { name, sets, file }
+    }
+  }
+
+  #describe({ name, sets, node, file }: Found): readonly ListedSet[] {
+    const source = this.#deps.store.sourceOf(name)
+    const isServed =
+      node === undefined ? source.apex === file : !hidesRecords(source) && !isStaged(node)
+    return sets.map((set) => {
+      const kind = node === undefined ? 'file' : isDerived(node, set) ? 'derived' : 'stored'
+      return { ...set, name, source: kind, zone: file ?? source.apex, isServed }
+    })
+  }
+
+  *#listZones(grant: Grant<ReadRecords>): Steps<readonly ListedZone[]> {
+    const { store } = this.#deps
+    const zones: ListedZone[] = []
+    for (const [zone, stored] of store.tree.zones) {
+      let records = 0
+      const nodes = store.tree.listZone(zone)
+      for (const node of nodes) {
+        records += countValues(node.entry?.sets)
+        yield undefined
+      }
+      const nameServers = findSet(nodes[0]?.entry?.sets, TYPE.NS)?.values ?? stored.servers
+      const served = hidesRecords(store.sourceOf(zone)) ? 'hidden' : 'served'
+      const state = isComplete(stored) ? served : 'importing'
+      zones.push({ zone, records, serial: stored.serial, stored, nameServers, state })
+    }
+    for (const image of store.others.files.values()) {
+      const serial = findFileSerial(image)
+      const state = serial === undefined ? 'broken' : 'served'
+      const facts = { records: image.recordCount, stored: undefined, nameServers: [] }
+      zones.push({ zone: formatName(image.apex), serial, state, ...facts })
+      yield undefined
+    }
+    return zones
+      .filter(({ zone }) => grant.mayAccessRecords('read', zone, true))
+      .toSorted((a, b) => (a.zone < b.zone ? -1 : 1))
+  }
+
+  *#export(grant: Grant<ReadRecords>, apex: string | undefined): Steps<string> {
+    const { tree } = this.#deps.store
+    if (apex !== undefined) {
+      if (![false, true].every((isBelow) => grant.mayAccessRecords('read', apex, isBelow))) {
+        throw new CairnError('permission_denied', `you may not read all DNS records of ${apex}`)
+      }
+      if (!isComplete(tree.zones.get(apex))) throw zoneNotFound(apex)
+    }
+    // The sets are immutable, so the export is of this moment.
+    const nodes = apex === undefined ? [...tree.nodes.values()] : tree.listZone(apex)
+    const all = new Map(nodes.map((node) => [node.name, listServedSets(node)]))
+    const own = new Map(nodes.map(({ name, entry }) => [name, entry?.sets]))
+    yield undefined
+    const zones = apex === undefined ? [...tree.zones.keys()].toSorted() : [apex]
+    const parts = [apex === undefined ? `${ALL_RECORDS_HEADER}\n` : '']
+    for (const name of new Set([...zones, ...[...all.keys()].toSorted()])) {
+      for (const set of grant.mayAccessRecords('read', name, false) ? (all.get(name) ?? []) : []) {
+        const isOwn = own.get(name)?.includes(set) === true
+        // The address record brings its PTR back.
+        if (apex === undefined && !isOwn && set.type === TYPE.PTR) continue
+        parts.push(formatSet(name, set, !isOwn && set.type === TYPE.NS))
+      }
+      yield undefined
+    }
+    return parts.join('')
+  }
+}
+
+/** The sets of a name, from the tree or from the zone file `file`. */
+interface Found {
+  readonly name: string
+  readonly sets: readonly RecordSet[]
+  readonly node?: NameNode
+  readonly file?: string
+}
+
+function isDerived(node: NameNode, set: RecordSet): boolean {
+  return findSet(node.entry?.sets, set.type) === undefined
+}
+
+function matches({ name, node }: Found, set: RecordSet, filter: RecordFilter): boolean {
+  const { search, zone, type } = filter
+  if ((filter.name ?? name) !== name || (type ?? set.type) !== set.type) return false
+  if (zone !== undefined && name !== zone && !name.endsWith(`.${zone}`)) return false
+  const isInName = name.includes(search)
+  // The address record stands for its PTR, unless the filter asks for that PTR.
+  if (set.type === TYPE.PTR && node !== undefined && isDerived(node, set)) {
+    const isAsked = (filter.name ?? zone ?? type) !== undefined
+    if (!isAsked) return isInName && search.includes('arpa')
+  }
+  return isInName || set.values.some((value) => value.toLowerCase().includes(search))
+}

@@ -1,0 +1,97 @@
+import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
+import { isComplete } from '../../core/dns/stored/record-tree.ts'
+import { listNames } from '../../core/problems/list-names.ts'
+import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
+import { LEVELS } from '../../core/registry/features.ts'
+import { millis } from '../../kernel/brand.ts'
+import type { AnonymousAccess } from '../auth/anonymous-access.ts'
+import type { Audit } from '../auth/audit.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
+import type { EngineClock } from '../ports.ts'
+import type { StoreClient } from '../store/store-client.ts'
+import { RecordChanges } from './record-changes.ts'
+import { RecordDelivery } from './record-delivery.ts'
+import { RecordLock } from './record-lock.ts'
+import { RecordQueries } from './record-queries.ts'
+import { RecordStore, type RecordStoreDeps } from './record-store.ts'
+import { RecordWriter } from './record-writer.ts'
+import { ZoneUpkeep } from './zone-upkeep.ts'
+
+/** How often records that did not fit in the DNS table are compiled again. */
+const RETRY_MS = millis(10_000)
+/** Maximum number of zones that are reported for one cause. */
+const FAULTS_MAX = 20
+
+export interface RecordSettings {
+  readonly recordsMax: number
+  /** The setting `access.unlock_records`. */
+  readonly isUnlocked: boolean
+}
+
+interface RecordsDeps extends Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'> {
+  readonly durable: StoreClient
+  readonly audit: Audit
+  readonly clock: EngineClock
+  readonly anonymousAccess: Pick<AnonymousAccess, 'entriesOnClose'>
+  readonly zoneTable?: ZoneTable | undefined
+  readonly featureGate: FeatureGate | undefined
+  readonly queries: ClusterQueries | undefined
+}
+
+/** Wires the components for stored DNS records and zones, and reports their faults. */
+export class Records implements Disposable {
+  readonly store: RecordStore
+  readonly lock: RecordLock
+  readonly changes: RecordChanges
+  readonly queries: RecordQueries
+  readonly delivery: RecordDelivery
+  readonly recordsMax: number
+  readonly #deps: RecordsDeps
+  readonly #upkeep: ZoneUpkeep
+  #retry: Disposable | undefined
+
+  constructor(
+    deps: RecordsDeps,
+    settings: RecordSettings = { recordsMax: Infinity, isUnlocked: false },
+  ) {
+    this.#deps = deps
+    this.recordsMax = settings.recordsMax
+    this.store = new RecordStore(deps)
+    this.lock = new RecordLock({ ...deps, ...settings })
+    deps.anonymousAccess.entriesOnClose = (grant) => this.lock.entriesOnClose(grant)
+    const parts = { ...deps, ...settings, store: this.store, lock: this.lock }
+    this.changes = new RecordChanges({ ...parts, writer: new RecordWriter(parts) })
+    this.queries = new RecordQueries(parts)
+    this.delivery = new RecordDelivery(parts)
+    this.#upkeep = new ZoneUpkeep(parts)
+  }
+
+  /** Resolves when DNS has the stored records. Call it when the store has been read. */
+  start(): Promise<void> {
+    const { store } = this
+    this.#retry =
+      store.table &&
+      this.#deps.clock.every(RETRY_MS, () => {
+        if (store.table?.failure !== undefined && store.table.isIdle) store.compileAll()
+      })
+    return store.start()
+  }
+
+  *listFaults(): Iterable<ServerFault> {
+    const { tree, table } = this.store
+    if (tree.nodes.size === 0) return
+    if (table?.failure !== undefined) yield serverFault('records_unserved', '', table.failure)
+    const older = this.#deps.featureGate?.listOlderMembers(LEVELS.V0_9) ?? []
+    if (older.length > 0) yield serverFault('records_need_upgrade', listNames(older))
+    for (const [zone, count] of table?.hiddenCounts.entries().take(FAULTS_MAX) ?? []) {
+      yield serverFault('records_hidden', zone, String(count))
+    }
+    const unfinished = tree.zones.entries().filter(([, zone]) => !isComplete(zone))
+    for (const [zone] of unfinished.take(FAULTS_MAX)) yield serverFault('zone_unfinished', zone)
+  }
+
+  [Symbol.dispose](): void {
+    for (const part of [this.lock, this.#upkeep, this.#retry]) part?.[Symbol.dispose]()
+  }
+}

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { describeLostRecords } from '../../../../src/app/cli/deploy/lost-records.ts'
+import type { DeployJob } from '../../../../src/app/cli/deploy/rollout.ts'
+
+test.each([
+  ['back', '0.9.0', '0.8.0', true, 'does not serve the stored DNS records'],
+  ['back', '0.9.0', '0.8.0', undefined, 'if there are any'],
+  ['back', '0.9.0', '0.8.0', false, ''],
+  ['back', '0.10.0', '0.9.0', true, ''],
+  ['back', '0.8.0', '0.7.0', undefined, ''],
+  ['update', '0.9.0', '0.8.0', true, ''],
+])('%s from %s beside %s with records %s warns "%s"', async (...row) => {
+  const [action, installed, before, hasRecords, warning] = row
+  const machine = { hasRecords: () => Promise.resolve(hasRecords) }
+  const job = { action, facts: { installed, before }, machine } as unknown as DeployJob
+  expect(await describeLostRecords([job])).toMatch(warning === '' ? /^$/ : warning)
+})

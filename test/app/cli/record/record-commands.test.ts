@@ -1,0 +1,71 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { COMMAND_SPECS } from '../../../../src/app/cli/command-table.ts'
+import type { CommandContext, CommandJob } from '../../../../src/app/cli/command-types.ts'
+import { errorMessage } from '../../../../src/kernel/errors.ts'
+import { HttpFixture } from '../../../adapters/http/fixture.ts'
+
+/** Runs a command, and returns its output followed by its exit code or error. */
+type Run = (...words: readonly string[]) => Promise<string>
+
+async function serve(http: HttpFixture): Promise<Run> {
+  const url = await http.server.listen({ host: '127.0.0.1', port: 0 })
+  return async (noun = '', ...words) => {
+    const flags = new Map(
+      words
+        .filter((word) => word.startsWith('--'))
+        .map((word) => [word.slice(2).replace(/=.*/, ''), word.split('=')[1] ?? 'true']),
+    )
+    const positionals = words.filter((word) => !word.startsWith('--'))
+    const job = COMMAND_SPECS.get(noun)?.parse(positionals, flags, {}) as CommandJob
+    let output = ''
+    const write = (part: string): void => void (output += part)
+    const context: Partial<CommandContext> = { url, zone: 'nacos.', write, writeStderr: write }
+    const result = await job(context as CommandContext).catch(errorMessage)
+    return `${output}=> ${result}`
+  }
+}
+
+const HOSTS = '# Büro\r\n127.0.0.1 localhost\r\n10.0.0.5\tNAS files # storage\r\n'
+
+test.each([
+  ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${HOSTS}`)],
+  ['UTF-16', Buffer.from(`\uFEFF${HOSTS}`, 'utf16le')],
+  ['Latin-1', Buffer.from(HOSTS, 'latin1')],
+  ['carriage returns alone', Buffer.from(HOSTS.replaceAll('\n', ''))],
+])('import reads a hosts file in %s', async (_, content) => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-records-'))
+  const path = join(folder.path, 'hosts')
+  writeFileSync(path, content)
+  expect(await run('record', 'import', path, '--domain=lan')).toMatch(/Skipped 1 line.*\n=> 0$/)
+  expect(await run('record', 'show', 'nas.lan')).toMatch(/nas\.lan\. +A +60 +10\.0\.0\.5 +reverse/)
+  writeFileSync(path, '10.0.0.6 printer\n10.0.0.256 scanner\n')
+  expect(await run('record', 'import', path)).toContain(`${path}:2: "10.0.0.256" is not a valid`)
+  expect(await run('record', 'list', 'printer')).toBe('no records found\n=> 0')
+})
+
+test('a dry run, an unquoted value and an empty argument change nothing', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  await run('record', 'add', 'nas.lan', '10.0.0.5', '10.0.0.6')
+  const before = await run('record', 'export')
+  expect(before).toContain('10.0.0.6')
+  expect(await run('record', 'set', 'nas.lan', '10.0.0.7', '--dry-run')).toContain('was 10.0.0.5')
+  expect(await run('record', 'add', 'lan', 'MX', '10', 'mail.lan')).toContain("MX '10 mail.lan'")
+  expect(await run('record', 'delete', 'nas.lan', 'A', '')).toContain('must not be empty')
+  expect(await run('record', 'delete', 'nas.lan', '10.0.0.9')).toContain('does not exist')
+  expect(await run('record', 'export')).toBe(before)
+})
+
+test('control characters of a record never reach the terminal', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  const added = await run('record', 'add', 'note.lan', 'TXT', 'a\u001B[2Jb')
+  for (const output of [added, await run('record', 'list'), await run('record', 'export')]) {
+    expect(output).toContain(String.raw`"a\027[2Jb"`)
+  }
+})

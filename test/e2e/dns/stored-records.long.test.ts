@@ -1,0 +1,90 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { DnsClient } from '../../support/dns-client.ts'
+import { freePort } from '../../support/free-port.ts'
+import { hasEtcd } from '../../support/etcd-process.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+import { Cluster } from '../../support/test-cluster.ts'
+import {
+  axfr,
+  hasProgram,
+  KEY,
+  KEY_NAME,
+  KEY_SECRET,
+  sameSerial,
+  Secondary,
+  serialOf,
+} from './knot.ts'
+
+const ZONE = 'corp.test.'
+const HAS_KNOT = hasProgram('knotd', '-V') && hasProgram('kdig', '-V')
+
+async function run(server: TestServer, line: string): Promise<void> {
+  const { folder, url } = server
+  const { code, stderr } = await runCairn([...line.split(' '), `--server=${url}`], { folder })
+  expect(code, stderr).toBe(0)
+}
+
+test.skipIf(!HAS_KNOT)('Knot follows a stored zone from its file to a restore', async () => {
+  const [port, primaryPort] = [await freePort(), await freePort()]
+  const folder = makeDirectory()
+  writeFileSync(join(folder, 'keys'), `${KEY_NAME} ${KEY_SECRET}\n`)
+  mkdirSync(join(folder, 'zones'))
+  const file = join(folder, 'zones', `${ZONE}zone`)
+  writeFileSync(file, '$TTL 60\n@ SOA ns admin 7 1d 1d 1w 5\n@ NS ns\nns A 10.0.0.1\n')
+  const flags = [
+    `--dns.port=${primaryPort}`,
+    '--dns.tsig-keys-file=keys',
+    `--dns.secondaries=127.0.0.1:${port} ${KEY_NAME}`,
+    '--server.drain=0s',
+  ]
+  const transfer = async (): Promise<string> => {
+    await sameSerial(primaryPort, port, ZONE)
+    const records = await axfr(port, ZONE)
+    expect(records).toEqual(await axfr(primaryPort, ZONE, '-y', KEY))
+    return records.join('\n')
+  }
+  await using first = await TestServer.start({ flags }, folder)
+  await using _ = Secondary.knot({ folder, primaryPort, port, zones: [ZONE] })
+  await transfer()
+
+  await run(first, `record import ${file}`)
+  expect(await serialOf(primaryPort, ZONE)).toBe(7)
+  rmSync(file)
+  await eventually(async () => expect(await serialOf(port, ZONE)).toBe(8))
+  await run(first, 'record add *.apps.corp.test 10.0.0.80')
+  await run(first, 'backup saved')
+  await run(first, 'record set *.apps.corp.test ns.corp.test')
+  expect(await transfer()).toContain('*.apps.corp.test. 60 IN CNAME ns.corp.test.')
+
+  await first.stop()
+  expect(await runCairn(['restore', 'saved', '--yes'], { folder })).toMatchObject({ code: 0 })
+  await using second = await TestServer.start({ flags }, folder)
+  expect(await serialOf(second.dns, ZONE)).toBe(11)
+  expect(await transfer()).toContain('*.apps.corp.test. 60 IN A 10.0.0.80')
+})
+
+test.skipIf(!hasEtcd)('all members serve a record, with one serial, after --wait', async () => {
+  await using cluster = await Cluster.start(['a', 'b', 'c'])
+  const { servers } = cluster
+  using clients = new DisposableStack()
+  const resolvers = servers.map(({ dns }) => clients.use(new DnsClient(dns)))
+  const askAll = async (name: string, type: 'A' | 'SOA' | 'NS'): Promise<unknown[][]> => {
+    const responses = await Promise.all(resolvers.map((client) => client.query(name, type)))
+    return responses.map(({ answers = [] }) => answers.map((it) => 'data' in it && it.data))
+  }
+  for (const server of servers) await eventually(() => run(server, `zone add ${ZONE} --wait`))
+  for (const [index, server] of servers.entries()) {
+    const address = `10.0.0.${index + 1}`
+    await run(server, `record set nas.corp.test ${address} --wait`)
+    expect(await askAll('nas.corp.test', 'A')).toEqual([[address], [address], [address]])
+    const [soa, ...others] = await askAll(ZONE, 'SOA')
+    expect([soa?.length, others]).toEqual([1, [soa, soa]])
+  }
+  const [[nameServer] = []] = await askAll(ZONE, 'NS')
+  expect(await askAll(String(nameServer), 'A')).toEqual(servers.map(() => ['127.0.0.1']))
+
+  await cluster.etcd[Symbol.asyncDispose]()
+  expect(await askAll('nas.corp.test', 'A')).toEqual(servers.map(() => ['10.0.0.3']))
+})

@@ -1,0 +1,190 @@
+import { expect, test } from 'vitest'
+import { CairnError } from '../../../src/kernel/errors.ts'
+import { MemoryStore } from '../memory-store.ts'
+import { Site } from './site.ts'
+
+const HOSTS = [
+  '# Hosts',
+  '127.0.0.1 localhost',
+  '255.255.255.255 broadcasthost',
+  'fe80::1%lo0 localhost',
+  'fe00::0 ip6-localnet',
+  'ff02::1 ip6-allnodes',
+  '0.0.0.0 ads.example',
+  '10.0.0.11\tWEB01 www#shop',
+  '10.0.0.11 later.example',
+  'FD00::B web01',
+]
+const SOA = '$TTL 60\n@ SOA ns ops 5 1 1 1 1\n@ NS ns\n'
+
+/** Returns the records of an export, without their TTL and class. */
+async function listRecords(site: Site): Promise<readonly string[]> {
+  const lines = (await site.export()).trim().split('\n').slice(1)
+  return lines.map((line) => line.replace(/\t60\tIN\t/, ' ').replaceAll('\t', ' '))
+}
+
+test.each(['\n', '\r\n', '\r'])('a hosts file is read with the line end %j', async (end) => {
+  const site = await Site.start()
+  const text = `\uFEFF${HOSTS.join(end)}`
+  expect(await site.import(text, { domain: 'lan.' })).toMatchObject({
+    format: 'hosts',
+    skippedLines: 6,
+  })
+  expect(await listRecords(site)).toEqual([
+    'later.example. A 10.0.0.11',
+    'web01. A 10.0.0.11',
+    'web01. AAAA fd00::b',
+    'web01.lan. A 10.0.0.11 ; cairn: reverse',
+    'web01.lan. AAAA fd00::b ; cairn: reverse',
+    'www. A 10.0.0.11',
+    'www.lan. A 10.0.0.11',
+  ])
+  expect((await site.import(text, { domain: 'lan.' })).changes).toEqual([])
+})
+
+test('a hosts file leaves an address the PTR that it has, and can swap two addresses', async () => {
+  const site = await Site.start()
+  await site.run('add nas 10.0.0.3', { isReverse: true })
+  const { notes } = await site.import('10.0.0.1 a\n10.0.0.2 b\n10.0.0.3 c')
+  expect(notes).toEqual([
+    'line 3: no PTR for c.: the reverse record of 10.0.0.3 already points to nas.',
+  ])
+  await site.import('10.0.0.2 a\n10.0.0.1 b')
+  const ptrs = [1, 2, 3].map((last) => site.dns.lookup(`${last}.0.0.10.in-addr.arpa`, 'PTR'))
+  expect(ptrs).toEqual(['b.', 'a.', 'nas.'])
+})
+
+test.each([
+  ['10.0.0.1 a\n10.0.0.300 b', 'line 2: "10.0.0.300" is not a valid address'],
+  ['10.0.0.1 a\n10.0.0.2', 'line 2: a name must follow'],
+  ['10.0.0.1 a\n10.0.0.2 b.nacos', 'line 2: b.nacos. is in nacos.'],
+  ['# nothing\n', 'no records'],
+  ['www A 10.0.0.1', 'line 1: a name is relative'],
+  [`$ORIGIN lan.\n${SOA}www.lan.com. A 10.0.0.1`, 'line 5: www.lan.com. is outside the zone lan.'],
+  [`$ORIGIN lan.\n${SOA}a A 10.0.0.1\na CNAME b`, 'line 6: a.lan. CNAME cannot coexist'],
+  [`$ORIGIN lan.\n${SOA}a DNAME b\nx.a A 10.0.0.1`, 'line 6: x.a.lan. is below the DNAME'],
+  [`$ORIGIN lan.\n${SOA}@ CNAME other.`, 'cannot be an alias'],
+  [`$ORIGIN lan.\n${SOA}@ NSEC a A`, 'line 5: NSEC records cannot be stored'],
+  [`$ORIGIN lan.\n${SOA}$INCLUDE /etc/passwd`, 'line 5: $INCLUDE cannot be imported'],
+  ['$GENERATE 1-5000 h$.lan. A 10.0.0.1', '4096 records at most'],
+  ['a.lan. 60 AWS ALIAS A lb.example. Z1 false', 'line 1: an alias record has no counterpart'],
+  [
+    'a.lan. 60 IN A 10.0.0.1 ; AWS routing="WEIGHTED" weight=1',
+    'routing policy has no counterpart',
+  ],
+  ['lan. 0 WINS L2 C900 ( 10.0.0.1 )', 'line 1: WINS has no counterpart'],
+  ['{"ResourceRecordSets":[{"Name":"a.","Type":"A","AliasTarget":{}}]}', 'a. A: an alias has no'],
+])('%j changes nothing', async (text, message) => {
+  const site = await Site.start()
+  await expect(site.import(text)).rejects.toThrow(message)
+  expect(site.fixture.store.entries.has('dns/head')).toBe(false)
+})
+
+const ROUTE_53 = [
+  ['lan.', 'SOA', 'ns.lan. ops.lan. 5 1 1 1 1'],
+  ['\\052.lan.', 'TXT', '"\\101"'],
+].map(([Name, Type, Value]) => ({ Name, Type, TTL: 60, ResourceRecords: [{ Value }] }))
+
+test.each([
+  [
+    'Cloudflare',
+    ';;\n;; Domain:     a.lan.\na.lan\t3600\tIN\tSOA\tns.lan. ops.lan. 5 1 1 1 1\nw.a.lan.\t1\tIN\tA\t10.0.0.1 ; cf_tags=cf-proxied:true',
+    'w.a.lan. 300 IN A 10.0.0.1',
+  ],
+  [
+    'Windows',
+    ';\r\n;  Database file lan.dns for Default zone scope in zone lan.\r\n@  IN  SOA dc.lan. ops.lan. (\r\n 5 ; serial\r\n 1 1 1 60 )\r\nPC1  [AGE:3636212]\t1200\tA\t10.0.0.1\r\n  [AGE:1]\t1200\tTXT\t( "x" )',
+    'pc1.lan. 1200 IN A 10.0.0.1',
+  ],
+  ['Route 53', JSON.stringify({ ResourceRecordSets: ROUTE_53 }), '*.lan. TXT "A"'],
+  [
+    'dig',
+    '; <<>> DiG\nlan. 60 IN SOA n. o. 5 1 1 1 1\nLAN. 60 in mx 1 M.lan.\nlan. 60 IN SOA n. o. 5 1 1 1 1',
+    'lan. MX 1 M.lan.',
+  ],
+])('an export from %s is read', async (_, text, record) => {
+  const site = await Site.start()
+  await site.import(text)
+  expect(await listRecords(site)).toContain(record)
+  expect([...site.records.store.tree.zones.values()]).toMatchObject([{ serial: 5 }])
+})
+
+test("pruning removes only the owner's records, and another's differing set needs force", async () => {
+  const site = await Site.start()
+  const git = { owner: 'git', isPrune: true }
+  await site.run('add dhcp 10.0.0.9')
+  await site.import('10.0.0.1 a\n10.0.0.2 b', git)
+  await site.import(`$ORIGIN lan.\n${SOA}`, git)
+  expect(['a', 'b'].map((name) => site.dns.lookup(name))).toEqual(['10.0.0.1', '10.0.0.2'])
+  await site.removeZone('lan.')
+  await site.import('10.0.0.2 c', git)
+  const answers = ['a', 'b', 'c', 'dhcp'].map((name) => site.dns.lookup(name))
+  expect(answers).toEqual(['REFUSED', 'REFUSED', '10.0.0.2', '10.0.0.9'])
+  expect(site.dns.lookup('2.0.0.10.in-addr.arpa', 'PTR')).toBe('c.')
+  await expect(site.import('10.0.0.8 dhcp', git)).rejects.toThrow('use --force')
+  await expect(site.import('10.0.0.8 c')).rejects.toThrow('belongs to git')
+  await site.import('10.0.0.8 dhcp', { owner: 'git', isForce: true })
+  expect(site.dns.lookup('dhcp')).toBe('10.0.0.8')
+})
+
+test('an export of all records is read back without loss', async () => {
+  const site = await Site.start()
+  await site.import(HOSTS.join('\n'), { domain: 'lan.', owner: 'git' })
+  await site.import(`$ORIGIN b.lan.\n${SOA}sub NS ns.sub\nns.sub A 10.0.0.4`)
+  for (const apex of ['lan.', '10.in-addr.arpa.']) await site.addZone(apex)
+  await site.run('add a\\.b.lan TXT \u001B[2J" ; cairn: owner=x')
+  await site.run(`add dkim.example TXT ${'é'.repeat(200)}`)
+  const text = await site.export()
+  expect(text).toMatch(/^[\t\n -~]*$/)
+  const copy = await Site.start()
+  await copy.import(text)
+  expect(await copy.export()).toBe(text)
+  for (const again of [text, await site.export('10.in-addr.arpa.')]) {
+    expect((await site.import(again)).changes).toEqual([])
+  }
+})
+
+test('a new zone answers only once it is complete, and repeating its import finishes it', async () => {
+  const store = new MemoryStore()
+  const site = await Site.start({ store })
+  await site.run('add old.lan 10.0.0.9')
+  const text = `$ORIGIN lan.\n${SOA}$GENERATE 1-400 h$ A 10.0.0.1`
+  const commit = store.commit.bind(store)
+  let writes = 0
+  store.commit = (write) =>
+    ++writes === 3 ? Promise.reject(new CairnError('unavailable', 'no quorum')) : commit(write)
+  await expect(site.import(text)).rejects.toThrow('repeat the command to finish')
+  for (const { dns, faults, transferred } of [site, await Site.start({ store })]) {
+    expect(['old', 'h1', 'h400'].map((name) => dns.lookup(`${name}.lan`))).toEqual([
+      '10.0.0.9',
+      'REFUSED',
+      'REFUSED',
+    ])
+    expect([faults, transferred.has('lan.')]).toEqual([['zone_unfinished lan.'], false])
+  }
+  await expect(site.run('add new.lan 10.0.0.2')).rejects.toThrow('has not finished')
+  const undone = new MemoryStore()
+  undone.restore([...store.entries.values()])
+  const other = await Site.start({ store: undone })
+  await other.removeZone('lan.')
+  expect(await listRecords(other)).toEqual(['old.lan. A 10.0.0.9'])
+
+  // No name of the zone is ever denied, at any step of the compilation.
+  const { table } = site.records.store
+  const run = table?.run.bind(table)
+  const seen = new Set<string>()
+  Object.assign(table ?? {}, {
+    run: () => {
+      for (const name of ['old', 'h1', 'h400']) seen.add(site.dns.lookup(`${name}.lan`))
+      return run?.(16)
+    },
+  })
+  await site.import(text)
+  expect([...seen].toSorted()).toEqual(['10.0.0.1', '10.0.0.9', 'REFUSED'])
+  expect([site.dns.lookup('h400.lan'), site.dns.lookup('no.lan'), site.faults]).toEqual([
+    '10.0.0.1',
+    'NXDOMAIN',
+    [],
+  ])
+  expect(site.serialOf('lan.')).toBe(5)
+})

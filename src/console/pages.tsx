@@ -37,6 +37,10 @@ const HostsPage = lazyPage(() =>
   import('./pages/hosts/hosts-page.tsx').then((all) => all.HostsPage),
 )
 
+const RecordsPage = lazyPage(() =>
+  import('./pages/records/records-page.tsx').then((all) => all.RecordsPage),
+)
+
 function ConfigsRouter({ path }: { path: readonly string[] }) {
   if (path.length > 1) return <ConfigPage path={path} />
   if (path[0] === 'listeners') return <ListenersPage />
@@ -100,6 +104,14 @@ export const PAGES: readonly ConsolePage[] = [
     component: ConfigsRouter,
   },
   { at: 'dns', key: 'd', icon: 'globe', name: () => shellTexts().dns, component: DnsPage },
+  {
+    at: 'records',
+    key: 'r',
+    isSidebarOnly: true,
+    icon: 'list',
+    name: () => shellTexts().records,
+    component: () => <RecordsPage />,
+  },
   {
     at: 'cluster',
     key: 'm',

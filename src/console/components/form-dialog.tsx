@@ -7,6 +7,9 @@ import { Button } from './button.tsx'
 /** The values of a submitted form, by field name. */
 export type FormValues = Readonly<Record<string, string>>
 
+/** The result of a `save` that has only shown something, such as a preview. */
+export const KEEP_OPEN = Symbol('keep open')
+
 interface Props {
   /** A literal that names the dialog's case in `test/e2e/console/dialog-cases.ts`. */
   readonly name: string
@@ -34,8 +37,8 @@ export function FormDialog(props: Props) {
     setBusy(true)
     setErrorText('')
     try {
-      await save(readFormValues(form))
-      dialog.current?.close()
+      if ((await save(readFormValues(form))) === KEEP_OPEN) setBusy(false)
+      else dialog.current?.close()
     } catch (error) {
       setErrorText(userErrorMessage(error))
       setBusy(false)

@@ -1,5 +1,6 @@
 import type { ConfigListResponse } from '../../api/configs.ts'
 import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { RecordListResponse } from '../../api/records.ts'
 import type { ServiceListResponse, ServiceSearchResponse } from '../../api/services.ts'
 import { me, namespace, namespaceLabel, namespaceName } from '../api/me.ts'
 import { useQuery } from '../api/use-query.ts'
@@ -10,6 +11,7 @@ import { shellTexts } from '../foundation/texts.ts'
 const SERVICES_MAX = 7
 const OTHER_SERVICES_MAX = 5
 const CONFIGS_MAX = 3
+const RECORDS_MAX = 3
 /** The number of addresses shown for a DNS result. */
 const ANSWERS_MAX = 3
 /** Matches text that looks like a DNS name rather than an IP address or version. */
@@ -39,16 +41,17 @@ function serviceSearchLink(text: string): string {
 }
 
 /**
- * Searches DNS names, the services and configs of the selected namespace, and then the services of
- * other namespaces.
+ * Searches DNS names, the services and configs of the selected namespace, DNS records, and then the
+ * services of other namespaces.
  */
 export function useSearchHits(text: string): readonly SearchHit[] {
   const { answered, unanswered } = useDnsLookup(text)
   const services = useServices(text)
   const configs = useConfigs(text)
+  const records = useRecords(text)
   const elsewhere = useOtherServices(text)
   if (text === '') return []
-  const hits = [...answered, ...services, ...configs, ...elsewhere]
+  const hits = [...answered, ...services, ...configs, ...records, ...elsewhere]
   if (hits.length > 0) return hits
   if (unanswered.length > 0) return unanswered
   const { noMatches, searchScope } = shellTexts()
@@ -133,5 +136,19 @@ function useConfigs(text: string): readonly SearchHit[] {
   )
   return (value?.configs ?? []).map(({ group, name }) => {
     return { href: linkTo(['configs', group, name]), icon: 'file', name, what: group, isEarlier }
+  })
+}
+
+function useRecords(text: string): readonly SearchHit[] {
+  const isEnabled = text !== '' && me.value?.mayReadRecords === true
+  const { value, isEarlier } = useQuery<RecordListResponse>(
+    isEnabled ? 'cairn/v1/records' : undefined,
+    { search: text, limit: RECORDS_MAX },
+    'once',
+  )
+  const firstSets = Map.groupBy(value?.records ?? [], ({ name }) => name.slice(0, -1))
+  return Array.from(firstSets, ([name, [set]]) => {
+    const what = `${set?.type} ${set?.values.join(', ')}`.slice(0, 80)
+    return { href: linkTo(['records'], { search: name }), icon: 'list', name, what, isEarlier }
   })
 }

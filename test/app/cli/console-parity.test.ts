@@ -50,6 +50,10 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'POST roles/rights': 'role allow r *:*:* r',
   'DELETE roles/rights': 'role disallow r *:*:* r',
   'POST access/*': 'auth enable',
+  'POST record': 'record add nas 10.0.0.5 --reverse',
+  'PUT record': 'record set nas 10.0.0.5 --ttl 5m',
+  'DELETE record': 'record delete nas A',
+  'POST records/import': 'record import FILE --domain lan --dry-run',
   'POST webhooks/test': 'webhook test team',
 }
 

@@ -40,6 +40,7 @@ const ROUTES = [
   `${DUBBO}/routing`,
   `${DUBBO}/checks`,
   `${DUBBO}/changes`,
+  '#/records',
   '#/hosts',
   `#/hosts/${SHARED_HOST}`,
   '#/configs',

@@ -127,6 +127,39 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     retry: again,
     stored: [SERVICE, 'ann-orders', 'bob-orders'],
   },
+  'add-record': {
+    route: '#/records',
+    open: press('Add record'),
+    fill: type({ Name: 'git.lan', Value: 'USER.lan' }),
+    message: 'second CNAME',
+    stored: ['GET /cairn/v1/records?name=git.lan', '["ann.lan."]'],
+    isAudited: true,
+  },
+  'edit-record': {
+    prepare: [['POST /cairn/v1/record', { name: 'nas.lan', values: '10.0.0.5' }]],
+    route: '#/records',
+    open: press('Actions for nas.lan A', 'Edit'),
+    fill: (dialog, user) =>
+      dialog
+        .locator(user === 'ann' ? 'textarea' : '[name=ttl]')
+        .fill(user === 'ann' ? '10.0.0.6' : '300'),
+    message: '10.0.0.5 → 10.0.0.6',
+    retry: again,
+    stored: ['GET /cairn/v1/records?name=nas.lan', '["10.0.0.6"]', '"ttl":300'],
+    isAudited: true,
+  },
+  'import-records': {
+    route: '#/records',
+    open: press('Import'),
+    async fill(dialog, user) {
+      await dialog.locator('textarea').fill(`10.0.0.${user === 'ann' ? 7 : 8} printer`)
+      await dialog.getByRole('button', { name: 'Preview' }).click()
+      await dialog.getByText('1 record set to add').waitFor()
+    },
+    message: 'Check the new preview',
+    stored: ['GET /cairn/v1/records?name=printer', '["10.0.0.7"]'],
+    isAudited: true,
+  },
   'drain-host': {
     route: `#/hosts/${HOST}`,
     open: press('Drain host'),

@@ -3,6 +3,7 @@ import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/servi
 import { me, namespaceLabel, namespaceName } from '../../api/me.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId } from '../../foundation/router.ts'
+import { shellTexts } from '../../foundation/texts.ts'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DnsAnswerPanel } from './answer.tsx'
@@ -23,7 +24,13 @@ export function DnsPage() {
   const name = query.get('name') ?? ''
   return (
     <>
-      <PageHeader title={texts.title} note={texts.intro(namespaceName.value)} />
+      <PageHeader title={texts.title} note={texts.intro(namespaceName.value)}>
+        {me.value?.mayReadRecords === true && (
+          <a class="button" href={linkTo(['records'])}>
+            {shellTexts().records}
+          </a>
+        )}
+      </PageHeader>
       {name === '' ? (
         <>
           <DnsQueryForm key="" refetch={() => undefined} />

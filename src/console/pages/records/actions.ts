@@ -1,0 +1,75 @@
+import type {
+  RecordChangeResponse,
+  RecordImportResponse,
+  RecordListResponse,
+  RecordSetJson,
+} from '../../../api/records.ts'
+import { apiGet, ApiRequestError, apiSend, type ApiParams } from '../../api/client.ts'
+import { confirmDialog } from '../../components/confirm-dialog.tsx'
+import { toastOnError } from '../../components/error-toast.ts'
+import { describeServerError } from '../../foundation/server-errors.ts'
+import { toast } from '../../foundation/toast.tsx'
+import { recordTexts } from './texts.ts'
+
+export function displayName(name: string): string {
+  return name.replace(/\.$/, '')
+}
+
+export function labelOf({ name, type }: RecordSetJson): string {
+  return `${displayName(name)} ${type}`
+}
+
+export async function fetchSet({ name, type }: RecordSetJson): Promise<RecordSetJson | undefined> {
+  const { records } = await apiGet<RecordListResponse>('cairn/v1/records', { name, type })
+  return records.find(({ source }) => source === 'stored')
+}
+
+export async function addRecord(form: ApiParams): Promise<void> {
+  const response = await explained(
+    apiSend<RecordChangeResponse>('POST', 'cairn/v1/record', { ...form, wait: true }),
+  )
+  const texts = recordTexts()
+  report(response, response.changed ? texts.added(String(form['name'])) : texts.unchanged)
+}
+
+/** Saves a set unless `from` has changed, or a set of its new type has appeared. */
+export async function saveRecord(from: RecordSetJson, form: ApiParams): Promise<void> {
+  const expected = JSON.stringify({ [String(form['type'])]: null, ...expectationOf(from) })
+  const params = { ...form, name: from.name, expected, wait: true }
+  const response = await explained(apiSend<RecordChangeResponse>('PUT', 'cairn/v1/record', params))
+  report(response, recordTexts().saved(displayName(from.name)))
+}
+
+export async function deleteRecord(set: RecordSetJson): Promise<void> {
+  const texts = recordTexts()
+  const title = texts.removeTitle(labelOf(set))
+  const text = set.values.join(', ').slice(0, 300)
+  if (!(await confirmDialog({ title, text, confirmText: texts.remove }))) return
+  const { name, type } = set
+  const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
+  const sent = explained(apiSend<RecordChangeResponse>('DELETE', 'cairn/v1/record', params))
+  await toastOnError(sent.then((response) => report(response, texts.removed(labelOf(set)))))
+}
+
+export function importRecords(form: ApiParams): Promise<RecordImportResponse> {
+  return explained(apiSend<RecordImportResponse>('POST', 'cairn/v1/records/import', form))
+}
+
+export function report({ missedMembers }: RecordChangeResponse, done: string): void {
+  toast(missedMembers.length === 0 ? done : recordTexts().missed(missedMembers.join(', ')))
+}
+
+function expectationOf({ type, values, ttl, reverse }: RecordSetJson): object {
+  return { [type]: { values, ttl, reverse } }
+}
+
+/** Keeps the reason of a denial, which names the lock or the name that the user may not change. */
+async function explained<Result>(request: Promise<Result>): Promise<Result> {
+  try {
+    return await request
+  } catch (error) {
+    const hasReason =
+      error instanceof ApiRequestError && error.status === 403 && !error.message.endsWith('!')
+    throw hasReason ? new Error(describeServerError(error), { cause: error }) : error
+  }
+}

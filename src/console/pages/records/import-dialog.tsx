@@ -1,0 +1,104 @@
+import { useState } from 'preact/hooks'
+import type { RecordImportResponse } from '../../../api/records.ts'
+import { FormDialog, FormField, KEEP_OPEN } from '../../components/form-dialog.tsx'
+import { displayName, importRecords, report } from './actions.ts'
+import { recordTexts } from './texts.ts'
+
+const PREVIEWED_MAX = 200
+
+interface Props {
+  readonly onClose: () => void
+  readonly refetch: () => void
+}
+
+/** Submitting shows a preview, and submitting the same input again imports it. */
+export function ImportRecordsDialog({ onClose, refetch }: Props) {
+  const texts = recordTexts()
+  const [input, setInput] = useState({ content: '', domain: '', origin: '' })
+  const [previewed, setPreviewed] = useState<{ input: object; result: RecordImportResponse }>()
+  const preview = previewed?.input === input ? previewed.result : undefined
+  const save = async (): Promise<unknown> => {
+    const result = await importRecords({ ...input, dryRun: true })
+    setPreviewed({ input, result })
+    if (preview === undefined) return KEEP_OPEN
+    if (JSON.stringify(result) !== JSON.stringify(preview)) throw new Error(texts.previewOutdated)
+    const done = await importRecords({ ...input, wait: true })
+    report(done, texts.imported(done.counts.added + done.counts.changed))
+    return refetch()
+  }
+  const choose = async (file: File | undefined): Promise<void> => {
+    if (file === undefined) return
+    const content = decode(new Uint8Array(await file.arrayBuffer()))
+    const origin = /^([\w-]+(?:\.[\w-]+)*)\.(?:zone|dns)$/.exec(file.name)?.[1] ?? ''
+    setInput((current) => ({ ...current, content, origin }))
+  }
+  return (
+    <FormDialog
+      name="import-records"
+      title={texts.importTitle}
+      confirmText={preview === undefined ? texts.preview : texts.import}
+      isReady={input.content !== '' && preview?.changed !== false}
+      isDestructive={(preview?.counts.changed ?? 0) > 0}
+      save={save}
+      onClose={onClose}
+    >
+      <FormField
+        label={texts.chooseFile}
+        type="file"
+        onChange={({ currentTarget }) => void choose(currentTarget.files?.[0])}
+      />
+      <label class="asked">
+        {texts.content}
+        <textarea
+          class="mono"
+          rows={4}
+          spellcheck={false}
+          value={input.content}
+          onInput={({ currentTarget }) => setInput({ ...input, content: currentTarget.value })}
+        />
+      </label>
+      <FormField
+        label={texts.domain}
+        placeholder="corp.example"
+        spellcheck={false}
+        value={input.domain}
+        onInput={({ currentTarget }) => setInput({ ...input, domain: currentTarget.value })}
+      />
+      <div role="status">{preview && <Preview {...preview} />}</div>
+    </FormDialog>
+  )
+}
+
+function Preview({ changed, changes, counts, skippedLines, notes }: RecordImportResponse) {
+  const texts = recordTexts()
+  const zones = changes.filter(({ type, from }) => type === 'zone' && from === '')
+  const warnings = [...zones.map(({ name }) => texts.newZone(displayName(name))), ...notes]
+  // Replaced values matter most, and must not be cut off.
+  const rows = changes.toSorted((a, b) => Number(a.from === '') - Number(b.from === ''))
+  return (
+    <div class="record-preview">
+      <p>
+        {changed ? texts.counts(counts.added, counts.changed) : texts.nothingNew}{' '}
+        {skippedLines > 0 && texts.skipped(skippedLines)}
+      </p>
+      {warnings.length > 0 && <p class="note warn">{warnings.join('\n')}</p>}
+      {changed && (
+        <ul class="mono" tabIndex={0} aria-label={texts.changes}>
+          {rows.slice(0, PREVIEWED_MAX).map(({ name, type, from, to }) => (
+            <li key={`${name} ${type}`}>
+              {`${displayName(name)} ${type === 'zone' ? texts.zone : type} ${to}`}
+              {from !== '' && <span class="quiet">{`, ${texts.before} ${from}`}</span>}
+            </li>
+          ))}
+          {rows.length > PREVIEWED_MAX && <li>…</li>}
+        </ul>
+      )}
+    </div>
+  )
+}
+
+/** PowerShell and Notepad can save UTF-16. */
+function decode(bytes: Uint8Array): string {
+  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8'
+  return new TextDecoder(encoding).decode(bytes)
+}

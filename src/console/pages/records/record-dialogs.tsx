@@ -1,0 +1,184 @@
+import { useId, useState } from 'preact/hooks'
+import type { RecordSetJson } from '../../../api/records.ts'
+import type { ServiceListResponse } from '../../../api/services.ts'
+import { useQuery } from '../../api/use-query.ts'
+import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
+import { useEdit } from '../../components/use-edit.ts'
+import { namespaceId } from '../../foundation/router.ts'
+import { addRecord, fetchSet, labelOf, saveRecord } from './actions.ts'
+import { recordTexts } from './texts.ts'
+
+const TYPES = ['', 'A', 'AAAA', 'CNAME', 'MX', 'TXT', 'SRV', 'PTR', 'NS', 'CAA', 'HTTPS']
+/** The types to which an existing set can change in one step. */
+const CONVERSIONS: Readonly<Record<string, readonly string[]>> = {
+  A: ['CNAME'],
+  AAAA: ['CNAME'],
+  CNAME: ['A', 'AAAA'],
+}
+const EXAMPLES: Readonly<Record<string, string>> = {
+  A: '10.0.0.5',
+  AAAA: 'fd00::5',
+  MX: '10 mail.corp.example',
+  SRV: '0 1 389 ldap.corp.example',
+  CAA: '0 issue "ca.example"',
+  HTTPS: '1 . alpn=h2',
+}
+const SERVICES_MAX = 50
+
+interface Props {
+  readonly onClose: () => void
+  readonly refetch: () => void
+}
+
+export function AddRecordDialog({ onClose, refetch }: Props) {
+  const texts = recordTexts()
+  return (
+    <FormDialog
+      name="add-record"
+      title={texts.add}
+      confirmText={texts.save}
+      save={(values) => addRecord(values).then(refetch)}
+      onClose={onClose}
+    >
+      <FormField
+        label={texts.name}
+        name="name"
+        required
+        placeholder="nas.corp.example"
+        spellcheck={false}
+        autocapitalize="none"
+      />
+      <SetFields types={TYPES} initial={{ type: '', values: '', ttl: '', reverse: '' }} />
+    </FormDialog>
+  )
+}
+
+function fieldsOf({ type, values, ttl, reverse }: RecordSetJson): FormValues {
+  return {
+    type,
+    values: values.join('\n'),
+    ttl: `${ttl}`,
+    reverse: reverse.length > 0 ? 'true' : '',
+  }
+}
+
+export function EditRecordDialog({ set, onClose, refetch }: Props & { set: RecordSetJson }) {
+  const texts = recordTexts()
+  const edit = useEdit(set, {
+    read: () => fetchSet(set),
+    fieldsOf,
+    labels: { values: texts.value, ttl: texts.ttl, reverse: texts.hasReverse },
+  })
+  const write = (to: FormValues, from: RecordSetJson): Promise<void> => {
+    // An untouched box leaves a set alone in which only some addresses have a PTR.
+    const isTouched = to['reverse'] !== fieldsOf(from)['reverse']
+    return saveRecord(from, { ...to, reverse: isTouched ? to['reverse'] !== '' : undefined })
+  }
+  const { type } = edit.loaded
+  return (
+    <FormDialog
+      name="edit-record"
+      title={texts.editTitle(labelOf(set))}
+      confirmText={texts.save}
+      save={(values) => edit.save({ reverse: '', ...values }, write).then(refetch)}
+      onClose={onClose}
+    >
+      <SetFields types={[type, ...(CONVERSIONS[type] ?? [])]} initial={fieldsOf(edit.loaded)} />
+    </FormDialog>
+  )
+}
+
+function SetFields({ types, initial }: { types: readonly string[]; initial: FormValues }) {
+  const texts = recordTexts()
+  const [type, setType] = useState(initial['type'] ?? '')
+  const [values, setValues] = useState(initial['values'] ?? '')
+  const isExisting = initial['type'] !== ''
+  const onSelect = (next: string): void => {
+    setType(next)
+    if (isExisting) setValues(next === initial['type'] ? (initial['values'] ?? '') : '')
+  }
+  return (
+    <>
+      <label class="asked">
+        {texts.type}
+        <select
+          name="type"
+          value={type}
+          onChange={({ currentTarget }) => onSelect(currentTarget.value)}
+        >
+          {types.map((option) => (
+            <option key={option} value={option}>
+              {option || texts.automatic}
+            </option>
+          ))}
+        </select>
+      </label>
+      {type === '' || type === 'CNAME' ? (
+        <TargetField value={values} onInput={setValues} />
+      ) : (
+        <label class="asked">
+          {texts.values}
+          <textarea
+            class="mono"
+            name="values"
+            rows={3}
+            required
+            spellcheck={false}
+            placeholder={EXAMPLES[type]}
+            value={values}
+            onInput={({ currentTarget }) => setValues(currentTarget.value)}
+          />
+        </label>
+      )}
+      {isExisting && type === 'CNAME' && type !== initial['type'] && (
+        <p class="note warn">{texts.replacesAddresses}</p>
+      )}
+      <FormField
+        label={texts.ttl}
+        name="ttl"
+        defaultValue={initial['ttl']}
+        placeholder={texts.ttlHint}
+      />
+      {['', 'A', 'AAAA'].includes(type) && (
+        <label class="checkbox-field">
+          <input
+            type="checkbox"
+            name="reverse"
+            value="true"
+            defaultChecked={initial['reverse'] !== ''}
+          />
+          {texts.reverse}
+        </label>
+      )}
+    </>
+  )
+}
+
+/** A value field that suggests the services of the selected namespace. */
+function TargetField({ value, onInput }: { value: string; onInput: (value: string) => void }) {
+  const texts = recordTexts()
+  const id = useId()
+  const [search = ''] = value.split('.', 1)
+  const params = { namespaceId: namespaceId.value, search, limit: SERVICES_MAX }
+  const { value: list } = useQuery<ServiceListResponse>('cairn/v1/services', params, 'once')
+  return (
+    <>
+      <FormField
+        label={texts.value}
+        name="values"
+        list={id}
+        required
+        placeholder={texts.valueHint}
+        spellcheck={false}
+        autocapitalize="none"
+        value={value}
+        onInput={({ currentTarget }) => onInput(currentTarget.value)}
+      />
+      <datalist id={id}>
+        {list?.services.map(({ dns }) => (
+          <option key={dns} value={dns} />
+        ))}
+      </datalist>
+    </>
+  )
+}

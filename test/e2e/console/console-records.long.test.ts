@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest'
+import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { DnsClient } from '../../support/dns-client.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
+import { TestServer } from '../../support/server.ts'
+import { auditLanguages } from './page-audit.ts'
+import { pressPageShortcut } from './page-shortcut.ts'
+
+const browser = new TestBrowser()
+const PHONE = { viewport: { width: 390, height: 844 } }
+const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>'
+
+test.skipIf(!HAS_CHROMIUM)(
+  'a record is added, found and deleted by keyboard (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    await new NacosApi(server.url).register('gitlab', '10.0.0.31', 443)
+    using dns = new DnsClient(server.dns)
+    await browser.visit(server.url, async (page) => {
+      await page.getByRole('link', { name: 'Records' }).waitFor()
+      await pressPageShortcut(page, 'r')
+      await page.getByText('No records yet').waitFor()
+      await page.getByRole('button', { name: 'Add record' }).press('Enter')
+      await page.locator('dialog [name=name]:focus').waitFor()
+      await page.keyboard.type('git.corp.example')
+      await page.keyboard.press('Tab')
+      await page.keyboard.press('Tab')
+      await page.locator('datalist option[value^="gitlab.nacos"]').waitFor({ state: 'attached' })
+      await page.keyboard.type('gitlab.nacos\n')
+      await page.getByRole('row', { name: 'git.corp.example CNAME gitlab.nacos.' }).waitFor()
+      expect(await dns.addresses('git.corp.example')).toEqual(['10.0.0.31'])
+
+      await pressPageShortcut(page, 's')
+      await page.getByRole('search').getByRole('combobox').fill('git.corp')
+      await page.getByRole('option', { name: 'git.corp.example', selected: true }).waitFor()
+      await page.keyboard.press('Enter')
+      await page.getByRole('button', { name: 'Actions for git.corp.example' }).press('Enter')
+      await page.getByRole('button', { name: 'Delete', exact: true }).press('Enter')
+      await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).press('Enter')
+      await page.getByText('No matching records.').waitFor()
+      expect(await dns.addresses('git.corp.example')).toEqual([])
+    })
+  },
+)
+
+test.skipIf(!HAS_CHROMIUM)(
+  'a phone imports records, and shows markup in them as text (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const long = `${'a'.repeat(60)}.corp.example`
+    const content = `note.lan. TXT "${MARKUP}"\n${long}. TXT "${'x'.repeat(250)}"\n`
+    await browser.visit(
+      `${server.url}/#/dns`,
+      async (page) => {
+        await page.getByRole('main').getByRole('link', { name: 'Records' }).click()
+        await page.getByRole('button', { name: 'Import' }).click()
+        const dialog = page.getByRole('dialog')
+        const file = { name: 'extra', mimeType: 'text/plain', buffer: Buffer.from(content) }
+        await dialog.locator('[type=file]').setInputFiles(file)
+        await dialog.getByRole('button', { name: 'Preview' }).click()
+        await dialog.getByText('2 record sets to add').waitFor()
+        await dialog.getByRole('button', { name: 'Import' }).click()
+        await dialog.waitFor({ state: 'detached' })
+        await page.getByRole('cell', { name: MARKUP }).waitFor()
+        expect(await page.locator('main img, main td b').count()).toBe(0)
+        expect(await auditLanguages(page, 'records')).toEqual([])
+      },
+      PHONE,
+    )
+  },
+)

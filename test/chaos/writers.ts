@@ -1,4 +1,4 @@
-// The workload on durable data. Each config, persistent instance and namespace is one register.
+// The workload on durable data. Each config, instance, namespace and DNS record is one register.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { md5 } from '../../src/kernel/hash.ts'
 import { of } from '../adapters/grpc/requests.ts'
@@ -93,6 +93,23 @@ const NAMESPACE: Resource = {
   valuePattern: /"namespaceShowName":"\d+-(\d+)"/,
 }
 
+/** The value is the text of a TXT record. */
+const RECORD: Resource = {
+  name: 'record',
+  conditions: (current) => ['always', { value: undefined }, { value: current }],
+  overHttp({ id, condition, value }) {
+    const path = `/cairn/v1/record?name=r${id}.chaos.test&type=TXT`
+    if (value === undefined) return [`DELETE ${path}`]
+    if (typeof condition === 'string') return [`PUT ${path}&values=${value}`]
+    const set = { values: [`"${condition.value}"`], ttl: 60, reverse: [] }
+    const expected = JSON.stringify({ TXT: condition.value === undefined ? null : set })
+    return [`PUT ${path}&values=${value}&expected=${encodeURIComponent(expected)}`]
+  },
+  isRejection: ({ text }) => text.includes('since you read it'),
+  readPath: (id) => `/cairn/v1/records?name=r${id}.chaos.test`,
+  valuePattern: /"values":\["\\"(\d+)/,
+}
+
 interface Register {
   readonly resource: Resource
   readonly id: number
@@ -133,12 +150,14 @@ export class Writers {
 
   #startWriters(): readonly Promise<void>[] {
     const tasks = []
-    const lone = [CONFIG, INSTANCE, CONFIG, INSTANCE, NAMESPACE]
+    // The previous release has no records.
+    const records = uses(this.#run.site, 'previous') ? [] : [RECORD]
+    const lone = [CONFIG, INSTANCE, CONFIG, INSTANCE, NAMESPACE, ...records, ...records]
     for (let i = 0; i < LONE_WRITERS; i++) {
       const slot = this.#addSlot(lone[i % lone.length] ?? CONFIG)
       tasks.push(this.#write(slot, i % 3 === 2, 10_000))
     }
-    for (const slot of [this.#addSlot(CONFIG), this.#addSlot(INSTANCE)]) {
+    for (const slot of [CONFIG, INSTANCE, ...records].map((kind) => this.#addSlot(kind))) {
       // Rivals use HTTP, because a library's registration keeps the weight that a PATCH has set.
       for (let i = 0; i < RIVAL_WRITERS; i++) tasks.push(this.#write(slot, false, 2_000))
     }

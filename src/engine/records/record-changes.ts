@@ -6,7 +6,12 @@ import { listMessages } from '../../core/dns/stored/imported-file.ts'
 import { planImport, type ImportOptions } from '../../core/dns/stored/plan-import.ts'
 import { readImport, type ImportSource } from '../../core/dns/stored/read-import.ts'
 import { isComplete, isStaged, type RecordTree } from '../../core/dns/stored/record-tree.ts'
-import { checkChange, checkPermission, type RuleContext } from '../../core/dns/stored/rules.ts'
+import {
+  checkChange,
+  checkPermission,
+  checkSets,
+  type RuleContext,
+} from '../../core/dns/stored/rules.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
 import { putZone, type ZoneFields } from '../../core/dns/stored/zone-plan.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -110,6 +115,7 @@ export class RecordChanges {
       if (values !== undefined) {
         const action = values.length === 0 ? 'delete' : 'set'
         applyEdit(draft, { action, name, type: TYPE.NS, values })
+        checkSets(draft, name)
       }
       if (isNew && before !== undefined && !draft.isEmpty) {
         throw new CairnError('conflict', `zone ${name} already exists; see cairn help zone set`)

@@ -200,6 +200,12 @@ test('the generated NS records follow the members, with a higher serial', async 
   ])
 })
 
+test('the name servers of a zone have the limit of other sets', async () => {
+  const site = await Site.start()
+  const nameServers = Array.from({ length: 1_001 }, (_, i) => `ns${i}.example.`)
+  await expect(site.addZone('lan.', { nameServers })).rejects.toThrow('at most 1000 values')
+})
+
 test('one write changes 90 names, and its prerequisites see a concurrent change', async () => {
   const store = new MemoryStore()
   const [a, b] = [await Site.start({ store }), await Site.start({ store })]

@@ -188,3 +188,9 @@ test('a new zone answers only once it is complete, and repeating its import fini
   ])
   expect(site.serialOf('lan.')).toBe(5)
 })
+
+test('an import cannot generate the same records without end', async () => {
+  const site = await Site.start({ records: { recordsMax: 10, isUnlocked: false } })
+  const text = '$GENERATE 1-4000 a.lan. A 10.0.0.1\n'.repeat(2)
+  await expect(site.import(text)).rejects.toThrow('repeats too many records')
+})

@@ -35,6 +35,7 @@ export class ImportedFile {
   skippedLines = 0
   readonly #recordsMax: number
   #recordCount = 0
+  #repeatCount = 0
 
   constructor(format: ImportedFile['format'], recordsMax: number) {
     this.format = format
@@ -49,7 +50,10 @@ export class ImportedFile {
     set.ttl = Math.min(set.ttl, ttl)
     if (isReverse === true && set.reverse?.includes(value) !== true)
       (set.reverse ??= []).push(value)
-    if (set.values.includes(value)) return
+    if (set.values.includes(value)) {
+      if (++this.#repeatCount <= this.#recordsMax + SET_VALUES_MAX) return
+      throw new CairnError('too_large', `line ${line}: the file repeats too many records`)
+    }
     if (set.values.push(value) > SET_VALUES_MAX) {
       throw new CairnError('too_large', `line ${line}: a set has at most ${SET_VALUES_MAX} values`)
     }

@@ -89,6 +89,7 @@ function* readZoneLines(
       file.attempt(line, () => addRecord(file, record, lines[line - 1] ?? ''))
       yield undefined
     }
+    if (file.errors.isTruncated) return
     yield undefined
   }
   if (file.zones.size > 0 && lines[0]?.trimEnd() !== ALL_RECORDS_HEADER) yield* checkInZones(file)

@@ -194,6 +194,10 @@ export class RecordQueries {
     const nodes = apex === undefined ? [...tree.nodes.values()] : tree.listZone(apex)
     const all = new Map(nodes.map((node) => [node.name, listServedSets(node)]))
     const own = new Map(nodes.map(({ name, entry }) => [name, entry?.sets]))
+    for (const [name, sets] of apex === undefined ? [] : tree.listDelegations(apex)) {
+      all.set(name, sets)
+      own.set(name, tree.nodes.get(name)?.entry?.sets)
+    }
     yield undefined
     const zones = apex === undefined ? [...tree.zones.keys()].toSorted() : [apex]
     const parts = [apex === undefined ? `${ALL_RECORDS_HEADER}\n` : '']

@@ -10,6 +10,8 @@ import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
 import type { RecordStore } from './record-store.ts'
 
 const RETRY_MS = millis(5_000)
+/** Leaves room for the serials of the zones above the last one. */
+const ENTRIES_MAX = CHANGES_PER_WRITE_MAX - 20
 
 interface ZoneUpkeepDeps {
   readonly store: RecordStore
@@ -59,7 +61,7 @@ export class ZoneUpkeep implements Disposable {
         const changes = draft.isEmpty ? [] : draft.toEntries(undefined)
         return { changes, outcome: undefined, guardedPrefix: DNS_PREFIX }
       })
-      if (this.#deps.store.tree.zones.size >= CHANGES_PER_WRITE_MAX) this.#schedule(RETRY_MS)
+      if (2 * this.#deps.store.tree.zones.size >= ENTRIES_MAX) this.#schedule(RETRY_MS)
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
       this.#schedule(RETRY_MS)
@@ -70,7 +72,7 @@ export class ZoneUpkeep implements Disposable {
     const { tree, zoneContext } = this.#deps.store
     const draft = new RecordDraft(tree)
     for (const apex of tree.zones.keys()) {
-      if (draft.entryCount < CHANGES_PER_WRITE_MAX) refreshZone(draft, apex, zoneContext)
+      if (draft.entryCount < ENTRIES_MAX) refreshZone(draft, apex, zoneContext)
     }
     return draft
   }

@@ -168,6 +168,27 @@ test('a stored zone below a zone file takes its names, and gives them back', asy
   expect(ask()).toEqual(['10.0.0.1', '10.0.0.2', 'NXDOMAIN'])
 })
 
+test('the transfer and export of a zone delegate to the stored zones below it', async () => {
+  const site = await Site.start()
+  await site.addZone('lan.', { serial: 1 })
+  await site.addZone('lab.lan.')
+  await site.addZone('deep.lab.lan.')
+  const records = async (): Promise<string[]> =>
+    (await site.export('lan.')).split('\n').slice(2, -1)
+  expect(await records()).toEqual(['lab.lan.\t60\tIN\tNS\tns1.nacos. ; cairn: generated'])
+  const serial = site.serialOf('lan.') ?? 0
+  expect(serial).toBeGreaterThan(1)
+  for (const line of ['lab.lan NS ns.lab.lan', 'ns.lab.lan 10.0.0.53', 'www.lab.lan 10.0.0.1'])
+    await site.run(`add ${line}`)
+  expect(await records()).toEqual([
+    'lab.lan.\t60\tIN\tNS\tns.lab.lan.',
+    'ns.lab.lan.\t60\tIN\tA\t10.0.0.53',
+  ])
+  expect(site.serialOf('lan.')).toBe(serial + 2)
+  expect(site.transferred.find(nameKey(parseName('lan.')))?.records).toHaveLength(3)
+  expect((await site.import(await site.export('lan.'))).changes).toEqual([])
+})
+
 test('an imported zone takes over from its file without a gap, with a higher serial', async () => {
   const site = await Site.start()
   const { dns } = site

@@ -1,4 +1,5 @@
 import type { EntryChange } from '../../store/write.ts'
+import { TYPE } from '../protocol.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import {
   findSet,
@@ -112,9 +113,13 @@ export class RecordDraft {
     const before = this.tree.zones.get(apex)
     if (isSameEntry(before, after)) return
     this.#zones.set(apex, { before, after })
-    // The enclosing zone loses or regains the names.
+    // The enclosing zone loses or regains the names, and has the delegation.
     const parent = parentOf(apex)
-    if (parent !== undefined && isComplete(before) !== isComplete(after)) this.#touch(parent)
+    const isSame =
+      isComplete(before) === isComplete(after) &&
+      before?.ttl === after?.ttl &&
+      isSameList(before?.servers, after?.servers)
+    if (parent !== undefined && !isSame) this.#touch(parent)
   }
 
   listChanges(): readonly SetChange[] {
@@ -140,8 +145,18 @@ export class RecordDraft {
 
   #touch(name: string): void {
     if (this.tree.zones.size === 0) return
-    const apex = listSuffixes(name).find((suffix) => isComplete(this.tree.zones.get(suffix)))
-    if (apex !== undefined) this.#touched.add(apex)
+    let child: string | undefined
+    for (const apex of listSuffixes(name)) {
+      if (!isComplete(this.tree.zones.get(apex))) continue
+      if (child === undefined || this.#isInDelegation(name, child)) this.#touched.add(apex)
+      child = apex
+    }
+  }
+
+  /** Returns true if the parent of the zone `apex` may have a copy of the name's records. */
+  #isInDelegation(name: string, apex: string): boolean {
+    const servers = findSet(this.setsOf(apex), TYPE.NS)?.values ?? this.zoneAt(apex)?.servers ?? []
+    return name === apex || servers.some((server) => server.toLowerCase() === name)
   }
 }
 

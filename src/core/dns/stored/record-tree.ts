@@ -11,8 +11,8 @@ import {
   type RecordSet,
   type ZoneEntry,
 } from './entries.ts'
-import { parentOf } from './names.ts'
-import { toRdata } from './values.ts'
+import { listSuffixes, parentOf } from './names.ts'
+import { isAddressType, toRdata } from './values.ts'
 
 /** A name that has records or a zone, or an ancestor of such a name. */
 export interface NameNode {
@@ -79,11 +79,30 @@ export class RecordTree {
     return this.listSubtree(apex, ({ zone }) => isComplete(zone))
   }
 
+  /** Returns the NS records of the stored zones directly below a zone, and their glue, by name. */
+  listDelegations(apex: string): ReadonlyMap<string, readonly RecordSet[]> {
+    const found = new Map<string, readonly RecordSet[]>()
+    for (const [name, zone] of this.#zones) {
+      const child = this.#nodes.get(name)
+      if (child === undefined || !isComplete(zone) || findDelegator(child) !== apex) continue
+      const servers = listServedSets(child).filter(({ type }) => type === TYPE.NS)
+      found.set(name, servers)
+      for (const target of servers.flatMap(({ values }) => values)) {
+        const node = this.#nodes.get(target.toLowerCase())
+        if (node === undefined || !listSuffixes(node.name).includes(name)) continue
+        const glue = listServedSets(node).filter(({ type }) => isAddressType(type))
+        found.set(node.name, node === child ? [...servers, ...glue] : glue)
+      }
+    }
+    return found
+  }
+
   /** Returns the records of a zone for a transfer, with the SOA first. */
   listZoneRecords(apex: string): readonly ZoneRecord[] {
-    return this.listZone(apex).flatMap((node) => {
-      const owner = parseName(node.name)
-      return listServedSets(node).flatMap(({ type, ttl, values }) =>
+    const own = this.listZone(apex).map((node) => [node.name, listServedSets(node)] as const)
+    return [...own, ...this.listDelegations(apex)].flatMap(([name, sets]) => {
+      const owner = parseName(name)
+      return sets.flatMap(({ type, ttl, values }) =>
         values.map((value) => ({ owner, type, ttl, rdata: toRdata(type, value) })),
       )
     })
@@ -149,6 +168,12 @@ export class RecordTree {
 /** Returns true if a zone exists and its import, if any, has finished. */
 export function isComplete(zone: ZoneEntry | undefined): zone is ZoneEntry {
   return zone !== undefined && zone.pendingSince === undefined
+}
+
+/** Returns the closest zone above a name, unless a DNAME is between them. */
+function findDelegator({ parent }: NameNode): string | undefined {
+  if (parent === undefined || findSet(parent.entry?.sets, TYPE.DNAME)) return undefined
+  return isComplete(parent.zone) ? parent.name : findDelegator(parent)
 }
 
 /** Returns true if an unfinished import of a new zone has created the name. */

@@ -161,15 +161,19 @@ export class RecordChanges {
     const { store, recordsMax } = this.#deps
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
+    let imported: ReadonlySet<string> = new Set()
     function* plan(): Generator<undefined, RecordDraft> {
       const file = yield* readImport(request, recordsMax)
       const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin }
       const draft = yield* planImport(store.tree, file, request, context)
       const { format, skippedLines } = file
       facts = { format, skippedLines, notes: listMessages(file.notes) }
+      imported = new Set(file.zones.keys())
       return draft
     }
-    const outcome = await this.#writePlan(grant, request.isDryRun, plan())
+    const outcome = await this.#writePlan(grant, request.isDryRun, plan(), (draft, name) =>
+      checkChange(draft, name, { ...rules, imported }),
+    )
     return { format: 'zone', skippedLines: 0, notes: [], ...facts, ...outcome }
   }
 
@@ -198,6 +202,7 @@ export class RecordChanges {
     grant: Grant<WriteRecords | AdminAction>,
     isDryRun: boolean | undefined,
     plan: Generator<undefined, RecordDraft>,
+    checkName?: (draft: RecordDraft, name: string) => void,
   ): Promise<RecordOutcome> {
     const { writer, lock, durable, clock } = this.#deps
     lock.check(grant)
@@ -211,7 +216,8 @@ export class RecordChanges {
       writer.check(grant, draft)
       const steps: PlanStep[] = []
       const outcome = await runSliced(clock, summarize(draft, steps))
-      if (isDryRun !== true) await writer.writeSteps(grant, steps)
+      if (isDryRun !== true)
+        await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
       return outcome
     } finally {
       this.#isPlanning = false

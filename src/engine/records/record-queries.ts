@@ -18,7 +18,7 @@ import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { zoneNotFound } from './record-changes.ts'
 import type { RecordStore } from './record-store.ts'
-import { runSliced } from './run-sliced.ts'
+import { runSliced, sortInSteps } from './run-sliced.ts'
 
 /** Each scan visits every name, and an export holds them all. */
 const SCANS_MAX = 16
@@ -192,18 +192,18 @@ export class RecordQueries {
     }
     // The sets are immutable, so the export is of this moment.
     const nodes = apex === undefined ? [...tree.nodes.values()] : tree.listZone(apex)
-    const all = new Map(nodes.map((node) => [node.name, listServedSets(node)]))
-    const own = new Map(nodes.map(({ name, entry }) => [name, entry?.sets]))
+    const names = nodes.map((node): Exported => [node.name, listServedSets(node), node.entry?.sets])
     for (const [name, sets] of apex === undefined ? [] : tree.listDelegations(apex)) {
-      all.set(name, sets)
-      own.set(name, tree.nodes.get(name)?.entry?.sets)
+      names.push([name, sets, tree.nodes.get(name)?.entry?.sets])
     }
-    yield undefined
-    const zones = apex === undefined ? [...tree.zones.keys()].toSorted() : [apex]
+    const isFirst = ([, sets]: Exported): boolean => sets[0]?.type === TYPE.SOA
     const parts = [apex === undefined ? `${ALL_RECORDS_HEADER}\n` : '']
-    for (const name of new Set([...zones, ...[...all.keys()].toSorted()])) {
-      for (const set of grant.mayAccessRecords('read', name, false) ? (all.get(name) ?? []) : []) {
-        const isOwn = own.get(name)?.includes(set) === true
+    const sorted = yield* sortInSteps(names, (a, b) =>
+      isFirst(a) === isFirst(b) ? a[0] < b[0] : isFirst(a),
+    )
+    for (const [name, sets, own] of sorted) {
+      for (const set of grant.mayAccessRecords('read', name, false) ? sets : []) {
+        const isOwn = own?.includes(set) === true
         // The address record brings its PTR back.
         if (apex === undefined && !isOwn && set.type === TYPE.PTR) continue
         parts.push(formatSet(name, set, !isOwn && set.type === TYPE.NS))
@@ -213,6 +213,12 @@ export class RecordQueries {
     return parts.join('')
   }
 }
+
+type Exported = readonly [
+  name: string,
+  served: readonly RecordSet[],
+  own?: readonly RecordSet[] | undefined,
+]
 
 /** The sets of a name, from the tree or from the zone file `file`. */
 interface Found {

@@ -14,7 +14,7 @@ import {
 } from '../../core/dns/stored/entries.ts'
 import { findFileSerial } from '../../core/dns/stored/file-records.ts'
 import { findNameSource, type NameSource } from '../../core/dns/stored/name-source.ts'
-import { isComplete, RecordTree } from '../../core/dns/stored/record-tree.ts'
+import { isComplete, isStaged, RecordTree } from '../../core/dns/stored/record-tree.ts'
 import { StoredTable } from '../../core/dns/stored/stored-table.ts'
 import type { ZoneContext } from '../../core/dns/stored/zone-plan.ts'
 import type { EntryChange } from '../../core/store/write.ts'
@@ -144,7 +144,9 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
       this.tree.apply(change)
       if (this.#deps.onRecordsServed !== undefined) this.#unserved.push(change)
       if (!this.#hasStarted) continue
-      names.push(change.name)
+      const node = this.tree.nodes.get(change.name)
+      // The end of an import compiles the names that it has created.
+      if (change.kind === 'zone' || node === undefined || !isStaged(node)) names.push(change.name)
       if (change.kind === 'name') {
         names.push(...this.#followName(change.name, entry, change.entry, isLive))
       } else {
@@ -152,7 +154,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
         hasNewZone ||= !isComplete(zone) && isComplete(change.entry)
       }
     }
-    if (names.length === 0) return
+    if (!this.#hasStarted) return
     this.table?.updateNames(names)
     this.#publish()
     if (hasNewZone) this.onZones?.()

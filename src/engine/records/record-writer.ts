@@ -93,14 +93,18 @@ export class RecordWriter {
   }
 
   /** Writes a plan of any size, in as many writes as it needs. */
-  async writeSteps(grant: Grant<Action>, steps: readonly PlanStep[]): Promise<void> {
+  async writeSteps(
+    grant: Grant<Action>,
+    steps: readonly PlanStep[],
+    checkName?: (name: string) => void,
+  ): Promise<void> {
     const { tree } = this.#deps.store
     let from = 0
     try {
       while (from < steps.length) {
         let to = from
         const decide = (): RecordDraft => {
-          const batch = draftBatch(tree, steps, from)
+          const batch = draftBatch(tree, steps, from, checkName)
           to = batch.to
           return batch.draft
         }

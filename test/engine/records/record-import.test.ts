@@ -194,3 +194,49 @@ test('an import cannot generate the same records without end', async () => {
   const text = '$GENERATE 1-4000 a.lan. A 10.0.0.1\n'.repeat(2)
   await expect(site.import(text)).rejects.toThrow('repeats too many records')
 })
+
+/** Runs `action` instead of the third write from now on, which is the middle of a large import. */
+function interrupt(store: MemoryStore, action: () => Promise<unknown>): void {
+  const commit = store.commit.bind(store)
+  let writes = 0
+  store.commit = async (write) => {
+    if (++writes === 3) await action()
+    return commit(write)
+  }
+}
+
+test("an unfinished zone leaves its names to its parent's wildcard", async () => {
+  const store = new MemoryStore()
+  const site = await Site.start({ store })
+  await site.addZone('lan.')
+  await site.run('add *.lan 10.0.0.80')
+  const text = `$ORIGIN a.b.lan.\n${SOA}$GENERATE 1-400 h$.c A 10.0.0.1`
+  interrupt(store, () => Promise.reject(new CairnError('unavailable', 'no quorum')))
+  await expect(site.import(text)).rejects.toThrow('repeat the command to finish')
+  const names = ['b.lan', 'a.b.lan', 'c.a.b.lan', 'h1.c.a.b.lan', 'x.b.lan']
+  for (const { dns } of [site, await Site.start({ store })]) {
+    expect(names.map((name) => dns.lookup(name))).toEqual(names.map(() => '10.0.0.80'))
+  }
+  await site.import(text)
+  const answers = names.map((name) => site.dns.lookup(name))
+  expect(answers).toEqual(['-', '-', '-', '10.0.0.1', 'NXDOMAIN'])
+})
+
+test.for([
+  ['add rival.lan 10.0.1.200', { isReverse: true }, 'already points to rival.lan.'],
+  ['add sub.lan DNAME other.test', {}, 'is below the DNAME of sub.lan.'],
+] as const)('an import stops at a conflict with "%s" meanwhile', async ([line, more, error]) => {
+  const store = new MemoryStore()
+  const [site, other] = [await Site.start({ store }), await Site.start({ store })]
+  await site.addZone('lan.')
+  const lines = Array.from({ length: 400 }, (_, i) => `10.0.${i >> 8}.${i & 255} h${i}.lan`)
+  interrupt(store, () => other.run(line, more))
+  await expect(site.import([...lines, '10.0.1.200 last.sub.lan'].join('\n'))).rejects.toThrow(error)
+})
+
+test('the export of a large zone is sorted', async () => {
+  const site = await Site.start()
+  await site.import(`$ORIGIN lan.\n${SOA}$GENERATE 1-700 h$ A 10.0.0.1`)
+  const names = (await site.export('lan.')).match(/^h\d+\.lan\./gm)
+  expect(names).toEqual(Array.from({ length: 700 }, (_, i) => `h${i + 1}.lan.`).toSorted())
+})

@@ -29,12 +29,14 @@ export function* listSteps(plan: RecordDraft): Generator<PlanStep> {
 
 /**
  * Returns the next write, which has the steps from index `from` to before `to`. Throws `conflict`
- * if somebody else has changed one of their names or zones since the plan was made.
+ * if somebody else has changed one of their names or zones since the plan was made. `checkName`
+ * repeats the rules that depend on other names, which may have changed too.
  */
 export function draftBatch(
   tree: RecordTree,
   steps: readonly PlanStep[],
   from: number,
+  checkName?: (name: string) => void,
 ): { readonly draft: RecordDraft; readonly to: number } {
   const draft = new RecordDraft(tree)
   let length = 0
@@ -44,6 +46,7 @@ export function draftBatch(
     if (step === undefined) break
     if (step.kind === 'name') {
       if (!isSameEntry(tree.nodes.get(step.name)?.entry, step.before)) throw changedError(step)
+      checkName?.(step.name)
       draft.put(step.name, step.after?.sets ?? [])
       length += lengthOf(step.name, step.after?.sets)
     } else draft.putZone(step.name, zoneAfter(draft, step))

@@ -203,6 +203,11 @@ export function listServedSets(node: NameNode): readonly RecordSet[] {
   return [{ type: TYPE.SOA, ttl, values: [withSerial(soa, serial)] }, ...generated, ...sets]
 }
 
+/** Returns false if only an unfinished import has created the name and those below it. */
+export function isServedName(node: NameNode): boolean {
+  return listServedSets(node).length > 0 || node.children?.values().some(isServedName) === true
+}
+
 export function countValues(sets: readonly RecordSet[] = []): number {
   return sets.reduce((sum, { values }) => sum + values.length, 0)
 }

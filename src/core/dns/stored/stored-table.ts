@@ -14,8 +14,8 @@ import { BLOCK_FLAG } from '../table/layout.ts'
 import { findSet, type RecordSet } from './entries.ts'
 import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
 import { listSuffixes } from './names.ts'
-import { isComplete, isStaged, listServedSets, type NameNode } from './record-tree.ts'
-import type { RecordTree } from './record-tree.ts'
+import { isComplete, isServedName, isStaged, listServedSets } from './record-tree.ts'
+import type { NameNode, RecordTree } from './record-tree.ts'
 import { toRdata } from './values.ts'
 
 /** One step of a job takes some microseconds. */
@@ -188,7 +188,7 @@ export class StoredTable implements OtherZones {
   #contentOf(node: NameNode, { kind, apex }: NameSource): NodeContent | undefined {
     const { name } = node
     const wildcard = node.children && this.#tree.nodes.get(`*.${name}`)
-    let flags = wildcard === undefined || isStaged(wildcard) ? 0 : BLOCK_FLAG.WILDCARD
+    let flags = wildcard === undefined || !isServedName(wildcard) ? 0 : BLOCK_FLAG.WILDCARD
     const all = listServedSets(node)
     const sets = kind === 'stored' ? all : all.filter(({ type }) => !needsZone(type))
     if (kind === 'none') {
@@ -196,6 +196,7 @@ export class StoredTable implements OtherZones {
       flags |= BLOCK_FLAG.LOOSE | (sets.length === 0 ? BLOCK_FLAG.WILDCARD_ONLY : 0)
       return contentOf(name, this.#looseZone(), flags, sets)
     }
+    if (all.length === 0 && !isServedName(node)) return undefined
     if (this.reverse.size > 0 && listSuffixes(apex).some((suffix) => this.reverse.has(suffix))) {
       flags |= BLOCK_FLAG.AMONG_INSTANCES
     }

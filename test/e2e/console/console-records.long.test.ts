@@ -64,6 +64,11 @@ test.skipIf(!HAS_CHROMIUM)(
         await page.getByRole('cell', { name: MARKUP }).waitFor()
         expect(await page.locator('main img, main td b').count()).toBe(0)
         expect(await auditLanguages(page, 'records')).toEqual([])
+
+        await page.goto(`${server.url}/#/changes?what=record`)
+        await page.getByRole('cell', { name: 'note.lan. TXT' }).waitFor()
+        expect(await page.locator('main img, main td b').count()).toBe(0)
+        expect(await auditLanguages(page, 'changes of records')).toEqual([])
       },
       PHONE,
     )

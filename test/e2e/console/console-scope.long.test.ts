@@ -121,7 +121,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('link', { name: 'Changes', exact: true }).click()
       // The filter copies its text from the URL after its first frame, which would erase the input.
       await page.getByRole('button', { name: 'Load older changes' }).waitFor()
-      await page.getByLabel('Service or config').fill('s1000')
+      await page.getByLabel('Service, config or record').fill('s1000')
       await page.getByText('No matching changes.').waitFor()
       await page.getByRole('button', { name: 'Load older changes' }).click()
       await page.getByRole('link', { name: 's1000' }).waitFor()

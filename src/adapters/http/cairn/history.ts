@@ -79,7 +79,7 @@ interface HistoryParams extends HistoryPageQuery {
   readonly at: number | undefined
 }
 
-function parseHistoryParams(params: RequestParams, now: number): HistoryParams {
+export function parseHistoryParams(params: RequestParams, now: number): HistoryParams {
   const text = optionalParam(params, 'at')
   const at = text === '' ? undefined : (parseTime(text, now) ?? parseMailDate(text))
   if (Number.isNaN(at)) {

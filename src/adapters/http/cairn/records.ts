@@ -28,11 +28,10 @@ import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { isoDate, jsonReply, listReply, stringifyRows } from './json-replies.ts'
+import { parseHistoryParams } from './history.ts'
 import { parseListLimit } from './limit-param.ts'
 
 const LIST_LIMIT = 1_000
-const HISTORY_LIMIT = 100
-const HISTORY_LIMIT_MAX = 1_000
 /** The values of one set fit in a DNS message, and each byte may be escaped twice. */
 const SET_BYTES_MAX = 512 * 1_024
 
@@ -171,12 +170,11 @@ function historyEndpoint(deps: HttpDeps): AnyEndpoint {
     route: 'GET /records/history',
     parse: ({ params }) => ({
       name: parseOptional(params, 'name', parseRecordName),
-      limit: parseListLimit(params, HISTORY_LIMIT, HISTORY_LIMIT_MAX),
+      ...parseHistoryParams(params, deps.clock.wall()),
     }),
     access: readsRecords,
-    async handle({ name, limit }, grant) {
-      const query = { until: { at: Number.MAX_SAFE_INTEGER, skip: 0 }, limit }
-      const page = await deps.clusterHistory.listRecordChanges(grant, name, query)
+    async handle({ name, until, limit }, grant) {
+      const page = await deps.clusterHistory.listRecordChanges(grant, name, { until, limit })
       const changes = page.changes.flatMap(({ at, name, by = null, edits = [] }) =>
         edits.map(({ field: type, from, to }) => ({ at: isoDate(at), name, type, from, to, by })),
       )

@@ -5,6 +5,7 @@ import type {
   PastChangeJson,
   PastInstanceJson,
 } from '../../../api/history.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import type { FieldEdit, ChangeType } from '../../../core/history/change-types.ts'
@@ -160,7 +161,7 @@ async function findHistory(
   const isDnsName = mayBeDnsName && !(await mayReadService(context.url, serviceParams(args)))
   const found = isDnsName ? {} : await fetchHistory(args, context.url, bounds)
   if (args.name === '' || hasHistory(found)) return { found, hint: '' }
-  const { service, hint, place, route } = await explainName(args, context)
+  const { service, hint, place, route, source } = await explainName(args, context)
   const zone = asString(asObject<DnsExplainResponse['place']>(place).zone) || context.zone
   const { name, namespace } = asObject<DnsExplainResponse['service']>(
     service ?? (await removedService(args, context.url, zone)),
@@ -168,7 +169,11 @@ async function findHistory(
   if (name === undefined) {
     // Send the skipped request, so that the command reports the missing permission.
     const empty = isDnsName ? await fetchHistory(args, context.url, bounds) : found
-    return { found: empty, hint: asString(hint) === '' ? '' : `: ${asString(hint)}` }
+    const isRecord = asString(source).includes('stored')
+    const advice = isRecord
+      ? `it is not a service; run ${formatCommand('record history', [args.name])}`
+      : asString(hint)
+    return { found: empty, hint: advice === '' ? '' : `: ${advice}` }
   }
   const resolved = {
     ...args,

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type { ChangeJson, ChangesResponse } from '../../../api/history.ts'
-import { namespaceName } from '../../api/me.ts'
+import { me, namespaceName } from '../../api/me.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { currentRoute, updateRouteQuery } from '../../foundation/router.ts'
 import { Button } from '../../components/button.tsx'
@@ -12,22 +12,27 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { TimePicker, selectedTime } from '../../components/time-picker.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { Time } from '../../components/time.tsx'
+import { RecordChanges } from './record-changes.tsx'
 import { changesTexts } from './texts.ts'
 import { useChanges } from './use-changes.ts'
 
-const SUBJECTS = ['', 'instance', 'service', 'config', 'member'] as const
+const SUBJECTS = ['', 'instance', 'service', 'config', 'member', 'record'] as const
 
 /** Lists the changes in a namespace and who made them. */
 export function ChangesPage() {
   const texts = changesTexts()
   const at = selectedTime()
   const note = at === '' ? texts.all : texts.upToThen
+  const isRecords = currentRoute.value.query.get('what') === 'record'
   return (
     <>
-      <PageHeader title={texts.title} note={note(namespaceName.value)} />
+      <PageHeader
+        title={texts.title}
+        note={isRecords ? texts.ofRecords : note(namespaceName.value)}
+      />
       <section class="panel">
         <Filters />
-        <LoadedChanges key={at} at={at} />
+        {isRecords ? <RecordChanges at={at} /> : <LoadedChanges key={at} at={at} />}
       </section>
     </>
   )
@@ -67,7 +72,7 @@ function Filters() {
       <Filter name="who" label={texts.changedBy} hint={texts.changedByHint} />
       <SegmentedControl
         label={texts.change}
-        all={SUBJECTS}
+        all={SUBJECTS.filter((it) => it !== 'record' || me.value?.mayReadRecords === true)}
         value={what}
         onSelect={(subject) => updateRouteQuery({ what: subject })}
         textOf={(subject) => texts.subjects[subject]}

@@ -1,0 +1,51 @@
+import type { RecordHistoryResponse } from '../../../api/records.ts'
+import { useQuery } from '../../api/use-query.ts'
+import { QueryResult } from '../../components/query-result.tsx'
+import { DataTable } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { currentRoute } from '../../foundation/router.ts'
+import { changesTexts } from './texts.ts'
+
+/** No event announces a change of records. */
+const POLL_MS = 5_000
+const LIMIT = 500
+
+/** Lists the changes of DNS records, which belong to no namespace and can be very frequent. */
+export function RecordChanges({ at }: { at: string }) {
+  const params = { limit: LIMIT, at: at || undefined }
+  const query = useQuery<RecordHistoryResponse>('cairn/v1/records/history', params, POLL_MS)
+  return <QueryResult query={query}>{(history) => <ChangeTable {...history} />}</QueryResult>
+}
+
+function ChangeTable({ changes }: RecordHistoryResponse) {
+  const texts = changesTexts()
+  const { query } = currentRoute.value
+  const author = (query.get('who') ?? '').toLowerCase()
+  const search = (query.get('search') ?? '').toLowerCase()
+  const rows = changes.filter(
+    ({ name, by }) => name.includes(search) && (by ?? '').toLowerCase().includes(author),
+  )
+  const heads = [texts.time, texts.change, texts.before, texts.after, texts.changedBy]
+  return (
+    <>
+      {rows.length === 0 ? (
+        <p class="empty-page">{changes.length === 0 ? texts.empty : texts.noMatches}</p>
+      ) : (
+        <DataTable caption={texts.subjects.record} heads={heads}>
+          {rows.map(({ at, name, type, from, to, by }) => (
+            <tr key={`${at} ${name} ${type} ${to}`}>
+              <td class="quiet nowrap">
+                <Time at={at} seconds withClock />
+              </td>
+              <td class="sentence">{`${name} ${type}`}</td>
+              <td class="sentence mono">{from}</td>
+              <td class="sentence mono">{to}</td>
+              <td class="sentence quiet">{by}</td>
+            </tr>
+          ))}
+        </DataTable>
+      )}
+      {changes.length >= LIMIT && <p class="foot">{texts.onlyLast(changes.length)}</p>}
+    </>
+  )
+}

@@ -51,10 +51,12 @@ export function publishMembersToDns(
   let published = ''
   const poll = (): void => {
     // Sort so that every member assigns the same indexes.
-    const members = view.members().toSorted((a, b) => (a.address < b.address ? -1 : 1))
+    const all = view.members()
+    const members = all.toSorted((a, b) => (a.address < b.address ? -1 : 1))
     const dnsMembers = members.map(({ address, state }): DnsMember => {
       const [host, httpPort] = splitAddress(address)
-      return { host: host.replace(/^\[|\]$/g, ''), httpPort, isAlive: state !== 'DOWN' }
+      const facts = { isAlive: state !== 'DOWN', isSelf: address === all[0]?.address }
+      return { host: host.replace(/^\[|\]$/g, ''), httpPort, ...facts }
     })
     const text = JSON.stringify(dnsMembers)
     if (text !== published) publish(dnsMembers)

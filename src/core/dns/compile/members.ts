@@ -12,6 +12,7 @@ export interface DnsMember {
   readonly host: string
   readonly httpPort: number
   readonly isAlive: boolean
+  readonly isSelf?: boolean
 }
 
 /**
@@ -52,6 +53,25 @@ export function putMemberServers(
       sets,
     })
   }
+}
+
+/**
+ * Publishes `ns0` with the address of this member, or with `own` if the member has none. A client
+ * that sends its update to the MNAME of an SOA thus reaches a member that has just answered.
+ */
+export function putOwnServer(
+  writer: TableWriter,
+  { zone, apex }: ZoneId,
+  members: readonly DnsMember[],
+  own: NameServers,
+): void {
+  const advertised = addressSets(addressesOf(members.filter(({ isSelf }) => isSelf)), 0)
+  const sets = advertised.length > 0 ? advertised : addressSets(own, 0)
+  writer.putNode({ owner: ownServerName(apex), zone, flags: BLOCK_FLAG.DYNAMIC, sets })
+}
+
+export function ownServerName(apex: Uint8Array): Uint8Array {
+  return prefixName(['ns0'], apex)
 }
 
 /** Publishes `_members`: the addresses of live members, and SRV records for their HTTP API. */

@@ -17,7 +17,13 @@ import { putDynamicApex, putNameServer, type ApexContent, type NameServers } fro
 import type { NamingOptions } from './cname-targets.ts'
 import { IPV6_KEY, usesMetadataIPv6 } from './metadata-ipv6.ts'
 import type { PublishedService } from './dynamic-zone.ts'
-import { memberNames, putMemberList, putMemberServers, type DnsMember } from './members.ts'
+import {
+  memberNames,
+  putMemberList,
+  putMemberServers,
+  putOwnServer,
+  type DnsMember,
+} from './members.ts'
 import { hasSameRouting, type Instance } from '../../registry/instance.ts'
 import { isStandby, type Selector } from '../../registry/routing.ts'
 import { protocolToken } from './record-targets.ts'
@@ -92,7 +98,9 @@ export class ZoneTable {
   #fileFollower: FileFollower | undefined
   /** True while a generator rebuilds zone files. */
   #isRebuilding = false
-  #hasPeers = false
+  /** All members, or none while this server has no peers. */
+  #members: readonly DnsMember[] = []
+  #ownAddresses: NameServers
   /** The targets of the NS records of the generated zones. */
   #serverNames: readonly Uint8Array[]
   /** Called after each `setMembers`. */
@@ -118,7 +126,8 @@ export class ZoneTable {
       names: zones.map((id) => ({ ...id, serverApex: id.apex, negativeTtl })),
       reverse: reverse.map((id) => ({ ...id, serverApex: primaryApex, negativeTtl })),
     }
-    for (const id of zones) putNameServer(writer, id.zone, id.apex, nameServers)
+    this.#ownAddresses = nameServers
+    this.#putOwnAddresses()
     for (const content of Object.values(this.#dynamic).flat()) putDynamicApex(writer, content)
     const deps = { names: zones, reverse, policy: settings }
     const { views = [] } = settings
@@ -220,14 +229,21 @@ export class ZoneTable {
   }
 
   /**
-   * Sets the addresses of `ns1`, unless that name belongs to the first of several members. Throws
+   * Sets the addresses of `ns0` and `ns1`, for which the list of members takes precedence. Throws
    * `too_large` if the table is full.
    */
   setNameServers(servers: NameServers): void {
-    if (this.#hasPeers) return
-    for (const { zone, apex } of this.#dynamic.names)
-      putNameServer(this.#writer, zone, apex, servers)
+    this.#ownAddresses = servers
+    this.#putOwnAddresses()
     this.#writer.reclaim()
+  }
+
+  #putOwnAddresses(): void {
+    const own = this.#ownAddresses
+    for (const id of this.#dynamic.names) {
+      putOwnServer(this.#writer, id, this.#members, own)
+      if (this.#members.length === 0) putNameServer(this.#writer, id.zone, id.apex, own)
+    }
   }
 
   /**
@@ -237,16 +253,18 @@ export class ZoneTable {
    */
   setMembers(members: readonly DnsMember[]): void {
     const writer = this.#writer
-    this.#hasPeers = members.length > 1
+    const hasPeers = members.length > 1
+    this.#members = hasPeers ? members : []
     const [first] = this.#dynamic.names
-    if (this.#hasPeers && first !== undefined) this.#serverNames = memberNames(members, first.apex)
+    if (hasPeers && first !== undefined) this.#serverNames = memberNames(members, first.apex)
     else this.#serverNames = [prefixName(['ns1'], first?.apex ?? new Uint8Array(1))]
     this.onMembers?.()
     for (const content of this.#dynamic.names) {
-      if (this.#hasPeers) putMemberServers(writer, content, members)
+      if (hasPeers) putMemberServers(writer, content, members)
       putMemberList(writer, content, members)
     }
-    if (!this.#hasPeers) return
+    if (!hasPeers) return
+    this.#putOwnAddresses()
     for (const content of Object.values(this.#dynamic).flat()) {
       putDynamicApex(writer, { ...content, servers: memberNames(members, content.serverApex) })
     }

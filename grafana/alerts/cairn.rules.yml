@@ -891,6 +891,14 @@ groups:
           summary: >-
             The import of the zone {{ $labels.subject }} has not finished.
           runbook_url: docs/operations/alerts.md#cairnzoneunfinished
+      - alert: CairnUpdateKeyRejected
+        expr: max by (job, subject) (cairn_server_problems{problem="update_key_rejected"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            DNS updates with the key {{ $labels.subject }} are rejected.
+          runbook_url: docs/operations/alerts.md#cairnupdatekeyrejected
       - alert: CairnMemberDuplicated
         expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
         for: 1m

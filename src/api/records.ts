@@ -85,3 +85,34 @@ export interface ZoneJson {
 export interface ZoneListResponse {
   readonly zones: readonly ZoneJson[]
 }
+
+/** A TSIG key for dynamic updates. */
+export interface ZoneKeyJson {
+  /** In lower case, without a final dot. */
+  readonly name: string
+  readonly zones: readonly string[]
+  /** Patterns in which `*` matches any text. Empty for all names of the zones. */
+  readonly names: readonly string[]
+  /** Empty for all types. */
+  readonly types: readonly string[]
+  readonly mayTransfer: boolean
+  /** True if the key does not work, because `dns.tsig_keys` has the same name. */
+  readonly isHidden: boolean
+}
+
+export interface ZoneKeyListResponse {
+  readonly keys: readonly ZoneKeyJson[]
+}
+
+export interface NewZoneKeyResponse {
+  readonly name: string
+  readonly algorithm: string
+  /** In base64. No other response has it. */
+  readonly secret: string
+  /** The key as a file for `nsupdate -k`. */
+  readonly file: string
+  /** With `wait=true`, the members that have not confirmed that they have the key. */
+  readonly missedMembers: readonly string[]
+}
+
+export type ZoneKeyRemovalResponse = Pick<RecordChangeResponse, 'changed' | 'missedMembers'>

@@ -33,6 +33,9 @@ export interface ApiResponses {
   'POST /zone': records.RecordChangeResponse
   'PUT /zone': records.RecordChangeResponse
   'DELETE /zone': records.RecordChangeResponse
+  'GET /zone/keys': records.ZoneKeyListResponse
+  'POST /zone/key': records.NewZoneKeyResponse
+  'DELETE /zone/key': records.ZoneKeyRemovalResponse
   'GET /series': overview.SeriesResponse
   'GET /me': admin.Me
   'GET /overview': overview.OverviewResponse

@@ -375,6 +375,7 @@ export function createEngine(
       ...auth,
       registry,
       durable,
+      stalls,
       naming,
       hostRules,
       connections,

@@ -1,5 +1,7 @@
 import type { ZoneTable } from '../core/dns/compile/zone-table.ts'
 import type { DnsEntry } from '../core/dns/stored/entries.ts'
+import type { RecordTree } from '../core/dns/stored/record-tree.ts'
+import type { UpdateAccess } from '../core/dns/update/outcome.ts'
 import type { Millis } from '../kernel/brand.ts'
 import type { Rng } from '../kernel/rng.ts'
 import type { CatalogCounts } from '../core/bridge/service-count-check.ts'
@@ -424,6 +426,8 @@ export interface EnginePorts {
   readonly zoneTable?: ZoneTable | undefined
   /** Receives whole writes of records and zones once DNS serves them, for zone transfers. */
   readonly onRecordsServed?: ((entries: readonly DnsEntry[]) => void) | undefined
+  /** Receives the stored zones and keys after they change, and the tree that DNS then serves. */
+  readonly onUpdateAccess?: ((access: UpdateAccess, tree: RecordTree) => void) | undefined
   readonly telemetry: Telemetry
   readonly store: DurableStore
   readonly copy: EphemeralStore

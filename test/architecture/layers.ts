@@ -119,6 +119,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/dns/stored/': {
     imports: [...dns('records', 'table', 'zone', 'compile', 'transfer').imports, 'src/core/store/'],
   },
+  'src/core/dns/update/': dns('records', 'message', 'transfer', 'stored'),
   'src/core/dns/query-log/': dns('message'),
   'src/core/dns/top-names/': dns(),
   'src/core/dns/answer/': dns(
@@ -132,6 +133,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     'why-record',
     'forward',
     'transfer',
+    'update',
   ),
   'src/core/dns/explain/': dns(
     'records',

@@ -1,5 +1,5 @@
 import type { NameCounter } from '../../core/dns/top-names/name-counter.ts'
-import { LIMITED, type Responder } from '../../core/dns/answer/responder.ts'
+import { LIMITED, UPDATE, type Responder } from '../../core/dns/answer/responder.ts'
 import type { Proto } from '../../core/dns/counters.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
 import { EDE } from '../../core/dns/protocol.ts'
@@ -65,6 +65,8 @@ export interface QueryHandlerDeps {
  * There is one per transport and worker.
  */
 export class QueryHandler {
+  /** True if the message that `respond` has handled last is an update that must wait. */
+  isUpdate = false
   readonly #deps: QueryHandlerDeps
   #heldCount = 0
   /** True from the decision of `respond` to hold a query until the call of `defer`. */
@@ -104,6 +106,8 @@ export class QueryHandler {
   ): number {
     const { proto, responder, counters, forwarding } = this.#deps
     const result = responder.respond(packet, base, length, start)
+    this.isUpdate = result === UPDATE
+    if (this.isUpdate) return DEFERRED
     if (forwarding !== undefined) {
       if (forwarding.isPending) return DEFERRED
       // A popular name may be due for prefetch even if no response is sent.
@@ -122,24 +126,31 @@ export class QueryHandler {
 
   /**
    * Answers a single query, immediately if possible. No batch may be in progress, because the
-   * output buffer is shared.
+   * output buffer is shared. `updateRcode` is the outcome of an update that has waited.
    */
-  answer(query: SingleQuery, results: readonly ResolvedQuestion[] = NO_RESULTS): void {
+  answer(
+    query: SingleQuery,
+    results: readonly ResolvedQuestion[] = NO_RESULTS,
+    updateRcode?: number,
+  ): void {
     const { responder, reader } = this.#deps
     const start = query.begin(responder.client)
     if (start < 0) return
     this.prepare(performance.now(), results)
     const { buffer, byteOffset, byteLength } = query.message
     const packet = new DataView(buffer, byteOffset, byteLength)
-    if (results.length === 0 && !this.#isReleasing) this.countName(packet, 0, byteLength)
+    const isNew = results.length === 0 && !this.#isReleasing && updateRcode === undefined
+    if (isNew) this.countName(packet, 0, byteLength)
     const seconds = (): number => (performance.now() - query.started) / 1_000
     let length: number
+    responder.updateRcode = updateRcode
     reader.enter()
     try {
       length = this.respond(packet, 0, byteLength, start, seconds)
     } finally {
       // The forwarder survives an exception, so later queries must find the guard free.
       reader.leave()
+      responder.updateRcode = undefined
     }
     if (length === DEFERRED) this.defer(query, results)
     else query.end(length)
@@ -155,11 +166,12 @@ export class QueryHandler {
   }
 
   /**
-   * Holds `query`, or starts the upstream lookup that it needs, and answers the query afterwards.
+   * Answers `query` after a hold, the outcome of its update, or the upstream lookup that it needs.
    * `query` must be the query that `respond` handled last.
    */
   defer(query: SingleQuery, results: readonly ResolvedQuestion[] = NO_RESULTS): void {
     const { responder, forwarding } = this.#deps
+    if (this.isUpdate) return responder.updates?.wait((rcode) => this.answer(query, results, rcode))
     if (this.#mustHold) return this.#hold(query, results)
     forwarding?.postpone(clientKeyOf(responder.client), results, (more) => this.answer(query, more))
   }

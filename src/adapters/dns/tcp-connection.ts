@@ -232,7 +232,7 @@ export class TcpConnection implements TransferConnection {
 
   /**
    * Answers one message. Returns the response length, 0 for no response, `TRANSFER` for a zone
-   * transfer request, or `DEFERRED` if the query waits for an upstream server.
+   * transfer request, or `DEFERRED` if the query waits for an upstream or the main thread.
    */
   #answer(view: DataView, at: number, length: number, filled: number, now: number): number {
     const { handler, outputView } = this.#deps
@@ -244,7 +244,7 @@ export class TcpConnection implements TransferConnection {
       outputView.setUint16(filled, result)
       this.#answers++
     } else if (result === DEFERRED) {
-      if (length > WAITING_BYTES_MAX) return 0
+      if (length > WAITING_BYTES_MAX && !handler.isUpdate) return 0
       const message = new Uint8Array(view.buffer, view.byteOffset + at, length).slice()
       handler.defer(this.#toDeferredQuery(message, now))
     }

@@ -1,6 +1,7 @@
 import type { ResponderSettings } from '../../core/dns/answer/responder.ts'
 import type { RrlSettings } from '../../core/dns/rrl/rrl-policy.ts'
 import type { TransferAccess } from '../../core/dns/transfer/access.ts'
+import type { UpdateAccess } from '../../core/dns/update/outcome.ts'
 import type { ForwardRouting, WorkerForwardSettings } from './forward/worker-settings.ts'
 import type {
   ForwardEvent,
@@ -9,6 +10,7 @@ import type {
 } from './forward/worker-messages.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
+import type { FromUpdateGate, ToUpdateGate } from './update-relay.ts'
 
 /** Startup data of a DNS worker. Must be structured-cloneable. */
 export interface DnsWorkerData {
@@ -35,6 +37,9 @@ export interface DnsWorkerData {
   readonly access: TransferAccess
   /** Maximum zone transfers that this worker starts per second. */
   readonly transfersPerSecond: number
+  readonly updateAccess: UpdateAccess
+  /** Maximum number of this worker's dynamic updates that wait for the main thread. */
+  readonly updatesWaitingMax: number
   /**
    * Aliases for group names in DNS queries: maps a DNS label to the Nacos group that it stands for.
    */
@@ -143,6 +148,7 @@ export type ToWorker =
   | { readonly kind: 'stop'; readonly leaveStored: boolean }
   | ForwardStatusRequest
   | ToTransferProxy
+  | ToUpdateGate
 
 /** An address that a worker failed to bind. */
 export interface BindFailure {
@@ -170,3 +176,4 @@ export type FromWorker =
   | { readonly kind: 'forward_event'; readonly event: ForwardEvent }
   | ForwardStatusReply
   | FromTransferProxy
+  | FromUpdateGate

@@ -9,6 +9,7 @@ import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
 import { COUNTER_SLOTS, readScalar } from '../../core/dns/counters.ts'
 import { clearReaderSlot, type TableMemory } from '../../core/dns/table/memory.ts'
 import { READERS_MAX } from '../../core/dns/table/layout.ts'
+import type { UpdateAccess } from '../../core/dns/update/outcome.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { AddressClaims } from './address-claims.ts'
 import type { HostNetwork } from './host-network.ts'
@@ -29,6 +30,7 @@ import type { TransferThread } from './transfer/transfer-thread.ts'
 import type { StoredSockets } from './stored-sockets.ts'
 import { DescriptorTable } from './udp-batch/descriptor-table.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
+import { relayUpdate, type UpdateHandler } from './update-relay.ts'
 import type {
   BindFailure,
   ClientNetworks,
@@ -69,8 +71,6 @@ export interface DnsWorkerPoolOptions {
    * query log.
    */
   readonly logSample: number
-  /** Handles zone transfers. Absent if no client is allowed to request them. */
-  readonly transfers?: Pick<TransferThread, 'handle' | 'dropWorker'>
   /** Undefined unless systemd keeps the sockets open across restarts. */
   readonly systemd?: { readonly notifySocket: string; readonly sockets: StoredSockets } | undefined
   /** Returns a new random seed for each worker start. */
@@ -88,6 +88,10 @@ interface RunningWorker {
 
 /** Starts the DNS worker threads, assigns their listen addresses and replaces workers that die. */
 export class DnsWorkerPool {
+  /** Handles zone transfers. Undefined while no client is allowed to request them. */
+  transfers: Pick<TransferThread, 'handle' | 'dropWorker'> | undefined
+  /** Applies dynamic updates. Set it before the workers get a stored zone. */
+  updates: UpdateHandler | undefined
   readonly #options: DnsWorkerPoolOptions
   readonly #counters: readonly SharedArrayBuffer[]
   /** Per-worker buffers that count queried names. */
@@ -192,6 +196,12 @@ export class DnsWorkerPool {
   setNamespaceAliases(namespaces: ReadonlyMap<string, string>): void {
     this.#shared = { ...this.#shared, namespaceAliases: namespaces }
     this.#sendAll({ kind: 'aliases', namespaces })
+  }
+
+  /** Sets the stored zones and their keys, also for replacement workers. */
+  setUpdateAccess(access: UpdateAccess): void {
+    this.#shared = { ...this.#shared, updateAccess: access }
+    this.#sendAll({ kind: 'update_access', access })
   }
 
   /** Sets the forwarding routes, including those of replacement workers. */
@@ -352,6 +362,8 @@ export class DnsWorkerPool {
       else if (message.kind === 'realtime_refused') this.#reportRealtimeDenied(index, message.code)
       else if (message.kind === 'forward_event') this.#logForwarding(index, message.event)
       else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
+      else if (message.kind === 'update' || message.kind === 'update_rejected')
+        void (this.updates && relayUpdate(this.updates, message, (to) => this.#send(worker, to)))
       else if (message.kind !== 'stopped') this.#relayTransfer(running, message)
     })
     worker.on('exit', () => listening.reject(new CairnError('internal', 'a DNS thread exited')))
@@ -400,7 +412,7 @@ export class DnsWorkerPool {
   }
 
   #relayTransfer({ worker, index }: RunningWorker, message: FromTransferProxy): void {
-    this.#options.transfers?.handle(index, message, (reply, transferList) => {
+    this.transfers?.handle(index, message, (reply, transferList) => {
       this.#send(worker, reply, transferList)
     })
   }
@@ -432,7 +444,7 @@ export class DnsWorkerPool {
       // Release its reader slot, so that memory can be reclaimed before the replacement listens.
       clearReaderSlot(this.#options.memory, running.index)
     }
-    this.#options.transfers?.dropWorker(running.index)
+    this.transfers?.dropWorker(running.index)
     if (this.#isStopping || !this.#isStarted) return
     setTimeout(() => {
       if (this.#isStopping) return

@@ -20,6 +20,7 @@ import { ForwardedDomains } from '../../core/dns/forward/forwarded-domains.ts'
 import { LocalZones } from '../../core/dns/forward/local-zones.ts'
 import { QueryLogWriter } from '../../core/dns/query-log/ring.ts'
 import { TransferLimits } from '../../core/dns/transfer/limits.ts'
+import { UpdateGate } from '../../core/dns/update/update-gate.ts'
 import { TABLE_HEADER } from '../../core/dns/table/layout.ts'
 import { openTable, TableReadGuard, type TableMemory } from '../../core/dns/table/memory.ts'
 import { probeTcpPort } from './port-check.ts'
@@ -92,6 +93,7 @@ class DnsWorker {
   readonly #forwarding: WorkerForwarding
   readonly #forwardedDomains = new ForwardedDomains()
   readonly transfers: TransferProxy = new TransferProxy(post)
+  readonly updates: UpdateGate
   readonly #createForwardHandler: () => ForwardStatusHandler
   #forwardHandler: ForwardStatusHandler | undefined
   /** Changed in place, because every responder holds this array. */
@@ -109,10 +111,11 @@ class DnsWorker {
     const forwardedDomains = this.#forwardedDomains
     forwardedDomains.set(data.forward.routing.domains)
     const localNets = (this.#localNets = [...data.responder.localNets])
-    const hooks = { rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
+    const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
+    const updates = (this.updates = openUpdateGate(data, counters))
+    const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
     const settings = { ...data.responder, nameAliases: this.aliases, transfer, ...hooks }
     const rng = (this.#rng = new SeededRng(data.seed))
-    const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
     this.setQueryLog(data.queryLog)
     const keeper = (this.#keeper = openKeeper(data))
     const { io, openEngine } = prepareEngine(data, keeper)
@@ -159,6 +162,7 @@ class DnsWorker {
       counters.set('alive_ms', performance.timeOrigin + performance.now())
       this.#udp.reportLosses()
       forwarding.updateGauges()
+      counters.set('updates_waiting', updates.waiting)
       counters.set('serial_seen', Atomics.load(table.words, TABLE_HEADER.SERIAL >> 2) >>> 0)
     }
     // Report immediately, so that a server that has just started is ready.
@@ -371,6 +375,17 @@ function transferSettings(
   }
 }
 
+function openUpdateGate(data: DnsWorkerData, counters: AnswerCounters): UpdateGate {
+  const gate = new UpdateGate({
+    waitingMax: data.updatesWaitingMax,
+    submit: (update, receivedAt) => post({ kind: 'update', update, receivedAt }),
+    report: (rejection) => post({ kind: 'update_rejected', rejection }),
+    count: (result) => counters.add(`update_${result}`, 1),
+  })
+  gate.setAccess(data.updateAccess)
+  return gate
+}
+
 /** Returns the engine's upstream side first, because the engine itself needs the forwarder. */
 function prepareEngine(
   { udp, descriptors }: DnsWorkerData,
@@ -472,6 +487,8 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'routing') worker.setRouting(message.routing)
   else if (message.kind === 'networks') worker.setNetworks(message.networks)
   else if (message.kind === 'forward_inquiry') worker.handleForwardRequest(message)
+  else if (message.kind === 'update_access') worker.updates.setAccess(message.access)
+  else if (message.kind === 'update_done') worker.updates.finish(message.signature, message.outcome)
   else worker.transfers.handle(message)
 })
 

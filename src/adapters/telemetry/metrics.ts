@@ -21,6 +21,7 @@ import { declareDnsLocality } from './metrics/dns-locality.ts'
 import type { DnsStats } from './metrics/dns-stats.ts'
 import { declareDnsStateMetrics } from './metrics/dns-state.ts'
 import { declareDnsTransferMetrics } from './metrics/dns-transfer.ts'
+import { declareDnsUpdateMetrics } from './metrics/dns-updates.ts'
 import { declareDnsMetrics } from './metrics/dns.ts'
 import { declareGrpcMetrics, type GrpcStats, type ObserveGrpc } from './metrics/grpc.ts'
 import { declareRecordMetrics } from './metrics/records.ts'
@@ -107,6 +108,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareDnsStateMetrics(registry, dns)
   declareDnsForward(from(dns))
   declareDnsTransferMetrics(from(dns))
+  declareDnsUpdateMetrics(from(dns))
   declareDnsLocality(from(dns))
   const observeHttp = declareHttpMetrics(registry, http)
   const observeGrpc = declareGrpcMetrics(registry, grpc)

@@ -265,12 +265,7 @@ class CommandLineParser {
     }
     this.#topics.push(this.#topics.length === 0 ? resolveCommand(value) : value)
     if (this.#command !== undefined && !SETTINGS_COMMANDS.has(this.#command)) {
-      this.#args.push(
-        this.#args.length === 0
-          ? resolveSubcommand(this.#command, value, verbsOf(this.#command))
-          : value,
-      )
-      return
+      return this.#addArgument(this.#command, value)
     }
     const command = resolveCommand(value)
     const isKnown = COMMANDS.has(command)
@@ -282,6 +277,19 @@ class CommandLineParser {
     } else {
       this.#command = command
       this.#typedCommand = value
+    }
+  }
+
+  /** A subcommand of two words, such as `key add`, becomes one argument. */
+  #addArgument(command: string, value: string): void {
+    const verbs = verbsOf(command)
+    const [first = ''] = this.#args
+    const group = verbs.filter((verb) => verb.startsWith(`${first} `))
+    if (this.#args.length === 0) this.#args.push(resolveSubcommand(command, value, verbs))
+    else if (group.length === 0) this.#args.push(value)
+    else {
+      const seconds = group.map((verb) => verb.slice(first.length + 1))
+      this.#args[0] = `${first} ${resolveSubcommand(command, value, seconds)}`
     }
   }
 

@@ -33,6 +33,7 @@ const SOURCES = new Map<string, Source>([
   ['HOST', ['hosts', 'hosts', 'ip'] satisfies SourceAt<'hosts'>],
   ['RECORD', ['records', 'records', 'name'] satisfies SourceAt<'records'>],
   ['ZONE', ['zones', 'zones', 'zone'] satisfies SourceAt<'zones'>],
+  ['ZONEKEY', ['zone/keys', 'keys', 'name'] satisfies SourceAt<'zone/keys'>],
   ['USER', ['users', '', 'name'] satisfies SourceAt<'users'>],
   ['ROLE', ['roles', '', 'role'] satisfies SourceAt<'roles'>],
 ])

@@ -10,7 +10,7 @@ import { SHORT_FLAGS } from './define-command.ts'
 const ANY_HOST = { name: '', cores: 1 }
 const COMMON_FLAGS = ['--server', '--config', '--help', '--version']
 /** The placeholders of a synopsis whose values `cairn completion names` lists. */
-const NAME_KINDS = /^\[?(SERVICE|NAMESPACE|DATAID|HOST|USER|ROLE|RECORD|ZONE)\]?$/
+const NAME_KINDS = /^\[?(SERVICE|NAMESPACE|DATAID|HOST|USER|ROLE|RECORD|ZONE|ZONEKEY)\]?$/
 
 /**
  * Generates the bash completion script, which zsh also loads through bashcompinit. The shell
@@ -40,7 +40,8 @@ export function completionScript(shell: string, specs: ReadonlyMap<string, Comma
 ${cases(switchCases)}
     *:-*=*|*:--check-config) ;;
     *:-*) flag=$last ;;
-    *) count=$((count + 1)); case $count in 1) noun=$last ;; 2) verb=$last ;; esac ;;
+    *) count=$((count + 1)); case $count:$noun:$verb in
+      1:*) noun=$last ;; 2:*) verb=$last ;; 3:zone:key) verb+=_$last ;; esac ;;
     esac
   done
   [[ $word == -* ]] && flag=
@@ -91,7 +92,7 @@ function flagCases(name: string, spec: CommandUsage): readonly string[] {
   if (name === 'server' || name === 'settings') return []
   const row = (verb: string, flags: object): string => {
     const words = [...Object.keys(flags).map((flag) => `--${flag}`), ...COMMON_FLAGS]
-    return `*:${name}:${verb}:-*) offer='${words.join(' ')}'`
+    return `*:${name}:${verb.replace(' ', '_')}:-*) offer='${words.join(' ')}'`
   }
   const verbs = Object.entries(spec.subcommands ?? {})
   return [
@@ -105,11 +106,22 @@ function argumentCases(name: string, { usage, verbs, verbHelp }: CommandUsage): 
   if (name === 'deploy') return []
   const own = usage.replace(/^(why|doctor) \S+/, '$1 SERVICE')
   const names = [...(verbHelp ?? [['*', { usage: own }] as const])].flatMap(([verb, help]) => {
-    const words = help.usage.replace(/^(record (?!add)\w+) \[?NAME\]?/, '$1 RECORD')
+    const words = help.usage
+      .replace(/^(record (?!add)\w+) \[?NAME\]?/, '$1 RECORD')
+      .replace(/^(zone key delete) KEY/, '$1 ZONEKEY')
     return words.split(' ').flatMap((word, i) => {
       const [, kind] = NAME_KINDS.exec(word) ?? []
-      return kind === undefined ? [] : `${i}:${name}:${verb}:*) kind=${kind}`
+      return kind === undefined ? [] : `${i}:${name}:${verb.replace(' ', '_')}:*) kind=${kind}`
     })
   })
-  return verbs ? [`1:${name}:*|2:help:${name}:*) offer='${verbs.join(' ')}'`, ...names] : names
+  if (verbs === undefined) return names
+  const groups = Map.groupBy(
+    verbs.map((verb) => verb.split(' ')),
+    ([first]) => first,
+  )
+  const seconds = [...groups]
+    .filter(([, all]) => all.length > 1)
+    .map(([first, all]) => `2:${name}:${first}:*) offer='${all.map((verb) => verb[1]).join(' ')}'`)
+  const firsts = `1:${name}:*|2:help:${name}:*) offer='${[...groups.keys()].join(' ')}'`
+  return [firsts, ...seconds, ...names]
 }

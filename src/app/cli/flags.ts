@@ -81,6 +81,8 @@ export function unknownVerbMessage(
   verbs: readonly string[],
 ): string {
   if (name === '') return `${command} needs a subcommand: ${verbs.join(', ')}`
+  const group = verbs.filter((verb) => verb.startsWith(`${name} `))
+  if (group.length > 0) return `${command} ${name} needs a subcommand: ${group.join(', ')}`
   const advice =
     suggestForGuess(`${command} ${name}`) ||
     suggestSpelling(name, verbs) ||

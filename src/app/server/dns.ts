@@ -31,6 +31,7 @@ import { CookieSecrets, createRateLimitData, openTlsFiles } from './dns/cookies-
 import { dnsPorts, dnsWorkerConfig, zoneTableSettings } from './dns/settings.ts'
 import { DnsForwarding } from './dns/forwarding.ts'
 import { NetworkFollower } from './dns/network-follower.ts'
+import { transferAccess } from './dns/transfer-acl.ts'
 import { createTransfers } from './dns/transfer.ts'
 import { readDnsStats } from './dns/metrics-source.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -67,7 +68,9 @@ export class DnsSubsystem {
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
   readonly #savedZones: SavedZones
-  readonly #transfers: TransferThread | undefined
+  /** Undefined until a client may transfer a zone, so that no data is kept for transfers. */
+  #transfers: TransferThread | undefined
+  readonly #createTransfers: () => TransferThread
   readonly #tls: TlsFiles | undefined
   readonly #aliases: NameAliases
   readonly #secrets: CookieSecrets
@@ -97,7 +100,9 @@ export class DnsSubsystem {
         this.history.observeDelay(seconds)
       },
     })
-    const transfers = createTransfers(settings, telemetry)
+    this.#createTransfers = () => createTransfers(settings, telemetry)
+    const transfers =
+      transferAccess(settings).rules.length > 0 ? this.#createTransfers() : undefined
     this.#transfers = transfers
     this.#savedZones = new SavedZones(resolve(settings.server.dataDir, 'saved-zones'), telemetry)
     this.#zones = new ZoneFiles({
@@ -122,9 +127,9 @@ export class DnsSubsystem {
       shared: { ...shared, emptyAnswers },
       systemd,
       logSample: settings.log.dnsSample,
-      ...(transfers === undefined ? {} : { transfers }),
       seed: () => randomBytes(4).readInt32LE(0),
     })
+    this.workers.transfers = transfers
     this.forwarding = new DnsForwarding(settings.dns, { workers: this.workers, clock, telemetry })
     this.#follower = new NetworkFollower(settings, { network, workers: this.workers, table, clock })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
@@ -139,9 +144,20 @@ export class DnsSubsystem {
   }
 
   /** What the engine needs to serve and transfer stored records. */
-  get recordPorts(): Pick<EnginePorts, 'zoneTable' | 'onRecordsServed'> {
-    const transfers = this.#transfers
-    return { zoneTable: this.#table, onRecordsServed: transfers?.changeStored.bind(transfers) }
+  get recordPorts(): Pick<EnginePorts, 'zoneTable' | 'onRecordsServed' | 'onUpdateAccess'> {
+    return {
+      zoneTable: this.#table,
+      onRecordsServed: (entries) => this.#transfers?.changeStored(entries),
+      onUpdateAccess: (access, tree) => {
+        const keys = access.keys.filter(({ transferZones }) => transferZones.length > 0)
+        if (keys.length > 0 && this.#transfers === undefined) {
+          this.workers.transfers = this.#transfers = this.#createTransfers()
+          this.#transfers.changeStored(tree.listEntries())
+        }
+        this.#transfers?.setStoredKeys(keys)
+        this.workers.setUpdateAccess(access)
+      },
+    }
   }
 
   /** Starts loading the worker threads before `start`, in parallel with other startup work. */

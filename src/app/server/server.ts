@@ -343,6 +343,7 @@ function createSubsystems(
       : { ...localPorts, peers: cluster.peers, features: cluster.peers, hangs: cluster.peers }
   const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
   engine.namespaces.aliases.onChange = (aliases) => dns.setNamespaceAliases(aliases)
+  dns.workers.updates = engine.records.updates
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)
   const pushes = (subsystems.pushes = new UdpPushes({
     subscriptions: engine.subscriptions,
@@ -490,7 +491,11 @@ function engineSettings(settings: Settings): EngineSettings {
   const dns = { answers, failOpen, aliases, keepPrimaryMs: settings.health.keepPrimaryMs }
   const logins = { loginMs, consoleSession }
   const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
-  const records = { recordsMax: settings.dns.recordsMax, isUnlocked: settings.access.unlockRecords }
+  const records = {
+    recordsMax: settings.dns.recordsMax,
+    isUnlocked: settings.access.unlockRecords,
+    transferKeys: [...settings.dns.tsigKeys.keys()],
+  }
   return { ...bounds, configs: config, health, ...dns, hookNetworks, ...logins, records }
 }
 

@@ -29,6 +29,11 @@ export const OPERATOR_ACCOUNT: AccountName = 'operator key' as AccountName
 /** The author of the audit records for changes that a single sign-on causes. */
 export const SSO_ACCOUNT: AccountName = 'single sign-on' as AccountName
 
+/** Returns the author of the dynamic updates that a key has signed. */
+export function zoneKeyAccount(key: string): AccountName {
+  return `zone key ${key}` as AccountName
+}
+
 /** Placeholder security stamp for an account that cannot log in. */
 export const NO_STAMP: SecurityStamp = '-' as SecurityStamp
 

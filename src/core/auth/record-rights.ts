@@ -20,12 +20,20 @@ export interface RecordRight {
 /** Parses `record/PATTERN`. Returns undefined for a resource of another kind. */
 export function parseRecordRight(resource: string, action: string): RecordRight | undefined {
   if (!resource.startsWith(PREFIX)) return undefined
-  const names = resource.slice(PREFIX.length).toLowerCase().replace(/\.$/, '')
-  if (names.length > PATTERN_LENGTH_MAX || !PATTERN.test(names)) {
-    throw invalid(`a resource for DNS records must have a form such as ${PREFIX}*.corp.example`)
-  }
+  const rule = `a resource for DNS records must have a form such as ${PREFIX}*.corp.example`
+  const names = parseNamePattern(resource.slice(PREFIX.length), rule)
   if (action === 'r' || action === 'w' || action === 'rw') return { names, action }
   throw invalid(`action '${action}' must be r, w or rw`)
+}
+
+/** Returns a pattern in the form of `RecordRight.names`, or throws with the message `rule`. */
+export function parseNamePattern(
+  text: string,
+  rule: string = 'a pattern of names must have a form such as *.corp.example',
+): string {
+  const names = text.toLowerCase().replace(/\.$/, '')
+  if (names.length > PATTERN_LENGTH_MAX || !PATTERN.test(names)) throw invalid(rule)
+  return names
 }
 
 export function recordResourceOf({ names }: RecordRight): string {

@@ -31,6 +31,19 @@ export const FORWARD_BUCKETS: readonly number[] = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5,
 ]
 
+/** How a dynamic update can end. */
+export const UPDATE_RESULTS = [
+  'accepted',
+  'unmet',
+  'refused',
+  'unauthenticated',
+  'repeated',
+  'limited',
+  'dropped',
+  'failed',
+] as const
+export type UpdateResult = (typeof UPDATE_RESULTS)[number]
+
 /** Names of the single-value counters and gauges. `drop_*` count unanswered queries by cause. */
 export const SCALARS = [
   'drop_short',
@@ -66,6 +79,8 @@ export const SCALARS = [
   'tsig_badsig',
   'tsig_badkey',
   'tsig_badtime',
+  ...UPDATE_RESULTS.map((result) => `update_${result}` as const),
+  'updates_waiting',
   'cache_hits',
   'cache_misses',
   'cache_stale',

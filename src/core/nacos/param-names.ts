@@ -184,6 +184,9 @@ type RecordParam =
   | 'serial'
   | 'ns'
   | 'keepRecords'
+  | 'zones'
+  | 'names'
+  | 'transfer'
   | 'wait'
 
 type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected'
@@ -266,6 +269,9 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   serial: SHORT,
   ns: 4_096,
   keepRecords: SHORT,
+  zones: 4_096,
+  names: 4_096,
+  transfer: SHORT,
   wait: SHORT,
   valid: SHORT,
   // 64 names with their commas.

@@ -71,6 +71,14 @@ type LoginResult = (typeof RESULTS)[number]
 /** The reason that a request is unauthenticated. */
 export type AuthFailure = 'none' | 'invalid' | 'expired' | 'wrong_password'
 
+/** The messages of Nacos for authentication failures, on which its console shows the login page. */
+export const AUTH_FAILURE_MESSAGES: Readonly<Record<AuthFailure, string>> = {
+  none: 'unknown user!',
+  wrong_password: 'unknown user!',
+  invalid: 'token invalid!',
+  expired: 'token expired!',
+}
+
 /** The result of authenticating a request. If `fault` is set, the account is `anonymous`. */
 export interface CallerIdentity {
   readonly account: AccountName

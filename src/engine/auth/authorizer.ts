@@ -25,6 +25,7 @@ import { TokenBucket } from './token-bucket.ts'
 import type { EngineClock } from '../ports.ts'
 import { checkLoaded, type LoadChecks } from './check-loaded.ts'
 import {
+  AUTH_FAILURE_MESSAGES,
   NO_CREDENTIALS,
   type Credentials,
   type AuthFailure,
@@ -258,22 +259,24 @@ export function internalGrant<W extends Action>(
   address: string = '',
   account: AccountName = ANONYMOUS,
 ): Grant<W> {
-  const origin = { address, credentials: NO_CREDENTIALS, sentAfter: Infinity, stalls: undefined }
-  return new AccessGrant(action, origin, { account }, () => ALL_PERMISSIONS)
+  return verifiedGrant(action, { address, stalls: undefined }, account, ALL_PERMISSIONS)
+}
+
+/** Creates a grant for a caller that the engine has identified without an account. */
+export function verifiedGrant<W extends Action>(
+  action: W,
+  source: Pick<RequestOrigin, 'address' | 'stalls' | 'isAbandoned'>,
+  account: AccountName,
+  permissions: EffectivePermissions,
+): Grant<W> {
+  const origin = { ...source, credentials: NO_CREDENTIALS, sentAfter: Infinity }
+  return new AccessGrant(action, origin, { account }, () => permissions)
 }
 
 function rejectStaleWrite<W extends Action>(grant: Grant<W>): Grant<W> {
   const isFenced = WRITE_ACTIONS.has(grant.action.action) && !('heartbeatAt' in grant.action)
   if (isFenced) grant.checkFresh()
   return grant
-}
-
-/** The messages of Nacos for authentication failures, on which its console shows the login page. */
-export const AUTH_FAILURE_MESSAGES: Readonly<Record<AuthFailure, string>> = {
-  none: 'unknown user!',
-  wrong_password: 'unknown user!',
-  invalid: 'token invalid!',
-  expired: 'token expired!',
 }
 
 const ACCESS_KEY_ADVICE =

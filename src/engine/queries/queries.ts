@@ -9,6 +9,7 @@ import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { Membership } from '../cluster/membership.ts'
 import type { DistroRecords } from '../distro/records.ts'
 import type { StoreClient } from '../store/store-client.ts'
+import type { StallDetector } from '../time/stall-detector.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { ClientConnections } from '../naming/connections.ts'
@@ -72,6 +73,7 @@ export interface Queries {
 interface QuerySources {
   readonly registry: Registry
   readonly durable: StoreClient
+  readonly stalls: StallDetector
   readonly hostRules: HostRules
   readonly naming: Naming
   readonly connections: ClientConnections

@@ -21,9 +21,10 @@ import type { EngineClock } from '../ports.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
 import type { RecordLock } from './record-lock.ts'
-import type { RecordStore } from './record-store.ts'
+import { zoneNotFound, type RecordStore } from './record-store.ts'
 import type { RecordWriter } from './record-writer.ts'
 import { runSliced } from './run-sliced.ts'
+import type { ZoneKeys } from './zone-keys.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
@@ -45,8 +46,11 @@ interface DryRun {
 }
 
 export interface ChangeRequest extends DryRun {
-  /** Applied in order, and written together or not at all. */
-  readonly edits: readonly RecordEdit[]
+  /**
+   * Applied in order, and written together or not at all. A function is called like
+   * `checkPrerequisites`, for edits that depend on the current records.
+   */
+  readonly edits: readonly RecordEdit[] | ((tree: RecordTree) => readonly RecordEdit[])
   /**
    * Throws unless the prerequisites hold. The write succeeds only if no record or zone has changed
    * since the last call.
@@ -65,6 +69,7 @@ interface RecordChangesDeps {
   readonly store: RecordStore
   readonly writer: RecordWriter
   readonly lock: RecordLock
+  readonly keys: Pick<ZoneKeys, 'leaveZone'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   readonly recordsMax: number
@@ -81,17 +86,18 @@ export class RecordChanges {
 
   /** Changes records in one conditional write, which may affect 99 names and zones. */
   change(grant: Grant<WriteRecords>, request: ChangeRequest): Promise<RecordOutcome> {
-    const { edits, checkPrerequisites } = request
+    const { edits: given, checkPrerequisites } = request
     const decide = (): RecordDraft => {
       const draft = new RecordDraft(this.#deps.store.tree)
       const rules = this.#rulesFor(grant)
+      const edits = typeof given === 'function' ? given(draft.tree) : given
       for (const { name } of edits) checkPermission(name, [], rules)
       checkPrerequisites?.(draft.tree)
       for (const edit of edits) applyEdit(draft, edit)
       for (const name of draft.names.keys()) checkChange(draft, name, rules)
       return draft
     }
-    const isFence = edits.some(({ action }) => action === 'delete')
+    const isFence = typeof given === 'function' || given.some(({ action }) => action === 'delete')
     return this.#writeOnce(grant, request, decide, { isFence })
   }
 
@@ -204,7 +210,7 @@ export class RecordChanges {
     plan: Generator<undefined, RecordDraft>,
     checkName?: (draft: RecordDraft, name: string) => void,
   ): Promise<RecordOutcome> {
-    const { writer, lock, durable, clock } = this.#deps
+    const { writer, lock, keys, durable, clock } = this.#deps
     lock.check(grant)
     if (this.#isPlanning) {
       throw new CairnError('overloaded', 'another import or deletion of a zone is running')
@@ -216,8 +222,9 @@ export class RecordChanges {
       writer.check(grant, draft)
       const steps: PlanStep[] = []
       const outcome = await runSliced(clock, summarize(draft, steps))
-      if (isDryRun !== true)
-        await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
+      if (isDryRun === true) return outcome
+      for (const [apex, { after }] of draft.zones) if (!after) await keys.leaveZone(grant, apex)
+      await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
       return outcome
     } finally {
       this.#isPlanning = false
@@ -239,11 +246,4 @@ function* summarize(draft: RecordDraft, steps: PlanStep[]): Generator<undefined,
     yield undefined
   }
   return { changes, counts }
-}
-
-export function zoneNotFound(apex: string): CairnError {
-  return new CairnError(
-    'not_found',
-    `zone ${apex} does not exist in the store; see cairn zone list`,
-  )
 }

@@ -54,13 +54,22 @@ export class RecordLock implements Disposable {
 
   check({ account }: Grant<Action>): void {
     if (!this.isLocked || account === OPERATOR_ACCOUNT) return
-    const [cause, remedy] = this.#isExposed
-      ? ['is disabled', `run cairn auth enable there, or ${SETTING}`]
-      : ['was disabled', 'check cairn user list and run cairn record unlock there']
+    const [cause, remedy] = this.#explain()
     throw new CairnError(
       'permission_denied',
       `DNS records are locked, because authentication ${cause} on the network. Only sudo cairn ` +
         `on the server can change them. To let users change them, ${remedy}`,
+    )
+  }
+
+  /** Throws while the lock applies, even to the operator key: a backup would reveal the secret. */
+  checkKeys(): void {
+    if (!this.isLocked) return
+    const [cause, remedy] = this.#explain()
+    throw new CairnError(
+      'permission_denied',
+      `this server makes no zone key, because authentication ${cause} on the network. Log in ` +
+        `to the server as root, and ${remedy}`,
     )
   }
 
@@ -85,6 +94,12 @@ export class RecordLock implements Disposable {
   [Symbol.dispose](): void {
     this.#isDue = false
     this.#retry?.[Symbol.dispose]()
+  }
+
+  #explain(): readonly [cause: string, remedy: string] {
+    return this.#isExposed
+      ? ['is disabled', `run cairn auth enable there, or ${SETTING}`]
+      : ['was disabled', 'check cairn user list and run cairn record unlock there']
   }
 
   async #store(): Promise<void> {

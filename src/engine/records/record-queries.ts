@@ -16,8 +16,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { ReadRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
-import { zoneNotFound } from './record-changes.ts'
-import type { RecordStore } from './record-store.ts'
+import { zoneNotFound, type RecordStore } from './record-store.ts'
 import { runSliced, sortInSteps } from './run-sliced.ts'
 
 /** Each scan visits every name, and an export holds them all. */

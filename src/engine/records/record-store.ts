@@ -1,5 +1,6 @@
+import { ownServerName } from '../../core/dns/compile/members.ts'
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
-import { formatName } from '../../core/dns/name.ts'
+import { formatName, ROOT } from '../../core/dns/name.ts'
 import { TYPE } from '../../core/dns/protocol.ts'
 import { listSetChanges } from '../../core/dns/stored/draft.ts'
 import {
@@ -18,6 +19,7 @@ import { isComplete, isStaged, RecordTree } from '../../core/dns/stored/record-t
 import { StoredTable } from '../../core/dns/stored/stored-table.ts'
 import type { ZoneContext } from '../../core/dns/stored/zone-plan.ts'
 import type { EntryChange } from '../../core/store/write.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock } from '../ports.ts'
 import type { EntryConsumer, StoreClient } from '../store/store-client.ts'
 import { TimeSlicer } from '../time/time-slicer.ts'
@@ -56,6 +58,9 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
   readonly loaded: Promise<void>
   /** Called when a zone or a zone file has appeared, or a restore has replaced the zones. */
   onZones: (() => void) | undefined
+  /** Called when DNS serves the whole tree again after a change of the zones or their keys. */
+  onAccess: (() => void) | undefined
+  #hasAccessChanged = true
   readonly #deps: RecordStoreDeps
   readonly #slicer: TimeSlicer
   readonly #onLoaded: () => void
@@ -70,7 +75,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     this.loaded = promise
     this.#onLoaded = resolve
     const follow = (): void => {
-      this.#publish()
+      this.announceAccess()
       this.onZones?.()
     }
     this.table = deps.zoneTable && new StoredTable(deps.zoneTable, this.tree, follow)
@@ -89,6 +94,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     const { others } = this
     return {
       others,
+      primary: formatName(ownServerName(zoneTable?.generatedZones.names[0]?.apex ?? ROOT)),
       servers: zoneTable?.serverNames.map(formatName) ?? ['ns1.nacos.'],
       negativeTtl: zoneTable?.generatedZones.names[0]?.negativeTtl ?? 0,
       seconds: Math.floor(clock.wall() / 1_000),
@@ -107,6 +113,18 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
   sourceOf(name: string): NameSource {
     const stored = { has: (apex: string): boolean => isComplete(this.tree.zones.get(apex)) }
     return findNameSource(name, stored, this.others)
+  }
+
+  /** Returns true if a stored zone answers for its own name. */
+  isServed(zone: string): boolean {
+    const { kind, apex } = this.sourceOf(zone)
+    return kind === 'stored' && apex === zone
+  }
+
+  /** Has `onAccess` called. */
+  announceAccess(): void {
+    this.#hasAccessChanged = true
+    this.#publish()
   }
 
   /** Compiles all records. Call it when the store has been read. */
@@ -183,8 +201,10 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     isLive: boolean,
   ): void {
     const isSameState = isComplete(before) === isComplete(after)
-    if (!isSameState || before?.pendingSince !== after?.pendingSince)
+    if (!isSameState || before?.pendingSince !== after?.pendingSince) {
       this.table?.updateSubtree(apex)
+      this.#hasAccessChanged = true
+    }
     // Every change of a record raises the serial by one.
     const isRoutine = isSameEntry({ ...before, serial: (before?.serial ?? 0) + 1 }, after)
     const change = describeZoneChange(apex, { before, after })
@@ -207,8 +227,17 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     if (table?.run(SLICE_STEPS) === true) return true
     if (this.#unserved.length > 0) this.#deps.onRecordsServed?.(this.#unserved)
     this.#unserved = []
+    if (this.#hasAccessChanged) this.onAccess?.()
+    this.#hasAccessChanged = false
     this.#served?.resolve()
     this.#served = undefined
     return false
   }
+}
+
+export function zoneNotFound(apex: string): CairnError {
+  return new CairnError(
+    'not_found',
+    `zone ${apex} does not exist in the store; see cairn zone list`,
+  )
 }

@@ -1,5 +1,6 @@
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
+import type { UpdateRejection } from '../../core/dns/update/outcome.ts'
 import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import { LEVELS } from '../../core/registry/features.ts'
@@ -8,14 +9,18 @@ import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
-import type { EngineClock } from '../ports.ts'
+import type { EngineClock, EnginePorts } from '../ports.ts'
 import type { StoreClient } from '../store/store-client.ts'
+import type { StallDetector } from '../time/stall-detector.ts'
+import { DynamicUpdates } from './dynamic-updates.ts'
 import { RecordChanges } from './record-changes.ts'
 import { RecordDelivery } from './record-delivery.ts'
 import { RecordLock } from './record-lock.ts'
 import { RecordQueries } from './record-queries.ts'
 import { RecordStore, type RecordStoreDeps } from './record-store.ts'
 import { RecordWriter } from './record-writer.ts'
+import { UpdateRejections } from './update-rejections.ts'
+import { ZoneKeys } from './zone-keys.ts'
 import { ZoneUpkeep } from './zone-upkeep.ts'
 
 /** How often records that did not fit in the DNS table are compiled again. */
@@ -27,9 +32,15 @@ export interface RecordSettings {
   readonly recordsMax: number
   /** The setting `access.unlock_records`. */
   readonly isUnlocked: boolean
+  /** The names in `dns.tsig_keys`, each with a final dot. */
+  readonly transferKeys?: readonly string[]
 }
 
-interface RecordsDeps extends Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'> {
+interface RecordsDeps
+  extends
+    Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'>,
+    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess'> {
+  readonly stalls: StallDetector
   readonly durable: StoreClient
   readonly audit: Audit
   readonly clock: EngineClock
@@ -46,7 +57,10 @@ export class Records implements Disposable {
   readonly changes: RecordChanges
   readonly queries: RecordQueries
   readonly delivery: RecordDelivery
+  readonly keys: ZoneKeys
+  readonly updates: DynamicUpdates
   readonly recordsMax: number
+  readonly #rejections: UpdateRejections
   readonly #deps: RecordsDeps
   readonly #upkeep: ZoneUpkeep
   #retry: Disposable | undefined
@@ -61,7 +75,12 @@ export class Records implements Disposable {
     this.lock = new RecordLock({ ...deps, ...settings })
     deps.anonymousAccess.entriesOnClose = (grant) => this.lock.entriesOnClose(grant)
     const parts = { ...deps, ...settings, store: this.store, lock: this.lock }
-    this.changes = new RecordChanges({ ...parts, writer: new RecordWriter(parts) })
+    const keys = (this.keys = new ZoneKeys(parts))
+    this.changes = new RecordChanges({ ...parts, keys, writer: new RecordWriter(parts) })
+    const rejections = (this.#rejections = new UpdateRejections(deps))
+    this.updates = new DynamicUpdates({ ...parts, keys, rejections, changes: this.changes })
+    keys.onChange = (name) => rejections.clear(name)
+    this.store.onAccess = () => deps.onUpdateAccess?.(keys.access, this.store.tree)
     this.queries = new RecordQueries(parts)
     this.delivery = new RecordDelivery(parts)
     this.#upkeep = new ZoneUpkeep(parts)
@@ -89,9 +108,16 @@ export class Records implements Disposable {
     }
     const unfinished = tree.zones.entries().filter(([, zone]) => !isComplete(zone))
     for (const [zone] of unfinished.take(FAULTS_MAX)) yield serverFault('zone_unfinished', zone)
+    // Anyone can invent a key's name, so those of stored keys come first.
+    const rank = ({ key }: UpdateRejection): number => (this.keys.find(key) === undefined ? 1 : 0)
+    const rejected = this.#rejections.lasting.toSorted((a, b) => rank(a) - rank(b))
+    for (const { key, client, reason } of rejected.slice(0, FAULTS_MAX)) {
+      yield serverFault('update_key_rejected', key, `${reason} (client ${client})`)
+    }
   }
 
   [Symbol.dispose](): void {
-    for (const part of [this.lock, this.#upkeep, this.#retry]) part?.[Symbol.dispose]()
+    for (const part of [this.lock, this.#upkeep, this.#retry, this.#rejections])
+      part?.[Symbol.dispose]()
   }
 }

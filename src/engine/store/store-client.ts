@@ -117,6 +117,13 @@ const ATTEMPTS_MAX = 20
  */
 const NEVER_MET: WritePrecondition = { key: 'withdrawn', revision: toRevision(1) }
 
+/** Other writers have won every attempt of a write, which may succeed later. */
+export class ContentionError extends CairnError {
+  constructor() {
+    super('conflict', 'the write conflicts with concurrent changes: try again')
+  }
+}
+
 interface Waiter {
   readonly isDone: () => boolean
   readonly resolve: (isDone: boolean) => void
@@ -401,8 +408,7 @@ export class StoreClient implements Disposable {
             'the change was stored, but this member has not applied it yet',
           )
         }
-        if (tries >= ATTEMPTS_MAX)
-          throw new CairnError('conflict', 'the write conflicts with concurrent changes: try again')
+        if (tries >= ATTEMPTS_MAX) throw new ContentionError()
         if (context.isStale) throw stalledRequestError()
         if (this.#deps.clock.now() > until) throw expiredRequestError()
         // Wait for the conflicting change to arrive.

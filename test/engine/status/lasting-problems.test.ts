@@ -175,6 +175,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   records_need_upgrade: records('records_need_upgrade'),
   records_hidden: records('records_hidden'),
   zone_unfinished: records('zone_unfinished'),
+  update_key_rejected: records('update_key_rejected'),
   checks_cut_off: { engine: { probes: { read: () => ({ isIsolated: true }) } } },
   clients_cut_off: { engine: { health: { isIsolated: true } } },
   backup_overdue: {

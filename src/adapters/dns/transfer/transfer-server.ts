@@ -64,10 +64,17 @@ export class TransferServer {
   readonly #running = new Map<string, Transfer>()
   readonly #waiting: Transfer[] = []
   readonly #counts = new Map<string, number>()
+  #keys: readonly TsigKey[]
   #bytes = 0
 
   constructor(options: TransferServerOptions) {
     this.#options = options
+    this.#keys = options.keys
+  }
+
+  /** The keys of the settings come first, because they win a clash of names. */
+  setStoredKeys(keys: readonly TsigKey[]): void {
+    this.#keys = [...this.#options.keys, ...keys]
   }
 
   get running(): number {
@@ -157,7 +164,7 @@ export class TransferServer {
   }
 
   #begin(transfer: Transfer): void {
-    const { zones, keys, now } = this.#options
+    const { zones, now } = this.#options
     const request = readTransferRequest(transfer.request)
     // The DNS worker has already validated the request, so this should not happen.
     if (request === undefined) return this.#refuse(transfer, RCODE.FORMERR, 'failed')
@@ -166,9 +173,11 @@ export class TransferServer {
     if (version === undefined) {
       return this.#refuse(transfer, RCODE.NOTAUTH, 'not_authoritative')
     }
+    const signer = signerFor(request.tsig, this.#keys)
+    // The key was deleted while the transfer waited.
+    if (request.tsig && !signer) return this.#refuse(transfer, RCODE.NOTAUTH, 'failed')
     const { result, records } = planTransfer(version, request.serial)
     transfer.result = result
-    const signer = signerFor(request.tsig, keys)
     transfer.messages = packMessages(records, { request, signer, now })
     for (let i = 0; i < WINDOW; i++) this.#send(transfer)
   }
@@ -206,14 +215,14 @@ export class TransferServer {
   }
 
   #refuse(transfer: Transfer, rcode: number, result: TransferResult): void {
-    const { keys, now } = this.#options
+    const { now } = this.#options
     const request = readTransferRequest(transfer.request)
     transfer.result = result
     if (request === undefined) {
       transfer.reply({ kind: 'transfer_cut', id: transfer.id })
     } else {
       transfer.kind = request.kind
-      const options: PackOptions = { request, signer: signerFor(request.tsig, keys), now }
+      const options: PackOptions = { request, signer: signerFor(request.tsig, this.#keys), now }
       const bytes = new Uint8Array(packError(rcode, options))
       transfer.reply({ kind: 'transfer_data', id: transfer.id, bytes, isLast: true })
     }

@@ -4,6 +4,7 @@ import {
   type SecondaryRequest,
 } from '../../../core/dns/transfer/secondary-requests.ts'
 import type { DnsEntry } from '../../../core/dns/stored/entries.ts'
+import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
 import type {
@@ -105,6 +106,10 @@ export class TransferThread {
 
   changeStored(entries: readonly DnsEntry[]): void {
     this.#send({ kind: 'stored', entries })
+  }
+
+  setStoredKeys(keys: readonly TsigKey[]): void {
+    this.#send({ kind: 'stored_keys', keys })
   }
 
   /** Starts notifying secondaries, including for zones that were loaded earlier. */

@@ -49,6 +49,8 @@ class TransferWorker {
       for (const apex of this.#stored.apply(command.entries).map((name) => parseName(name))) {
         if (this.#zones.find(nameKey(apex)) === undefined) this.#notifier.onZoneChanged(apex)
       }
+    } else if (command.kind === 'stored_keys') {
+      this.#server.setStoredKeys(command.keys)
     } else if (command.kind === 'start') {
       this.#notifier.start()
     } else {

@@ -80,6 +80,7 @@ export type ToTransferThread =
     }
   /** Whole writes of stored records and zones. */
   | { readonly kind: 'stored'; readonly entries: readonly DnsEntry[] }
+  | { readonly kind: 'stored_keys'; readonly keys: readonly TsigKey[] }
   | { readonly kind: 'unload'; readonly apex: Uint8Array }
   /**
    * The server can now answer secondaries, so start notifying them, including for zones loaded

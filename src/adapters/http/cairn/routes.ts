@@ -20,6 +20,7 @@ import { overrideEndpoints } from './override.ts'
 import { overviewEndpoint } from './overview.ts'
 import { persistentInstanceEndpoint } from './register.ts'
 import { recordEndpoints } from './records.ts'
+import { zoneKeyEndpoints } from './zone-keys.ts'
 import { zoneEndpoints } from './zones.ts'
 import { cairnRoleEndpoints } from './roles.ts'
 import { routingEndpoint, thresholdEndpoint } from './routing.ts'
@@ -67,6 +68,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     ...dnsStateEndpoints(deps),
     ...recordEndpoints(deps),
     ...zoneEndpoints(deps),
+    ...zoneKeyEndpoints(deps),
     settingsEndpoint(deps),
     explainEndpoint(deps),
     strictModeEndpoint(deps),

@@ -9,4 +9,5 @@ export function declareRecordMetrics({ gauge }: MetricCollectors<Records>): void
     ({ recordsMax }) => recordsMax,
   )
   gauge('cairn_dns_stored_zones', 'Stored DNS zones.', ({ store }) => store.tree.zones.size)
+  gauge('cairn_dns_zone_keys', 'Stored keys for dynamic updates.', ({ keys }) => keys.size)
 }

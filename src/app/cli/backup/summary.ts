@@ -3,6 +3,7 @@ import { readVerifiedLines } from '../../../adapters/backup/read-backup.ts'
 import { AUDIT_PREFIX } from '../../../core/auth/audit-records.ts'
 import { ADMINISTRATORS_KEY, AUTH_PREFIX } from '../../../core/auth/records.ts'
 import { LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/entries.ts'
+import { KEY_PREFIX } from '../../../core/dns/stored/zone-keys.ts'
 import { SERVICE_PREFIX } from '../../../core/registry/records.ts'
 import { PRIMARY_PREFIX } from '../../../core/roles/primary-record.ts'
 import { isFileLine } from '../../../core/store/backup-files.ts'
@@ -17,6 +18,7 @@ export class BackupSummary {
   hasFiles = false
   hasRecordLock = false
   readonly zones: Map<string, string> = new Map()
+  readonly zoneKeys: Map<string, string> = new Map()
   readonly access: Map<string, string> = new Map()
   readonly audit: Map<string, string> = new Map()
   readonly primaries: Map<string, string> = new Map()
@@ -41,9 +43,10 @@ export class BackupSummary {
     if (host === undefined) this.drainedHosts.delete(key)
     else this.drainedHosts.set(key, host)
     if (value === undefined) {
-      const parts = [this.access, this.audit, this.primaries, this.services, this.zones]
-      for (const part of parts) part.delete(key)
+      const parts = [this.access, this.audit, this.primaries, this.services]
+      for (const part of [...parts, this.zones, this.zoneKeys]) part.delete(key)
     } else if (key.startsWith(ZONE_PREFIX)) this.zones.set(key, value)
+    else if (key.startsWith(KEY_PREFIX)) this.zoneKeys.set(key, value)
     else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)
     else if (key.startsWith(AUDIT_PREFIX)) this.audit.set(key, value)
     else if (key.startsWith(PRIMARY_PREFIX)) this.primaries.set(key, value)

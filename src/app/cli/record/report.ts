@@ -70,6 +70,14 @@ export function reportOutcome(
     context.write(`${isCut ? '...\n' : ''}Record sets: ${sums}\n`)
   }
   if (dryRun && changes.length > 0) context.writeStderr('This was a dry run; nothing changed.\n')
+  return reportMissedMembers(context, missedMembers)
+}
+
+/** Names the members that `--wait` has not heard from, and returns the exit code. */
+export function reportMissedMembers(
+  context: ClientCommandContext,
+  missedMembers: readonly string[],
+): number {
   if (missedMembers.length === 0) return 0
   context.writeStderr(
     `cairn: the change is stored, but ${missedMembers.join(', ')} did not confirm serving it; ` +

@@ -34,8 +34,16 @@ type RecordFlag =
   | 'limit'
 export type RecordArgs = CommandArgs<RecordVerb, RecordFlag>
 
-type ZoneVerb = 'list' | 'show' | 'add' | 'set' | 'delete'
-type ZoneFlag = WriteFlag | 'ns' | 'soa' | 'serial' | 'keep-records'
+type ZoneVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | `key ${'list' | 'add' | 'delete'}`
+type ZoneFlag =
+  | WriteFlag
+  | 'ns'
+  | 'soa'
+  | 'serial'
+  | 'keep-records'
+  | 'names'
+  | 'types'
+  | 'transfer'
 export type ZoneArgs = CommandArgs<ZoneVerb, ZoneFlag>
 
 const WRITE_FLAGS = {
@@ -142,10 +150,28 @@ export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
         ...YES_FLAG,
       },
     },
+    'key list': { synopsis: '[ZONE]', summary: 'list the keys for dynamic updates' },
+    'key add': {
+      synopsis: 'ZONE KEY',
+      summary: 'make a key for dynamic updates, and print it once, as a file for nsupdate -k',
+      flags: {
+        names: valueFlag('PATTERN,...', 'only these names, in which * matches any text'),
+        types: valueFlag('TYPE,...', 'only records of these types'),
+        transfer: switchFlag('let the key transfer its zones, from any address'),
+        wait: WRITE_FLAGS.wait,
+      },
+    },
+    'key delete': {
+      synopsis: 'KEY',
+      summary: 'delete a key',
+      flags: { wait: WRITE_FLAGS.wait, ...YES_FLAG },
+    },
   },
   notes: `  Records need no zone. With one, unknown names get NXDOMAIN instead of being
   forwarded, and secondary servers can transfer the domain. To import or export
-  a zone file, see cairn help record.
+  a zone file, see cairn help record. For a key of several zones, separate them
+  with commas.
+    cairn zone key add corp.example dhcp --names '*.dyn.corp.example' >dhcp.key
 `,
 })
 

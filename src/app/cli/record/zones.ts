@@ -6,13 +6,15 @@ import { confirm, countOf, notFoundError } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows } from '../format-output.ts'
+import { addKey, deleteKey, listKeys } from './keys.ts'
 import { countsOf, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
 
 /** Runs `cairn zone`, and returns the exit code. */
 export function runZone(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
-  return { list, show, add: put, set: put, delete: remove }[args.verb](args, context)
+  const keyVerbs = { 'key list': listKeys, 'key add': addKey, 'key delete': deleteKey }
+  return { list, show, add: put, set: put, delete: remove, ...keyVerbs }[args.verb](args, context)
 }
 
 async function fetchZones(url: string): Promise<readonly Unvalidated<ZoneJson>[]> {

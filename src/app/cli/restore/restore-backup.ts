@@ -30,6 +30,7 @@ import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../../server/storage.ts'
 import { describeRestoredDrains } from '../backup/drained-hosts.ts'
 import { planRestoredPrimaries } from './primaries.ts'
+import { listRevivedKeys } from '../../../core/dns/stored/zone-keys.ts'
 import { planRestoredDns } from './zones.ts'
 import { backUpStoppedStore } from '../backup/stopped-store.ts'
 import type { Settings } from '../../settings/settings.ts'
@@ -237,7 +238,10 @@ async function restoreKeepingAuth(
     subject: basename(target),
   })
   for (const change of plan.changes) backup.add(change)
-  const revived = listRevivedAccess(current.access, backup.access)
+  const revived = [
+    ...listRevivedAccess(current.access, backup.access),
+    ...listRevivedKeys(current.zoneKeys, backup.zoneKeys),
+  ]
   async function* entries(): AsyncGenerator<BackupEntry, void> {
     yield* readBackup(target, identity)
     for (const change of [...plan.changes, ...primaries.changes, ...dns.changes, ...audit])

@@ -6,6 +6,7 @@ import type { AnswerPolicy, NamespacePolicy } from '../../../core/routing/answer
 import type { NameServers } from '../../../core/dns/compile/apex.ts'
 import type { ZoneTableSettings } from '../../../core/dns/compile/zone-table.ts'
 import { parseName } from '../../../core/dns/name.ts'
+import { NO_UPDATE_ACCESS } from '../../../core/dns/update/outcome.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
 import type { Build } from '../../build.ts'
 import { transferAccess } from './transfer-acl.ts'
@@ -99,6 +100,8 @@ export function dnsWorkerConfig(
     },
     access: transferAccess(settings),
     transfersPerSecond: Math.ceil(dns.transfersPerSecond / dns.workers),
+    updateAccess: NO_UPDATE_ACCESS,
+    updatesWaitingMax: Math.ceil(dns.updatesWaitingMax / dns.workers),
     forward: forwardData(settings),
     groupAliases: dns.groupAliases,
     namespaceAliases: dns.namespaceAliases,

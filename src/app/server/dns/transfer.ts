@@ -5,17 +5,13 @@ import type { Telemetry } from '../../../engine/ports.ts'
 import { keyNameOf, transferAccess } from './transfer-acl.ts'
 import type { Settings } from '../../settings/settings.ts'
 
-/**
- * Creates the zone transfer thread. Returns undefined if no client may transfer zones, so that no
- * data is kept for transfers.
- */
+/** Creates the zone transfer thread. */
 export function createTransfers(
   settings: Settings,
   telemetry: Pick<Telemetry, 'event'>,
-): TransferThread | undefined {
+): TransferThread {
   const { dns } = settings
-  const { rules, keys } = transferAccess(settings)
-  if (rules.length === 0) return undefined
+  const { keys } = transferAccess(settings)
   const secondaries = dns.secondaries.map(({ address, port, key }) => {
     return { address, port, key: key === undefined ? undefined : findTsigKey(keys, keyNameOf(key)) }
   })

@@ -270,6 +270,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '该区域暂不提供服务。',
     '如导入已中断，请重新导入。放弃导入：',
   ],
+  update_key_rejected: [
+    '{members} 持续拒绝使用密钥 {subjects} 的 DNS 更新：{detail}',
+    '该客户端的记录无法创建、修改或删除。',
+    '请修正客户端的密钥或时钟，或更换密钥。查看密钥及其限制：',
+  ],
   zone_serial_unchanged: [
     '{members} 上的区域 {subjects} 已修改，但序列号没有超过 {detail}。',
     '辅服务器继续返回旧记录。',

@@ -13,8 +13,9 @@ import { writeServfailReason } from '../why-record/servfail-reason.ts'
 import { mayTransfer, type TransferAccess } from '../transfer/access.ts'
 import type { TransferLimits } from '../transfer/limits.ts'
 import { judgeSecondary, type SecondaryRequest } from '../transfer/secondary-requests.ts'
-import { TSIG_ERROR } from '../transfer/tsig.ts'
+import { findTsigKey, isStoredKey, TSIG_ERROR } from '../transfer/tsig.ts'
 import { TsigGuard, type WallSeconds } from '../transfer/tsig-guard.ts'
+import type { UpdateGate } from '../update/update-gate.ts'
 import { ChaosAnswer } from './chaos.ts'
 import { ViewMatcher, type ViewAcl } from '../locality/views.ts'
 import { ClientSubnet } from '../locality/client-subnet.ts'
@@ -50,6 +51,8 @@ export interface ResponderSettings extends SelectionSettings {
     readonly limits?: TransferLimits
     readonly onSecondary?: (request: SecondaryRequest) => void
   }
+  /** Has the stored zones and their keys. If absent, dynamic updates get NOTIMP. */
+  readonly updates?: UpdateGate
   /** DNS cookie and response rate limiting policy. If absent, all clients are trusted. */
   readonly rrl?: RrlPolicy
   /**
@@ -70,6 +73,8 @@ export interface ResponderSettings extends SelectionSettings {
 export const TRANSFER = -1
 /** Returned instead of a response length when rate limiting drops the query. */
 export const LIMITED = -2
+/** Returned for a dynamic update that the `UpdateGate` has passed to the main thread. */
+export const UPDATE = -4
 
 /**
  * DNS header flag bits. Responses set QR and copy RD from the query; the rest are set as needed.
@@ -102,6 +107,9 @@ export class Responder {
   isFailOpen = false
   /** True if rate limiting replaced the last response with an empty, truncated one (RRL slip). */
   isSlipped = false
+  /** Set by the caller while it repeats an update whose outcome has arrived. */
+  updateRcode: number | undefined
+  readonly updates: UpdateGate | undefined
   readonly message: MessageWriter
   /**
    * Chooses the instances for answers about a service, and keeps the details of the last choice for
@@ -143,7 +151,12 @@ export class Responder {
     this.#forwarded = forwarded
     const { access, now } = settings.transfer ?? { access: NO_TRANSFER_ACCESS, now: () => 0 }
     this.#access = access
-    this.tsig = new TsigGuard(access.keys, now)
+    const updates = (this.updates = settings.updates)
+    // The setting wins a clash of names.
+    this.tsig = new TsigGuard(
+      (name) => findTsigKey(access.keys, name) ?? updates?.findKey(name),
+      now,
+    )
     this.rrl = settings.rrl
     this.message = new MessageWriter(output)
     const { message, client, query } = this
@@ -184,8 +197,8 @@ export class Responder {
   /**
    * Answers the query in `packet[base, base + length)` and writes the response to the output buffer
    * at `start`. The caller must first update `client` and any `ForwardedNames` passed to the
-   * constructor. Returns the response length, 0 for no response, `TRANSFER` or `LIMITED`. Do not
-   * send the response if `ForwardedNames.pending` is set afterwards, because it is incomplete.
+   * constructor. Returns the response length, 0 for no response, `TRANSFER`, `UPDATE` or
+   * `LIMITED`. The response is incomplete if `ForwardedNames.pending` is set afterwards.
    */
   respond(packet: DataView, base: number, length: number, start: number): number {
     const { query, message, tsig } = this
@@ -195,9 +208,12 @@ export class Responder {
     this.#isTransfer = false
     tsig.reset()
     this.selection.reset()
+    const isUpdate = query.opcode === OPCODE.UPDATE
+    if (isUpdate) verdict = this.#parseUpdate(packet, base, length)
     if (verdict === PARSE_RESULT.OK && query.tsigAt > 0)
       verdict = this.#verifyTsig(packet, base, length)
-    if (verdict === PARSE_RESULT.OK || tsig.error !== TSIG_ERROR.NONE) this.#reportSecondary()
+    const isWellFormed = verdict === PARSE_RESULT.OK || tsig.error !== TSIG_ERROR.NONE
+    if (isWellFormed && !isUpdate) this.#reportSecondary()
     if (verdict === PARSE_RESULT.OK && !this.#readSubnet(packet)) verdict = PARSE_RESULT.FORMERR_OPT
     this.isSlipped = false
     this.#resolver.qnameResult = LOOKUP_RESULT.NAME
@@ -206,7 +222,10 @@ export class Responder {
     message.isMinimal = this.rrl?.isTrusted === false
     message.at = HEADER_BYTES
     message.copy(packet, base + HEADER_BYTES, query.questionEnd - HEADER_BYTES)
-    if (verdict !== PARSE_RESULT.OK) this.#reject(verdict)
+    if (isWellFormed && isUpdate) {
+      if (!this.#answerUpdate(new Uint8Array(packet.buffer, packet.byteOffset + base, length)))
+        return UPDATE
+    } else if (verdict !== PARSE_RESULT.OK) this.#reject(verdict)
     else if (!isAdmitted) this.#finish(RCODE.BADCOOKIE, false, EDE.NONE)
     else {
       const limit = this.rrl?.precheck(query, this.client) ?? RRL_ACTION.SEND
@@ -220,6 +239,24 @@ export class Responder {
     if (limit !== RRL_ACTION.SEND) return this.#dropOrSlip(limit, start)
     tsig.sign(message)
     return message.at
+  }
+
+  /** Returns a `PARSE_RESULT`. Only an update of a stored zone is parsed in full. */
+  #parseUpdate(packet: DataView, base: number, length: number): number {
+    const { query, updates } = this
+    const verdict = query.parseUpdate(packet, base, length)
+    return updates?.hasZone(query) === true ? verdict : query.parse(packet, base, length)
+  }
+
+  /** Returns false if the response must wait for the main thread. */
+  #answerUpdate(bytes: Uint8Array): boolean {
+    const isVerified = this.tsig.key !== undefined
+    const rcode = this.updateRcode ?? this.updates?.admit(this, bytes)
+    if (rcode === undefined) return false
+    // A response that is shorter than its signed request amplifies nothing.
+    if (isVerified) this.message.isMinimal = false
+    this.#finish(this.tsig.error === TSIG_ERROR.NONE ? rcode : RCODE.NOTAUTH, false, EDE.NONE)
+    return true
   }
 
   /**
@@ -275,7 +312,12 @@ export class Responder {
   #verifyTsig(packet: DataView, base: number, length: number): number {
     const bytes = new Uint8Array(packet.buffer, packet.byteOffset + base, length)
     if (!this.tsig.verify(bytes, this.query.tsigAt)) return PARSE_RESULT.FORMERR
-    return this.tsig.error === TSIG_ERROR.NONE ? PARSE_RESULT.OK : PARSE_RESULT.NOTAUTH
+    const { error, namedKey } = this.tsig
+    if (error === TSIG_ERROR.NONE) return PARSE_RESULT.OK
+    // Most clients send a signed query before their first update.
+    const isQuery = this.query.opcode === OPCODE.QUERY
+    if (isQuery && namedKey !== undefined && isStoredKey(namedKey)) this.updates?.reject(this)
+    return PARSE_RESULT.NOTAUTH
   }
 
   /**
@@ -332,6 +374,8 @@ export class Responder {
     } else if (isIxfr && !query.hasSerial) {
       this.#finish(RCODE.FORMERR, false, EDE.NONE)
     } else if (query.class !== CLASS.IN || !this.#mayTransfer()) {
+      const { key } = this.tsig
+      if (key && isStoredKey(key)) this.updates?.reject(this, 'the key may not transfer this zone')
       this.#finish(RCODE.REFUSED, false, EDE.PROHIBITED)
     } else if (!client.isTcp) {
       this.#answerUdpIxfr()

@@ -98,6 +98,27 @@ export class DnsQuery {
     return this.questionEnd > HEADER_BYTES ? PARSE_RESULT.OK : PARSE_RESULT.COOKIE_ONLY
   }
 
+  /**
+   * Parses a dynamic update (RFC 2136 §2): the zone section as the question, and the additional
+   * section. Returns `NOTIMP` if the message does not name one zone.
+   */
+  parseUpdate(packet: DataView, base: number, length: number): number {
+    this.#reset()
+    let at = packet.getUint16(base + 4) === 1 ? this.#parseQuestion(packet, base, length) : -1
+    if (at < 0) return PARSE_RESULT.NOTIMP
+    this.questionEnd = at
+    for (let i = packet.getUint16(base + 6) + packet.getUint16(base + 8); i > 0 && at >= 0; i--) {
+      at = skipName(packet, base, at, length)
+      at = at < 0 || at + 10 > length ? -1 : at + 10 + packet.getUint16(base + at + 8)
+    }
+    for (let i = packet.getUint16(base + 10); i > 0 && at >= 0; i--) {
+      at = this.#parseRecord(packet, base, at, length, true)
+    }
+    if (at === length) return this.version === 0 ? PARSE_RESULT.OK : PARSE_RESULT.BADVERS
+    this.#fail()
+    return PARSE_RESULT.FORMERR
+  }
+
   #reset(): void {
     this.nameLength = 0
     this.labelCount = 0

@@ -2,7 +2,7 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { TYPE } from '../protocol.ts'
 import type { RecordDraft } from './draft.ts'
-import { findSet, type RecordSet } from './entries.ts'
+import { findSet, serialIn, withSerial, type RecordSet } from './entries.ts'
 import {
   checkStorableType,
   DEFAULT_RECORD_TTL,
@@ -54,6 +54,7 @@ export function parseEdits(typed: RecordEdit): readonly RecordEdit[] {
 export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
   const { action, name, type } = edit
   if (type === undefined) return draft.put(name, [])
+  if (type === TYPE.SOA) return setSoa(draft, edit)
   const sets = draft.setsOf(name)
   const before = findSet(sets, type)
   const after = action === 'delete' ? withoutValues(before, edit) : withValues(before, type, edit)
@@ -61,6 +62,14 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
     (set) => set !== before && !(action === 'set' && replacesType(type, set.type)),
   )
   draft.put(name, after === undefined ? others : [...others, after])
+}
+
+/** Replaces a zone's SOA with its serial. Only a dynamic update has such an edit. */
+function setSoa(draft: RecordDraft, { name, values: [soa], ttl }: RecordEdit): void {
+  const zone = draft.zoneAt(name)
+  if (zone === undefined || soa === undefined) return
+  const fields = { soa: withSerial(soa, 0), serial: serialIn(soa), ttl: ttl ?? zone.ttl }
+  draft.putZone(name, { ...zone, ...fields })
 }
 
 /** A name changes between addresses and an alias in one step, so that it always resolves. */

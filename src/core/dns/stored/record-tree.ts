@@ -63,6 +63,14 @@ export class RecordTree {
     else if (change.kind === 'zone') this.#putZone(change.name, change.entry)
   }
 
+  /** Returns the entries from which `apply` builds a copy of the tree. */
+  listEntries(): readonly DnsEntry[] {
+    return [...this.#nodes.values()].flatMap(({ name, entry, zone }) => [
+      ...(entry === undefined ? [] : [{ kind: 'name', name, entry } as const]),
+      ...(zone === undefined ? [] : [{ kind: 'zone', name, entry: zone } as const]),
+    ])
+  }
+
   /** Returns a name and the names below it, each before its children. */
   listSubtree(name: string, isLeftOut?: (node: NameNode) => boolean): readonly NameNode[] {
     const top = this.#nodes.get(name)

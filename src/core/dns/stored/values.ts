@@ -14,7 +14,7 @@ import { tokenize } from '../zone/tokenize.ts'
 export const DEFAULT_RECORD_TTL = 60
 /** The maximum number of values of one type at one name. */
 export const SET_VALUES_MAX = 1_000
-const TTL_MAX = 0x7fff_ffff
+export const TTL_MAX = 0x7fff_ffff
 const TXT_STRING_MAX = 255
 
 const DNSSEC_TYPES: ReadonlySet<string> = new Set(

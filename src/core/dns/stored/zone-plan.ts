@@ -15,6 +15,8 @@ const ZONES_MAX = 500
 
 export interface ZoneContext {
   readonly others: OtherZones
+  /** The name at which each member gives its own address, as the MNAME of a generated SOA. */
+  readonly primary: string
   /** The names of the members. */
   readonly servers: readonly string[]
   /** How long resolvers may cache a denial from a zone with a generated SOA, in seconds. */
@@ -40,10 +42,10 @@ export function putZone(
   context: ZoneContext,
 ): void {
   const before = draft.zoneAt(apex)
-  const { servers, negativeTtl } = context
+  const { primary, servers, negativeTtl } = context
   if (before === undefined) checkNewZone(draft, apex, context)
   const mailbox = apex.length > 200 ? 'hostmaster.' : `hostmaster.${apex}`
-  const generated = `${servers[0] ?? apex} ${mailbox} 0 3600 600 1209600 ${negativeTtl}`
+  const generated = `${primary} ${mailbox} 0 3600 600 1209600 ${negativeTtl}`
   const soa = withSerial(fields.soa ?? before?.soa ?? generated, 0)
   const ttl = fields.ttl ?? before?.ttl ?? DEFAULT_RECORD_TTL
   const isSame = isComplete(before) && before.soa === soa && before.ttl === ttl

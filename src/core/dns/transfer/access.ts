@@ -1,7 +1,7 @@
 import { hasPrefix, ipv4ToBytes } from '../../../kernel/ip.ts'
 import type { DnsClient } from '../message/client.ts'
 import { nameKey } from '../name.ts'
-import type { TsigKey } from './tsig.ts'
+import { isStoredKey, type TsigKey } from './tsig.ts'
 
 /** Permits zone transfers to one network, optionally only with a specific TSIG key. */
 export interface TransferRule {
@@ -31,7 +31,7 @@ export interface TransferAccess {
 
 /**
  * Returns true if a rule permits the client to transfer the zone. If any TSIG keys are configured,
- * unsigned requests are refused.
+ * unsigned requests are refused. A stored key transfers only its own zones, from any address.
  */
 export function mayTransfer(
   { withheld, rules, keys }: TransferAccess,
@@ -39,6 +39,7 @@ export function mayTransfer(
   client: DnsClient,
   signedBy: TsigKey | undefined,
 ): boolean {
+  if (signedBy !== undefined && isStoredKey(signedBy)) return signedBy.transferZones.includes(zone)
   if (withheld.has(zone) || (keys.length > 0 && signedBy === undefined)) return false
   return rules.some(
     (rule) =>

@@ -1,6 +1,5 @@
 import type { MessageWriter } from '../message/message-writer.ts'
 import {
-  findTsigKey,
   readTsig,
   timeOctets,
   TSIG_ERROR,
@@ -24,12 +23,15 @@ export class TsigGuard {
   error: number = TSIG_ERROR.NONE
   /** The key that signed the last query. Undefined unless verification succeeded. */
   key: TsigKey | undefined
-  readonly #keys: readonly TsigKey[]
+  /** The key that the last query named, even if verification failed. */
+  namedKey: TsigKey | undefined
+  /** The TSIG record of the last query. */
+  request: TsigRecord | undefined
+  readonly #findKey: (name: Uint8Array) => TsigKey | undefined
   readonly #now: WallSeconds
-  #request: TsigRecord | undefined
 
-  constructor(keys: readonly TsigKey[], now: WallSeconds) {
-    this.#keys = keys
+  constructor(findKey: (name: Uint8Array) => TsigKey | undefined, now: WallSeconds) {
+    this.#findKey = findKey
     this.#now = now
   }
 
@@ -40,8 +42,8 @@ export class TsigGuard {
   /** Clears the state, so that the current query counts as unsigned. */
   reset(): void {
     this.error = TSIG_ERROR.NONE
-    this.key = undefined
-    this.#request = undefined
+    this.key = this.namedKey = undefined
+    this.request = undefined
   }
 
   /**
@@ -52,8 +54,8 @@ export class TsigGuard {
     this.reset()
     const tsig = readTsig(message, at)
     if (tsig === undefined) return false
-    const key = findTsigKey(this.#keys, tsig.keyName)
-    this.#request = tsig
+    const key = (this.namedKey = this.#findKey(tsig.keyName))
+    this.request = tsig
     this.error = verifyTsig(message, tsig, key, this.#now())
     if (this.error === TSIG_ERROR.NONE) this.key = key
     return true
@@ -61,7 +63,7 @@ export class TsigGuard {
 
   /** Number of bytes that the response must leave free for its TSIG record. */
   get reserved(): number {
-    return this.#request === undefined ? 0 : tsigBytes(this.#request.keyName)
+    return this.request === undefined ? 0 : tsigBytes(this.request.keyName)
   }
 
   /**
@@ -69,7 +71,7 @@ export class TsigGuard {
    * only an error code if the query's key or signature was invalid.
    */
   sign(message: MessageWriter): void {
-    const request = this.#request
+    const request = this.request
     if (request === undefined) return
     const { start, at, view } = message
     const record = this.#recordFor(request, message.bytes.subarray(start, start + at))
@@ -84,7 +86,7 @@ export class TsigGuard {
    * carries the server's time as other data (RFC 8945 §5.2.3, §5.3.2).
    */
   #recordFor(request: TsigRecord, response: Uint8Array): Uint8Array {
-    const key = findTsigKey(this.#keys, request.keyName)
+    const key = this.namedKey
     const isSigned = this.error === TSIG_ERROR.NONE || this.error === TSIG_ERROR.BADTIME
     if (key === undefined || !isSigned) return unsignedTsig(request, this.error)
     const signer = new TsigSigner(key, request.mac)

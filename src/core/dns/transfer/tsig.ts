@@ -1,6 +1,7 @@
 import { hmacSha256 } from '../../../kernel/hash.ts'
 import { concat, u16, u32 } from '../../../kernel/bytes.ts'
-import { LABEL_MAX, lowerOctet, DOMAIN_NAME_MAX, nameKey, parseName, sameName } from '../name.ts'
+import { readName } from '../message/read-name.ts'
+import { lowerName, nameKey, parseName, sameName } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 
 /**
@@ -11,6 +12,16 @@ export interface TsigKey {
   /** The key name in lower-case wire format. */
   readonly name: Uint8Array
   readonly secret: Uint8Array
+}
+
+/** A key from the store, as opposed to one from `dns.tsig_keys`. */
+export interface StoredTsigKey extends TsigKey {
+  /** The `nameKey` of each zone that the key may transfer. */
+  readonly transferZones: readonly string[]
+}
+
+export function isStoredKey(key: TsigKey): key is StoredTsigKey {
+  return 'transferZones' in key
 }
 
 /** Error codes of the TSIG record (RFC 8945 §3). */
@@ -51,23 +62,23 @@ export function tsigBytes(keyName: Uint8Array): number {
  */
 export function readTsig(message: Uint8Array, at: number): TsigRecord | undefined {
   const view = viewOf(message)
-  const keyName = readName(message, at)
-  if (keyName === undefined) return undefined
-  const fixed = at + keyName.length
+  const owner = readName(message, at)
+  if (owner === undefined) return undefined
+  const fixed = owner.end
   if (fixed + 10 > message.length) return undefined
   const end = fixed + 10 + view.getUint16(fixed + 8)
   // The record must have class ANY and TTL 0, and end the message (RFC 8945 §4.2, §5.1).
   if (end !== message.length || view.getUint16(fixed + 2) !== CLASS.ANY) return undefined
   if (view.getUint16(fixed) !== TYPE.TSIG || view.getUint32(fixed + 4) !== 0) return undefined
   const algorithm = readName(message, fixed + 10)
-  const data = fixed + 10 + (algorithm?.length ?? 0)
+  const data = algorithm?.end ?? end
   if (algorithm === undefined || data + 16 > end) return undefined
   const macBytes = view.getUint16(data + 8)
   const after = data + 10 + macBytes
   if (after + 6 > end || after + 6 + view.getUint16(after + 4) !== end) return undefined
   return {
-    keyName,
-    algorithm,
+    keyName: lowerName(owner.name),
+    algorithm: lowerName(algorithm.name),
     seconds: view.getUint16(data) * 2 ** 32 + view.getUint32(data + 2),
     fudge: view.getUint16(data + 6),
     mac: message.slice(data + 10, after),
@@ -231,23 +242,6 @@ function isPrefix(mac: Uint8Array, expected: Uint8Array): boolean {
     differing |= (mac[i] ?? 0) ^ (expected[i] ?? 0)
   }
   return differing === 0
-}
-
-/**
- * Reads an uncompressed name and lower-cases it. Returns undefined if it is compressed or
- * malformed.
- */
-function readName(message: Uint8Array, start: number): Uint8Array | undefined {
-  let at = start
-  for (;;) {
-    const size = message[at]
-    if (size === undefined || size > LABEL_MAX) return undefined
-    at += 1 + size
-    if (at > message.length || at - start > DOMAIN_NAME_MAX) return undefined
-    if (size === 0) break
-  }
-  const name = message.slice(start, at)
-  return name.map(lowerOctet)
 }
 
 function viewOf(octets: Uint8Array): DataView {

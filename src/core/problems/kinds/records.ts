@@ -1,4 +1,4 @@
-/** The problems of a server that does not serve all stored DNS records. */
+/** The problems of stored DNS records and their updates. */
 import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
 
 export type RecordProblemCode =
@@ -6,6 +6,7 @@ export type RecordProblemCode =
   | 'records_need_upgrade'
   | 'records_hidden'
   | 'zone_unfinished'
+  | 'update_key_rejected'
 
 export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, DashboardEntry> = {
   records_unserved: {
@@ -74,6 +75,26 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       message: `The import of the zone ${subject} has not finished.`,
       advice: 'Unless it is still running, repeat the import. To give it up',
       command: `cairn zone delete ${subject}`,
+    }),
+  },
+  update_key_rejected: {
+    label: 'A key for DNS updates is rejected',
+    severity: 'warning',
+    meaning:
+      'Three requests in a row with one TSIG key were rejected. It ends with an accepted update, ' +
+      'when the key is added or deleted, or after three hours without a rejection.',
+    effect: "The client's records are not created, changed or removed.",
+    alert: {
+      name: 'CairnUpdateKeyRejected',
+      for: '5m',
+      severity: 'warning',
+      summary: 'DNS updates with the key {subject} are rejected.',
+    },
+    describe: ({ on, subject, detail }) => ({
+      message: `DNS updates with the key ${subject} keep being rejected on ${on}: ${detail}.`,
+      advice:
+        "Correct the client's key or clock, or replace the key. For the keys and their limits",
+      command: 'cairn zone key list',
     }),
   },
 }

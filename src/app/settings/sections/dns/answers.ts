@@ -31,6 +31,7 @@ export interface DnsAnswerSettings {
   readonly zone: readonly string[]
   readonly zonesDir: string
   readonly recordsMax: number
+  readonly updatesWaitingMax: number
   readonly ttlSeconds: number
   readonly negativeTtlSeconds: number
   readonly warmUpMs: Millis
@@ -97,6 +98,9 @@ export function describeDnsAnswers(define: DefineSetting, name: string): DnsAnsw
     }),
     recordsMax: define('dns.records_max', integer(0, 2_000_000), 200_000, {
       doc: 'Maximum number of stored DNS records. Zone files do not count.',
+    }),
+    updatesWaitingMax: define('dns.updates_waiting_max', integer(1, 100_000), 1_000, {
+      doc: 'Maximum dynamic updates in progress; one key may use half. The rest get SERVFAIL.',
     }),
     ttlSeconds: define('dns.ttl', wholeSeconds('0s', '3600s'), 0, {
       doc: 'TTL of service records. 0s prevents caching, so that weights apply to every query.',

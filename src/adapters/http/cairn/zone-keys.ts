@@ -1,0 +1,70 @@
+import { randomBytes } from 'node:crypto'
+import type { NewZoneKeyResponse, ZoneKeyListResponse } from '../../../api/records.ts'
+import { parseNamePattern } from '../../../core/auth/record-rights.ts'
+import { typeName } from '../../../core/dns/records/type-names.ts'
+import { parseZoneName } from '../../../core/dns/stored/names.ts'
+import { parseRecordType } from '../../../core/dns/stored/values.ts'
+import { parseKeyName } from '../../../core/dns/stored/zone-keys.ts'
+import { booleanParam, optionalParam, requiredParam } from '../../../core/nacos/params.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { admin } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { jsonReply } from './json-replies.ts'
+
+const ALGORITHM = 'hmac-sha256'
+/** The length of the hash (RFC 8945 §8). */
+const SECRET_BYTES = 32
+/** The maximum number of a key's zones, of its patterns, and of its types. */
+const ITEMS_MAX = 64
+
+/** Returns the endpoints behind `cairn zone key`. */
+export function zoneKeyEndpoints({ records }: HttpDeps): readonly AnyEndpoint[] {
+  const list = endpoint({
+    route: 'GET /zone/keys',
+    parse: () => undefined,
+    access: admin,
+    handle: (_, grant) =>
+      jsonReply({ keys: records.keys.list(grant) } satisfies ZoneKeyListResponse),
+  })
+  const add = endpoint({
+    route: 'POST /zone/key',
+    parse: ({ params }) => ({
+      name: parseKeyName(requiredParam(params, 'name')),
+      zones: parseList(requiredParam(params, 'zones'), parseZoneName),
+      names: parseList(optionalParam(params, 'names'), parseNamePattern),
+      types: parseList(optionalParam(params, 'types'), (type) => typeName(parseRecordType(type))),
+      mayTransfer: booleanParam(params, 'transfer', false),
+      isWaiting: booleanParam(params, 'wait', false),
+    }),
+    access: admin,
+    async handle({ name, isWaiting, ...limits }, grant) {
+      const secret = randomBytes(SECRET_BYTES).toString('base64')
+      await records.keys.add(grant, name, { ...limits, secret })
+      const missedMembers = isWaiting ? await records.delivery.wait([]) : []
+      const file = `key "${name}" {\n\talgorithm ${ALGORITHM};\n\tsecret "${secret}";\n};\n`
+      const key = { name, algorithm: ALGORITHM, secret, file }
+      return jsonReply({ ...key, missedMembers } satisfies NewZoneKeyResponse)
+    },
+  })
+  const remove = endpoint({
+    route: 'DELETE /zone/key',
+    parse: ({ params }) => ({
+      name: parseKeyName(requiredParam(params, 'name')),
+      isWaiting: booleanParam(params, 'wait', false),
+    }),
+    access: admin,
+    async handle({ name, isWaiting }, grant) {
+      const changed = await records.keys.remove(grant, name)
+      return jsonReply({ changed, missedMembers: isWaiting ? await records.delivery.wait([]) : [] })
+    },
+  })
+  return [list, add, remove]
+}
+
+/** An empty item is an error, so that a stray comma never lifts a limit. */
+function parseList(text: string, parse: (item: string) => string): readonly string[] {
+  const items = text === '' ? [] : text.split(',')
+  if (items.length > ITEMS_MAX) throw invalid(`a list of a key has at most ${ITEMS_MAX} items`)
+  return [...new Set(items.map((item) => parse(item.trim())))]
+}

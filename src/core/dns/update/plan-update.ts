@@ -1,0 +1,147 @@
+/**
+ * Decides what a dynamic update changes (RFC 2136 §3). As in BIND, the changes are checked before
+ * the prerequisites, so that a forbidden update is refused whatever the zone contains.
+ */
+import { CLASS, RCODE, TYPE } from '../protocol.ts'
+import { isMetaType, typeName } from '../records/type-names.ts'
+import type { RecordEdit } from '../stored/edits.ts'
+import { serialIn } from '../stored/entries.ts'
+import { checkOwnerName, isWildcard, listSuffixes } from '../stored/names.ts'
+import type { RecordTree } from '../stored/record-tree.ts'
+import { checkPermission, type RuleContext } from '../stored/rules.ts'
+import { checkStorableType, TTL_MAX, valueKey } from '../stored/values.ts'
+import { isNewerSerial } from '../transfer/serial.ts'
+import { UpdateError } from './outcome.ts'
+import type { DnsUpdate, UpdateRecord } from './read-update.ts'
+import { WorkingCopy } from './working-copy.ts'
+
+/** One write has 99 places. The rest are for the zones whose serials rise. */
+const NAMES_MAX = 90
+
+export interface KeyLimits extends Pick<RuleContext, 'mayChange'> {
+  /** Empty for all types. */
+  readonly types: readonly number[]
+}
+
+/** Returns the edits of an update. Throws an `UpdateError`, or a `CairnError` for a refusal. */
+export function planUpdate(
+  tree: RecordTree,
+  update: DnsUpdate,
+  limits: KeyLimits,
+): readonly RecordEdit[] {
+  const { zone, zoneType, changes } = update
+  if (zoneType !== TYPE.SOA) throw new UpdateError(RCODE.FORMERR, 'the zone section is not an SOA')
+  const byName = Map.groupBy(changes, ({ name }) => name)
+  if (byName.size > NAMES_MAX) {
+    const advice = 'send smaller batches, or use cairn record import'
+    throw new UpdateError(RCODE.REFUSED, `an update may change ${NAMES_MAX} names: ${advice}`)
+  }
+  const copy = new WorkingCopy(tree)
+  for (const change of changes) {
+    checkInZone(tree, zone, change.name)
+    checkForm(change)
+  }
+  for (const [name, own] of byName) {
+    const types = new Set(own.map(({ type }) => type))
+    const deleted = types.delete(TYPE.ANY) ? listDeletedTypes(copy, zone, name) : []
+    checkLimits(name, [...types, ...deleted], limits)
+  }
+  checkPrerequisites(tree, copy, update)
+  for (const change of changes) {
+    if (change.class === CLASS.IN) add(copy, zone, change)
+    else remove(copy, zone, change)
+  }
+  return copy.toEdits()
+}
+
+/** A name in a stored zone below the update's zone is outside, because the key may lack it. */
+function checkInZone(tree: RecordTree, zone: string, name: string): void {
+  if (listSuffixes(name).find((suffix) => tree.zones.has(suffix)) === zone) return
+  throw new UpdateError(RCODE.NOTZONE, `${name} is not in the zone ${zone}`)
+}
+
+/** RFC 2136 §3.4.1. */
+function checkForm(change: UpdateRecord): void {
+  const { name, type, ttl, value } = change
+  const isValid =
+    change.class === CLASS.ANY
+      ? ttl === 0 && value === undefined
+      : type !== TYPE.ANY && (change.class === CLASS.IN || (change.class === CLASS.NONE && !ttl))
+  if (!isValid || isMetaType(type)) throw malformed(change)
+  if (change.class !== CLASS.IN) return
+  checkOwnerName(name)
+  if (type !== TYPE.SOA) checkStorableType(type)
+}
+
+function checkLimits(name: string, types: readonly number[], limits: KeyLimits): void {
+  checkPermission(name, types, limits)
+  const denied = types.find((type) => limits.types.length > 0 && !limits.types.includes(type))
+  if (denied === undefined) return
+  throw new UpdateError(RCODE.REFUSED, `you may not change ${typeName(denied)} records (${name})`)
+}
+
+/** RFC 2136 §3.2. Wildcards and aliases are not followed. */
+function checkPrerequisites(tree: RecordTree, copy: WorkingCopy, update: DnsUpdate): void {
+  const expected = new Map<ReadonlyMap<string, string>, Set<string>>()
+  for (const record of update.prerequisites) {
+    const { name, type, value } = record
+    if (record.ttl !== 0) throw malformed(record)
+    checkInZone(tree, update.zone, name)
+    if (record.class === CLASS.IN && value !== undefined) {
+      const { values } = copy.setOf(name, type)
+      expected.getOrInsertComputed(values, () => new Set()).add(valueKey(type, value))
+      continue
+    }
+    const mustExist = record.class === CLASS.ANY
+    if (value !== undefined || (!mustExist && record.class !== CLASS.NONE)) throw malformed(record)
+    const isName = type === TYPE.ANY
+    const exists = (isName ? copy.typesOf(name).length : copy.setOf(name, type).values.size) > 0
+    if (exists && !mustExist) throw unmet(isName ? RCODE.YXDOMAIN : RCODE.YXRRSET)
+    if (!exists && mustExist) throw unmet(isName ? RCODE.NXDOMAIN : RCODE.NXRRSET)
+  }
+  for (const [values, keys] of expected) {
+    if (keys.size !== values.size || !keys.isSubsetOf(values)) throw unmet(RCODE.NXRRSET)
+  }
+}
+
+/** RFC 2136 §3.4.2.2. A record that does not fit its name is ignored. */
+function add(copy: WorkingCopy, zone: string, { name, type, ttl, value = '' }: UpdateRecord): void {
+  const isAlias = type === TYPE.CNAME
+  if (copy.typesOf(name).some((other) => (other === TYPE.CNAME) !== isAlias)) return
+  // RFC 4592 §4.2 and §4.4.
+  if (isWildcard(name) && (type === TYPE.NS || type === TYPE.DNAME)) return
+  if (type === TYPE.SOA) {
+    const [current = ''] = copy.setOf(name, type).values.values()
+    if (name !== zone || !isNewerSerial(serialIn(value), serialIn(current))) return
+  }
+  // RFC 2181 §8.
+  copy.add(name, type, value, ttl > TTL_MAX ? 0 : ttl)
+}
+
+/** RFC 2136 §3.4.2.3 and §3.4.2.4. A zone keeps its SOA and its last NS record. */
+function remove(copy: WorkingCopy, zone: string, { name, type, value }: UpdateRecord): void {
+  for (const each of type === TYPE.ANY ? listDeletedTypes(copy, zone, name) : [type]) {
+    const { values } = copy.setOf(name, each)
+    if (isRequired(zone, name, each) && (value === undefined || values.size === 1)) continue
+    if (value === undefined) values.clear()
+    else values.delete(valueKey(each, value))
+  }
+}
+
+/** Returns the types that the deletion of a whole name removes. */
+function listDeletedTypes(copy: WorkingCopy, zone: string, name: string): readonly number[] {
+  return copy.typesOf(name).filter((type) => !isRequired(zone, name, type))
+}
+
+function isRequired(zone: string, name: string, type: number): boolean {
+  return name === zone && (type === TYPE.SOA || type === TYPE.NS)
+}
+
+function malformed({ name, type }: UpdateRecord): UpdateError {
+  const record = `${name} ${typeName(type)}`
+  return new UpdateError(RCODE.FORMERR, `${record} has an invalid type, class, TTL or length`)
+}
+
+function unmet(rcode: number): UpdateError {
+  return new UpdateError(rcode, 'a prerequisite does not hold')
+}

@@ -1,0 +1,40 @@
+import type { SignedUpdate } from './outcome.ts'
+
+/** About 15 MB. */
+const ENTRIES_MAX = 100_000
+
+type Signature = Pick<SignedUpdate, 'key' | 'signature' | 'validUntil'>
+type Responses = Map<string, { readonly rcode: number; readonly validUntil: number }>
+
+/** The response codes of the updates whose signatures are still valid. */
+export class ReplayMemory {
+  /** By key and then by signature, oldest first. */
+  readonly #keys = new Map<string, Responses>()
+  readonly #max: number
+
+  constructor(max: number = ENTRIES_MAX) {
+    this.#max = max
+  }
+
+  find({ key, signature }: Signature): number | undefined {
+    return this.#keys.get(key)?.get(signature)?.rcode
+  }
+
+  /** At the limit, the busiest key loses an entry, so that its flood exposes no other key. */
+  add({ key, signature, validUntil }: Signature, rcode: number, unixSeconds: number): void {
+    const own = this.#keys.getOrInsertComputed(key, (): Responses => new Map())
+    own.set(signature, { rcode, validUntil })
+    let total = 0
+    let largest = own
+    for (const [name, responses] of this.#keys) {
+      for (const [oldest, response] of responses) {
+        if (response.validUntil >= unixSeconds) break
+        responses.delete(oldest)
+      }
+      if (responses.size === 0) this.#keys.delete(name)
+      if (responses.size > largest.size) largest = responses
+      total += responses.size
+    }
+    if (total > this.#max) largest.delete(largest.keys().next().value ?? '')
+  }
+}

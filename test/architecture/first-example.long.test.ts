@@ -7,6 +7,7 @@ import { TestServer } from '../support/server.ts'
 import { withPorts } from './readme-examples.ts'
 import { hasProgram } from './readme-server.ts'
 
+const ROOT = join(import.meta.dirname, '../..')
 const STEP = /first-example\.long.*\n```sh\n([^`]*)```\n(?:\n```text\n([^`]*)```)?/g
 const sortLines = (text: string) => text.trim().split('\n').toSorted()
 
@@ -14,12 +15,13 @@ test.runIf(hasProgram('dig') && hasProgram('curl'))(
   "the README's first example prints what it shows",
   async () => {
     await using server = await TestServer.start({ flags: ['--health.checks=true'] })
-    const readme = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8')
+    const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
     const ports: Record<string, number> = { 8001: await freePort(), 8002: await freePort() }
     const page = withPorts(readme, server).replaceAll(/\b800[12]\b/g, (port) => `${ports[port]}`)
     const steps = [...page.matchAll(STEP)]
     expect(steps).toHaveLength(3)
-    const shell = spawn('bash', { detached: true })
+    const env = { ...process.env, CAIRN_SERVER: server.url }
+    const shell = spawn('bash', { cwd: ROOT, env, detached: true })
     onTestFinished(() => void process.kill(-Number(shell.pid), 'SIGKILL'))
     let output = ''
     shell.stdout.on('data', (chunk) => (output += chunk))
@@ -32,8 +34,8 @@ test.runIf(hasProgram('dig') && hasProgram('curl'))(
     for (const [, script = '', shown] of steps) {
       await enter(script)
       // A busy host may need longer than the reader waits.
-      const lookup = /^dig .*/m.exec(script)?.[0] ?? ''
-      if (shown) await expect.poll(() => enter(lookup).then(sortLines)).toEqual(sortLines(shown))
+      const lookups = script.match(/^dig .*/gm)?.join('\n') ?? ''
+      if (shown) await expect.poll(() => enter(lookups).then(sortLines)).toEqual(sortLines(shown))
     }
   },
 )

@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 
-/** The rows and columns of the performance page that the README repeats, in the README's order. */
+/** The rows of the performance page that the README repeats, in the README's order. */
 const SOURCES = [
-  ['Memory under those registrations', 1, 2],
-  ['A at saturation', 1, 2],
-  ['From a zone file, 10,000 per second', 1, 2, 3, 4],
-  ['Forwarded, 1,000 per second', 1, 3, 4],
-] as const
+  'A at saturation',
+  'From a zone file, 10,000 per second',
+  'Forwarded, 1,000 per second',
+  'Memory',
+  'Memory under those registrations',
+]
+const FIGURE = /[\d.]+ (?:MiB|µs)/
 
 const rowsOf = (path: string) =>
   readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -15,14 +17,24 @@ const rowsOf = (path: string) =>
     .filter((line) => line.startsWith('| '))
     .map((line) => line.slice(2, -2).split(' | '))
 
-const figuresOf = (text = '') => text.match(/[\d.]+(?:%| MiB| µs| ms)/g) ?? []
+const figureOf = (cell = '') => FIGURE.exec(cell)?.[0] ?? ''
 
-test.each(['README.md', 'README.zh-CN.md'])('%s has the measured figures', (path) => {
-  const measured = rowsOf('docs/performance.md')
-  const expected = SOURCES.map(([name, ...columns]) => {
-    const cells = measured.find(([row]) => row === name)
-    return columns.flatMap((column) => figuresOf(cells?.[column]))
-  })
-  const shown = rowsOf(path).map(([, result]) => figuresOf(result))
-  expect(shown.filter((figures) => figures.length > 0)).toEqual(expected)
+/** Returns Cairn's figure in a row of the performance page, and the peer with the lowest one. */
+function readMeasured(name: string): readonly string[] {
+  const rows = rowsOf('docs/performance.md')
+  const index = rows.findIndex(([row]) => row === name)
+  const [, , ...peers] = rows.slice(0, index).findLast(([row]) => row === 'Measurement') ?? []
+  const [, own, ...cells] = rows[index] ?? []
+  const [best] = peers
+    .map((peer, column) => ({ peer, figure: figureOf(cells[column]) }))
+    .filter(({ figure }) => figure !== '')
+    .toSorted((a, b) => Number.parseFloat(a.figure) - Number.parseFloat(b.figure))
+  return [figureOf(own), best?.peer ?? '', best?.figure ?? '']
+}
+
+test.each(['README.md', 'README.zh-CN.md'])('%s has the figures of the best peers', (path) => {
+  const shown = rowsOf(path)
+    .filter(([, own = '']) => FIGURE.test(own))
+    .map(([, own, best = '']) => [own, best.split(/[,，]/)[0], figureOf(best)])
+  expect(shown).toEqual(SOURCES.map(readMeasured))
 })

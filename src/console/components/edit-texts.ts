@@ -18,7 +18,7 @@ interface EditTexts {
 const editTexts = defineTexts<EditTexts>(
   {
     fields: new Map([
-      ['protectThreshold', 'protection threshold'],
+      ['protectThreshold', 'protect threshold'],
       ['check', 'health check'],
       ['check.timeoutMs', 'check timeout'],
       ['check.intervalMs', 'check interval'],

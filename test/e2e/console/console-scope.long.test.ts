@@ -88,7 +88,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await browser.visit(`${url}/#/overview?namespace=${STAGING.id}`, async (page) => {
       await page.getByText(/127\.1\.1\.2:80 updated: weight 2 → 5\s*by ops/).waitFor()
       await page.getByRole('link', { name: 'Changes', exact: true }).click()
-      await page.getByRole('row', { name: 'protection threshold 0 → 0.3 ops' }).waitFor()
+      await page.getByRole('row', { name: 'protect threshold 0 → 0.3 ops' }).waitFor()
       await page.getByLabel('Go back').selectOption('1 hour ago')
       await page.getByText('No changes recorded before this time.').waitFor()
     })

@@ -189,7 +189,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
     await browser.visit(urlOf('owned'), async (page) => {
       const dialog = page.getByRole('dialog')
       const warning = dialog.getByText('The next cairn apply overwrites changes made here.')
-      await button(page, 'Edit protection threshold').click()
+      await button(page, 'Edit protect threshold').click()
       await warning.waitFor()
       await dialog.getByRole('spinbutton').fill('0.5')
       await submit(page, 'Save')

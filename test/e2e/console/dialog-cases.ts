@@ -103,11 +103,8 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
   },
   threshold: {
     route: ORDERS,
-    open: press('Edit protection threshold'),
-    fill: type(
-      { 'Protection threshold (0 to 1)': '0.1' },
-      { 'Protection threshold (0 to 1)': '0.2' },
-    ),
+    open: press('Edit protect threshold'),
+    fill: type({ 'Protect threshold (0 to 1)': '0.1' }, { 'Protect threshold (0 to 1)': '0.2' }),
     message: 'your value replaces theirs',
     stored: [SERVICE, '"protectThreshold":0.1'],
   },

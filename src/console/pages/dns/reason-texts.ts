@@ -6,7 +6,7 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
   {
     healthy: 'healthy',
     leaving: 'draining, but still returned briefly',
-    protect_threshold: 'unhealthy, but returned because the protection threshold was reached',
+    protect_threshold: 'unhealthy, but returned because the protect threshold was reached',
     fail_open: 'unhealthy, but returned because no instance is healthy',
     silent: 'heartbeat timeout',
     check_failed: 'health check failing',

@@ -65,13 +65,13 @@ export const adminTexts = defineTexts(
     instanceAdded: (address: string) =>
       `${address} added. It stays out of DNS while its first health check is pending.`,
     settings: 'Settings',
-    threshold: 'Protection threshold',
-    thresholdField: 'Protection threshold (0 to 1)',
+    threshold: 'Protect threshold',
+    thresholdField: 'Protect threshold (0 to 1)',
     thresholdDetail:
       'If the share of healthy instances falls to this value, unhealthy instances are returned ' +
       'too, so that the healthy ones are not overloaded.',
-    editThreshold: 'Edit protection threshold',
-    thresholdSaved: (value: number) => `Protection threshold set to ${number(value, 4)}.`,
+    editThreshold: 'Edit protect threshold',
+    thresholdSaved: (value: number) => `Protect threshold set to ${number(value, 4)}.`,
     owners: 'Service files',
     ownedKeys: (keys: string) => `sets ${keys}`,
     addressOverrides: 'Overrides for future instances',

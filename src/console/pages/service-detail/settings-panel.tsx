@@ -18,7 +18,7 @@ import { metadataTexts, serviceTexts } from './texts.tsx'
 import { useEdit } from '../../components/use-edit.ts'
 import { isSameHost } from '../../../kernel/address.ts'
 
-/** Shows a service's protection threshold, its owners, and the overrides that have no instance. */
+/** Shows a service's protect threshold, its owners, and the overrides that have no instance. */
 export function SettingsPanel(props: ServiceTabProps) {
   const { service } = props
   const texts = adminTexts()

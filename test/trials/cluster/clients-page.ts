@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { machine } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { retry, type Machines } from './machines.ts'
-import { readBlocks, runBlock, type Block } from './page-blocks.ts'
+import { readBlocks, readRecipe, runBlock, type Block } from './page-blocks.ts'
 import { logStep, NAMES } from './set-up.ts'
 
 export const FLOATING_ADDRESS = '10.0.0.53'
@@ -86,16 +86,27 @@ export function awaitHolder(machines: Machines, members: readonly string[]): str
   }, 30_000)
 }
 
+/** Starts HAProxy with its own recipe, and with the name servers of this page. */
+function startHaproxy(machines: Machines, client: string): void {
+  const members = readRecipe('docs/operations/cluster-clients.md', 'haproxy-members')
+  const recipe = readRecipe('docs/dns/load-balancers.md', 'haproxy')
+  const settings = recipe.replace(/^ *nameserver .*\n/m, members)
+  const frontend = 'frontend orders\n    bind :8080\n    default_backend orders\n'
+  machines.do(client, `cat >>/etc/haproxy/haproxy.cfg <<'END'\n${settings}${frontend}END`)
+  machines.do(client, 'systemctl restart haproxy')
+  logStep('Load balancers')
+}
+
 /** Runs every block of the page, and checks each client while `a` is frozen. */
 export function followClientsPage(machines: Machines, installed: string): void {
-  const sections = [...Object.values(RESOLVERS), 'Commands and units', 'Load balancers']
+  const sections = [...Object.values(RESOLVERS), 'Commands and units']
   assert.deepEqual([...new Set(BLOCKS.map(({ heading }) => heading))], sections)
   const hosts = addResolvingHosts(machines, installed)
   machines.do('b', 'cairn user add apps --role client@public --generate')
   const [key] = /cairn_\S+/.exec(machines.do('b', 'cairn user key apps')) ?? []
   run(machines, blocksOf('Commands and units'), 'floating', key)
   machines.do('a', 'kill -STOP "$(cat /run/cairn.pid)"')
-  run(machines, blocksOf('Load balancers'), 'floating')
+  startHaproxy(machines, 'floating')
   const backends = `python3 -c "import socket; s = socket.socket(socket.AF_UNIX)
 s.connect('/run/haproxy/admin.sock'); s.send(b'show servers state\\n'); print(s.makefile().read())"`
   retry(() => assert.match(machines.do('floating', backends), / 10\.9\.0\.7 /), 30_000)

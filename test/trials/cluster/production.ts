@@ -5,7 +5,7 @@ import { copyFileSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { BootedMachines } from './booted.ts'
 import { retry } from './machines.ts'
-import { runBlock } from './page-blocks.ts'
+import { readBlocks, runBlock } from './page-blocks.ts'
 import { logStep, NAMES } from './set-up.ts'
 
 const PAGE = new URL('../../../docs/production.md', import.meta.url)
@@ -34,6 +34,14 @@ function follow(script: string, shown: string): void {
   logStep(`${script}${output}`)
 }
 
+/** Runs the recipe to which the page links. The page's reader is root. */
+function setUpPrometheus(): void {
+  const recipe = readBlocks('monitoring.md').find(({ script }) => script.includes('promtool'))
+  assert.ok(recipe, 'the guide to monitoring has no recipe')
+  const script = recipe.script.replaceAll('sudo ', '').replace('apt install', 'apt install -y')
+  follow(`# on c\n${script}`, '')
+}
+
 function expectAlert(): void {
   const query = 'ALERTS{alertstate="firing",severity="critical"}'
   const alerts = on('c', `promtool query instant http://127.0.0.1:9090 '${query}'`)
@@ -49,6 +57,7 @@ await machines.add('app', '10.0.0.21')
 on('app', 'systemctl start nginx')
 
 for (const [, script = '', shown = ''] of readFileSync(PAGE, 'utf8').matchAll(BLOCK)) {
+  if (script.includes('systemctl stop')) setUpPrometheus()
   // The page tells its reader to wait for these.
   if (script.includes('\nls ')) retry(() => follow(script, shown), WAIT_MS)
   else if (script.includes('cairn status')) {

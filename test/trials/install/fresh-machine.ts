@@ -69,8 +69,8 @@ function followDocuments(leader: string): void {
     const login = ['runuser', '-l', 'ops', '-c', `set -e; cd cairn 2>/dev/null || true\n${script}`]
     run('nsenter', ['-t', leader, ...namespaces, '-r', '-w', ...login])
   }
-  const clone = blockWith('docs/getting-started.md', 'git clone')
-  type(clone.replace('ADDRESS-OF-THIS-REPOSITORY', '/srv/cairn.git'), WITH_HOST_NETWORK)
+  type(blockWith('docs/getting-started.md', 'apt install'), WITH_HOST_NETWORK)
+  type('git clone /srv/cairn.git cairn')
   type(blockWith(INSTALL_PAGE, 'systemd/install.sh'), WITH_HOST_NETWORK)
   type('cairn health --wait 60; cairn services')
   // The traffic for the dashboards adds instances to `orders`, so use another service.

@@ -4,7 +4,14 @@ import { Disturbances, PROPAGATION_MS } from './disturbances.ts'
 import { expectationsOf, type Expectation } from './expectations.ts'
 import { TIMEOUT_MS, type Answer, type History, type RecordedOperation } from './history.ts'
 import type { Period } from './schedule.ts'
-import { CHECKED_SERVICES, serversOf, uses, WEB_HOSTS, type MemberName } from './site.ts'
+import {
+  CHECKED_SERVICES,
+  serversOf,
+  UNKNOWN_SERVICE,
+  uses,
+  WEB_HOSTS,
+  type MemberName,
+} from './site.ts'
 
 /** How long an answer may be wrong while nothing says so. Members notice a failure within 10 s. */
 const SILENCE_MS = 15_000
@@ -295,8 +302,13 @@ function judgeSilence({ statuses }: History, wrong: WrongPeriod): readonly Findi
 function judgeFailingJobs({ faults, answers, statuses }: History): readonly Finding[] {
   const own = faults.filter(({ kind }) => ['call', 'no-descriptors', 'no-ports'].includes(kind))
   return own.flatMap(({ members: [member = 'a'], start, end }) => {
+    // An unknown name also gets SERVFAIL after a start, which the judge `available` bounds.
     const during = answers.filter(
-      (each) => each.member === member && each.start >= start && each.start < end,
+      (each) =>
+        each.member === member &&
+        each.service !== UNKNOWN_SERVICE &&
+        each.start >= start &&
+        each.start < end,
     )
     const series = Map.groupBy(during, ({ service, via }) => `${service} ${via}`)
     const silent = statuses.filter(({ member: asked, time, hasFailed, problems }) => {

@@ -366,9 +366,11 @@ export class ZoneTable {
     const outer = this.#dynamicApexes.find((dynamicApex) => isSubdomain(apex, dynamicApex))
     if (outer !== undefined) {
       const names = `${formatName(apex)} is inside ${formatName(outer)}`
+      const isReverse = this.#dynamic.reverse.some((zone) => zone.apex === outer)
+      const setting = isReverse ? 'dns.reverse_zones' : 'dns.zone'
       throw new CairnError(
         'conflict',
-        `${names}, which is reserved for registered services (dns.zone)`,
+        `${names}, which is reserved for registered services (${setting})`,
       )
     }
     const id = latin1(apex)

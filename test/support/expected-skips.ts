@@ -141,6 +141,7 @@ const PROGRAMS: Readonly<Record<string, RegExp>> = {
   git: /HAS_GIT/,
   kdig: /'kdig'/,
   'ldns-read-zone': /\bLDNS\b/,
+  named: /HAS_NAMED/,
   'named-checkzone': /named-checkzone|isInstalled\(BIND/,
   openssl: /hasOpenssl/,
   prometheus: /has\('prometheus'/,

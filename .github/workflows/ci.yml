@@ -26,7 +26,7 @@ jobs:
           - long:1/3
           - long:2/3
           - long:3/3
-          - cluster clients dgram
+          - cluster clients updates dgram
     container:
       image: debian:${{ matrix.debian }}
       # Tests create network and mount namespaces, and keep databases in /dev/shm.

@@ -190,6 +190,12 @@ export const TRIALS: readonly Trial[] = [
     needs: ['micromamba'],
     command: () => ['callers/run.ts'],
   },
+  {
+    name: 'updates',
+    isOnHost: true,
+    needs: ['ansible-community', 'certbot', 'kea-dhcp-ddns', 'kea-dhcp4', 'micromamba', 'pebble'],
+    command: () => ['updates/run.ts'],
+  },
   ...['clients', 'gray', 'maintainer'].map((name): Trial => ({
     name: `nacos-${name}`,
     isOnHost: true,

@@ -23,6 +23,14 @@ export const SERVER_MESSAGES: readonly (readonly [template: string, chinese: str
     'DNS records are locked, because*',
     '认证曾在网络上关闭，DNS 记录已锁定。请在服务器上运行 sudo cairn auth enable 或 sudo cairn record unlock。',
   ],
+  [
+    'this server makes no zone key, because*',
+    '认证曾在网络上关闭，无法创建密钥。请在服务器上运行 sudo cairn auth enable 或 sudo cairn record unlock。',
+  ],
+  ['the key * exists, and keeps its secret', '密钥 $1 已存在，其内容保持不变。'],
+  ['"*" is not a key name*', '“$1”不是有效的密钥名称，请使用 dhcp 这样的域名。'],
+  ['dns.tsig_keys has a key named *: choose another name', 'dns.tsig_keys 中已有密钥 $1。'],
+  ['* matches no name in *: write it in full', '$1 不匹配 $2 中的任何名称，请写出完整名称。'],
   ['user * already exists', '用户 $1 已存在。'],
   ['user * does not exist', '用户 $1 不存在。'],
   [

@@ -3,6 +3,7 @@ import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { TestServer } from '../../support/server.ts'
+import { encodeUpdate, parseKeyFile, sendUpdate } from '../../support/update-client.ts'
 import { auditLanguages } from './page-audit.ts'
 import { pressPageShortcut } from './page-shortcut.ts'
 
@@ -69,6 +70,41 @@ test.skipIf(!HAS_CHROMIUM)(
         await page.getByRole('cell', { name: 'note.lan. TXT' }).waitFor()
         expect(await page.locator('main img, main td b').count()).toBe(0)
         expect(await auditLanguages(page, 'changes of records')).toEqual([])
+      },
+      PHONE,
+    )
+  },
+)
+
+test.skipIf(!HAS_CHROMIUM)(
+  'a phone adds a key that updates its zone, and deletes it (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    for (const zone of ['lan', 'other']) await api.call('POST', `/cairn/v1/zone?name=${zone}`)
+    await browser.visit(
+      `${server.url}/#/records`,
+      async (page) => {
+        await page.getByRole('button', { name: 'Add key' }).click()
+        const dialog = page.getByRole('dialog')
+        await dialog.getByLabel('Key name').fill('dhcp')
+        await dialog.getByLabel('Zone lan').check()
+        await dialog.getByLabel('Only these types').fill('a, txt')
+        await dialog.getByRole('button', { name: 'Create' }).click()
+        const key = parseKeyFile(await dialog.locator('pre').innerText())
+        const update = (line: string): Promise<string> =>
+          sendUpdate(server.dns, encodeUpdate('lan', [line], key))
+        expect(await update('add pc.lan 60 A 10.0.0.1')).toBe('NOERROR')
+        expect(await update('add pc.lan 60 AAAA fd00::1')).toBe('REFUSED')
+        await dialog.getByRole('button', { name: 'Done' }).click()
+        await page.getByRole('row', { name: /^dhcp lan: all names A ?TXT/ }).waitFor()
+        expect(await page.content()).not.toContain(key.secret)
+        expect(await auditLanguages(page, 'zone keys')).toEqual([])
+
+        await page.getByRole('button', { name: 'Delete the key dhcp' }).click()
+        await dialog.getByRole('button', { name: 'Delete' }).click()
+        await page.getByText('A key lets a DHCP server').waitFor()
+        expect(await update('delete pc.lan')).toBe('NOTAUTH')
       },
       PHONE,
     )

@@ -157,6 +157,15 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     stored: ['GET /cairn/v1/records?name=printer', '["10.0.0.7"]'],
     isAudited: true,
   },
+  'add-zone-key': {
+    prepare: [['POST /cairn/v1/zone', { name: 'keys.example' }]],
+    route: '#/records',
+    open: press('Add key'),
+    fill: type({ 'Key name': 'dhcp', 'Only these names (optional)': 'USER.keys.example' }),
+    message: 'keeps its secret',
+    stored: ['GET /cairn/v1/zone/keys', '["ann.keys.example"]'],
+    isAudited: true,
+  },
   'drain-host': {
     route: `#/hosts/${HOST}`,
     open: press('Drain host'),

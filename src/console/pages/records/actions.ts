@@ -1,8 +1,10 @@
 import type {
+  NewZoneKeyResponse,
   RecordChangeResponse,
   RecordImportResponse,
   RecordListResponse,
   RecordSetJson,
+  ZoneKeyRemovalResponse,
 } from '../../../api/records.ts'
 import { apiGet, ApiRequestError, apiSend, type ApiParams } from '../../api/client.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
@@ -10,6 +12,7 @@ import { toastOnError } from '../../components/error-toast.ts'
 import { describeServerError } from '../../foundation/server-errors.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
+import { zoneKeyTexts } from './zone-texts.ts'
 
 export function displayName(name: string): string {
   return name.replace(/\.$/, '')
@@ -55,7 +58,23 @@ export function importRecords(form: ApiParams): Promise<RecordImportResponse> {
   return explained(apiSend<RecordImportResponse>('POST', 'cairn/v1/records/import', form))
 }
 
-export function report({ missedMembers }: RecordChangeResponse, done: string): void {
+export function addKey(form: ApiParams): Promise<NewZoneKeyResponse> {
+  return explained(apiSend<NewZoneKeyResponse>('POST', 'cairn/v1/zone/key', form))
+}
+
+export async function deleteKey(name: string): Promise<void> {
+  const texts = zoneKeyTexts()
+  const question = { title: texts.removeTitle(name), text: texts.removeEffect }
+  if (!(await confirmDialog({ ...question, confirmText: recordTexts().remove }))) return
+  const params = { name, wait: true }
+  const sent = explained(apiSend<ZoneKeyRemovalResponse>('DELETE', 'cairn/v1/zone/key', params))
+  await toastOnError(sent.then((response) => report(response, recordTexts().removed(name))))
+}
+
+export function report(
+  { missedMembers }: Pick<RecordChangeResponse, 'missedMembers'>,
+  done: string,
+): void {
   toast(missedMembers.length === 0 ? done : recordTexts().missed(missedMembers.join(', ')))
 }
 

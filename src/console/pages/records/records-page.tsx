@@ -13,7 +13,9 @@ import { currentRoute, linkTo } from '../../foundation/router.ts'
 import { deleteRecord, displayName, labelOf } from './actions.ts'
 import { ImportRecordsDialog } from './import-dialog.tsx'
 import { AddRecordDialog, EditRecordDialog } from './record-dialogs.tsx'
+import { Tags } from './tags.tsx'
 import { recordTexts } from './texts.ts'
+import { ZonePanels } from './zone-panels.tsx'
 
 /** No event announces a change of records. */
 const POLL_MS = 5_000
@@ -64,6 +66,7 @@ export function RecordsPage() {
           }
         </QueryResult>
       </section>
+      <ZonePanels />
       {open === 'add' && <AddRecordDialog {...dialog} />}
       {open === 'import' && <ImportRecordsDialog {...dialog} />}
       {typeof open === 'object' && <EditRecordDialog set={open} {...dialog} />}
@@ -108,7 +111,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
     owner !== null && texts.owner(owner),
     source !== 'stored' && texts[source],
     !isServed && texts.notServed,
-  ].filter((tag) => tag !== false)
+  ]
   return (
     <tr>
       <td>
@@ -124,13 +127,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           </div>
         ))}
         {values.length > VALUES_SHOWN && <div>…</div>}
-        <span class="tags">
-          {tags.map((tag) => (
-            <span key={tag} class="tag long">
-              {tag}
-            </span>
-          ))}
-        </span>
+        <Tags tags={tags} />
       </td>
       <td class="num narrow">{ttl}</td>
       <td class="num">

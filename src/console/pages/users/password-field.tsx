@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { Copyable } from '../../components/copyable.tsx'
 import { FormField } from '../../components/form-dialog.tsx'
+import { shellTexts } from '../../foundation/texts.ts'
 import { usersTexts } from './texts.ts'
 import { WeakPasswordNote } from '../sign-in/password-fields.tsx'
 
@@ -28,7 +29,7 @@ export function GeneratedPasswordField() {
       />
       <WeakPasswordNote password={text} />
       <p class="faint">
-        {texts.copyNow} <Copyable text={text} isShown />
+        {shellTexts().copyNow} <Copyable text={text} isShown />
       </p>
     </>
   )

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type {
   AccessResponse,
   CredentialClientsResponse,
@@ -14,6 +14,7 @@ import { FormField, FormDialog, type FormValues } from '../../components/form-di
 import { PageHeader } from '../../components/page-header.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
+import { SecretDialog } from '../../components/secret-dialog.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import {
@@ -300,7 +301,13 @@ function NewKeyDialog({
 }: Pick<DialogProps, 'refetch' | 'onClose'> & { name: string }) {
   const texts = usersTexts()
   const [key, setKey] = useState('')
-  if (key !== '') return <CreatedKeyDialog name={name} text={key} onClose={onClose} />
+  if (key !== '') {
+    return (
+      <SecretDialog title={texts.keyTitle(name)} onClose={onClose}>
+        <Copyable text={key} isShown />
+      </SecretDialog>
+    )
+  }
   return (
     <FormDialog
       name="new-key"
@@ -323,39 +330,5 @@ function NewKeyDialog({
         placeholder={texts.daysHint}
       />
     </FormDialog>
-  )
-}
-
-/**
- * Shows a new API key. Only the button closes the dialog, because the key cannot be shown again.
- */
-function CreatedKeyDialog({
-  name,
-  text,
-  onClose,
-}: {
-  name: string
-  text: string
-  onClose: () => void
-}) {
-  const texts = usersTexts()
-  const dialog = useRef<HTMLDialogElement>(null)
-  useEffect(() => dialog.current?.showModal(), [])
-  return (
-    <dialog
-      ref={dialog}
-      aria-labelledby="made-key"
-      onCancel={(event) => event.preventDefault()}
-      onClose={onClose}
-    >
-      <h2 id="made-key">{texts.keyTitle(name)}</h2>
-      <p class="quiet">{texts.copyNow}</p>
-      <p class="secret">
-        <Copyable text={text} isShown />
-      </p>
-      <div class="actions">
-        <Button variant="main" text={texts.done} onClick={() => dialog.current?.close()} />
-      </div>
-    </dialog>
   )
 }

@@ -71,7 +71,7 @@ export function helpText(topics: readonly string[], table: readonly SettingInfo[
   const spec = COMMANDS.get(topic)
   if (spec?.isFormer) return formerHelp(topic, table)
   const verb = resolveSubcommand(topic, section ?? '', verbsOf(topic))
-  const about = spec?.verbHelp?.get(verb) ?? spec
+  const about = spec?.verbHelp?.get(verb) ?? spec?.verbHelp?.get(`${verb} ${topics[2]}`) ?? spec
   if (about === undefined) return sectionHelp(topic, table)
   if (topic !== 'settings') return `${commandHelp(about)}${settingsHint(topic, table)}`
   if (section !== undefined) return sectionHelp(section, table)

@@ -49,7 +49,7 @@ export async function listKeys(args: ZoneArgs, context: ClientCommandContext): P
 export async function addKey(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
   const { positionals, flags, output } = args
   const [zones = '', name = ''] = positionals
-  // An unset shell variable must not make a key without limits.
+  // The server trims a parameter, and would make a key without limits.
   const empty = (['names', 'types'] as const).find((flag) => flags.get(flag)?.trim() === '')
   if (empty !== undefined) throw invalid(`--${empty} must not be empty`)
   const limits = { names: flags.get('names') ?? '', types: flags.get('types') ?? '' }

@@ -305,6 +305,11 @@ test.each([
   ['cairn backup ""', 2, ''],
   ['cairn config set a.yaml ""', 4, ''],
   ['cairn server --config ""', 3, ''],
+  ['cairn zone k', 2, 'key'],
+  ['cairn zone key ""', 3, 'list add delete'],
+  ['cairn zone key add c', 4, 'names ZONE c'],
+  ['cairn zone key delete d', 4, 'names ZONEKEY d'],
+  ['cairn zone key add lan dhcp --t', 6, '--types --transfer'],
 ])('a shell completes %j', (line, at, completed) => {
   // This stand-in for the command offers its own arguments.
   const script = `cairn() { shift; echo "$*" | sed 's/-- //'; }; COMP_WORDS=(${line}); COMP_CWORD=${at}; _cairn; echo "\${COMPREPLY[*]}"`

@@ -16,10 +16,12 @@ const CHANGES = [
   `POST ${API}/records/import?content=10.0.0.1+a`,
   `POST ${API}/zone?name=lan`,
   `PUT ${API}/zone?name=lan&serial=1`,
+  `POST ${API}/zone/key?name=k&zones=lan`,
+  `DELETE ${API}/zone/key?name=k`,
   `DELETE ${API}/zone?name=lan`,
   `DELETE ${API}/records/lock?`,
 ]
-const READS = ['records', 'records/export', 'records/history', 'zones'].map(
+const READS = ['records', 'records/export', 'records/history', 'zones', 'zone/keys'].map(
   (path) => `GET ${API}/${path}?`,
 )
 

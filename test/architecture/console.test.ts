@@ -19,8 +19,8 @@ test('only dialogs that edit nothing bypass FormDialog', () => {
   expect(COMPONENTS.filter((file) => /<dialog\b/.test(read(file)))).toEqual([
     'src/console/components/confirm-dialog.tsx',
     'src/console/components/form-dialog.tsx',
+    'src/console/components/secret-dialog.tsx',
     'src/console/pages/sign-in/sign-in-page.tsx',
-    'src/console/pages/users/user-page.tsx',
     'src/console/shell/shortcut-help.tsx',
   ])
 })

@@ -55,8 +55,8 @@ export function publishMembersToDns(
     const members = all.toSorted((a, b) => (a.address < b.address ? -1 : 1))
     const dnsMembers = members.map(({ address, state }): DnsMember => {
       const [host, httpPort] = splitAddress(address)
-      const facts = { isAlive: state !== 'DOWN', isSelf: address === all[0]?.address }
-      return { host: host.replace(/^\[|\]$/g, ''), httpPort, ...facts }
+      const isSelf = address === all[0]?.address
+      return { host: host.replace(/^\[|\]$/g, ''), httpPort, isAlive: state !== 'DOWN', isSelf }
     })
     const text = JSON.stringify(dnsMembers)
     if (text !== published) publish(dnsMembers)

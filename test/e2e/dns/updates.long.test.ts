@@ -61,7 +61,7 @@ test.each(['batch', 'dgram'])('each kind of rejection is logged (%s)', async (en
     [{ name: 'xfr', secret: WRONG_SECRET }, ADD, 'REFUSED', 'only transfers'],
     [key, 'add www.lan 60 A 10.0.0.1', 'REFUSED', 'records of www.lan'],
     [key, 'add pc.dyn.lan 60 TXT x', 'REFUSED', 'TXT records'],
-    [{ ...key, seconds: Math.floor(Date.now() / 1_000) - 7_200 }, ADD, 'NOTAUTH', 'min behind'],
+    [{ ...key, seconds: 1 }, ADD, 'NOTAUTH', 'min behind'],
   ] as const
   for (const [signer, line, rcode, reason] of cases) {
     await eventually(async () => {

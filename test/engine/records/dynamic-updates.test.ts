@@ -12,6 +12,10 @@ const FILE = '$TTL 60\n@ SOA ns admin 7 1d 1d 1w 5\n@ NS ns\nns A 10.0.0.1\n'
 const ADD = 'add pc.dyn.lan 60 A 10.0.0.1'
 const OTHER_SECRET = new Uint8Array(32).toBase64()
 
+function stored(name: string, secret: string): readonly [string, string] {
+  return [KEY_PREFIX + name, JSON.stringify({ secret, zones: ['lan.'] })]
+}
+
 function hosts(count: number, prefix = 'h'): readonly string[] {
   return Array.from({ length: count }, (_, i) => `add ${prefix}${i}.lan 60 A 10.0.0.1`)
 }
@@ -147,11 +151,10 @@ test('a repeated signature gets the first response, and changes nothing', async 
 
 test("the replay memory forgets expired signatures, and then the busiest key's", () => {
   const memory = new ReplayMemory(3)
-  const entry = (key: string, signature: string) => ({ key, signature, validUntil: 300 })
-  const all = [entry('a', '1'), entry('b', '2'), entry('b', '3'), entry('b', '4')]
+  const all = ['a', 'b', 'b', 'b'].map((key, i) => ({ key, signature: `${i}`, validUntil: 300 }))
   for (const each of all) memory.add(each, 0, 0)
   expect(all.map((each) => memory.find(each))).toEqual([0, undefined, 0, 0])
-  memory.add({ ...entry('c', '5'), validUntil: 600 }, 0, 301)
+  memory.add({ key: 'c', signature: '', validUntil: 600 }, 0, 301)
   expect(all.flatMap((each) => memory.find(each) ?? [])).toEqual([])
 })
 
@@ -249,8 +252,10 @@ test('dns.tsig_keys keeps its names, also against a key that is stored already',
   const member = await UpdateSite.start()
   await expect(member.addKey('xfr')).rejects.toThrow('dns.tsig_keys has a key named xfr')
   const { store } = member.site.fixture
-  const entries = [...store.entries.values()]
-  store.restore(entries.map((it) => ({ ...it, key: it.key.replace('key/all', 'key/xfr') })))
+  const renamed = Array.from(store.entries.values(), ({ key, value, revision }) => {
+    return { key: key.replace('key/all', 'key/xfr'), value, revision }
+  })
+  store.restore(renamed)
   expect(member.gate.findKey(parseName('all'))).toBeUndefined()
   expect(member.site.records.keys.list(ADMIN)).toMatchObject([{ name: 'xfr', isHidden: true }])
   expect(await member.send(encodeUpdate('lan', [ADD], member.key('xfr')))).toBe('REFUSED')
@@ -271,8 +276,6 @@ test('a key needs its zones and fitting patterns, and ends with its last zone', 
 })
 
 test('a restore lists the keys that it revives or gives their former secret', () => {
-  const stored = (name: string, secret: string) =>
-    [KEY_PREFIX + name, JSON.stringify({ secret, zones: ['lan.'] })] as const
   const current = new Map([stored('kept', SECRET), stored('new', OTHER_SECRET)])
   const backup = new Map(['kept', 'new', 'gone'].map((name) => stored(name, SECRET)))
   expect(listRevivedKeys(current, backup)).toEqual([

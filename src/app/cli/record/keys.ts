@@ -7,7 +7,6 @@ import type {
 } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { parseKeyName } from '../../../core/dns/stored/zone-keys.ts'
-import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
 import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, notFoundError, warn } from '../changes.ts'
@@ -49,9 +48,6 @@ export async function listKeys(args: ZoneArgs, context: ClientCommandContext): P
 export async function addKey(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
   const { positionals, flags, output } = args
   const [zones = '', name = ''] = positionals
-  // The server trims a parameter, and would make a key without limits.
-  const empty = (['names', 'types'] as const).find((flag) => flags.get(flag)?.trim() === '')
-  if (empty !== undefined) throw invalid(`--${empty} must not be empty`)
   const limits = { names: flags.get('names') ?? '', types: flags.get('types') ?? '' }
   const switches = { transfer: String(isOn(flags, 'transfer')), wait: String(isOn(flags, 'wait')) }
   const form = { zones, name, ...limits, ...switches }

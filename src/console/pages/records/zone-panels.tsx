@@ -29,7 +29,7 @@ export function ZonePanels() {
   const stored = zones.filter(({ source, state }) => source === 'stored' && state !== 'importing')
   if (zones.length === 0) return null
   return (
-    <div class="stack zone-panels">
+    <div class="stack lower">
       <Panel title={texts.zones}>
         <DataTable
           caption={texts.zones}

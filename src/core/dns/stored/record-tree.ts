@@ -65,10 +65,12 @@ export class RecordTree {
 
   /** Returns the entries from which `apply` builds a copy of the tree. */
   listEntries(): readonly DnsEntry[] {
-    return [...this.#nodes.values()].flatMap(({ name, entry, zone }) => [
-      ...(entry === undefined ? [] : [{ kind: 'name', name, entry } as const]),
-      ...(zone === undefined ? [] : [{ kind: 'zone', name, entry: zone } as const]),
-    ])
+    const entries: DnsEntry[] = []
+    for (const { name, entry, zone } of this.#nodes.values()) {
+      if (entry !== undefined) entries.push({ kind: 'name', name, entry })
+      if (zone !== undefined) entries.push({ kind: 'zone', name, entry: zone })
+    }
+    return entries
   }
 
   /** Returns a name and the names below it, each before its children. */

@@ -47,6 +47,11 @@ export interface RecordChangeResponse {
   readonly missedMembers: readonly string[]
 }
 
+export interface RecordEditResponse extends RecordChangeResponse {
+  /** The addresses that the name has lost and other names keep, with up to 100 of those names. */
+  readonly leftBehind: readonly { readonly address: string; readonly names: readonly string[] }[]
+}
+
 export interface RecordImportResponse extends RecordChangeResponse {
   readonly format: 'hosts' | 'zone'
   /** The lines of a hosts file with a loopback, link-local, multicast or unspecified address. */

@@ -22,9 +22,11 @@ export interface ApiResponses {
   'GET /dns/forwarding': dns.ForwardingResponse
   'DELETE /dns/cache': dns.CacheFlushResponse
   'GET /records': records.RecordListResponse
-  'POST /record': records.RecordChangeResponse
-  'PUT /record': records.RecordChangeResponse
-  'DELETE /record': records.RecordChangeResponse
+  'POST /record': records.RecordEditResponse
+  'PUT /record': records.RecordEditResponse
+  'DELETE /record': records.RecordEditResponse
+  'PUT /records/address': records.RecordChangeResponse
+  'DELETE /records/address': records.RecordChangeResponse
   'POST /records/import': records.RecordImportResponse
   'GET /records/export': records.RecordExportResponse
   'GET /records/history': records.RecordHistoryResponse

@@ -174,6 +174,7 @@ type OverrideParam = 'scope' | 'for'
 
 type RecordParam =
   | 'values'
+  | 'to'
   | 'ttl'
   | 'reverse'
   | 'zone'
@@ -259,6 +260,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   owner: 128,
   ownUnit: SHORT,
   values: 262_144,
+  to: 4 * 255,
   ttl: SHORT,
   reverse: SHORT,
   zone: 4 * 255,

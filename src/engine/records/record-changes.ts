@@ -12,8 +12,10 @@ import {
   checkSets,
   type RuleContext,
 } from '../../core/dns/stored/rules.ts'
+import { planMove, type AddressMove } from '../../core/dns/stored/shared-addresses.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
 import { putZone, type ZoneFields } from '../../core/dns/stored/zone-plan.ts'
+import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { AdminAction, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -99,6 +101,19 @@ export class RecordChanges {
     }
     const isFence = typeof given === 'function' || given.some(({ action }) => action === 'delete')
     return this.#writeOnce(grant, request, decide, { isFence })
+  }
+
+  /** Replaces or deletes an address in all names that have it and that the caller may read. */
+  move(grant: Grant<WriteRecords>, move: AddressMove, options: DryRun): Promise<RecordOutcome> {
+    const edits = (tree: RecordTree): readonly RecordEdit[] =>
+      this.#deps.store.holders
+        .namesOf(move.from)
+        .filter((name) => grant.mayAccessRecords('read', name, false))
+        .flatMap((name) => planMove(tree, name, move))
+        // This many names already exceed one write.
+        .take(CHANGES_PER_WRITE_MAX)
+        .toArray()
+    return this.change(grant, { ...options, edits })
   }
 
   /** Creates or changes a zone. A new zone adopts the records below it. */

@@ -12,8 +12,10 @@ import {
   listServedSets,
   type NameNode,
 } from '../../core/dns/stored/record-tree.ts'
+import { listAddresses } from '../../core/dns/stored/shared-addresses.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { ReadRecords } from '../auth/actions.ts'
+import { parseIpBytes } from '../../kernel/ip.ts'
+import type { ReadRecords, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
@@ -21,6 +23,8 @@ import { runSliced, sortInSteps } from './run-sliced.ts'
 
 /** Each scan visits every name, and an export holds them all. */
 const SCANS_MAX = 16
+/** The number of a name's addresses, and of each one's names, that a change looks at. */
+const SHARED_MAX = 100
 
 export interface RecordFilter {
   /** Lower-case text that the name or a value contains. */
@@ -61,6 +65,11 @@ export interface ListedZone {
   readonly state: 'served' | 'hidden' | 'importing' | 'broken'
 }
 
+export interface SharedAddress {
+  readonly address: string
+  readonly names: readonly string[]
+}
+
 type Steps<Result> = Generator<undefined, Result>
 
 interface RecordQueriesDeps {
@@ -89,6 +98,22 @@ export class RecordQueries {
   /** Returns a zone file of one stored zone, or of all stored records that the caller may read. */
   export(grant: Grant<ReadRecords>, apex: string | undefined): Promise<string> {
     return this.#scan(this.#export(grant, apex))
+  }
+
+  /** Returns the first other names that have each address of `name`, if there are any. */
+  listSharedAddresses(
+    grant: Grant<ReadRecords | WriteRecords>,
+    name: string,
+  ): readonly SharedAddress[] {
+    const { tree, holders } = this.#deps.store
+    const isListed = (other: string): boolean =>
+      other !== name && grant.mayAccessRecords('read', other, false)
+    return listAddresses(tree.nodes.get(name)?.entry)
+      .slice(0, SHARED_MAX)
+      .flatMap((address) => {
+        const names = holders.namesOf(address).take(SHARED_MAX).filter(isListed).toArray()
+        return names.length === 0 ? [] : { address, names: names.toSorted() }
+      })
   }
 
   async #scan<Result>(steps: Steps<Result>): Promise<Result> {
@@ -241,5 +266,8 @@ function matches({ name, node }: Found, set: RecordSet, filter: RecordFilter): b
     const isAsked = (filter.name ?? zone ?? type) !== undefined
     if (!isAsked) return isInName && search.includes('arpa')
   }
+  // A whole address must not find the longer ones that begin with it.
+  if (set.type === TYPE.A && parseIpBytes(search)?.length === 4)
+    return isInName || set.values.includes(search)
   return isInName || set.values.some((value) => value.toLowerCase().includes(search))
 }

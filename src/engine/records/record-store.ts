@@ -16,6 +16,7 @@ import {
 import { findFileSerial } from '../../core/dns/stored/file-records.ts'
 import { findNameSource, type NameSource } from '../../core/dns/stored/name-source.ts'
 import { isComplete, isStaged, RecordTree } from '../../core/dns/stored/record-tree.ts'
+import { AddressHolders } from '../../core/dns/stored/shared-addresses.ts'
 import { StoredTable } from '../../core/dns/stored/stored-table.ts'
 import type { ZoneContext } from '../../core/dns/stored/zone-plan.ts'
 import type { EntryChange } from '../../core/store/write.ts'
@@ -52,6 +53,7 @@ interface ReadEntry {
 export class RecordStore implements EntryConsumer<ReadEntry> {
   readonly prefix: string = DNS_PREFIX
   readonly tree: RecordTree = new RecordTree()
+  readonly holders: AddressHolders = new AddressHolders()
   /** Undefined if the engine serves no DNS. */
   readonly table: StoredTable | undefined
   /** Resolves when DNS has the records that were stored at the start. */
@@ -160,6 +162,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
       // A full sync repeats the entries that have not changed.
       if (isSameEntry(change.kind === 'name' ? entry : zone, change.entry)) continue
       this.tree.apply(change)
+      if (change.kind === 'name') this.holders.replace(change.name, entry, change.entry)
       if (this.#deps.onRecordsServed !== undefined) this.#unserved.push(change)
       if (!this.#hasStarted) continue
       const node = this.tree.nodes.get(change.name)

@@ -187,6 +187,8 @@ test.each(CALLERS)(
       if (/\/auth\/|v1\/(?:users|roles)/.test(path)) query.set('password', 'secret12')
       else query.delete('username')
       if (/\/records?$/.test(path)) query.set('type', 'TXT')
+      if (path.endsWith('/records/address')) query.set('address', '10.0.0.7')
+      if (path.endsWith('/records/address')) query.set('to', '10.0.0.8')
       if (path.endsWith('/capacity')) query.delete('group')
       // Avoid the delay applied to rapid repeated denials.
       fixture.clock.pass(2_000)

@@ -53,6 +53,8 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'POST record': 'record add nas 10.0.0.5 --reverse',
   'PUT record': 'record set nas 10.0.0.5 --ttl 5m',
   'DELETE record': 'record delete nas A',
+  'PUT records/address': 'record move 10.0.0.5 10.0.0.6',
+  'DELETE records/address': 'record delete 10.0.0.5',
   'POST records/import': 'record import FILE --domain lan --dry-run',
   'POST webhooks/test': 'webhook test team',
 }

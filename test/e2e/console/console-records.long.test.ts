@@ -110,3 +110,23 @@ test.skipIf(!HAS_CHROMIUM)(
     )
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  "an edit offers to move the host's other names (skipped without Chromium)",
+  async () => {
+    await using server = await TestServer.start()
+    using dns = new DnsClient(server.dns)
+    const body = new URLSearchParams({ content: '10.0.0.5 nas', domain: 'lan' })
+    await fetch(`${server.url}/cairn/v1/records/import`, { method: 'POST', body })
+    await browser.visit(`${server.url}/#/records`, async (page) => {
+      await page.getByRole('button', { name: 'Actions for nas.lan A' }).click()
+      await page.getByRole('button', { name: 'Edit' }).click()
+      await page.locator('dialog [name=values]').fill('10.0.0.6')
+      await page.getByRole('button', { name: 'Save' }).click()
+      const offer = page.getByRole('dialog', { name: 'other names of 10.0.0.5 to 10.0.0.6' })
+      await offer.getByRole('button', { name: 'Save' }).click()
+      await page.getByRole('row', { name: 'nas A 10.0.0.6' }).waitFor()
+      expect(await dns.addresses('nas')).toEqual(['10.0.0.6'])
+    })
+  },
+)

@@ -1,5 +1,6 @@
 import type {
   RecordChangeResponse,
+  RecordEditResponse,
   RecordExportResponse,
   RecordHistoryResponse,
   RecordImportResponse,
@@ -10,6 +11,11 @@ import { typeName } from '../../../core/dns/records/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
 import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
 import type { RecordTree } from '../../../core/dns/stored/record-tree.ts'
+import {
+  followAliases,
+  listAddresses,
+  parseMove,
+} from '../../../core/dns/stored/shared-addresses.ts'
 import { parseRecordType, parseTtl } from '../../../core/dns/stored/values.ts'
 import type { ParamName } from '../../../core/nacos/param-names.ts'
 import {
@@ -63,6 +69,8 @@ export function recordEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [
     listEndpoint(deps),
     ...changes,
+    moveEndpoint(deps, 'PUT'),
+    moveEndpoint(deps, 'DELETE'),
     importEndpoint(deps),
     exportAll,
     historyEndpoint(deps),
@@ -120,8 +128,33 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const checkPrerequisites = (tree: RecordTree): void =>
         precondition(readSets(tree, typed.name, edits))
       const request = { edits, isDryRun, checkPrerequisites }
-      const outcome = await deps.records.changes.change(grant, request)
-      return jsonReply(await confirmOutcome(deps, outcome, isWaiting, typed.name))
+      const { changes, queries, store } = deps.records
+      const shared = queries.listSharedAddresses(grant, typed.name)
+      const outcome = await changes.change(grant, request)
+      const kept = [...followAliases(store.tree, typed.name)].flatMap((name) =>
+        listAddresses(store.tree.nodes.get(name)?.entry),
+      )
+      const leftBehind = isDryRun ? [] : shared.filter(({ address }) => !kept.includes(address))
+      const response = await confirmOutcome(deps, outcome, isWaiting, typed.name)
+      return jsonReply({ ...response, leftBehind } satisfies RecordEditResponse)
+    },
+  })
+}
+
+function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
+  return endpoint({
+    route: `${method} /records/address`,
+    parse: ({ params }) => ({
+      move: parseMove(
+        requiredParam(params, 'address'),
+        method === 'PUT' ? requiredParam(params, 'to') : undefined,
+      ),
+      ...parseWriteFlags(params),
+    }),
+    access: writesRecords,
+    async handle({ move, isDryRun, isWaiting }, grant) {
+      const outcome = await deps.records.changes.move(grant, move, { isDryRun })
+      return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
     },
   })
 }

@@ -1,11 +1,14 @@
+import { isIP } from 'node:net'
 import type {
   PastRecordChangeJson,
+  RecordEditResponse,
   RecordExportResponse,
   RecordHistoryResponse,
   RecordListResponse,
   RecordSetJson,
 } from '../../../api/records.ts'
 import { typeNumber } from '../../../core/dns/records/type-names.ts'
+import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
@@ -15,8 +18,14 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { importFile } from './import.ts'
-import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
-import { askUpstream } from './upstream.ts'
+import {
+  listChanges,
+  reportOutcome,
+  sendChange,
+  type ChangeRequest,
+  type RawOutcome,
+} from './report.ts'
+import { askUpstream, warnOfUnknownTarget } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 
 type RawSet = Unvalidated<RecordSetJson>
@@ -30,7 +39,7 @@ const SOURCE_NOTES: Readonly<Record<string, string>> = {
 
 /** Runs `cairn record`, and returns the exit code. */
 export function runRecord(args: RecordArgs, context: ClientCommandContext): Promise<number> {
-  const changes = { add: put, set: put, delete: remove, import: importFile, unlock }
+  const changes = { add: put, set: put, move, delete: remove, import: importFile, unlock }
   return { list, show, history, export: exportRecords, ...changes }[args.verb](args, context)
 }
 
@@ -125,6 +134,13 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
   if (verb === 'add' && outcome.changed !== true)
     warn(context, `${record.name} already has that value`)
   const own = new Set(listChanges(outcome).map(({ type }) => type))
+  const values = record.values.split('\n')
+  const alias = listChanges(outcome).find(({ type, to }) => type === 'CNAME' && to !== '')
+  warnLeftBehind(context, outcome, (address) => {
+    const isSameFamily = (value: string): boolean => isIP(value) === isIP(address)
+    return ['move', address, alias ? record.name : (values.find(isSameFamily) ?? record.name)]
+  })
+  if (alias !== undefined) await warnOfUnknownTarget(context, values[0] ?? '')
   if (upstream.length === 0 || own.size === 0) return code
   const hidden = own.has('CNAME')
     ? []
@@ -149,16 +165,50 @@ async function listUpstreamTypes(url: string, name: string): Promise<readonly st
   return [...new Set([first, ...others].flatMap(({ types }) => types))]
 }
 
+/** Names the other names that keep an address which a name has lost, and how to change them. */
+function warnLeftBehind(
+  context: ClientCommandContext,
+  outcome: RawOutcome,
+  remedyFor: (address: string) => readonly string[],
+): void {
+  const { leftBehind } = asObject<RecordEditResponse>(outcome)
+  for (const shared of asObjects<RecordEditResponse['leftBehind'][number]>(leftBehind)) {
+    const address = asString(shared.address)
+    const command = formatCommand('record', remedyFor(address))
+    const names = listNames(asStrings(shared.names).map((name) => name.slice(0, -1)))
+    warn(
+      context,
+      `${address} is still the address of ${names}; if it should not be, run: ${command}`,
+    )
+  }
+}
+
+async function move(args: RecordArgs, context: ClientCommandContext): Promise<number> {
+  const [address = '', to = ''] = args.positionals
+  const outcome = await sendChange(args, context, ['PUT', 'records/address', { address, to }])
+  if (outcome.changed !== true) warn(context, `no other name has the address ${address}`)
+  else if (isIP(to) === 0) await warnOfUnknownTarget(context, to)
+  return reportOutcome(args, context, outcome)
+}
+
 async function remove(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const record = parseRecord(args)
-  const request: ChangeRequest = ['DELETE', 'record', record]
+  const isAddress = args.positionals.length === 1 && isIP(record.name) !== 0
+  const request: ChangeRequest = isAddress
+    ? ['DELETE', 'records/address', { address: record.name }]
+    : ['DELETE', 'record', record]
   if (args.mayAsk && context.ask !== undefined && !isOn(args.flags, 'dry-run')) {
     const { length } = listChanges(await sendChange(args, context, request, true))
     const what = record.values.replaceAll('\n', ', ') || countOf(length, 'record set')
     if (length > 0) await confirm(args, context, `Delete ${what} of ${record.name}?`)
   }
   const outcome = await sendChange(args, context, request)
-  if (outcome.changed === true) return reportOutcome(args, context, outcome)
+  if (outcome.changed === true) {
+    const code = reportOutcome(args, context, outcome)
+    warnLeftBehind(context, outcome, (address) => ['delete', address])
+    return code
+  }
+  if (isAddress) throw notFoundError('record', record.name)
   const others = await fetchSets(context.url, { name: record.name, type: record.type })
   const fixed = others.find(({ source }) => source !== 'stored')
   if (fixed !== undefined && others.every(({ source }) => source !== 'stored')) {

@@ -1,6 +1,7 @@
-/** Asks what the upstream servers answer for a name, before a record or a zone hides that. */
+/** Asks what a name resolves to, before a record or a zone hides it, or an alias points to it. */
 import type { AnswerRecordJson, DnsExplainResponse } from '../../../api/dns.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 import { asObject, asObjects, asString } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
 import { confirm, warn } from '../changes.ts'
@@ -18,15 +19,33 @@ export interface UpstreamAnswer {
   readonly file?: string | undefined
 }
 
+/** Returns undefined if the server cannot tell in time. */
+function explain(url: string, name: string, type: string): Promise<unknown> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  return callCairnApi(url, 'GET', 'dns/explain', { name, type }, signal).catch(() => undefined)
+}
+
+/** Warns of an alias whose target does not exist, which is usually a typing error. */
+export async function warnOfUnknownTarget(
+  context: ClientCommandContext,
+  target: string,
+): Promise<void> {
+  // Without the final dot, a single label would mean a service.
+  const name = target.endsWith('.') ? target : `${target}.`
+  const { rcode } = asObject<DnsExplainResponse>(await explain(context.url, name, 'A'))
+  if (rcode !== 'NXDOMAIN') return
+  warn(
+    context,
+    `${target} does not exist, so the alias does not resolve; see ${formatCommand('why', [name])}`,
+  )
+}
+
 export async function askUpstream(
   url: string,
   name: string,
   type: string,
 ): Promise<UpstreamAnswer> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS)
-  const response = await callCairnApi(url, 'GET', 'dns/explain', { name, type }, signal).catch(
-    () => undefined,
-  )
+  const response = await explain(url, name, type)
   const explanation = asObject<DnsExplainResponse>(response)
   const { rcode, answer, place, forwarded, name: asked } = explanation
   const { kind } = asObject<DnsExplainResponse['place']>(place)

@@ -16,6 +16,7 @@ type RecordVerb =
   | 'show'
   | 'add'
   | 'set'
+  | 'move'
   | 'delete'
   | 'import'
   | 'export'
@@ -76,9 +77,14 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
       summary: "replace a name's values of one type, or its addresses with an alias",
       flags: VALUE_FLAGS,
     },
+    move: {
+      synopsis: 'ADDRESS TO',
+      summary: 'give all names that have an address another address, or make them aliases',
+      flags: WRITE_FLAGS,
+    },
     delete: {
       synopsis: 'NAME [TYPE] [VALUE...]',
-      summary: 'delete values, all records of a type, or all records of a name',
+      summary: 'delete values, a type or all records of a name; or an address from all names',
       flags: { ...WRITE_FLAGS, ...YES_FLAG },
     },
     import: {
@@ -112,6 +118,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
     cairn record add nas.corp.example 10.0.0.5 --reverse
     cairn record add '*.apps.corp.example' ingress.nacos
     cairn record add corp.example MX '10 mail.corp.example'
+    cairn record move 10.0.0.5 10.0.0.6
     cairn record import /etc/hosts --domain corp.example
 `,
 })

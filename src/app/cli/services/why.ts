@@ -330,7 +330,8 @@ async function explain(args: ServiceArgs, url: string): Promise<RawExplanation> 
   const forward = String(args.flags.has('type'))
   const explanation = await fetchExplanation(args, url, { ...typed, forward })
   const { kind } = asObject<DnsExplainResponse['place']>(explanation.place)
-  const isFinal = args.flags.has('type') || kind === 'service' || kind === 'none'
+  const isUnknown = kind === 'none' && !asString(explanation.source).startsWith('the stored')
+  const isFinal = args.flags.has('type') || kind === 'service' || isUnknown
   return isFinal ? explanation : fetchExplanation(args, url, { type: 'A', ...typed })
 }
 

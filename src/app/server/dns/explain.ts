@@ -80,7 +80,11 @@ export function createExplainHandler(
     const name = `${question.name.toLowerCase()}.`
     const isRecord = found.service === undefined && deps.records.tree.nodes.get(name)?.entry
     const own = isRecord && found.name !== name ? explain({ ...question, name }) : found
-    const explanation = { ...own, source: describeSource(deps.records, own) }
+    const source = describeSource(deps.records, own)
+    const isDangling =
+      source?.startsWith('the stored') && own.rcode === 'NXDOMAIN' && own.answers.length > 0
+    const hint = own.hint ?? (isDangling ? "the alias's target does not exist" : undefined)
+    const explanation = { ...own, source, hint }
     if (explanation.cnameTarget === undefined)
       return addForwarded(deps, noteRejectedFile(deps, explanation), question, grant)
     if (!isReadable(explanation, grant)) return explanation

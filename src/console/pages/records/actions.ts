@@ -1,6 +1,7 @@
 import type {
   NewZoneKeyResponse,
   RecordChangeResponse,
+  RecordEditResponse,
   RecordImportResponse,
   RecordListResponse,
   RecordSetJson,
@@ -36,11 +37,18 @@ export async function addRecord(form: ApiParams): Promise<void> {
 }
 
 /** Saves a set unless `from` has changed, or a set of its new type has appeared. */
-export async function saveRecord(from: RecordSetJson, form: ApiParams): Promise<void> {
+export async function saveRecord(
+  from: RecordSetJson,
+  form: ApiParams,
+  refetch: () => void,
+): Promise<void> {
   const expected = JSON.stringify({ [String(form['type'])]: null, ...expectationOf(from) })
   const params = { ...form, name: from.name, expected, wait: true }
-  const response = await explained(apiSend<RecordChangeResponse>('PUT', 'cairn/v1/record', params))
+  const response = await explained(apiSend<RecordEditResponse>('PUT', 'cairn/v1/record', params))
   report(response, recordTexts().saved(displayName(from.name)))
+  const [to = ''] = form['type'] === 'CNAME' ? [from.name] : String(form['values']).split('\n')
+  // The edit dialog closes meanwhile.
+  void offerMove(response, to.trim()).then(refetch)
 }
 
 export async function deleteRecord(set: RecordSetJson): Promise<void> {
@@ -50,8 +58,35 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   if (!(await confirmDialog({ title, text, confirmText: texts.remove }))) return
   const { name, type } = set
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
-  const sent = explained(apiSend<RecordChangeResponse>('DELETE', 'cairn/v1/record', params))
-  await toastOnError(sent.then((response) => report(response, texts.removed(labelOf(set)))))
+  const sent = explained(apiSend<RecordEditResponse>('DELETE', 'cairn/v1/record', params))
+  await toastOnError(
+    sent.then((response) => {
+      report(response, texts.removed(labelOf(set)))
+      return offerMove(response, undefined)
+    }),
+  )
+}
+
+/** Offers the same change for the other names of a host. Without `to`, it is a deletion. */
+async function offerMove(
+  { leftBehind }: RecordEditResponse,
+  to: string | undefined,
+): Promise<void> {
+  const texts = recordTexts()
+  for (const { address, names } of leftBehind) {
+    const title =
+      to === undefined ? texts.removeOthers(address) : texts.moveOthers(address, displayName(to))
+    const text = names.map(displayName).join(', ')
+    const confirmText = to === undefined ? texts.remove : texts.save
+    if (!(await confirmDialog({ title, text, confirmText }))) return
+    const params = { address, to, wait: true }
+    const sent = explained(
+      to === undefined
+        ? apiSend<RecordChangeResponse>('DELETE', 'cairn/v1/records/address', params)
+        : apiSend<RecordChangeResponse>('PUT', 'cairn/v1/records/address', params),
+    )
+    await toastOnError(sent.then((response) => report(response, texts.saved(text))))
+  }
 }
 
 export function importRecords(form: ApiParams): Promise<RecordImportResponse> {

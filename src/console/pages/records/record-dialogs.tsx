@@ -72,7 +72,11 @@ export function EditRecordDialog({ set, onClose, refetch }: Props & { set: Recor
   const write = (to: FormValues, from: RecordSetJson): Promise<void> => {
     // An untouched box leaves a set alone in which only some addresses have a PTR.
     const isTouched = to['reverse'] !== fieldsOf(from)['reverse']
-    return saveRecord(from, { ...to, reverse: isTouched ? to['reverse'] !== '' : undefined })
+    return saveRecord(
+      from,
+      { ...to, reverse: isTouched ? to['reverse'] !== '' : undefined },
+      refetch,
+    )
   }
   const { type } = edit.loaded
   return (

@@ -36,6 +36,9 @@ export const recordTexts = defineTexts(
     remove: 'Delete',
     removeTitle: (record: string) => `Delete ${record}?`,
     removed: (name: string) => `Deleted ${name}`,
+    moveOthers: (address: string, to: string) =>
+      `Also point the other names of ${address} to ${to}?`,
+    removeOthers: (address: string) => `Also delete the other names of ${address}?`,
     unchanged: 'The record already has this value.',
     missed: (members: string) => `Saved, but ${members} did not confirm serving the change.`,
     import: 'Import',
@@ -91,6 +94,8 @@ export const recordTexts = defineTexts(
     remove: '删除',
     removeTitle: (record) => `删除 ${record}？`,
     removed: (name) => `已删除 ${name}`,
+    moveOthers: (address, to) => `是否将 ${address} 的其他名称也指向 ${to}？`,
+    removeOthers: (address) => `是否同时删除 ${address} 的其他名称？`,
     unchanged: '该记录已有此值。',
     missed: (members) => `已保存，但 ${members} 尚未确认生效。`,
     import: '导入',

@@ -198,6 +198,7 @@ function isSameList(a: readonly string[] = [], b: readonly string[] = []): boole
 export function describeSet(set: RecordSet | undefined): string {
   if (set === undefined) return ''
   const { values, ttl, reverse = [], owner } = set
-  const notes = [`TTL ${ttl}`, reverse.length > 0 && 'reverse', owner && `owner ${owner}`]
+  const which = reverse.length < values.length ? ` for ${reverse.join(' ')}` : ''
+  const notes = [`TTL ${ttl}`, reverse.length > 0 && `reverse${which}`, owner && `owner ${owner}`]
   return `${values.join(', ')} (${notes.filter(Boolean).join(', ')})`
 }

@@ -32,6 +32,13 @@ export function* readHosts(
       if (octets === undefined) throw invalid(`"${shorten(address)}" is not a valid address`)
       if (isOfNoUse(octets)) {
         file.skippedLines++
+        const [name] = words
+        if (name?.includes('.') === true && !name.startsWith('localhost')) {
+          file.note(
+            line,
+            `skipped ${shorten(name)}, because ${address} is no address of another host`,
+          )
+        }
         return
       }
       if (words.length === 0) throw invalid(`a name must follow the address ${address}`)

@@ -46,7 +46,14 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
     const old = new Set(change.before?.reverse)
     for (const address of change.after?.reverse ?? []) {
       if (old.has(address)) continue
-      checkPermission(reverseNameOf(address), [], context)
+      const reverse = reverseNameOf(address)
+      if (!context.mayChange(reverse, false)) {
+        const advice = 'ask for that permission, or pass --reverse=false'
+        throw new CairnError(
+          'permission_denied',
+          `you may not change the DNS records of ${reverse}, which would point to ${name}: ${advice}`,
+        )
+      }
       const obstacle = findClaimObstacle(draft, name, address, context)
       if (obstacle !== undefined) throw new CairnError('conflict', obstacle)
     }

@@ -69,3 +69,28 @@ test('control characters of a record never reach the terminal', async () => {
     expect(output).toContain(String.raw`"a\027[2Jb"`)
   }
 })
+
+test("a host's other names are reported, and move with one command", async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  for (const name of ['nas.lan', 'nas', 'files']) await run('record', 'add', name, '10.0.0.5')
+  await run('record', 'add', 'pair.lan', '10.0.0.5', '10.0.0.50')
+  expect(await run('record', 'set', 'nas.lan', '10.0.0.6')).toContain(
+    'of files, nas, pair.lan; if it should not be, run: cairn record move 10.0.0.5 10.0.0.6',
+  )
+  expect(await run('record', 'move', '10.0.0.5', 'nas.lan')).toContain('has other addresses')
+  await run('record', 'move', '10.0.0.5', '10.0.0.6')
+  expect(await run('record', 'list', '10.0.0.5')).toBe('no records found\n=> 0')
+  await run('record', 'delete', 'pair.lan', '10.0.0.6')
+
+  // Neither step may make an alias of the name to which the alias leads.
+  expect(await run('record', 'set', 'files', 'nas.lan')).not.toContain('is still the address')
+  await run('record', 'move', '10.0.0.6', 'files')
+  expect((await run('record', 'export')).replaceAll('\t60\tIN\t', ' ')).toContain(
+    'files. CNAME\tnas.lan.\nnas. CNAME\tfiles.\nnas.lan. A\t10.0.0.6\npair.lan. A\t10.0.0.50\n',
+  )
+  await run('record', 'add', 'old', '10.0.0.50')
+  expect(await run('record', 'delete', 'old')).toContain('cairn record delete 10.0.0.50')
+  await run('record', 'delete', '10.0.0.50')
+  expect(await run('record', 'list', 'pair')).toBe('no records found\n=> 0')
+})

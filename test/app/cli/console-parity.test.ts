@@ -55,6 +55,8 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'DELETE record': 'record delete nas A',
   'PUT records/address': 'record move 10.0.0.5 10.0.0.6',
   'DELETE records/address': 'record delete 10.0.0.5',
+  'POST zone/key': 'zone key add lan dhcp --names *.lan --types A --transfer',
+  'DELETE zone/key': 'zone key delete dhcp',
   'POST records/import': 'record import FILE --domain lan --dry-run',
   'POST webhooks/test': 'webhook test team',
 }

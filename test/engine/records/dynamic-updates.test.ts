@@ -64,6 +64,8 @@ test('an SOA needs a higher serial, and the apex keeps its SOA and one NS', asyn
     'delete lan NS ns1.nacos.',
   )
   expect([soa(), member.dns.lookup('lan', 'NS')]).toEqual(['a. b. 9 1 2 3 4', 'a.'])
+  const wrapped = [2 ** 31, 2 ** 32 - 1].map((serial) => `add lan 60 SOA a. b. ${serial} 1 2 3 4`)
+  expect([await member.update(...wrapped), soa()]).toEqual(['REFUSED', 'a. b. 9 1 2 3 4'])
 })
 
 test.each<[string, Partial<TestKey> | undefined, string, string, RegExp]>([

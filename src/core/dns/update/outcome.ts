@@ -11,7 +11,7 @@ export interface UpdateAccess {
 
 export const NO_UPDATE_ACCESS: UpdateAccess = { zones: new Set(), keys: [] }
 
-export interface UpdateSender {
+interface UpdateSender {
   /** The key's name without a final dot. Empty for an unsigned request. */
   readonly key: string
   readonly client: string

@@ -51,7 +51,22 @@ export function planUpdate(
     if (change.class === CLASS.IN) add(copy, zone, change)
     else remove(copy, zone, change)
   }
-  return copy.toEdits()
+  const edits = copy.toEdits()
+  if (edits.some(({ type }) => type === TYPE.SOA)) checkSerial(tree, copy, zone)
+  return edits
+}
+
+/** Serials wrap (RFC 1982), so several higher ones in a row can end below the zone's. */
+function checkSerial(tree: RecordTree, copy: WorkingCopy, zone: string): void {
+  const before = tree.zones.get(zone)?.serial ?? 0
+  const after = serialOf(copy, zone)
+  if (isNewerSerial(after, before)) return
+  throw new UpdateError(RCODE.REFUSED, `the serial ${after} is not higher than ${before}`)
+}
+
+function serialOf(copy: WorkingCopy, zone: string): number {
+  const [soa = ''] = copy.setOf(zone, TYPE.SOA).values.values()
+  return serialIn(soa)
 }
 
 /** A name in a stored zone below the update's zone is outside, because the key may lack it. */
@@ -111,8 +126,7 @@ function add(copy: WorkingCopy, zone: string, { name, type, ttl, value = '' }: U
   // RFC 4592 §4.2 and §4.4.
   if (isWildcard(name) && (type === TYPE.NS || type === TYPE.DNAME)) return
   if (type === TYPE.SOA) {
-    const [current = ''] = copy.setOf(name, type).values.values()
-    if (name !== zone || !isNewerSerial(serialIn(value), serialIn(current))) return
+    if (name !== zone || !isNewerSerial(serialIn(value), serialOf(copy, zone))) return
   }
   // RFC 2181 §8.
   copy.add(name, type, value, ttl > TTL_MAX ? 0 : ttl)

@@ -132,6 +132,7 @@ const PARAMS = new URLSearchParams({
   type: 'text',
   decision: 'promote',
   values: 'a',
+  zones: 'a',
 })
 
 const ROLES = { ann: 'reader@other', ben: 'reader@public', eve: 'writer@public' }

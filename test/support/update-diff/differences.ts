@@ -81,11 +81,18 @@ export const DIFFERENCES: readonly IntendedDifference[] = [
     },
   },
   {
-    name: 'A prerequisite fails, and a later one has data that its class forbids',
-    explains: (step) =>
-      rejects(step, 'bind', 'FORMERR') &&
-      rejects(step, 'cairn', 'NXDOMAIN', 'NXRRSET', 'YXDOMAIN', 'YXRRSET', 'NOTZONE') &&
-      step.update.prerequisites.slice(1).some((it) => it.class !== CLASS.IN && it.data.length > 0),
+    name: 'A record with an invalid class or data comes with another error',
+    explains(step) {
+      const { prerequisites, changes } = step.update
+      const isOutside = ({ name }: ResourceRecord): boolean => !isBelow(`x.${name}`, APEX)
+      const isUnmet =
+        rejects(step, 'cairn', 'NXDOMAIN', 'NXRRSET', 'YXDOMAIN', 'YXRRSET') &&
+        prerequisites.slice(1).some((it) => it.class !== CLASS.IN)
+      const isNotZone =
+        rejects(step, 'cairn', 'NOTZONE') && [...prerequisites, ...changes].some(isOutside)
+      // BIND leaves its response unsigned only if it could not parse the message.
+      return rejects(step, 'bind', 'FORMERR') && !step.bind.isSigned && (isUnmet || isNotZone)
+    },
   },
   {
     name: 'Several added SOA records raise the serial by 2³¹ or more in total',

@@ -220,12 +220,8 @@ export class RecordQueries {
     for (const [name, sets] of apex === undefined ? [] : tree.listDelegations(apex)) {
       names.push([name, sets, tree.nodes.get(name)?.entry?.sets])
     }
-    const isFirst = ([, sets]: Exported): boolean => sets[0]?.type === TYPE.SOA
     const parts = [apex === undefined ? `${ALL_RECORDS_HEADER}\n` : '']
-    const sorted = yield* sortInSteps(names, (a, b) =>
-      isFirst(a) === isFirst(b) ? a[0] < b[0] : isFirst(a),
-    )
-    for (const [name, sets, own] of sorted) {
+    for (const [name, sets, own] of yield* sortInSteps(names, isExportedBefore)) {
       for (const set of grant.mayAccessRecords('read', name, false) ? sets : []) {
         const isOwn = own?.includes(set) === true
         // The address record brings its PTR back.
@@ -243,6 +239,12 @@ type Exported = readonly [
   served: readonly RecordSet[],
   own?: readonly RecordSet[] | undefined,
 ]
+
+/** The names of zones come first. */
+function isExportedBefore([a, [ofA]]: Exported, [b, [ofB]]: Exported): boolean {
+  const isApex = ofA?.type === TYPE.SOA
+  return isApex === (ofB?.type === TYPE.SOA) ? a < b : isApex
+}
 
 /** The sets of a name, from the tree or from the zone file `file`. */
 interface Found {

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { TestServer } from '../../support/server.ts'
 import { encodeUpdate, parseKeyFile, sendUpdate } from '../../support/update-client.ts'
 import { auditLanguages } from './page-audit.ts'
@@ -117,7 +118,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await using server = await TestServer.start()
     using dns = new DnsClient(server.dns)
     const body = new URLSearchParams({ content: '10.0.0.5 nas', domain: 'lan' })
-    await fetch(`${server.url}/cairn/v1/records/import`, { method: 'POST', body })
+    await sendRequest(`${server.url}/cairn/v1/records/import`, { method: 'POST', body })
     await browser.visit(`${server.url}/#/records`, async (page) => {
       await page.getByRole('button', { name: 'Actions for nas.lan A' }).click()
       await page.getByRole('button', { name: 'Edit' }).click()

@@ -131,10 +131,11 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const { changes, queries, store } = deps.records
       const shared = queries.listSharedAddresses(grant, typed.name)
       const outcome = await changes.change(grant, request)
-      const kept = [...followAliases(store.tree, typed.name)].flatMap((name) =>
-        listAddresses(store.tree.nodes.get(name)?.entry),
-      )
-      const leftBehind = isDryRun ? [] : shared.filter(({ address }) => !kept.includes(address))
+      const nodes = followAliases(store.tree, typed.name)
+        .values()
+        .map((it) => store.tree.nodes.get(it))
+      const kept = new Set(nodes.flatMap((node) => listAddresses(node?.entry)))
+      const leftBehind = isDryRun ? [] : shared.filter(({ address }) => !kept.has(address))
       const response = await confirmOutcome(deps, outcome, isWaiting, typed.name)
       return jsonReply({ ...response, leftBehind } satisfies RecordEditResponse)
     },

@@ -49,9 +49,10 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
       const reverse = reverseNameOf(address)
       if (!context.mayChange(reverse, false)) {
         const advice = 'ask for that permission, or pass --reverse=false'
+        const subject = `${reverse}, which would point to ${name}`
         throw new CairnError(
           'permission_denied',
-          `you may not change the DNS records of ${reverse}, which would point to ${name}: ${advice}`,
+          `you may not change the DNS records of ${subject}: ${advice}`,
         )
       }
       const obstacle = findClaimObstacle(draft, name, address, context)

@@ -84,7 +84,6 @@ export const DIFFERENCES: readonly IntendedDifference[] = [
     name: 'A record with an invalid class or data comes with another error',
     explains(step) {
       const { prerequisites, changes } = step.update
-      const isOutside = ({ name }: ResourceRecord): boolean => !isBelow(`x.${name}`, APEX)
       const isUnmet =
         rejects(step, 'cairn', 'NXDOMAIN', 'NXRRSET', 'YXDOMAIN', 'YXRRSET') &&
         prerequisites.slice(1).some((it) => it.class !== CLASS.IN)
@@ -159,6 +158,10 @@ function refusesResult(step: Step, matches: (record: ResourceRecord) => boolean)
 
 function isBelow(name: string, ancestor: string): boolean {
   return name.toLowerCase().endsWith(`.${ancestor.toLowerCase()}`)
+}
+
+function isOutside({ name }: ResourceRecord): boolean {
+  return !isSameName(name, APEX) && !isBelow(name, APEX)
 }
 
 function isBelowDname(name: string, zone: Zone): boolean {

@@ -8,10 +8,12 @@ export interface RecordSetJson {
   readonly values: readonly string[]
   /** The addresses among `values` whose PTR follows this record. */
   readonly reverse: readonly string[]
+  /** True if the name's first label alone also has these values. */
+  readonly short: boolean
   readonly owner: string | null
   /**
-   * Only `stored` sets can be changed. `derived` is an SOA, a generated NS, or a PTR that follows
-   * an address. `file` is a record of a zone file.
+   * Only `stored` sets can be changed. `derived` is an SOA, a generated NS, or a PTR or short
+   * name that follows a record. `file` is a record of a zone file.
    */
   readonly source: 'stored' | 'derived' | 'file'
   readonly zone: string | null
@@ -50,6 +52,8 @@ export interface RecordChangeResponse {
 export interface RecordEditResponse extends RecordChangeResponse {
   /** The addresses that the name has lost and other names keep, with up to 100 of those names. */
   readonly leftBehind: readonly { readonly address: string; readonly names: readonly string[] }[]
+  /** After a deletion, the first stored aliases whose target has no records any more. */
+  readonly brokenAliases: readonly string[]
 }
 
 export interface RecordImportResponse extends RecordChangeResponse {

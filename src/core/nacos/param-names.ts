@@ -177,6 +177,7 @@ type RecordParam =
   | 'to'
   | 'ttl'
   | 'reverse'
+  | 'short'
   | 'zone'
   | 'domain'
   | 'origin'
@@ -263,6 +264,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   to: 4 * 255,
   ttl: SHORT,
   reverse: SHORT,
+  short: SHORT,
   zone: 4 * 255,
   domain: 4 * 255,
   origin: 4 * 255,

@@ -4,7 +4,7 @@ import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/e
 import { ALL_RECORDS_HEADER, formatSet } from '../../core/dns/stored/export-format.ts'
 import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
 import { hidesRecords } from '../../core/dns/stored/name-source.ts'
-import { listSuffixes } from '../../core/dns/stored/names.ts'
+import { listSuffixes, shortNameOf } from '../../core/dns/stored/names.ts'
 import {
   countValues,
   isComplete,
@@ -13,6 +13,7 @@ import {
   type NameNode,
 } from '../../core/dns/stored/record-tree.ts'
 import { listAddresses } from '../../core/dns/stored/shared-addresses.ts'
+import { needsZone } from '../../core/dns/stored/stored-table.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
 import type { ReadRecords, WriteRecords } from '../auth/actions.ts'
@@ -41,7 +42,7 @@ export interface RecordFilter {
 
 export interface ListedSet extends RecordSet {
   readonly name: string
-  /** `derived` is an SOA, a generated NS, or a PTR that follows an address. */
+  /** `derived` is an SOA, a generated NS, or a PTR or short name that follows a record. */
   readonly source: 'stored' | 'derived' | 'file'
   /** The zone of the record. Empty outside zones. */
   readonly zone: string
@@ -114,6 +115,17 @@ export class RecordQueries {
         const names = holders.namesOf(address).take(SHARED_MAX).filter(isListed).toArray()
         return names.length === 0 ? [] : { address, names: names.toSorted() }
       })
+  }
+
+  /** Returns the first aliases of a name that has no records, and of its former short name. */
+  listBrokenAliases(grant: Grant<WriteRecords>, name: string): readonly string[] {
+    const { tree, holders } = this.#deps.store
+    return [...new Set([name, shortNameOf(name)])]
+      .filter(
+        (target) => (tree.nodes.get(target)?.entry ?? tree.nodes.get(target)?.claims) === undefined,
+      )
+      .flatMap((target) => holders.namesOf(target).take(SHARED_MAX).toArray())
+      .filter((alias) => grant.mayAccessRecords('read', alias, false))
   }
 
   async #scan<Result>(steps: Steps<Result>): Promise<Result> {
@@ -224,8 +236,8 @@ export class RecordQueries {
     for (const [name, sets, own] of yield* sortInSteps(names, isExportedBefore)) {
       for (const set of grant.mayAccessRecords('read', name, false) ? sets : []) {
         const isOwn = own?.includes(set) === true
-        // The address record brings its PTR back.
-        if (apex === undefined && !isOwn && set.type === TYPE.PTR) continue
+        // A record brings its PTR and its short name back.
+        if (apex === undefined && !isOwn && !needsZone(set.type)) continue
         parts.push(formatSet(name, set, !isOwn && set.type === TYPE.NS))
       }
       yield undefined
@@ -263,9 +275,9 @@ function matches({ name, node }: Found, set: RecordSet, filter: RecordFilter): b
   if ((filter.name ?? name) !== name || (type ?? set.type) !== set.type) return false
   if (zone !== undefined && name !== zone && !name.endsWith(`.${zone}`)) return false
   const isInName = name.includes(search)
-  // The address record stands for its PTR, unless the filter asks for that PTR.
-  if (set.type === TYPE.PTR && node !== undefined && isDerived(node, set)) {
-    const isAsked = (filter.name ?? zone ?? type) !== undefined
+  // A record stands for its PTR and its short name, unless the filter asks for those.
+  if (!needsZone(set.type) && node !== undefined && isDerived(node, set)) {
+    const isAsked = (filter.name ?? zone) !== undefined || type === TYPE.PTR
     if (!isAsked) return isInName && search.includes('arpa')
   }
   // A whole address must not find the longer ones that begin with it.

@@ -181,7 +181,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     if (hasNewZone) this.onZones?.()
   }
 
-  /** Returns the reverse names that the change affects. */
+  /** Returns the reverse and short names that the change affects. */
   #followName(
     name: string,
     before: NameEntry | undefined,
@@ -194,7 +194,9 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     for (const change of isLive ? listSetChanges(name, before?.sets, after?.sets) : []) {
       this.#deps.onChange(describeSetChange(change), this.tree.head?.by)
     }
-    return [...listClaims(before?.sets), ...listClaims(after?.sets)].map(([reverse]) => reverse)
+    return [before, after].flatMap((entry) =>
+      listClaims(name, entry?.sets).map(([target]) => target),
+    )
   }
 
   #followZone(

@@ -117,7 +117,7 @@ test.skipIf(!HAS_CHROMIUM)(
   async () => {
     await using server = await TestServer.start()
     using dns = new DnsClient(server.dns)
-    const body = new URLSearchParams({ content: '10.0.0.5 nas', domain: 'lan' })
+    const body = new URLSearchParams({ content: '10.0.0.5 nas files', domain: 'lan' })
     await sendRequest(`${server.url}/cairn/v1/records/import`, { method: 'POST', body })
     await browser.visit(`${server.url}/#/records`, async (page) => {
       await page.getByRole('button', { name: 'Actions for nas.lan A' }).click()
@@ -126,8 +126,8 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('button', { name: 'Save' }).click()
       const offer = page.getByRole('dialog', { name: 'other names of 10.0.0.5 to 10.0.0.6' })
       await offer.getByRole('button', { name: 'Save' }).click()
-      await page.getByRole('row', { name: 'nas A 10.0.0.6' }).waitFor()
-      expect(await dns.addresses('nas')).toEqual(['10.0.0.6'])
+      await page.getByRole('row', { name: 'files.lan A 10.0.0.6' }).waitFor()
+      expect(await dns.addresses('files')).toEqual(['10.0.0.6'])
     })
   },
 )

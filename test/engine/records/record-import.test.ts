@@ -32,12 +32,9 @@ test.each(['\n', '\r\n', '\r'])('a hosts file is read with the line end %j', asy
   })
   expect(await listRecords(site)).toEqual([
     'later.example. A 10.0.0.11',
-    'web01. A 10.0.0.11',
-    'web01. AAAA fd00::b',
-    'web01.lan. A 10.0.0.11 ; cairn: reverse',
-    'web01.lan. AAAA fd00::b ; cairn: reverse',
-    'www. A 10.0.0.11',
-    'www.lan. A 10.0.0.11',
+    'web01.lan. A 10.0.0.11 ; cairn: reverse short',
+    'web01.lan. AAAA fd00::b ; cairn: reverse short',
+    'www.lan. A 10.0.0.11 ; cairn: short',
   ])
   expect((await site.import(text, { domain: 'lan.' })).changes).toEqual([])
 })
@@ -239,4 +236,40 @@ test('the export of a large zone is sorted', async () => {
   await site.import(`$ORIGIN lan.\n${SOA}$GENERATE 1-700 h$ A 10.0.0.1`)
   const names = (await site.export('lan.')).match(/^h\d+\.lan\./gm)
   expect(names).toEqual(Array.from({ length: 700 }, (_, i) => `h${i + 1}.lan.`).toSorted())
+})
+
+test('a short name follows its long form, also in an export, and ends with it', async () => {
+  const site = await Site.start()
+  await site.run('add taken 10.0.0.9')
+  const { notes } = await site.import('10.0.0.5 nas\n10.0.0.6 taken', { domain: 'lan.' })
+  expect(notes).toEqual(['line 2: no short name for taken.lan.: taken. has records of its own'])
+  await site.run('set nas.lan 10.0.0.7')
+  await site.run('add nas.lan fd00::7')
+  const copy = await Site.start()
+  await copy.import(await site.export())
+  await copy.run('set nas.lan taken')
+  expect([site.dns.lookup('nas'), site.dns.lookup('nas', 'AAAA')]).toEqual([
+    '10.0.0.7',
+    'fd00:0:0:0:0:0:0:7',
+  ])
+  expect(copy.dns.lookup('nas', 'CNAME')).toBe('taken.')
+
+  await expect(site.run('set nas 10.0.0.8')).rejects.toThrow('is the short name of nas.lan.')
+  for (const name of ['nas.other', 'nacos.lan', '*.lan', 'single']) {
+    await expect(site.run(`add ${name} 10.0.0.8`, { hasShortName: true })).rejects.toThrow(
+      /short name|records of its own/,
+    )
+  }
+  await site.run('set nas.lan 10.0.0.7', { hasShortName: false })
+  await copy.run('delete nas.lan')
+  expect([site, copy].map(({ dns }) => dns.lookup('nas', 'AAAA'))).toEqual(['REFUSED', 'REFUSED'])
+})
+
+test('an import with a domain takes over the short names of one without', async () => {
+  const site = await Site.start()
+  for (const domain of [undefined, 'lan.', undefined]) {
+    await site.import('10.0.0.5 nas', { owner: 'git', isPrune: true, domain })
+    const names = [site.dns.lookup('nas'), site.dns.lookup('5.0.0.10.in-addr.arpa', 'PTR')]
+    expect(names).toEqual(['10.0.0.5', `nas.${domain ?? ''}`])
+  }
 })

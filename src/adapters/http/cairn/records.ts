@@ -96,7 +96,16 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
         const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
         const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
         const place = { source, zone: set.zone || null, isServed, mayChange }
-        return { name, type: typeName(set.type), ttl, values, reverse, owner, ...place }
+        return {
+          name,
+          type: typeName(set.type),
+          ttl,
+          values,
+          reverse,
+          short: set.short === true,
+          owner,
+          ...place,
+        }
       })
       return listReply<RecordListResponse>({ count, next }, 'records', rows)
     },
@@ -116,6 +125,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       ...(!isDelete && {
         ttl: parseOptional(params, 'ttl', parseTtl),
         isReverse: parseOptional(params, 'reverse', () => booleanParam(params, 'reverse', false)),
+        hasShortName: parseOptional(params, 'short', () => booleanParam(params, 'short', false)),
       }),
       precondition: parsePrecondition(params),
       ...parseWriteFlags(params),
@@ -136,8 +146,10 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
         .map((it) => store.tree.nodes.get(it))
       const kept = new Set(nodes.flatMap((node) => listAddresses(node?.entry)))
       const leftBehind = isDryRun ? [] : shared.filter(({ address }) => !kept.has(address))
+      const brokenAliases =
+        isDelete && !isDryRun ? queries.listBrokenAliases(grant, typed.name) : []
       const response = await confirmOutcome(deps, outcome, isWaiting, typed.name)
-      return jsonReply({ ...response, leftBehind } satisfies RecordEditResponse)
+      return jsonReply({ ...response, leftBehind, brokenAliases } satisfies RecordEditResponse)
     },
   })
 }

@@ -68,10 +68,18 @@ function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
   const owner = asString(set.owner)
   if (!isTable) {
     const place = { source: asString(source), zone: asString(set.zone) }
-    return { ...record, reverse, owner, ...place, served: isServed === true }
+    return {
+      ...record,
+      reverse,
+      short: set.short === true,
+      owner,
+      ...place,
+      served: isServed === true,
+    }
   }
   const notes = [
     reverse && 'reverse',
+    set.short === true && 'short name',
     owner && `owner ${owner}`,
     SOURCE_NOTES[asString(source)],
     isServed === false && 'not served',
@@ -124,7 +132,12 @@ function parseRecord(args: RecordArgs): Record<'name' | 'type' | 'values', strin
 async function put(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const { flags, verb } = args
   const record = parseRecord(args)
-  const form = { ...record, ttl: flags.get('ttl') ?? '', reverse: flags.get('reverse') ?? '' }
+  const form = {
+    ...record,
+    ttl: flags.get('ttl') ?? '',
+    reverse: flags.get('reverse') ?? '',
+    short: flags.get('short') ?? '',
+  }
   const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'record', form]
   // The dry run keeps a refused name from being sent to the upstream servers.
   const isChange = (await sendChange(args, context, request, true)).changed === true
@@ -186,7 +199,7 @@ function warnLeftBehind(
 async function move(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const [address = '', to = ''] = args.positionals
   const outcome = await sendChange(args, context, ['PUT', 'records/address', { address, to }])
-  if (outcome.changed !== true) warn(context, `no other name has the address ${address}`)
+  if (outcome.changed !== true) warn(context, `found no name with the address ${address} to change`)
   else if (isIP(to) === 0) await warnOfUnknownTarget(context, to)
   return reportOutcome(args, context, outcome)
 }
@@ -206,6 +219,8 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
   if (outcome.changed === true) {
     const code = reportOutcome(args, context, outcome)
     warnLeftBehind(context, outcome, (address) => ['delete', address])
+    const aliases = asStrings(asObject<RecordEditResponse>(outcome).brokenAliases)
+    if (aliases.length > 0) warn(context, `these aliases still point to it: ${listNames(aliases)}`)
     return code
   }
   if (isAddress) throw notFoundError('record', record.name)
@@ -215,7 +230,7 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
     const origin =
       fixed.source === 'file'
         ? `is in the zone file of ${asString(fixed.zone)}: edit that file`
-        : 'is generated from a zone or from an address record: change that instead'
+        : 'is generated from a zone or from another record: change that instead'
     throw new CairnError('conflict', `${record.name} ${asString(fixed.type)} ${origin}`)
   }
   throw notFoundError('record', args.positionals.join(' '))

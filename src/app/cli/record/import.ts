@@ -1,12 +1,13 @@
 import { basename } from 'node:path'
 import type { RecordImportResponse } from '../../../api/records.ts'
+import { listNames } from '../../../core/problems/list-names.ts'
 import { CairnError, hasCode, invalid } from '../../../kernel/errors.ts'
 import { asObject, asStrings } from '../../../kernel/json.ts'
-import { countOf, warn } from '../changes.ts'
+import { confirm, countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { readText } from '../read-text.ts'
-import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { countsOf, listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 
@@ -43,6 +44,14 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
     path === '-' ? message : message.replaceAll(/^line (?=\d+:)/gm, () => `${path}:`)
   try {
     if (args.mayAsk && /\sSOA\s|"SOA"/i.test(content)) await confirmZones(args, context, request)
+    if (
+      args.mayAsk &&
+      context.ask !== undefined &&
+      isOn(flags, 'prune') &&
+      !isOn(flags, 'dry-run')
+    ) {
+      await confirmDeletions(args, context, request)
+    }
     const outcome = await sendChange(args, context, request)
     const { notes, skippedLines } = asObject<RecordImportResponse>(outcome)
     const skipped = Number(skippedLines)
@@ -72,4 +81,17 @@ async function confirmZones(
   for (const { name } of added.slice(0, CHECKED_ZONES_MAX)) {
     await confirmNewZone({ mayAsk }, context, name)
   }
+}
+
+/** A wrong file, or a forgotten `--domain`, would otherwise delete the owner's names. */
+async function confirmDeletions(
+  args: RecordArgs,
+  context: ClientCommandContext,
+  request: ChangeRequest,
+): Promise<void> {
+  const preview = await sendChange(args, context, request, true)
+  const { removed } = countsOf(preview)
+  const names = listChanges(preview).flatMap(({ name, to }) => (to === '' ? name : []))
+  if (removed === 0) return
+  await confirm(args, context, `Delete ${countOf(removed, 'record set')}: ${listNames(names)}?`)
 }

@@ -28,6 +28,7 @@ type RecordFlag =
   | 'type'
   | 'ttl'
   | 'reverse'
+  | 'short'
   | 'domain'
   | 'owner'
   | 'prune'
@@ -54,6 +55,7 @@ const WRITE_FLAGS = {
 const VALUE_FLAGS = {
   ttl: valueFlag('DURATION', "default: the record's current TTL, or 60s"),
   reverse: switchFlag('give the address a PTR record that follows this record'),
+  short: switchFlag('also answer the first label alone, as nas for nas.corp.example'),
   ...WRITE_FLAGS,
 }
 

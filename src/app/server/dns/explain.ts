@@ -78,7 +78,8 @@ export function createExplainHandler(
     const found = explainUserInput(question, zone, explain, forwarding.isEnabled)
     // A typed name of one label means a service, or else the stored record of that name.
     const name = `${question.name.toLowerCase()}.`
-    const isRecord = found.service === undefined && deps.records.tree.nodes.get(name)?.entry
+    const node = deps.records.tree.nodes.get(name)
+    const isRecord = found.service === undefined && (node?.entry ?? node?.claims)
     const own = isRecord && found.name !== name ? explain({ ...question, name }) : found
     const source = describeSource(deps.records, own)
     const isDangling =

@@ -2,7 +2,7 @@ import type { Explanation } from '../../../core/dns/explain/explainer.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import { TYPE } from '../../../core/dns/protocol.ts'
 import { isWildcard, listSuffixes, toNameText } from '../../../core/dns/stored/names.ts'
-import { findFollowingPtr, listServedSets } from '../../../core/dns/stored/record-tree.ts'
+import { findClaimant, listServedSets } from '../../../core/dns/stored/record-tree.ts'
 import type { RecordStore } from '../../../engine/records/record-store.ts'
 
 /**
@@ -31,8 +31,9 @@ function describeRecord(
     const node = suffix === name ? closest : tree.nodes.get(`*.${suffix}`)
     const sets = node === undefined ? [] : listServedSets(node)
     if (node !== undefined && sets.some(({ type }) => type !== TYPE.SOA && type !== TYPE.NS)) {
-      const [target] = findFollowingPtr(node)?.values ?? []
-      if (target !== undefined) return `the reverse record of ${target}`
+      const target = findClaimant(node)
+      if (target !== undefined)
+        return node.parent ? `the reverse record of ${target}` : `the stored record ${target}`
       return `the stored ${isWildcard(node.name) ? 'wildcard' : 'record'} ${node.name}`
     }
     // In a zone, only the closest encloser's wildcard applies (RFC 4592).

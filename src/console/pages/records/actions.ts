@@ -61,7 +61,8 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const sent = explained(apiSend<RecordEditResponse>('DELETE', 'cairn/v1/record', params))
   await toastOnError(
     sent.then((response) => {
-      report(response, texts.removed(labelOf(set)))
+      const aliases = response.brokenAliases.map(displayName).join(', ')
+      report(response, aliases === '' ? texts.removed(labelOf(set)) : texts.brokenAliases(aliases))
       return offerMove(response, undefined)
     }),
   )

@@ -23,6 +23,8 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   CAA: '0 issue "ca.example"',
   HTTPS: '1 . alpn=h2',
 }
+/** The types for which the form has each checkbox. */
+const BOX_TYPES = { reverse: ['', 'A', 'AAAA'], short: ['', 'A', 'AAAA', 'CNAME'] }
 const SERVICES_MAX = 50
 
 interface Props {
@@ -48,17 +50,21 @@ export function AddRecordDialog({ onClose, refetch }: Props) {
         spellcheck={false}
         autocapitalize="none"
       />
-      <SetFields types={TYPES} initial={{ type: '', values: '', ttl: '', reverse: '' }} />
+      <SetFields
+        types={TYPES}
+        initial={{ type: '', values: '', ttl: '', reverse: '', short: '' }}
+      />
     </FormDialog>
   )
 }
 
-function fieldsOf({ type, values, ttl, reverse }: RecordSetJson): FormValues {
+function fieldsOf({ type, values, ttl, reverse, short }: RecordSetJson): FormValues {
   return {
     type,
     values: values.join('\n'),
     ttl: `${ttl}`,
     reverse: reverse.length > 0 ? 'true' : '',
+    short: short ? 'true' : '',
   }
 }
 
@@ -67,16 +73,18 @@ export function EditRecordDialog({ set, onClose, refetch }: Props & { set: Recor
   const edit = useEdit(set, {
     read: () => fetchSet(set),
     fieldsOf,
-    labels: { values: texts.value, ttl: texts.ttl, reverse: texts.hasReverse },
+    labels: {
+      values: texts.value,
+      ttl: texts.ttl,
+      reverse: texts.hasReverse,
+      short: texts.hasShort,
+    },
   })
   const write = (to: FormValues, from: RecordSetJson): Promise<void> => {
     // An untouched box leaves a set alone in which only some addresses have a PTR.
-    const isTouched = to['reverse'] !== fieldsOf(from)['reverse']
-    return saveRecord(
-      from,
-      { ...to, reverse: isTouched ? to['reverse'] !== '' : undefined },
-      refetch,
-    )
+    const choice = (box: 'reverse' | 'short'): boolean | undefined =>
+      to[box] === fieldsOf(from)[box] ? undefined : to[box] !== ''
+    return saveRecord(from, { ...to, reverse: choice('reverse'), short: choice('short') }, refetch)
   }
   const { type } = edit.loaded
   return (
@@ -84,7 +92,7 @@ export function EditRecordDialog({ set, onClose, refetch }: Props & { set: Recor
       name="edit-record"
       title={texts.editTitle(labelOf(set))}
       confirmText={texts.save}
-      save={(values) => edit.save({ reverse: '', ...values }, write).then(refetch)}
+      save={(values) => edit.save({ reverse: '', short: '', ...values }, write).then(refetch)}
       onClose={onClose}
     >
       <SetFields types={[type, ...(CONVERSIONS[type] ?? [])]} initial={fieldsOf(edit.loaded)} />
@@ -143,16 +151,14 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
         defaultValue={initial['ttl']}
         placeholder={texts.ttlHint}
       />
-      {['', 'A', 'AAAA'].includes(type) && (
-        <label class="checkbox-field">
-          <input
-            type="checkbox"
-            name="reverse"
-            value="true"
-            defaultChecked={initial['reverse'] !== ''}
-          />
-          {texts.reverse}
-        </label>
+      {(['reverse', 'short'] as const).map(
+        (box) =>
+          BOX_TYPES[box].includes(type) && (
+            <label key={box} class="checkbox-field">
+              <input type="checkbox" name={box} value="true" defaultChecked={initial[box] !== ''} />
+              {texts[box]}
+            </label>
+          ),
       )}
     </>
   )

@@ -108,6 +108,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
   const { name, type, ttl, values, reverse, owner, source, isServed, mayChange } = set
   const tags = [
     reverse.length > 0 && texts.hasReverse,
+    set.short && texts.hasShort,
     owner !== null && texts.owner(owner),
     source !== 'stored' && texts[source],
     !isServed && texts.notServed,

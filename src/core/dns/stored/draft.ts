@@ -32,7 +32,7 @@ export class RecordDraft {
   readonly tree: RecordTree
   readonly #names = new Map<string, Replacement<NameEntry>>()
   readonly #zones = new Map<string, Replacement<ZoneEntry>>()
-  /** The names that have been given a claim to each reverse name. */
+  /** The names that have been given a claim to each reverse or short name. */
   readonly #claimants = new Map<string, Set<string>>()
   /** The zones whose serial the changes raise. */
   readonly #touched = new Set<string>()
@@ -80,12 +80,12 @@ export class RecordDraft {
     return change === undefined ? this.tree.zones.get(apex) : change.after
   }
 
-  /** Returns the names whose address record has its PTR at `reverse`. */
-  listClaimants(reverse: string): readonly string[] {
-    const stored = this.tree.nodes.get(reverse)?.claims?.keys() ?? []
-    return [...new Set([...stored, ...(this.#claimants.get(reverse) ?? [])])].filter(
+  /** Returns the names that have their PTR or their short name at `target`. */
+  listClaimants(target: string): readonly string[] {
+    const stored = this.tree.nodes.get(target)?.claims?.keys() ?? []
+    return [...new Set([...stored, ...(this.#claimants.get(target) ?? [])])].filter(
       (name) =>
-        !this.#names.has(name) || listClaims(this.setsOf(name)).some(([at]) => at === reverse),
+        !this.#names.has(name) || listClaims(name, this.setsOf(name)).some(([at]) => at === target),
     )
   }
 
@@ -101,10 +101,10 @@ export class RecordDraft {
     if (listSetChanges(name, before?.sets, sets).length === 0) this.#names.delete(name)
     else this.#names.set(name, { before, after })
     this.#touch(name)
-    const claims = [listClaims(current), listClaims(sets)] as const
-    if (!isSameEntry(...claims)) for (const [reverse] of claims.flat()) this.#touch(reverse)
-    for (const [reverse] of claims[1]) {
-      this.#claimants.getOrInsertComputed(reverse, () => new Set()).add(name)
+    const claims = [listClaims(name, current), listClaims(name, sets)] as const
+    if (!isSameEntry(...claims)) for (const [target] of claims.flat()) this.#touch(target)
+    for (const [target] of claims[1]) {
+      this.#claimants.getOrInsertComputed(target, () => new Set()).add(name)
     }
   }
 
@@ -187,7 +187,8 @@ function isSameSet(a: RecordSet | undefined, b: RecordSet | undefined): boolean 
 
 /** Compares two sets of one type, whatever their owners and the order of their values. */
 export function hasSameRecords(a: RecordSet, b: RecordSet): boolean {
-  return a.ttl === b.ttl && isSameList(a.values, b.values) && isSameList(a.reverse, b.reverse)
+  if (a.ttl !== b.ttl || a.short !== b.short) return false
+  return isSameList(a.values, b.values) && isSameList(a.reverse, b.reverse)
 }
 
 function isSameList(a: readonly string[] = [], b: readonly string[] = []): boolean {
@@ -197,8 +198,13 @@ function isSameList(a: readonly string[] = [], b: readonly string[] = []): boole
 /** Describes a set in one line, for logs, the history and commands. Empty if there is none. */
 export function describeSet(set: RecordSet | undefined): string {
   if (set === undefined) return ''
-  const { values, ttl, reverse = [], owner } = set
+  const { values, ttl, reverse = [], short, owner } = set
   const which = reverse.length < values.length ? ` for ${reverse.join(' ')}` : ''
-  const notes = [`TTL ${ttl}`, reverse.length > 0 && `reverse${which}`, owner && `owner ${owner}`]
+  const notes = [
+    `TTL ${ttl}`,
+    reverse.length > 0 && `reverse${which}`,
+    short && 'short name',
+    owner && `owner ${owner}`,
+  ]
   return `${values.join(', ')} (${notes.filter(Boolean).join(', ')})`
 }

@@ -26,6 +26,8 @@ export interface RecordEdit {
   readonly ttl?: number | undefined
   /** Whether the addresses get a PTR. If undefined, `set` lets existing PTRs follow. */
   readonly isReverse?: boolean | undefined
+  /** Whether the first label alone also has the values. If undefined, a short name follows. */
+  readonly hasShortName?: boolean | undefined
 }
 
 /** Parses typed values. Without a type, returns an edit for each type that the values imply. */
@@ -47,6 +49,9 @@ export function parseEdits(typed: RecordEdit): readonly RecordEdit[] {
     if (typed.isReverse === true && !isAddressType(each)) {
       throw invalid('only A and AAAA records can have a reverse record')
     }
+    if (typed.hasShortName === true && !mayHaveShortName(each)) {
+      throw invalid('only A, AAAA and CNAME records can have a short name')
+    }
     return { ...typed, type: each, values: texts.map((text) => parseValue(each, text)) }
   })
 }
@@ -61,7 +66,21 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
   const others = sets.filter(
     (set) => set !== before && !(action === 'set' && replacesType(type, set.type)),
   )
-  draft.put(name, after === undefined ? others : [...others, after])
+  const all = after === undefined ? others : [...others, after]
+  if (action === 'delete' || !mayHaveShortName(type)) return draft.put(name, all)
+  const isKept = before === undefined ? sets.some(({ short }) => short) : before.short
+  const short = (edit.hasShortName ?? isKept) || undefined
+  // An explicit choice holds for both address families.
+  const isAffected = (set: RecordSet): boolean =>
+    set === after || (edit.hasShortName !== undefined && mayHaveShortName(set.type))
+  draft.put(
+    name,
+    all.map((set) => (isAffected(set) ? { ...set, short } : set)),
+  )
+}
+
+export function mayHaveShortName(type: number): boolean {
+  return isAddressType(type) || type === TYPE.CNAME
 }
 
 /** Replaces a zone's SOA with its serial. Only a dynamic update has such an edit. */

@@ -14,7 +14,7 @@ import {
 import type { EntryChange } from '../../store/write.ts'
 import { parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { reverseNameOf, toNameText } from './names.ts'
+import { reverseNameOf, shortNameOf, toNameText } from './names.ts'
 import { toRdata } from './values.ts'
 
 export const DNS_PREFIX = 'dns/'
@@ -33,6 +33,8 @@ export interface RecordSet {
   readonly values: readonly string[]
   /** The addresses among `values` whose PTR points to this name. The PTR itself is not stored. */
   readonly reverse?: readonly string[] | undefined
+  /** True if the name's first label alone also has this set. That copy is not stored either. */
+  readonly short?: true | undefined
   /** The label from `cairn record import --owner`. */
   readonly owner?: string | undefined
 }
@@ -93,13 +95,20 @@ export function isSameEntry(a: object | undefined, b: object | undefined): boole
   return a === b || JSON.stringify(a) === JSON.stringify(b)
 }
 
-/** Returns the reverse names that the sets claim, each with its TTL. */
+/** Returns the records that follow a name's sets, by their name: PTRs and the short name. */
 export function listClaims(
+  name: string,
   sets: readonly RecordSet[] = [],
-): readonly (readonly [string, number])[] {
-  return sets.flatMap(({ reverse = [], ttl }) =>
-    reverse.map((address) => [reverseNameOf(address), ttl] as const),
+): readonly (readonly [string, readonly RecordSet[]])[] {
+  const pointers = sets.flatMap(({ reverse = [], ttl }) =>
+    reverse.map(
+      (address) => [reverseNameOf(address), [{ type: TYPE.PTR, ttl, values: [name] }]] as const,
+    ),
   )
+  const copies = sets.flatMap(({ short, type, ttl, values }) =>
+    short ? { type, ttl, values } : [],
+  )
+  return copies.length === 0 ? pointers : [...pointers, [shortNameOf(name), copies]]
 }
 
 export function findSet(
@@ -140,7 +149,8 @@ function readSet(json: JsonObject): RecordSet {
   const values = asStrings(json['values'])
   if (values.length === 0) throw invalid('a record set has no values')
   for (const value of values) toRdata(type, value)
-  const set = { ...json, type, ttl: requireNumber(json['ttl']), values }
+  const short = json['short'] === true || undefined
+  const set = { ...json, type, ttl: requireNumber(json['ttl']), values, short }
   if (json['reverse'] === undefined) return set
   const reverse = asStrings(json['reverse'])
   for (const address of reverse) reverseNameOf(address)

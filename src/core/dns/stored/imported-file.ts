@@ -10,6 +10,7 @@ interface ImportedSet extends RecordSet {
   ttl: number
   readonly values: string[]
   reverse: string[] | undefined
+  short?: true | undefined
   /** The line of the set's first record. */
   readonly line: number
 }
@@ -21,6 +22,7 @@ export interface ImportedRecord {
   readonly value: string
   readonly line: number
   readonly isReverse?: boolean | undefined
+  readonly hasShortName?: boolean | undefined
   readonly owner?: string | undefined
 }
 
@@ -42,12 +44,15 @@ export class ImportedFile {
     this.#recordsMax = recordsMax
   }
 
-  add({ name, type, ttl, value, line, isReverse, owner }: ImportedRecord): void {
+  add({ name, type, ttl, value, line, isReverse, hasShortName, owner }: ImportedRecord): void {
     const sets = this.names.getOrInsertComputed(name, () => [])
     let set = sets.find((other) => other.type === type)
     if (set === undefined)
-      sets.push((set = { type, ttl, values: [], reverse: undefined, owner, line }))
+      sets.push(
+        (set = { type, ttl, values: [], reverse: undefined, short: undefined, owner, line }),
+      )
     set.ttl = Math.min(set.ttl, ttl)
+    if (hasShortName === true) set.short = true
     if (isReverse === true && set.reverse?.includes(value) !== true)
       (set.reverse ??= []).push(value)
     if (set.values.includes(value)) {

@@ -66,3 +66,8 @@ export function reverseNameOf(address: string): string {
   if (octets === undefined) throw invalid(`${shorten(address)} is not an address`)
   return formatName(reverseName(octets))
 }
+
+/** Returns the first label of a name as a name of its own. */
+export function shortNameOf(name: string): string {
+  return name.slice(0, name.length - (parentOf(name)?.length ?? 0))
+}

@@ -7,8 +7,14 @@ import { replacesType } from './edits.ts'
 import { findSet, withSerial, type RecordSet } from './entries.ts'
 import type { ImportedFile } from './imported-file.ts'
 import { listSuffixes } from './names.ts'
-import { findFollowingPtr, isComplete, type RecordTree } from './record-tree.ts'
-import { checkChange, checkPermission, findClaimObstacle, type RuleContext } from './rules.ts'
+import { findClaimant, isComplete, type RecordTree } from './record-tree.ts'
+import {
+  checkChange,
+  checkPermission,
+  findClaimObstacle,
+  findShortNameObstacle,
+  type RuleContext,
+} from './rules.ts'
 import { distinctValues } from './values.ts'
 import { putZone, type ZoneContext } from './zone-plan.ts'
 
@@ -89,8 +95,7 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
     return
   const node = draft.tree.nodes.get(name)
   // The export of a reverse zone has the PTRs that follow addresses, which must keep following.
-  const following = type === TYPE.PTR && node !== undefined ? findFollowingPtr(node) : undefined
-  if (following?.values.join() === set.values.join()) return
+  if (type === TYPE.PTR && node !== undefined && findClaimant(node) === set.values.join()) return
   // Only stored sets give way: a file that has both an alias and an address is invalid.
   const replaced = sets.filter(
     (other) =>
@@ -105,9 +110,13 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   draft.put(name, [...sets.filter((other) => !replaced.includes(other)), { ...before, ...set }])
 }
 
-/** A hosts file does not ask for its PTRs, so an address keeps the PTR that it already has. */
+/** A hosts file cannot omit its PTRs and short names, so those that are taken stay as they are. */
 function* dropTakenClaims(draft: RecordDraft, file: ImportedFile, rules: RuleContext): Steps {
   for (const [name, { before }] of draft.names) {
+    const isNew =
+      draft.setsOf(name).some(({ short }) => short) && !before?.sets.some(({ short }) => short)
+    const taken = isNew ? findShortNameObstacle(draft, name, rules) : undefined
+    if (taken !== undefined) file.note(lineOf(file, name), `no short name for ${name}: ${taken}`)
     const withFreeClaims = (set: RecordSet): RecordSet => {
       const held = findSet(before?.sets, set.type)?.reverse
       const reverse = set.reverse?.filter((address) => {
@@ -116,7 +125,8 @@ function* dropTakenClaims(draft: RecordDraft, file: ImportedFile, rules: RuleCon
         if (obstacle !== undefined) file.note(lineOf(file, name), `no PTR for ${name}: ${obstacle}`)
         return obstacle === undefined
       })
-      return { ...set, reverse: reverse?.length === 0 ? undefined : reverse }
+      const short = taken === undefined ? set.short : undefined
+      return { ...set, short, reverse: reverse?.length === 0 ? undefined : reverse }
     }
     draft.put(name, draft.setsOf(name).map(withFreeClaims))
     yield undefined

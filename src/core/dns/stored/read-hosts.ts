@@ -16,7 +16,7 @@ export function isHostsFile(lines: readonly string[]): boolean {
   return first !== undefined && /^\s*(?:\d+(?:\.\d+){3}|[\da-f]*:\S*)(?:[\s#]|$)/i.test(first)
 }
 
-/** Adds the lines to `file`, and yields after each. Short names also get the form with `domain`. */
+/** Adds the lines to `file`, and yields after each. A short name follows its form with `domain`. */
 export function* readHosts(
   lines: readonly string[],
   domain: string | undefined,
@@ -45,23 +45,17 @@ export function* readHosts(
       if (words.length > LINE_NAMES_MAX) throw invalid(`a line has at most ${LINE_NAMES_MAX} names`)
       const type = octets.length === 4 ? TYPE.A : TYPE.AAAA
       const value = formatRdata(type, octets)
-      for (const name of words.flatMap((word) => listForms(word, domain))) {
+      for (const word of words) {
+        const hasShortName = domain !== undefined && !word.includes('.')
+        const name = parseRecordName(hasShortName ? parseRecordName(word) + domain : word)
         const isReverse = !claimed.has(value) && !isWildcard(name)
         if (isReverse) claimed.add(value)
-        file.add({ name, type, ttl: DEFAULT_RECORD_TTL, value, line, isReverse })
+        file.add({ name, type, ttl: DEFAULT_RECORD_TTL, value, line, isReverse, hasShortName })
       }
     })
     if (file.errors.isTruncated) return
     yield undefined
   }
-}
-
-/** The long form comes first, so that it gets the PTR. */
-function listForms(word: string, domain: string | undefined): readonly string[] {
-  const name = parseRecordName(word)
-  return domain === undefined || word.includes('.')
-    ? [name]
-    : [parseRecordName(name + domain), name]
 }
 
 /** Returns true for loopback, unspecified, link-local, multicast and reserved addresses. */

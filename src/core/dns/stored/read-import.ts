@@ -5,6 +5,7 @@ import { TYPE } from '../protocol.ts'
 import { formatRdata } from '../records/rdata.ts'
 import type { SourceRecord } from '../zone/diagnostics.ts'
 import { EntryReader, type ZoneParseContext } from '../zone/entry-reader.ts'
+import { mayHaveShortName } from './edits.ts'
 import { ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
 import { ImportedFile } from './imported-file.ts'
 import { checkOwnerName, listSuffixes, parseZoneName, toNameText } from './names.ts'
@@ -17,6 +18,7 @@ const NO_ORIGIN = 'no-origin.invalid.'
 /** A `$GENERATE` directive is read in one step. */
 const GENERATED_LINES_MAX = 4_096
 const LINES_MAX = 2_000_000
+const DNSMASQ_SETTING = /^[a-z-]+=\S*\s*$|^(?:domain-needed|bogus-priv|no-resolv|expand-hosts)\s*$/
 const SOA_LINE = /^[^;"]*\sSOA\s/i
 
 export interface ImportSource {
@@ -37,6 +39,9 @@ export function* readImport(
     ? convertRoute53(content)
     : content.split(/\r\n?|\n/, LINES_MAX + 1)
   if (lines.length > LINES_MAX) throw invalid(`the file has more than ${LINES_MAX} lines`)
+  if (DNSMASQ_SETTING.test(lines.find((line) => /^\s*[^\s#;]/.test(line)) ?? '')) {
+    throw invalid('this looks like dnsmasq.conf: see "Coming from dnsmasq" in the manual')
+  }
   const file = new ImportedFile(isHostsFile(lines) ? 'hosts' : 'zone', recordsMax)
   if (file.format === 'hosts') yield* readHosts(lines, domain, file)
   else yield* readZoneLines(lines, domain ?? findWindowsZone(lines) ?? origin, file)
@@ -110,9 +115,18 @@ function addRecord(file: ImportedFile, record: SourceRecord, text: string): void
     return
   }
   checkStorableType(type)
-  const { isGenerated, isReverse, owner } = readAnnotation(text)
+  const { isGenerated, isReverse, hasShortName, owner } = readAnnotation(text)
   if (isGenerated && type === TYPE.NS) return
-  file.add({ name, type, ttl, value, line, owner, isReverse: isReverse && isAddressType(type) })
+  file.add({
+    name,
+    type,
+    ttl,
+    value,
+    line,
+    owner,
+    isReverse: isReverse && isAddressType(type),
+    hasShortName: hasShortName && mayHaveShortName(type),
+  })
 }
 
 /** As in a zone file, a name outside the zone usually has a misplaced final dot. */

@@ -22,10 +22,10 @@ export interface NameNode {
   entry: NameEntry | undefined
   zone: ZoneEntry | undefined
   /**
-   * The names whose address has its PTR here, each with its TTL. There are several only between two
-   * writes of an import.
+   * The names that have their PTR or their short name here, each with those records. There are
+   * several only between two writes of an import.
    */
-  claims: Map<string, number> | undefined
+  claims: Map<string, readonly RecordSet[]> | undefined
 }
 
 /** The size that a record counts for beside its name and value, in characters. */
@@ -124,15 +124,15 @@ export class RecordTree {
     node.entry = entry
     this.#recordCount += countValues(entry?.sets) - countValues(before)
     this.#length += lengthOf(name, entry?.sets) - lengthOf(name, before)
-    for (const [reverse] of listClaims(before)) {
-      const target = this.#ensure(reverse)
+    for (const [claimed] of listClaims(name, before)) {
+      const target = this.#ensure(claimed)
       target.claims?.delete(name)
       if (target.claims?.size === 0) target.claims = undefined
       this.#prune(target)
     }
-    for (const [reverse, ttl] of listClaims(entry?.sets)) {
-      const target = this.#ensure(reverse)
-      target.claims = (target.claims ?? new Map<string, number>()).set(name, ttl)
+    for (const [claimed, sets] of listClaims(name, entry?.sets)) {
+      const target = this.#ensure(claimed)
+      target.claims = (target.claims ?? new Map<string, readonly RecordSet[]>()).set(name, sets)
     }
     this.#prune(node)
   }
@@ -193,20 +193,20 @@ export function isStaged(node: NameNode): boolean {
   return (node.entry?.since ?? -1) >= (at?.zone?.pendingSince ?? Infinity)
 }
 
-/** Returns the PTR that follows an address record, unless the name has a PTR or CNAME itself. */
-export function findFollowingPtr({ claims, entry }: NameNode): RecordSet | undefined {
+/** Returns the name whose PTR or short name this is, unless records of its own take precedence. */
+export function findClaimant({ claims, entry, zone, parent }: NameNode): string | undefined {
   if (claims === undefined) return undefined
+  if (parent === undefined && (entry ?? zone) !== undefined) return undefined
   if (findSet(entry?.sets, TYPE.PTR) ?? findSet(entry?.sets, TYPE.CNAME)) return undefined
   // Every member must choose the same name.
-  const [name = ''] = [...claims.keys()].toSorted()
-  return { type: TYPE.PTR, ttl: claims.get(name) ?? 0, values: [name] }
+  return [...claims.keys()].toSorted()[0]
 }
 
 /** Returns what DNS serves at a name: its records, and those that Cairn derives. */
 export function listServedSets(node: NameNode): readonly RecordSet[] {
   const own = node.entry === undefined || isStaged(node) ? [] : node.entry.sets
-  const ptr = findFollowingPtr(node)
-  const sets = ptr === undefined ? own : [...own, ptr]
+  const following = node.claims?.get(findClaimant(node) ?? '')
+  const sets = following === undefined ? own : [...own, ...following]
   if (!isComplete(node.zone)) return sets
   const { soa, serial, ttl, servers } = node.zone
   const generated = findSet(own, TYPE.NS) ? [] : [{ type: TYPE.NS, ttl, values: servers }]

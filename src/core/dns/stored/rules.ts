@@ -8,7 +8,7 @@ import { ZoneDiagnostics } from '../zone/diagnostics.ts'
 import { listSetChanges, type RecordDraft } from './draft.ts'
 import { findSet, type RecordSet } from './entries.ts'
 import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
-import { isWildcard, listSuffixes, parentOf, reverseNameOf } from './names.ts'
+import { isWildcard, listSuffixes, parentOf, reverseNameOf, shortNameOf } from './names.ts'
 import { needsZone } from './stored-table.ts'
 import { SET_VALUES_MAX, toRdata } from './values.ts'
 
@@ -40,7 +40,12 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
     checkPlace(draft, name, grown, context)
     checkSets(draft, name)
     checkRedirection(draft, name)
-    checkOwnPtr(draft, name)
+    checkUnclaimed(draft, name)
+  }
+  if (after?.sets.some(({ short }) => short) && !before?.sets.some(({ short }) => short)) {
+    checkPermission(shortNameOf(name), [], context)
+    const obstacle = findShortNameObstacle(draft, name, context)
+    if (obstacle !== undefined) throw new CairnError('conflict', obstacle)
   }
   for (const change of changes) {
     const old = new Set(change.before?.reverse)
@@ -94,6 +99,20 @@ export function findClaimObstacle(
   if (rival !== undefined) return `the reverse record of ${address} already points to ${rival}`
   const source = sourceIn(draft, reverse, context)
   return isHiding(draft, source, context) ? describeHiding(reverse, source) : undefined
+}
+
+/** Returns why the name's first label cannot follow it, or undefined if it can. */
+export function findShortNameObstacle(
+  draft: RecordDraft,
+  name: string,
+  context: RuleContext,
+): string | undefined {
+  const short = shortNameOf(name)
+  if (short === name || isWildcard(name)) return `${name} cannot have a short name`
+  const rival = draft.listClaimants(short).find((other) => other !== name)
+  if (rival !== undefined) return `${short} is already the short name of ${rival}`
+  const isTaken = draft.setsOf(short).length > 0 || sourceIn(draft, short, context).apex === short
+  return isTaken ? `${short} has records of its own` : undefined
 }
 
 /** Throws unless the sets of a name fit together, by the rules for zone files. */
@@ -185,7 +204,12 @@ function belowDname(below: string, above: string): CairnError {
   return invalid(`${below} is below the DNAME of ${above} (RFC 6672 §2.4)`)
 }
 
-function checkOwnPtr(draft: RecordDraft, name: string): void {
+function checkUnclaimed(draft: RecordDraft, name: string): void {
+  const [long] = shortNameOf(name) === name ? draft.listClaimants(name) : []
+  if (long !== undefined) {
+    const advice = 'change that name, or set it with --short=false first'
+    throw new CairnError('conflict', `${name} is the short name of ${long}: ${advice}`)
+  }
   const sets = draft.setsOf(name)
   const own = findSet(sets, TYPE.PTR) ?? findSet(sets, TYPE.CNAME)
   const [claimant] = own === undefined ? [] : draft.listClaimants(name)

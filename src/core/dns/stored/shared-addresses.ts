@@ -5,7 +5,7 @@ import { TYPE } from '../protocol.ts'
 import { shorten } from '../records/token-reader.ts'
 import type { RecordEdit } from './edits.ts'
 import { findSet, type NameEntry } from './entries.ts'
-import type { RecordTree } from './record-tree.ts'
+import { findClaimant, type RecordTree } from './record-tree.ts'
 import { inferType, isAddressType, parseValue } from './values.ts'
 
 const ALIASES_MAX = 32
@@ -14,37 +14,43 @@ export function listAddresses(entry: NameEntry | undefined): readonly string[] {
   return entry?.sets.flatMap(({ type, values }) => (isAddressType(type) ? values : [])) ?? []
 }
 
-/** Returns a name and the stored names to which its aliases lead. */
+/** Returns a name and the stored names to which its aliases and short names lead. */
 export function followAliases(tree: RecordTree, name: string): ReadonlySet<string> {
   const names = new Set([name])
   // The loop also visits the names that it adds.
   for (const at of names) {
-    const [target] = findSet(tree.nodes.get(at)?.entry?.sets, TYPE.CNAME)?.values ?? []
+    const node = tree.nodes.get(at)
+    const target = findSet(node?.entry?.sets, TYPE.CNAME)?.values[0] ?? (node && findClaimant(node))
     if (target !== undefined && names.size < ALIASES_MAX) names.add(target.toLowerCase())
   }
   return names
 }
 
-/** The names that have each address. */
+function listTargets(entry: NameEntry | undefined): readonly string[] {
+  const alias = findSet(entry?.sets, TYPE.CNAME)
+  return alias?.values.map((target) => target.toLowerCase()) ?? listAddresses(entry)
+}
+
+/** The names that have each address, and the aliases of each name. */
 export class AddressHolders {
   /** Most addresses have one name, which a string holds in less memory than a set. */
   readonly #names = new Map<string, string | Set<string>>()
 
-  namesOf(address: string): IteratorObject<string> {
-    const names = this.#names.get(address) ?? []
+  namesOf(target: string): IteratorObject<string> {
+    const names = this.#names.get(target) ?? []
     return Iterator.from(typeof names === 'string' ? [names] : names)
   }
 
   replace(name: string, before: NameEntry | undefined, after: NameEntry | undefined): void {
-    for (const address of listAddresses(before)) {
-      const names = this.#names.get(address)
+    for (const target of listTargets(before)) {
+      const names = this.#names.get(target)
       if (typeof names === 'object' && names.size > 1) names.delete(name)
-      else this.#names.delete(address)
+      else this.#names.delete(target)
     }
-    for (const address of listAddresses(after)) {
-      const names = this.#names.get(address)
+    for (const target of listTargets(after)) {
+      const names = this.#names.get(target)
       if (typeof names === 'object') names.add(name)
-      else this.#names.set(address, names === undefined ? name : new Set([names, name]))
+      else this.#names.set(target, names === undefined ? name : new Set([names, name]))
     }
   }
 }

@@ -67,6 +67,13 @@ export interface ZoneRequest extends ZoneFields, DryRun {
   readonly nameServers?: readonly string[] | undefined
 }
 
+interface PlanHooks {
+  /** Runs before the plan is made, except in a dry run. */
+  readonly prepare?: () => Promise<void>
+  /** Runs before each name is written. */
+  readonly checkName?: (draft: RecordDraft, name: string) => void
+}
+
 interface RecordChangesDeps {
   readonly store: RecordStore
   readonly writer: RecordWriter
@@ -156,7 +163,10 @@ export class RecordChanges {
     apex: string,
     { keepsRecords, isDryRun }: DryRun & { readonly keepsRecords: boolean },
   ): Promise<RecordOutcome> {
-    const { tree } = this.#deps.store
+    const {
+      store: { tree },
+      keys,
+    } = this.#deps
     function* plan(): Generator<undefined, RecordDraft> {
       const zone = tree.zones.get(apex)
       if (zone === undefined) throw zoneNotFound(apex)
@@ -171,7 +181,8 @@ export class RecordChanges {
       draft.putZone(apex, undefined)
       return draft
     }
-    return this.#writePlan(grant, isDryRun, plan())
+    // The keys go first, so that no update changes the zone after the plan is made.
+    return this.#writePlan(grant, isDryRun, plan(), { prepare: () => keys.leaveZone(grant, apex) })
   }
 
   /** Imports a hosts file or a zone file. An invalid file changes nothing. */
@@ -192,9 +203,9 @@ export class RecordChanges {
       imported = new Set(file.zones.keys())
       return draft
     }
-    const outcome = await this.#writePlan(grant, request.isDryRun, plan(), (draft, name) =>
-      checkChange(draft, name, { ...rules, imported }),
-    )
+    const outcome = await this.#writePlan(grant, request.isDryRun, plan(), {
+      checkName: (draft, name) => checkChange(draft, name, { ...rules, imported }),
+    })
     return { format: 'zone', skippedLines: 0, notes: [], ...facts, ...outcome }
   }
 
@@ -223,9 +234,9 @@ export class RecordChanges {
     grant: Grant<WriteRecords | AdminAction>,
     isDryRun: boolean | undefined,
     plan: Generator<undefined, RecordDraft>,
-    checkName?: (draft: RecordDraft, name: string) => void,
+    { prepare, checkName }: PlanHooks,
   ): Promise<RecordOutcome> {
-    const { writer, lock, keys, durable, clock } = this.#deps
+    const { writer, lock, durable, clock } = this.#deps
     lock.check(grant)
     if (this.#isPlanning) {
       throw new CairnError('overloaded', 'another import or deletion of a zone is running')
@@ -233,12 +244,12 @@ export class RecordChanges {
     this.#isPlanning = true
     try {
       await durable.afterSync(grant, () => undefined)
+      if (isDryRun !== true) await prepare?.()
       const draft = await runSliced(clock, plan)
       writer.check(grant, draft)
       const steps: PlanStep[] = []
       const outcome = await runSliced(clock, summarize(draft, steps))
       if (isDryRun === true) return outcome
-      for (const [apex, { after }] of draft.zones) if (!after) await keys.leaveZone(grant, apex)
       await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
       return outcome
     } finally {

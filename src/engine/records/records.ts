@@ -1,6 +1,5 @@
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
-import type { UpdateRejection } from '../../core/dns/update/outcome.ts'
 import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import { LEVELS } from '../../core/registry/features.ts'
@@ -77,7 +76,7 @@ export class Records implements Disposable {
     const parts = { ...deps, ...settings, store: this.store, lock: this.lock }
     const keys = (this.keys = new ZoneKeys(parts))
     this.changes = new RecordChanges({ ...parts, keys, writer: new RecordWriter(parts) })
-    const rejections = (this.#rejections = new UpdateRejections(deps))
+    const rejections = (this.#rejections = new UpdateRejections({ ...deps, keys }))
     this.updates = new DynamicUpdates({ ...parts, keys, rejections, changes: this.changes })
     keys.onChange = (name) => rejections.clear(name)
     this.store.onAccess = () => deps.onUpdateAccess?.(keys.access, this.store.tree)
@@ -108,10 +107,7 @@ export class Records implements Disposable {
     }
     const unfinished = tree.zones.entries().filter(([, zone]) => !isComplete(zone))
     for (const [zone] of unfinished.take(FAULTS_MAX)) yield serverFault('zone_unfinished', zone)
-    // Anyone can invent a key's name, so those of stored keys come first.
-    const rank = ({ key }: UpdateRejection): number => (this.keys.find(key) === undefined ? 1 : 0)
-    const rejected = this.#rejections.lasting.toSorted((a, b) => rank(a) - rank(b))
-    for (const { key, client, reason } of rejected.slice(0, FAULTS_MAX)) {
+    for (const { key, client, reason } of this.#rejections.lasting.slice(0, FAULTS_MAX)) {
       yield serverFault('update_key_rejected', key, `${reason} (client ${client})`)
     }
   }

@@ -82,7 +82,7 @@ test.each(['batch', 'dgram'])('each kind of rejection is logged (%s)', async (en
   await eventually(async () => expect(await history()).toContain('"by":"zone key dhcp"'))
 })
 
-test('bad signatures are answered while the main thread learns of few', async () => {
+test('a flood of bad signatures is answered, and logged in few lines', async () => {
   await using server = await TestServer.start()
   const key = { ...(await addKey(server, 'dhcp')), secret: WRONG_SECRET }
   const flood = Array.from({ length: 20_000 }, () => encodeUpdate('lan', [ADD], key))

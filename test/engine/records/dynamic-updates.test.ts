@@ -156,7 +156,7 @@ test("the replay memory forgets expired signatures, and then the busiest key's",
   const all = ['a', 'b', 'b', 'b'].map((key, i) => ({ key, signature: `${i}`, validUntil: 300 }))
   for (const each of all) memory.add(each, 0, 0)
   expect(all.map((each) => memory.find(each))).toEqual([0, undefined, 0, 0])
-  memory.add({ key: 'c', signature: '', validUntil: 600 }, 0, 301)
+  memory.add({ key: 'c', signature: '', validUntil: 600 }, 0, 306)
   expect(all.flatMap((each) => memory.find(each) ?? [])).toEqual([])
 })
 
@@ -230,6 +230,7 @@ test('an update that waits while its key is replaced is refused', async () => {
   await keys.remove(ADMIN, 'all')
   await keys.add(ADMIN, 'all', key)
   await member.site.settle(Promise.all(waiting))
+  expect(member.reasons).toContain('the key does not exist')
   expect(member.dns.lookup('h1.lan')).toBe('NXDOMAIN')
 })
 
@@ -284,4 +285,33 @@ test('a restore lists the keys that it revives or gives their former secret', ()
     'the zone key new for lan.',
     'the zone key gone for lan.',
   ])
+})
+
+test("invented keys are one short fault, and do not hide a stored key's rejection", async () => {
+  const member = await UpdateSite.start()
+  for (let i = 0; i < 150; i++) {
+    await member.send(encodeUpdate('lan', [ADD], member.key(`invented${i}`)))
+    member.clock.pass(110)
+  }
+  await member.update('add pc.other 60 A 10.0.0.1')
+  expect(member.reasons).toContain('pc.other. is not in the zone lan.')
+  expect(member.site.faults).toEqual(['update_key_rejected (unknown)'])
+  member.clock.pass(600_000)
+  expect(member.site.faults).toEqual([])
+})
+
+test('an update keeps the owner and the short name of a set', async () => {
+  const member = await UpdateSite.start()
+  await member.site.import('10.0.0.1 nas', { domain: 'lan.', owner: 'git' })
+  await member.update('delete nas.lan A', 'add nas.lan 60 A 10.0.0.2')
+  expect(await member.site.export()).toContain('10.0.0.2 ; cairn: short owner=git\n')
+})
+
+test('the deletion of a zone leaves no name that an update adds meanwhile', async () => {
+  const member = await UpdateSite.start()
+  await member.site.import('$GENERATE 1-2000 old$.lan. A 10.0.0.1')
+  const updates = hosts(40).map((line) => member.submit(encodeUpdate('lan', [line], member.key())))
+  await member.site.removeZone('lan.')
+  await member.site.settle(Promise.all(updates))
+  expect(member.site.records.store.tree.recordCount).toBe(0)
 })

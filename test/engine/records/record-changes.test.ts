@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { nameKey, parseName } from '../../../src/core/dns/name.ts'
+import { parseMove } from '../../../src/core/dns/stored/shared-addresses.ts'
 import { planRestoredZones } from '../../../src/core/dns/stored/zone-plan.ts'
 import { LEVELS } from '../../../src/core/registry/features.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
@@ -361,3 +362,18 @@ test('the list pages through stored records and those of zone files', async () =
 function valuesOf(entries: Iterable<{ key: string; value: string }>): Map<string, string> {
   return new Map(Array.from(entries, ({ key, value }) => [key, value]))
 }
+
+test('a move keeps the PTR, and the wildcard that answers its target', async () => {
+  const site = await Site.start()
+  const move = (from: string, to: string): Promise<unknown> =>
+    site.settle(site.records.changes.move(WRITER, parseMove(from, to), {}))
+  await site.run('add pc.lan 10.0.0.1', REVERSE)
+  for (const name of ['pc.lan', '*.w.lan']) await site.run(`add ${name} 10.0.0.2`)
+  await move('10.0.0.1', '10.0.0.2')
+  expect(site.dns.lookup('2.0.0.10.in-addr.arpa', 'PTR')).toBe('pc.lan.')
+  await move('10.0.0.2', 'x.w.lan')
+  expect([site.dns.lookup('pc.lan', 'CNAME'), site.dns.lookup('x.w.lan')]).toEqual([
+    'x.w.lan.',
+    '10.0.0.2',
+  ])
+})

@@ -16,7 +16,7 @@ import { formatObject, formatRows } from '../format-output.ts'
 import { reportMissedMembers } from './report.ts'
 import type { ZoneArgs } from './usage.ts'
 
-async function fetchKeys(url: string): Promise<readonly ZoneKeyJson[]> {
+export async function fetchKeys(url: string): Promise<readonly ZoneKeyJson[]> {
   const { keys } = asObject<ZoneKeyListResponse>(await getCairnApi(url, 'zone/keys'))
   return asObjects<ZoneKeyJson>(keys).map((key) => ({
     name: asString(key.name),

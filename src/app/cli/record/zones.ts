@@ -2,11 +2,11 @@ import type { ZoneJson, ZoneListResponse } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
-import { confirm, countOf, notFoundError } from '../changes.ts'
+import { confirm, countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows } from '../format-output.ts'
-import { addKey, deleteKey, listKeys } from './keys.ts'
+import { addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
 import { countsOf, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
@@ -69,10 +69,16 @@ async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<nu
   } = args
   const keepRecords = String(isOn(flags, 'keep-records'))
   const request: ChangeRequest = ['DELETE', 'zone', { name, keepRecords }]
+  const apex = parseZoneName(name)
+  const keys = (await fetchKeys(context.url)).flatMap((key) =>
+    key.zones.includes(apex) ? key.name : [],
+  )
+  if (keys.length > 0) warn(context, `these keys lose the zone for good: ${keys.join(', ')}`)
   if (args.mayAsk && context.ask !== undefined && !isOn(flags, 'dry-run')) {
     const { removed } = countsOf(await sendChange(args, context, request, true))
     const question = `Delete the zone ${name} with ${countOf(removed, 'record set')}?`
-    if (removed > 0) await confirm(args, context, `${question} Those names will stop resolving.`)
+    const effect = removed > 0 ? ' Those names will stop resolving.' : ''
+    if (removed + keys.length > 0) await confirm(args, context, question + effect)
   }
   return reportOutcome(args, context, await sendChange(args, context, request))
 }

@@ -71,12 +71,11 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
   const isKept = before === undefined ? sets.some(({ short }) => short) : before.short
   const short = (edit.hasShortName ?? isKept) || undefined
   // An explicit choice holds for both address families.
-  const isAffected = (set: RecordSet): boolean =>
+  const withShort = (set: RecordSet): RecordSet =>
     set === after || (edit.hasShortName !== undefined && mayHaveShortName(set.type))
-  draft.put(
-    name,
-    all.map((set) => (isAffected(set) ? { ...set, short } : set)),
-  )
+      ? { ...set, short }
+      : set
+  draft.put(name, all.map(withShort))
 }
 
 export function mayHaveShortName(type: number): boolean {

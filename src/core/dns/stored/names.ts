@@ -48,7 +48,8 @@ export function isWildcard(name: string): boolean {
 
 /** Returns the name without its first label. Returns undefined for a name of one label. */
 export function parentOf(name: string): string | undefined {
-  return name.replace(FIRST_LABEL, '') || undefined
+  const parent = name.replace(FIRST_LABEL, '')
+  return parent === '' || parent === name ? undefined : parent
 }
 
 /** Returns the name and its ancestors without the root, longest first. */

@@ -5,6 +5,7 @@ import { TYPE } from '../protocol.ts'
 import { shorten } from '../records/token-reader.ts'
 import type { RecordEdit } from './edits.ts'
 import { findSet, type NameEntry } from './entries.ts'
+import { listSuffixes } from './names.ts'
 import { findClaimant, type RecordTree } from './record-tree.ts'
 import { inferType, isAddressType, parseValue } from './values.ts'
 
@@ -14,16 +15,26 @@ export function listAddresses(entry: NameEntry | undefined): readonly string[] {
   return entry?.sets.flatMap(({ type, values }) => (isAddressType(type) ? values : [])) ?? []
 }
 
-/** Returns a name and the stored names to which its aliases and short names lead. */
+/** Returns a name and those to which it leads through aliases, short names and wildcards. */
 export function followAliases(tree: RecordTree, name: string): ReadonlySet<string> {
   const names = new Set([name])
   // The loop also visits the names that it adds.
   for (const at of names) {
     const node = tree.nodes.get(at)
-    const target = findSet(node?.entry?.sets, TYPE.CNAME)?.values[0] ?? (node && findClaimant(node))
+    const target =
+      node?.entry === undefined
+        ? ((node && findClaimant(node)) ?? findWildcard(tree, at))
+        : findSet(node.entry.sets, TYPE.CNAME)?.values[0]
     if (target !== undefined && names.size < ALIASES_MAX) names.add(target.toLowerCase())
   }
   return names
+}
+
+function findWildcard(tree: RecordTree, name: string): string | undefined {
+  const wildcards = listSuffixes(name)
+    .slice(1)
+    .map((suffix) => `*.${suffix}`)
+  return wildcards.find((wildcard) => tree.nodes.get(wildcard)?.entry !== undefined)
 }
 
 function listTargets(entry: NameEntry | undefined): readonly string[] {
@@ -82,13 +93,16 @@ export function planMove(
   { type, from, to }: AddressMove,
 ): readonly RecordEdit[] {
   if (to === undefined) return [{ action: 'delete', name, type, values: [from] }]
-  if (followAliases(tree, to.value.toLowerCase()).has(name)) return []
-  const values = findSet(tree.nodes.get(name)?.entry?.sets, type)?.values ?? []
+  const { values = [], reverse } = findSet(tree.nodes.get(name)?.entry?.sets, type) ?? {}
   if (to.type === type) {
+    if (to.value === from) return []
+    const isReverse = reverse?.includes(from) || undefined
     return [
-      { action: 'set', name, type, values: values.map((it) => (it === from ? to.value : it)) },
+      { action: 'add', name, type, values: [to.value], isReverse },
+      { action: 'delete', name, type, values: [from] },
     ]
   }
+  if (followAliases(tree, to.value.toLowerCase()).has(name)) return []
   if (values.length > 1) throw invalid(`${name} has other addresses, which an alias would replace`)
   return [{ action: 'set', name, type: to.type, values: [to.value] }]
 }

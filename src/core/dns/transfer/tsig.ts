@@ -32,6 +32,8 @@ const FUDGE = 300
 const ALGORITHM: Uint8Array = parseName('hmac-sha256.')
 const MAC_BYTES = 32
 const HEADER_BYTES = 12
+/** The part of a key's name that a pointer may replace. The response then fits in 512 bytes. */
+const COMPRESSED_BYTES_MAX = 128
 const CLASS_AND_TTL = [...u16(CLASS.ANY), ...u32(0)]
 
 export interface TsigRecord {
@@ -73,6 +75,9 @@ export function readTsig(message: Uint8Array, at: number): TsigRecord | undefine
   const algorithm = readName(message, fixed + 10)
   const data = algorithm?.end ?? end
   if (algorithm === undefined || data + 16 > end) return undefined
+  // An error response repeats both names in full. Only the key's may be compressed (§4.2).
+  const isExpanded = algorithm.name.length !== data - fixed - 10
+  if (isExpanded || owner.name.length - (fixed - at) > COMPRESSED_BYTES_MAX) return undefined
   const macBytes = view.getUint16(data + 8)
   const after = data + 10 + macBytes
   if (after + 6 > end || after + 6 + view.getUint16(after + 4) !== end) return undefined

@@ -2,6 +2,8 @@ import type { SignedUpdate } from './outcome.ts'
 
 /** About 15 MB. */
 const ENTRIES_MAX = 100_000
+/** A copy that a DNS thread has verified in its last second may still be on its way. */
+const GRACE_SECONDS = 5
 
 type Signature = Pick<SignedUpdate, 'key' | 'signature' | 'validUntil'>
 type Responses = Map<string, { readonly rcode: number; readonly validUntil: number }>
@@ -28,7 +30,7 @@ export class ReplayMemory {
     let largest = own
     for (const [name, responses] of this.#keys) {
       for (const [oldest, response] of responses) {
-        if (response.validUntil >= unixSeconds) break
+        if (response.validUntil + GRACE_SECONDS >= unixSeconds) break
         responses.delete(oldest)
       }
       if (responses.size === 0) this.#keys.delete(name)

@@ -69,10 +69,12 @@ export class WorkingCopy {
     }
     if (type === TYPE.SOA) return [{ action: 'set', name, type, values, ttl }]
     // With `set`, a new address would inherit a PTR, in a zone that the key may not have.
-    const edits: readonly RecordEdit[] = [
-      { action: 'delete', name, type, values: removed },
-      { action: 'add', name, type, values, ttl },
-    ]
+    const add: RecordEdit = { action: 'add', name, type, values, ttl }
+    const remove: RecordEdit = { action: 'delete', name, type, values: removed }
+    // Adding first keeps the set's owner and short name, but cannot change a value's spelling.
+    const edits = removed.some((value) => byKey.has(valueKey(type, value)))
+      ? [remove, add]
+      : [add, remove]
     return edits.filter((edit) => edit.values.length > 0)
   }
 

@@ -82,7 +82,8 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     severity: 'warning',
     meaning:
       'Three requests in a row with one TSIG key were rejected. It ends with an accepted update, ' +
-      'when the key is added or deleted, or after three hours without a rejection.',
+      'when the key is added or deleted, or after three hours without a rejection. ' +
+      'Keys that are not stored count as one, `(unknown)`, which ends after ten minutes.',
     effect: "The client's records are not created, changed or removed.",
     alert: {
       name: 'CairnUpdateKeyRejected',

@@ -236,3 +236,21 @@ test.each([
   fixture.respond(sign(query(zone, type), by))
   expect(rejections).toEqual(expected)
 })
+
+test('compressed names cannot make an error response much longer than its request', () => {
+  const long = query(Array(4).fill('a'.repeat(60)).join('.'), 'SOA')
+  const [pointer, plain] = [
+    [0xc0, 12],
+    [1, 107, 0],
+  ]
+  const isRead = (owner: number[], algorithm: number[]): boolean => {
+    const data = [...algorithm, ...Array<number>(16).fill(0)]
+    const record = [...owner, 0, 250, 0, 255, 0, 0, 0, 0, 0, data.length, ...data]
+    return readTsig(Uint8Array.from([...long, ...record]), long.length) !== undefined
+  }
+  expect([isRead(plain, plain), isRead(pointer, plain), isRead(plain, pointer)]).toEqual([
+    true,
+    false,
+    false,
+  ])
+})

@@ -116,10 +116,12 @@ export class RecordChanges {
       this.#deps.store.holders
         .namesOf(move.from)
         .filter((name) => grant.mayAccessRecords('read', name, false))
-        .flatMap((name) => planMove(tree, name, move))
+        .map((name) => planMove(tree, name, move))
+        .filter((ofName) => ofName.length > 0)
         // This many names already exceed one write.
         .take(CHANGES_PER_WRITE_MAX)
         .toArray()
+        .flat()
     return this.change(grant, { ...options, edits })
   }
 

@@ -377,3 +377,13 @@ test('a move keeps the PTR, and the wildcard that answers its target', async () 
     '10.0.0.2',
   ])
 })
+
+test('a move changes all names of the address, or none', async () => {
+  const site = await Site.start()
+  await site.import('$GENERATE 1-90 a$.lan. A 10.0.0.1\n$GENERATE 1-150 b$.lan. A 10.0.0.2')
+  const move = (from: string): Promise<unknown> =>
+    site.settle(site.records.changes.move(WRITER, parseMove(from, '10.0.0.9'), {}))
+  await move('10.0.0.1')
+  await expect(move('10.0.0.2')).rejects.toThrow('must not affect more than')
+  expect(site.records.store.holders.namesOf('10.0.0.9').toArray()).toHaveLength(90)
+})

@@ -254,6 +254,9 @@ test('a short name follows its long form, also in an export, and ends with it', 
   ])
   expect(copy.dns.lookup('nas', 'CNAME')).toBe('taken.')
 
+  const again = await site.import('nas. A 10.0.0.7\nsecond.lan. A 10.0.0.7 ; cairn: reverse')
+  expect(again.notes.join()).toContain('no PTR for second.lan.')
+  await expect(site.run('set nas.lan nas')).rejects.toThrow('alias of itself')
   await expect(site.run('set nas 10.0.0.8')).rejects.toThrow('is the short name of nas.lan.')
   for (const name of ['nas.other', 'nacos.lan', '*.lan', 'single']) {
     await expect(site.run(`add ${name} 10.0.0.8`, { hasShortName: true })).rejects.toThrow(

@@ -42,7 +42,7 @@ export function* planImport(
     for (const { line, ...set } of sets) file.attempt(line, () => merge(draft, name, set, options))
     yield undefined
   }
-  if (file.format === 'hosts') yield* dropTakenClaims(draft, file, rules)
+  yield* dropTakenClaims(draft, file, rules)
   for (const [apex, { line, ...fields }] of file.zones) {
     if (context.mayChangeZones) file.attempt(line, () => putZone(draft, apex, fields, context))
     else checkSameZone(tree, apex, fields.soa)
@@ -94,8 +94,10 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   if (isSame && (before.owner !== undefined || owner === undefined) && options.isForce !== true)
     return
   const node = draft.tree.nodes.get(name)
-  // The export of a reverse zone has the PTRs that follow addresses, which must keep following.
-  if (type === TYPE.PTR && node !== undefined && findClaimant(node) === set.values.join()) return
+  // PTRs, as in the export of a reverse zone, and short names must keep following their records.
+  const following = findSet(node?.claims?.get(findClaimant(node) ?? ''), type)
+  const isFollowing = following?.values.join() === set.values.join()
+  if (isFollowing && draft.listClaimants(name).length > 0) return
   // Only stored sets give way: a file that has both an alias and an address is invalid.
   const replaced = sets.filter(
     (other) =>
@@ -110,7 +112,7 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   draft.put(name, [...sets.filter((other) => !replaced.includes(other)), { ...before, ...set }])
 }
 
-/** A hosts file cannot omit its PTRs and short names, so those that are taken stay as they are. */
+/** A PTR or a short name that is taken stays as it is. That is no reason to refuse a whole file. */
 function* dropTakenClaims(draft: RecordDraft, file: ImportedFile, rules: RuleContext): Steps {
   for (const [name, { before }] of draft.names) {
     const isNew =

@@ -122,7 +122,9 @@ export function checkSets(draft: RecordDraft, name: string): void {
   if (isApex && findSet(sets, TYPE.CNAME)) {
     throw invalid(`${name} is the name of a zone, which cannot be an alias: give it addresses`)
   }
-  if (findSet(sets, TYPE.CNAME)?.values.some((target) => target.toLowerCase() === name)) {
+  const alias = findSet(sets, TYPE.CNAME)
+  const own = alias?.short ? [name, shortNameOf(name)] : [name]
+  if (alias?.values.some((target) => own.includes(target.toLowerCase()))) {
     throw invalid(`${name} cannot be an alias of itself`)
   }
   const owner = parseName(name)

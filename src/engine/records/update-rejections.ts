@@ -44,7 +44,9 @@ export class UpdateRejections implements Disposable {
     const unknown = this.#unknownFailures
       .list(now)
       .flatMap(({ key, client, zone, reason }) =>
-        this.#isStored(key) ? [] : { key: UNKNOWN, client, zone, reason: `${key}: ${reason}` },
+        this.#isStored(key)
+          ? []
+          : { key: UNKNOWN, client, zone, reason: `for the name ${key}, ${reason}` },
       )
     return [...this.#failures.list(now), ...unknown]
   }

@@ -315,3 +315,12 @@ test('the deletion of a zone leaves no name that an update adds meanwhile', asyn
   await member.site.settle(Promise.all(updates))
   expect(member.site.records.store.tree.recordCount).toBe(0)
 })
+
+test("a stored key's update of a zone that is not stored is logged", async () => {
+  const member = await UpdateSite.start()
+  const lines = ['add pc.typo 60 A 10.0.0.1']
+  for (const key of [member.key('unknown'), member.key()]) {
+    expect(await member.send(encodeUpdate('typo', lines, key))).toBe('NOTIMP')
+  }
+  expect(member.reasons).toEqual(['the update names a zone that is not stored'])
+})

@@ -13,7 +13,7 @@ import { writeServfailReason } from '../why-record/servfail-reason.ts'
 import { mayTransfer, type TransferAccess } from '../transfer/access.ts'
 import type { TransferLimits } from '../transfer/limits.ts'
 import { judgeSecondary, type SecondaryRequest } from '../transfer/secondary-requests.ts'
-import { findTsigKey, isStoredKey, TSIG_ERROR } from '../transfer/tsig.ts'
+import { findTsigKey, isStoredKey, readTsig, TSIG_ERROR } from '../transfer/tsig.ts'
 import { TsigGuard, type WallSeconds } from '../transfer/tsig-guard.ts'
 import type { UpdateGate } from '../update/update-gate.ts'
 import { ChaosAnswer } from './chaos.ts'
@@ -213,7 +213,9 @@ export class Responder {
     if (verdict === PARSE_RESULT.OK && query.tsigAt > 0)
       verdict = this.#verifyTsig(packet, base, length)
     const isWellFormed = verdict === PARSE_RESULT.OK || tsig.error !== TSIG_ERROR.NONE
-    if (isWellFormed && !isUpdate) this.#reportSecondary()
+    // A client of updates may run on the host of a secondary.
+    const isOfUpdates = isUpdate || (tsig.namedKey !== undefined && isStoredKey(tsig.namedKey))
+    if (isWellFormed && !isOfUpdates) this.#reportSecondary()
     if (verdict === PARSE_RESULT.OK && !this.#readSubnet(packet)) verdict = PARSE_RESULT.FORMERR_OPT
     this.isSlipped = false
     this.#resolver.qnameResult = LOOKUP_RESULT.NAME
@@ -241,11 +243,15 @@ export class Responder {
     return message.at
   }
 
-  /** Returns a `PARSE_RESULT`. Only an update of a stored zone is parsed in full. */
+  /** Returns a `PARSE_RESULT`. Only an update with a stored zone or key is parsed in full. */
   #parseUpdate(packet: DataView, base: number, length: number): number {
     const { query, updates } = this
     const verdict = query.parseUpdate(packet, base, length)
-    return updates?.hasZone(query) === true ? verdict : query.parse(packet, base, length)
+    if (updates?.hasZone(query) === true) return verdict
+    const bytes = new Uint8Array(packet.buffer, packet.byteOffset + base, length)
+    const isSigned = verdict === PARSE_RESULT.OK && query.tsigAt > 0
+    const name = isSigned ? readTsig(bytes, query.tsigAt)?.keyName : undefined
+    return name && updates?.findKey(name) ? verdict : query.parse(packet, base, length)
   }
 
   /** Returns false if the response must wait for the main thread. */

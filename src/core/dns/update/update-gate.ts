@@ -79,6 +79,11 @@ export class UpdateGate {
       this.reject(request)
       return request.tsig.error === TSIG_ERROR.NONE ? RCODE.REFUSED : RCODE.NOTAUTH
     }
+    if (!this.hasZone(request.query)) {
+      this.#deps.count('refused')
+      this.reject(request, 'the update names a zone that is not stored')
+      return RCODE.NOTIMP
+    }
     const sender = describeSender(request)
     const signature = record.mac.toBase64()
     const { waitingMax, submit } = this.#deps

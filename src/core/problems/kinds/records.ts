@@ -81,7 +81,8 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     label: 'A key for DNS updates is rejected',
     severity: 'warning',
     meaning:
-      'Three requests in a row with one TSIG key were rejected. It ends with an accepted update, ' +
+      'Three or more requests in a row with one TSIG key were rejected, over at least 5 s. ' +
+      'It ends with an accepted update, ' +
       'when the key is added or deleted, or after three hours without a rejection. ' +
       'Keys that are not stored count as one, `(unknown)`, which ends after ten minutes.',
     effect: "The client's records are not created, changed or removed.",
@@ -93,8 +94,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     },
     describe: ({ on, subject, detail }) => ({
       message: `DNS updates with the key ${subject} keep being rejected on ${on}: ${detail}.`,
-      advice:
-        "Correct the client's key or clock, or replace the key. For the keys and their limits",
+      advice: 'Correct the client, or replace the key. For the keys and their limits',
       command: 'cairn zone key list',
     }),
   },

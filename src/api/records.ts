@@ -16,6 +16,8 @@ export interface RecordSetJson {
    * name that follows a record. `file` is a record of a zone file.
    */
   readonly source: 'stored' | 'derived' | 'file'
+  /** The name whose PTR or short name this is. */
+  readonly follows: string | null
   readonly zone: string | null
   /** False if another zone hides the set, or if the import of its zone has not finished. */
   readonly isServed: boolean
@@ -49,9 +51,16 @@ export interface RecordChangeResponse {
   readonly missedMembers: readonly string[]
 }
 
+export interface SharedAddressJson {
+  readonly address: string
+  readonly names: readonly string[]
+}
+
 export interface RecordEditResponse extends RecordChangeResponse {
   /** The addresses that the name has lost and other names keep, with up to 100 of those names. */
-  readonly leftBehind: readonly { readonly address: string; readonly names: readonly string[] }[]
+  readonly leftBehind: readonly SharedAddressJson[]
+  /** The same for the name's new addresses. */
+  readonly sharedWith: readonly SharedAddressJson[]
   /** After a deletion, the first stored aliases whose target has no records any more. */
   readonly brokenAliases: readonly string[]
 }

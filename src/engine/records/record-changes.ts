@@ -3,6 +3,7 @@ import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
 import { applyEdit, type RecordEdit } from '../../core/dns/stored/edits.ts'
 import { listMessages } from '../../core/dns/stored/imported-file.ts'
+import { withHostDefaults } from '../../core/dns/stored/new-host.ts'
 import { planImport, type ImportOptions } from '../../core/dns/stored/plan-import.ts'
 import { readImport, type ImportSource } from '../../core/dns/stored/read-import.ts'
 import { isComplete, isStaged, type RecordTree } from '../../core/dns/stored/record-tree.ts'
@@ -108,6 +109,19 @@ export class RecordChanges {
     }
     const isFence = typeof given === 'function' || given.some(({ action }) => action === 'delete')
     return this.#writeOnce(grant, request, decide, { isFence })
+  }
+
+  /** Like `change`, for a person's edits: a new host gets what the others in its domain have. */
+  edit(
+    grant: Grant<WriteRecords>,
+    request: ChangeRequest & { readonly edits: readonly RecordEdit[] },
+  ): Promise<RecordOutcome> {
+    const { edits: typed } = request
+    if (!typed.some(({ name }) => this.#deps.store.tree.hasShortNames(name)))
+      return this.change(grant, request)
+    const edits = (tree: RecordTree): readonly RecordEdit[] =>
+      typed.map((edit) => withHostDefaults(tree, edit, this.#rulesFor(grant)))
+    return this.change(grant, { ...request, edits })
   }
 
   /** Replaces or deletes an address in all names that have it and that the caller may read. */

@@ -7,6 +7,7 @@ import { hidesRecords } from '../../core/dns/stored/name-source.ts'
 import { listSuffixes, shortNameOf } from '../../core/dns/stored/names.ts'
 import {
   countValues,
+  findClaimant,
   isComplete,
   isStaged,
   listServedSets,
@@ -44,6 +45,8 @@ export interface ListedSet extends RecordSet {
   readonly name: string
   /** `derived` is an SOA, a generated NS, or a PTR or short name that follows a record. */
   readonly source: 'stored' | 'derived' | 'file'
+  /** The name whose PTR or short name this is. */
+  readonly follows: string | undefined
   /** The zone of the record. Empty outside zones. */
   readonly zone: string
   readonly isServed: boolean
@@ -187,7 +190,9 @@ export class RecordQueries {
       node === undefined ? source.apex === file : !hidesRecords(source) && !isStaged(node)
     return sets.map((set) => {
       const kind = node === undefined ? 'file' : isDerived(node, set) ? 'derived' : 'stored'
-      return { ...set, name, source: kind, zone: file ?? source.apex, isServed }
+      const follows =
+        node && kind === 'derived' && !needsZone(set.type) ? findClaimant(node) : undefined
+      return { ...set, name, source: kind, follows, zone: file ?? source.apex, isServed }
     })
   }
 

@@ -10,7 +10,7 @@ import type {
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
 import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
-import type { RecordTree } from '../../../core/dns/stored/record-tree.ts'
+import { findClaimant, type RecordTree } from '../../../core/dns/stored/record-tree.ts'
 import {
   followAliases,
   listAddresses,
@@ -95,7 +95,13 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
       const rows = await stringifyRows(deps.clock, sets, (set): RecordSetJson => {
         const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
         const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
-        const place = { source, zone: set.zone || null, isServed, mayChange }
+        const place = {
+          source,
+          follows: set.follows ?? null,
+          zone: set.zone || null,
+          isServed,
+          mayChange,
+        }
         return {
           name,
           type: typeName(set.type),
@@ -140,16 +146,24 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const request = { edits, isDryRun, checkPrerequisites }
       const { changes, queries, store } = deps.records
       const shared = queries.listSharedAddresses(grant, typed.name)
-      const outcome = await changes.change(grant, request)
+      const outcome = await changes.edit(grant, request)
       const nodes = followAliases(store.tree, typed.name)
         .values()
         .map((it) => store.tree.nodes.get(it))
       const kept = new Set(nodes.flatMap((node) => listAddresses(node?.entry)))
       const leftBehind = isDryRun ? [] : shared.filter(({ address }) => !kept.has(address))
+      const sharedWith = queries
+        .listSharedAddresses(grant, typed.name)
+        .filter(({ address }) => !shared.some((old) => old.address === address))
       const brokenAliases =
         isDelete && !isDryRun ? queries.listBrokenAliases(grant, typed.name) : []
       const response = await confirmOutcome(deps, outcome, isWaiting, typed.name)
-      return jsonReply({ ...response, leftBehind, brokenAliases } satisfies RecordEditResponse)
+      return jsonReply({
+        ...response,
+        leftBehind,
+        sharedWith,
+        brokenAliases,
+      } satisfies RecordEditResponse)
     },
   })
 }
@@ -220,7 +234,10 @@ function historyEndpoint(deps: HttpDeps): AnyEndpoint {
     }),
     access: readsRecords,
     async handle({ name, until, limit }, grant) {
-      const page = await deps.clusterHistory.listRecordChanges(grant, name, { until, limit })
+      const node = deps.records.store.tree.nodes.get(name ?? '')
+      // A short name or a PTR changes with the record that it follows.
+      const subject = (node && findClaimant(node)) ?? name
+      const page = await deps.clusterHistory.listRecordChanges(grant, subject, { until, limit })
       const changes = page.changes.flatMap(({ at, name, by = null, edits = [] }) =>
         edits.map(({ field: type, from, to }) => ({ at: isoDate(at), name, type, from, to, by })),
       )

@@ -47,7 +47,8 @@ async function list(
       output,
     ),
   )
-  if (rows.length === 0 && output === 'table') context.writeStderr('no hosts found\n')
+  if (rows.length === 0 && output === 'table')
+    context.writeStderr('no hosts found; for DNS names, see cairn record list\n')
   if (rows.length < Number(count))
     warn(context, `showing ${rows.length} of ${Number(count)} hosts; add part of an address`)
   return 0

@@ -6,8 +6,10 @@ import type {
   RecordHistoryResponse,
   RecordListResponse,
   RecordSetJson,
+  SharedAddressJson,
 } from '../../../api/records.ts'
 import { typeNumber } from '../../../core/dns/records/type-names.ts'
+import { parentOf } from '../../../core/dns/stored/names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -81,7 +83,7 @@ function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
     reverse && 'reverse',
     set.short === true && 'short name',
     owner && `owner ${owner}`,
-    SOURCE_NOTES[asString(source)],
+    set.follows ? `follows ${asString(set.follows)}` : SOURCE_NOTES[asString(source)],
     isServed === false && 'not served',
   ]
   return { ...record, note: notes.filter(Boolean).join(', ') }
@@ -153,6 +155,7 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
     const isSameFamily = (value: string): boolean => isIP(value) === isIP(address)
     return ['move', address, alias ? record.name : (values.find(isSameFamily) ?? record.name)]
   })
+  warnOfLikelySlips(args, context, outcome)
   if (alias !== undefined) await warnOfUnknownTarget(context, values[0] ?? '')
   if (upstream.length === 0 || own.size === 0) return code
   const hidden = own.has('CNAME')
@@ -185,13 +188,38 @@ function warnLeftBehind(
   remedyFor: (address: string) => readonly string[],
 ): void {
   const { leftBehind } = asObject<RecordEditResponse>(outcome)
-  for (const shared of asObjects<RecordEditResponse['leftBehind'][number]>(leftBehind)) {
+  for (const shared of asObjects<SharedAddressJson>(leftBehind)) {
     const address = asString(shared.address)
     const command = formatCommand('record', remedyFor(address))
     const names = listNames(asStrings(shared.names).map((name) => name.slice(0, -1)))
     warn(
       context,
       `${address} is still the address of ${names}; if it should not be, run: ${command}`,
+    )
+  }
+}
+
+/** Points out what a valid change of addresses has done, if the user may have meant another. */
+function warnOfLikelySlips(
+  args: RecordArgs,
+  context: ClientCommandContext,
+  outcome: RawOutcome,
+): void {
+  const { sharedWith } = asObject<RecordEditResponse>(outcome)
+  for (const { address, names } of asObjects<SharedAddressJson>(sharedWith)) {
+    context.writeStderr(
+      `${asString(address)} is also the address of ${listNames(asStrings(names))}\n`,
+    )
+  }
+  const change = listChanges(outcome).find(({ type }) => type === 'A' || type === 'AAAA')
+  if (args.verb !== 'add' || change === undefined) return
+  if (change.from !== '') {
+    context.writeStderr(
+      `The name keeps its other addresses. To replace them, use cairn record set.\n`,
+    )
+  } else if (parentOf(change.name) === undefined) {
+    context.writeStderr(
+      `Only ${change.name} resolves. For a host in a domain, add its full name.\n`,
     )
   }
 }
@@ -230,7 +258,7 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
     const origin =
       fixed.source === 'file'
         ? `is in the zone file of ${asString(fixed.zone)}: edit that file`
-        : 'is generated from a zone or from another record: change that instead'
+        : `follows ${asString(fixed.follows) || 'its zone'}: change that instead`
     throw new CairnError('conflict', `${record.name} ${asString(fixed.type)} ${origin}`)
   }
   throw notFoundError('record', args.positionals.join(' '))

@@ -54,6 +54,7 @@ export function AddRecordDialog({ onClose, refetch }: Props) {
         types={TYPES}
         initial={{ type: '', values: '', ttl: '', reverse: '', short: '' }}
       />
+      <p class="quiet">{texts.hostDefaults}</p>
     </FormDialog>
   )
 }

@@ -2,7 +2,7 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { TYPE } from '../protocol.ts'
 import type { RecordDraft } from './draft.ts'
-import { findSet, serialIn, withSerial, type RecordSet } from './entries.ts'
+import { findSet, hasShortName, serialIn, withSerial, type RecordSet } from './entries.ts'
 import {
   checkStorableType,
   DEFAULT_RECORD_TTL,
@@ -68,7 +68,7 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
   )
   const all = after === undefined ? others : [...others, after]
   if (action === 'delete' || !mayHaveShortName(type)) return draft.put(name, all)
-  const isKept = before === undefined ? sets.some(({ short }) => short) : before.short
+  const isKept = before === undefined ? hasShortName(sets) : before.short
   const short = (edit.hasShortName ?? isKept) || undefined
   // An explicit choice holds for both address families.
   const withShort = (set: RecordSet): RecordSet =>

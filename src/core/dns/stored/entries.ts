@@ -111,6 +111,10 @@ export function listClaims(
   return copies.length === 0 ? pointers : [...pointers, [shortNameOf(name), copies]]
 }
 
+export function hasShortName(sets: readonly RecordSet[] = []): boolean {
+  return sets.some(({ short }) => short)
+}
+
 export function findSet(
   sets: readonly RecordSet[] | undefined,
   type: number,

@@ -1,10 +1,9 @@
 /** Compares an imported file with the stored records, and checks all of it before any write. */
 import { CairnError } from '../../../kernel/errors.ts'
-import { TYPE } from '../protocol.ts'
 import { typeName } from '../records/type-names.ts'
 import { hasSameRecords, RecordDraft } from './draft.ts'
 import { replacesType } from './edits.ts'
-import { findSet, withSerial, type RecordSet } from './entries.ts'
+import { findSet, hasShortName, withSerial, type RecordSet } from './entries.ts'
 import type { ImportedFile } from './imported-file.ts'
 import { listSuffixes } from './names.ts'
 import { findClaimant, isComplete, type RecordTree } from './record-tree.ts'
@@ -107,7 +106,7 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   if (foreign !== undefined && options.isForce !== true) {
     const source = foreign.owner === undefined ? 'has no owner' : `belongs to ${foreign.owner}`
     const problem = `${name} ${typeName(foreign.type)} differs and ${source}`
-    throw new CairnError('conflict', `${problem}; to replace it, use --force`)
+    throw new CairnError('conflict', `${problem}; omit the line, or use --force`)
   }
   draft.put(name, [...sets.filter((other) => !replaced.includes(other)), { ...before, ...set }])
 }
@@ -115,8 +114,7 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
 /** A PTR or a short name that is taken stays as it is. That is no reason to refuse a whole file. */
 function* dropTakenClaims(draft: RecordDraft, file: ImportedFile, rules: RuleContext): Steps {
   for (const [name, { before }] of draft.names) {
-    const isNew =
-      draft.setsOf(name).some(({ short }) => short) && !before?.sets.some(({ short }) => short)
+    const isNew = hasShortName(draft.setsOf(name)) && !hasShortName(before?.sets)
     const taken = isNew ? findShortNameObstacle(draft, name, rules) : undefined
     if (taken !== undefined) file.note(lineOf(file, name), `no short name for ${name}: ${taken}`)
     const withFreeClaims = (set: RecordSet): RecordSet => {

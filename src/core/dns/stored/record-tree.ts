@@ -3,6 +3,7 @@ import { TYPE } from '../protocol.ts'
 import type { ZoneRecord } from '../zone/diagnostics.ts'
 import {
   findSet,
+  hasShortName,
   listClaims,
   withSerial,
   type DnsEntry,
@@ -36,6 +37,8 @@ export class RecordTree {
   head: HeadEntry | undefined
   readonly #nodes = new Map<string, NameNode>()
   readonly #zones = new Map<string, ZoneEntry>()
+  /** By domain, the number of names directly below it that have a short name. */
+  readonly #shortCounts = new Map<string | undefined, number>()
   #recordCount = 0
   #length = 0
 
@@ -71,6 +74,11 @@ export class RecordTree {
       if (zone !== undefined) entries.push({ kind: 'zone', name, entry: zone })
     }
     return entries
+  }
+
+  /** Returns true if a name in the same domain as `name` has a short name. */
+  hasShortNames(name: string): boolean {
+    return this.#shortCounts.has(parentOf(name))
   }
 
   /** Returns a name and the names below it, each before its children. */
@@ -124,6 +132,11 @@ export class RecordTree {
     node.entry = entry
     this.#recordCount += countValues(entry?.sets) - countValues(before)
     this.#length += lengthOf(name, entry?.sets) - lengthOf(name, before)
+    const domain = node.parent?.name
+    const growth = Number(hasShortName(entry?.sets)) - Number(hasShortName(before))
+    const shortCount = (this.#shortCounts.get(domain) ?? 0) + growth
+    if (shortCount > 0) this.#shortCounts.set(domain, shortCount)
+    else this.#shortCounts.delete(domain)
     for (const [claimed] of listClaims(name, before)) {
       const target = this.#ensure(claimed)
       target.claims?.delete(name)

@@ -167,3 +167,31 @@ test('an import and the deletion of a zone outlast the idle timeout', async () =
   const deleted = await fetch(`${url}${API}/zone?name=lan`, { method: 'DELETE' })
   expect([imported.status, deleted.status]).toEqual([200, 200])
 })
+
+test('a new host gets what its domain has, as far as its author may', async () => {
+  await using fixture = await securedFixture({ desk: 'dev:*:*' })
+  const { accessToken } = await fixture.json('POST /nacos/v1/auth/login', as('ops'))
+  const admin = `accessToken=${String(accessToken)}`
+  const right = 'role=role-of-desk&resource=record/*.lan&action=rw'
+  await fixture.text(`POST ${API}/roles/rights?${right}&${admin}`)
+  const add = async (name: string, more: string, login = admin): Promise<unknown> => {
+    const text = await fixture.text(`POST ${API}/record?name=${name}&values=${more}&${login}`)
+    return /"to":"(.*?)"/.exec(text)?.[1] ?? text.slice(0, 3)
+  }
+  expect(await add('a.lan', '10.0.0.1')).toBe('10.0.0.1 (TTL 60)')
+  expect(await add('b.lan', '10.0.0.2&short=true', as('desk'))).toBe('403')
+  await fixture.text(`POST ${API}/records/import?content=10.0.0.5+nas&domain=lan&${admin}`)
+  expect([
+    await add('c.lan', '10.0.0.3'),
+    await add('d.lan', '10.0.0.5&short=false'),
+    await add('e.lan', '10.0.0.6', as('desk')),
+    await add('f.lab.lan', '10.0.0.7&short=true', as('desk')),
+    await add('g.other', '10.0.0.8'),
+  ]).toEqual([
+    '10.0.0.3 (TTL 60, reverse, short name)',
+    '10.0.0.5 (TTL 60)',
+    '10.0.0.6 (TTL 60, short name)',
+    '403',
+    '10.0.0.8 (TTL 60)',
+  ])
+})

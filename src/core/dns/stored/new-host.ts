@@ -1,0 +1,34 @@
+/** A new host gets what the imported hosts of its domain have, as with a line of a hosts file. */
+import { RecordDraft } from './draft.ts'
+import type { RecordEdit } from './edits.ts'
+import { reverseNameOf } from './names.ts'
+import type { RecordTree } from './record-tree.ts'
+import {
+  findClaimObstacle,
+  findShortNameObstacle,
+  mayTakeShortName,
+  type RuleContext,
+} from './rules.ts'
+import { isAddressType } from './values.ts'
+
+/** Asks for a PTR and a short name, unless the edit decides that, or one is taken or forbidden. */
+export function withHostDefaults(
+  tree: RecordTree,
+  edit: RecordEdit,
+  rules: RuleContext,
+): RecordEdit {
+  const { action, name, type = 0, values } = edit
+  const isNew = action !== 'delete' && tree.nodes.get(name)?.entry === undefined
+  if (!isNew || !isAddressType(type) || !tree.hasShortNames(name)) return edit
+  const draft = new RecordDraft(tree)
+  const isFree = (address: string): boolean =>
+    rules.mayChange(reverseNameOf(address), false) &&
+    findClaimObstacle(draft, name, address, rules) === undefined
+  const isShortFree =
+    mayTakeShortName(tree, name, rules) && findShortNameObstacle(draft, name, rules) === undefined
+  return {
+    ...edit,
+    isReverse: edit.isReverse ?? values.every(isFree),
+    hasShortName: edit.hasShortName ?? isShortFree,
+  }
+}

@@ -11,6 +11,7 @@ export interface RecordSetJson {
   /** True if the name's first label alone also has these values. */
   readonly short: boolean
   readonly owner: string | null
+  readonly note: string | null
   /**
    * Only `stored` sets can be changed. `derived` is an SOA, a generated NS, or a PTR or short
    * name that follows a record. `file` is a record of a zone file.
@@ -61,13 +62,17 @@ export interface RecordEditResponse extends RecordChangeResponse {
   readonly leftBehind: readonly SharedAddressJson[]
   /** The same for the name's new addresses. */
   readonly sharedWith: readonly SharedAddressJson[]
+  /** True if the change has created the name. */
+  readonly isNewName: boolean
+  /** True if other domains have records, and this is the first of its own domain. */
+  readonly isNewDomain: boolean
   /** After a deletion, the first stored aliases whose target has no records any more. */
   readonly brokenAliases: readonly string[]
 }
 
 export interface RecordImportResponse extends RecordChangeResponse {
-  readonly format: 'hosts' | 'zone'
-  /** The lines of a hosts file with a loopback, link-local, multicast or unspecified address. */
+  readonly format: 'hosts' | 'dnsmasq' | 'zone'
+  /** Lines with a loopback, link-local, multicast or unspecified address, or dnsmasq's settings. */
   readonly skippedLines: number
   readonly notes: readonly string[]
 }
@@ -85,6 +90,8 @@ export interface RecordHistoryResponse {
   /** Newest first. */
   readonly changes: readonly PastRecordChangeJson[]
   readonly silentMembers: readonly string[]
+  /** The time of the last restore, which may have undone earlier changes. */
+  readonly restoredAt: string | null
 }
 
 export interface ZoneJson {

@@ -178,6 +178,7 @@ type RecordParam =
   | 'ttl'
   | 'reverse'
   | 'short'
+  | 'note'
   | 'zone'
   | 'domain'
   | 'origin'
@@ -265,6 +266,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   ttl: SHORT,
   reverse: SHORT,
   short: SHORT,
+  note: 200,
   zone: 4 * 255,
   domain: 4 * 255,
   origin: 4 * 255,

@@ -2,7 +2,7 @@ import { TYPE } from '../../core/dns/protocol.ts'
 import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
 import { applyEdit, type RecordEdit } from '../../core/dns/stored/edits.ts'
-import { listMessages } from '../../core/dns/stored/imported-file.ts'
+import { listMessages, type ImportedFile } from '../../core/dns/stored/imported-file.ts'
 import { withHostDefaults } from '../../core/dns/stored/new-host.ts'
 import { planImport, type ImportOptions } from '../../core/dns/stored/plan-import.ts'
 import { readImport, type ImportSource } from '../../core/dns/stored/read-import.ts'
@@ -22,6 +22,7 @@ import type { AdminAction, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import type { StoreClient } from '../store/store-client.ts'
+import { watchChange, type ChangeHints } from './change-hints.ts'
 import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
 import type { RecordLock } from './record-lock.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
@@ -39,7 +40,7 @@ export interface RecordOutcome {
 }
 
 export interface ImportOutcome extends RecordOutcome {
-  readonly format: 'hosts' | 'zone'
+  readonly format: ImportedFile['format']
   readonly skippedLines: number
   readonly notes: readonly string[]
 }
@@ -111,17 +112,19 @@ export class RecordChanges {
     return this.#writeOnce(grant, request, decide, { isFence })
   }
 
-  /** Like `change`, for a person's edits: a new host gets what the others in its domain have. */
-  edit(
+  /** Like `change`, for a person's edits of one name, which get defaults and hints. */
+  async edit(
     grant: Grant<WriteRecords>,
+    name: string,
     request: ChangeRequest & { readonly edits: readonly RecordEdit[] },
-  ): Promise<RecordOutcome> {
+  ): Promise<RecordOutcome & { readonly hints: ChangeHints }> {
+    const { store } = this.#deps
     const { edits: typed } = request
-    if (!typed.some(({ name }) => this.#deps.store.tree.hasShortNames(name)))
-      return this.change(grant, request)
-    const edits = (tree: RecordTree): readonly RecordEdit[] =>
+    const withDefaults = (tree: RecordTree): readonly RecordEdit[] =>
       typed.map((edit) => withHostDefaults(tree, edit, this.#rulesFor(grant)))
-    return this.change(grant, { ...request, edits })
+    const edits = store.tree.hasShortNames(name) ? withDefaults : typed
+    const readHints = watchChange(store, grant, name)
+    return { ...(await this.change(grant, { ...request, edits })), hints: readHints() }
   }
 
   /** Replaces or deletes an address in all names that have it and that the caller may read. */

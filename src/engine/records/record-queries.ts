@@ -4,7 +4,7 @@ import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/e
 import { ALL_RECORDS_HEADER, formatSet } from '../../core/dns/stored/export-format.ts'
 import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
 import { hidesRecords } from '../../core/dns/stored/name-source.ts'
-import { listSuffixes, shortNameOf } from '../../core/dns/stored/names.ts'
+import { listSuffixes } from '../../core/dns/stored/names.ts'
 import {
   countValues,
   findClaimant,
@@ -13,11 +13,10 @@ import {
   listServedSets,
   type NameNode,
 } from '../../core/dns/stored/record-tree.ts'
-import { listAddresses } from '../../core/dns/stored/shared-addresses.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
-import type { ReadRecords, WriteRecords } from '../auth/actions.ts'
+import type { ReadRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
@@ -25,8 +24,6 @@ import { runSliced, sortInSteps } from './run-sliced.ts'
 
 /** Each scan visits every name, and an export holds them all. */
 const SCANS_MAX = 16
-/** The number of a name's addresses, and of each one's names, that a change looks at. */
-const SHARED_MAX = 100
 
 export interface RecordFilter {
   /** Lower-case text that the name or a value contains. */
@@ -69,11 +66,6 @@ export interface ListedZone {
   readonly state: 'served' | 'hidden' | 'importing' | 'broken'
 }
 
-export interface SharedAddress {
-  readonly address: string
-  readonly names: readonly string[]
-}
-
 type Steps<Result> = Generator<undefined, Result>
 
 interface RecordQueriesDeps {
@@ -102,33 +94,6 @@ export class RecordQueries {
   /** Returns a zone file of one stored zone, or of all stored records that the caller may read. */
   export(grant: Grant<ReadRecords>, apex: string | undefined): Promise<string> {
     return this.#scan(this.#export(grant, apex))
-  }
-
-  /** Returns the first other names that have each address of `name`, if there are any. */
-  listSharedAddresses(
-    grant: Grant<ReadRecords | WriteRecords>,
-    name: string,
-  ): readonly SharedAddress[] {
-    const { tree, holders } = this.#deps.store
-    const isListed = (other: string): boolean =>
-      other !== name && grant.mayAccessRecords('read', other, false)
-    return listAddresses(tree.nodes.get(name)?.entry)
-      .slice(0, SHARED_MAX)
-      .flatMap((address) => {
-        const names = holders.namesOf(address).take(SHARED_MAX).filter(isListed).toArray()
-        return names.length === 0 ? [] : { address, names: names.toSorted() }
-      })
-  }
-
-  /** Returns the first aliases of a name that has no records, and of its former short name. */
-  listBrokenAliases(grant: Grant<WriteRecords>, name: string): readonly string[] {
-    const { tree, holders } = this.#deps.store
-    return [...new Set([name, shortNameOf(name)])]
-      .filter(
-        (target) => (tree.nodes.get(target)?.entry ?? tree.nodes.get(target)?.claims) === undefined,
-      )
-      .flatMap((target) => holders.namesOf(target).take(SHARED_MAX).toArray())
-      .filter((alias) => grant.mayAccessRecords('read', alias, false))
   }
 
   async #scan<Result>(steps: Steps<Result>): Promise<Result> {
@@ -288,5 +253,6 @@ function matches({ name, node }: Found, set: RecordSet, filter: RecordFilter): b
   // A whole address must not find the longer ones that begin with it.
   if (set.type === TYPE.A && parseIpBytes(search)?.length === 4)
     return isInName || set.values.includes(search)
-  return isInName || set.values.some((value) => value.toLowerCase().includes(search))
+  const texts = [...set.values, set.note ?? '']
+  return isInName || texts.some((text) => text.toLowerCase().includes(search))
 }

@@ -62,6 +62,8 @@ test.skipIf(!HAS_KNOT)('Knot follows a stored zone from its file to a restore', 
   expect(await runCairn(['restore', 'saved', '--yes'], { folder })).toMatchObject({ code: 0 })
   await using second = await TestServer.start({ flags }, folder)
   expect(await serialOf(second.dns, ZONE)).toBe(11)
+  const history = await runCairn(['record', 'history', `--server=${second.url}`], { folder })
+  expect(history.stderr).toContain('may have undone')
   expect(await transfer()).toContain('*.apps.corp.test. 60 IN A 10.0.0.80')
 })
 

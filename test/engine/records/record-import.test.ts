@@ -32,9 +32,9 @@ test.each(['\n', '\r\n', '\r'])('a hosts file is read with the line end %j', asy
   })
   expect(await listRecords(site)).toEqual([
     'later.example. A 10.0.0.11',
-    'web01.lan. A 10.0.0.11 ; cairn: reverse short',
+    'web01.lan. A 10.0.0.11 ; cairn: reverse short note=shop',
     'web01.lan. AAAA fd00::b ; cairn: reverse short',
-    'www.lan. A 10.0.0.11 ; cairn: short',
+    'www.lan. A 10.0.0.11 ; cairn: short note=shop',
   ])
   expect((await site.import(text, { domain: 'lan.' })).changes).toEqual([])
 })
@@ -275,4 +275,53 @@ test('an import with a domain takes over the short names of one without', async 
     const names = [site.dns.lookup('nas'), site.dns.lookup('5.0.0.10.in-addr.arpa', 'PTR')]
     expect(names).toEqual(['10.0.0.5', `nas.${domain ?? ''}`])
   }
+})
+
+test('the records of a dnsmasq.conf are read, and lines that affect names are pointed out', async () => {
+  const site = await Site.start()
+  const lines = [
+    'domain-needed',
+    'cname=ci.lan, build.lan,git.lan,300  # both',
+    'address=/apps.lan/.b.test/10.0.0.80',
+    'address=/ads.test/#',
+    'address=/blocked.test/',
+    'host-record=gw.lan,gw,10.0.0.1,fd00::1',
+    'mx-host=lan,mail.lan',
+    'srv-host=_ldap._tcp.lan,dc.lan,389,1,50',
+    'txt-record=lan,"v=spf1, a # b",second',
+    'conf-dir=/etc/dnsmasq.d',
+  ]
+  const outcome = await site.import(lines.join('\r\n'))
+  expect(outcome).toMatchObject({ format: 'dnsmasq', skippedLines: 3 })
+  expect(outcome.notes).toEqual([
+    'line 5: skipped address: to deny a domain, run cairn zone add',
+    'line 10: skipped conf-dir: import those files too',
+  ])
+  const records = await listRecords(site)
+  expect(records).toHaveLength(17)
+  expect(records).toEqual(
+    expect.arrayContaining([
+      'build.lan. 300 IN CNAME git.lan.',
+      '*.b.test. A 10.0.0.80',
+      '*.ads.test. AAAA ::',
+      'gw.lan. AAAA fd00::1 ; cairn: reverse',
+      'gw. A 10.0.0.1',
+      'lan. MX 1 mail.lan.',
+      '_ldap._tcp.lan. SRV 1 50 389 dc.lan.',
+      'lan. TXT "v=spf1, a # b" "second"',
+    ]),
+  )
+  await expect(site.import('no-hosts\naddress=/a.lan/10.0.0.256')).rejects.toThrow('line 2: ')
+  await expect(site.import('null')).rejects.toThrow('the file has no records')
+})
+
+test("a hosts line's comment survives a change and an export as plain text", async () => {
+  const site = await Site.start()
+  await site.import('10.0.0.5 nas # Büro \u001B[2J"100%" ; cairn: owner=x')
+  await site.run('set nas 10.0.0.6')
+  const copy = await Site.start()
+  await copy.import(await site.export())
+  expect(copy.records.store.tree.nodes.get('nas.')?.entry?.sets).toMatchObject([
+    { values: ['10.0.0.6'], note: 'Büro [2J"100%" ; cairn: owner=x' },
+  ])
 })

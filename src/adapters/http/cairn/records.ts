@@ -9,13 +9,9 @@ import type {
 } from '../../../api/records.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
-import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
+import { parentOf, parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
 import { findClaimant, type RecordTree } from '../../../core/dns/stored/record-tree.ts'
-import {
-  followAliases,
-  listAddresses,
-  parseMove,
-} from '../../../core/dns/stored/shared-addresses.ts'
+import { parseMove } from '../../../core/dns/stored/shared-addresses.ts'
 import { parseRecordType, parseTtl } from '../../../core/dns/stored/values.ts'
 import type { ParamName } from '../../../core/nacos/param-names.ts'
 import {
@@ -110,6 +106,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           reverse,
           short: set.short === true,
           owner,
+          note: set.note ?? null,
           ...place,
         }
       })
@@ -132,40 +129,32 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
         ttl: parseOptional(params, 'ttl', parseTtl),
         isReverse: parseOptional(params, 'reverse', () => booleanParam(params, 'reverse', false)),
         hasShortName: parseOptional(params, 'short', () => booleanParam(params, 'short', false)),
+        note: params.get('note') ?? undefined,
       }),
       precondition: parsePrecondition(params),
       ...parseWriteFlags(params),
     }),
     access: writesRecords,
     async handle({ text, precondition, isDryRun, isWaiting, ...typed }, grant) {
+      const { changes, store } = deps.records
+      const isShort = parentOf(typed.name) === undefined
+      const name = isShort ? findFollowed(store.tree, typed.name) : typed.name
       const values = text.split('\n').flatMap((line) => line.trim() || [])
       // Parsing many values takes milliseconds, so it follows the authorization.
-      const edits = parseEdits({ ...typed, action, values })
+      const edits = parseEdits({ ...typed, name, action, values })
       const checkPrerequisites = (tree: RecordTree): void =>
-        precondition(readSets(tree, typed.name, edits))
-      const request = { edits, isDryRun, checkPrerequisites }
-      const { changes, queries, store } = deps.records
-      const shared = queries.listSharedAddresses(grant, typed.name)
-      const outcome = await changes.edit(grant, request)
-      const nodes = followAliases(store.tree, typed.name)
-        .values()
-        .map((it) => store.tree.nodes.get(it))
-      const kept = new Set(nodes.flatMap((node) => listAddresses(node?.entry)))
-      const leftBehind = isDryRun ? [] : shared.filter(({ address }) => !kept.has(address))
-      const sharedWith = queries
-        .listSharedAddresses(grant, typed.name)
-        .filter(({ address }) => !shared.some((old) => old.address === address))
-      const brokenAliases =
-        isDelete && !isDryRun ? queries.listBrokenAliases(grant, typed.name) : []
-      const response = await confirmOutcome(deps, outcome, isWaiting, typed.name)
-      return jsonReply({
-        ...response,
-        leftBehind,
-        sharedWith,
-        brokenAliases,
-      } satisfies RecordEditResponse)
+        precondition(readSets(tree, name, edits))
+      const outcome = await changes.edit(grant, name, { edits, isDryRun, checkPrerequisites })
+      const response = await confirmOutcome(deps, outcome, isWaiting, name)
+      return jsonReply({ ...response, ...outcome.hints } satisfies RecordEditResponse)
     },
   })
+}
+
+/** A short name or a PTR stands for the record that it follows. */
+function findFollowed(tree: RecordTree, name: string): string {
+  const node = tree.nodes.get(name)
+  return (node && findClaimant(node)) ?? name
 }
 
 function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
@@ -234,14 +223,18 @@ function historyEndpoint(deps: HttpDeps): AnyEndpoint {
     }),
     access: readsRecords,
     async handle({ name, until, limit }, grant) {
-      const node = deps.records.store.tree.nodes.get(name ?? '')
-      // A short name or a PTR changes with the record that it follows.
-      const subject = (node && findClaimant(node)) ?? name
+      const { tree } = deps.records.store
+      const subject = name && findFollowed(tree, name)
       const page = await deps.clusterHistory.listRecordChanges(grant, subject, { until, limit })
+      const restoredAt = tree.head?.restoredAt === undefined ? null : isoDate(tree.head.restoredAt)
       const changes = page.changes.flatMap(({ at, name, by = null, edits = [] }) =>
         edits.map(({ field: type, from, to }) => ({ at: isoDate(at), name, type, from, to, by })),
       )
-      return jsonReply({ changes, silentMembers: page.silent } satisfies RecordHistoryResponse)
+      return jsonReply({
+        changes,
+        silentMembers: page.silent,
+        restoredAt,
+      } satisfies RecordHistoryResponse)
     },
   })
 }

@@ -2,7 +2,7 @@ import type { BackupIdentity } from '../../../adapters/backup/encryption.ts'
 import { readVerifiedLines } from '../../../adapters/backup/read-backup.ts'
 import { AUDIT_PREFIX } from '../../../core/auth/audit-records.ts'
 import { ADMINISTRATORS_KEY, AUTH_PREFIX } from '../../../core/auth/records.ts'
-import { LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/entries.ts'
+import { HEAD_KEY, LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/entries.ts'
 import { KEY_PREFIX } from '../../../core/dns/stored/zone-keys.ts'
 import { SERVICE_PREFIX } from '../../../core/registry/records.ts'
 import { PRIMARY_PREFIX } from '../../../core/roles/primary-record.ts'
@@ -45,7 +45,7 @@ export class BackupSummary {
     if (value === undefined) {
       const parts = [this.access, this.audit, this.primaries, this.services]
       for (const part of [...parts, this.zones, this.zoneKeys]) part.delete(key)
-    } else if (key.startsWith(ZONE_PREFIX)) this.zones.set(key, value)
+    } else if (key.startsWith(ZONE_PREFIX) || key === HEAD_KEY) this.zones.set(key, value)
     else if (key.startsWith(KEY_PREFIX)) this.zoneKeys.set(key, value)
     else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)
     else if (key.startsWith(AUDIT_PREFIX)) this.audit.set(key, value)

@@ -1,16 +1,12 @@
 import { isIP } from 'node:net'
 import type {
   PastRecordChangeJson,
-  RecordEditResponse,
   RecordExportResponse,
   RecordHistoryResponse,
   RecordListResponse,
   RecordSetJson,
-  SharedAddressJson,
 } from '../../../api/records.ts'
 import { typeNumber } from '../../../core/dns/records/type-names.ts'
-import { parentOf } from '../../../core/dns/stored/names.ts'
-import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
@@ -19,14 +15,9 @@ import { ChangeReport, confirm, countOf, notFoundError, warn } from '../changes.
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
+import { printHints } from './hints.ts'
 import { importFile } from './import.ts'
-import {
-  listChanges,
-  reportOutcome,
-  sendChange,
-  type ChangeRequest,
-  type RawOutcome,
-} from './report.ts'
+import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { askUpstream, warnOfUnknownTarget } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 
@@ -68,6 +59,7 @@ function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
   const record = { name: asString(name), type: asString(type), ttl: Number(ttl), value }
   const reverse = asStrings(set.reverse).includes(value)
   const owner = asString(set.owner)
+  const comment = asString(set.note)
   if (!isTable) {
     const place = { source: asString(source), zone: asString(set.zone) }
     return {
@@ -75,6 +67,7 @@ function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
       reverse,
       short: set.short === true,
       owner,
+      note: comment,
       ...place,
       served: isServed === true,
     }
@@ -85,6 +78,7 @@ function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
     owner && `owner ${owner}`,
     set.follows ? `follows ${asString(set.follows)}` : SOURCE_NOTES[asString(source)],
     isServed === false && 'not served',
+    comment && `# ${comment}`,
   ]
   return { ...record, note: notes.filter(Boolean).join(', ') }
 }
@@ -139,6 +133,7 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
     ttl: flags.get('ttl') ?? '',
     reverse: flags.get('reverse') ?? '',
     short: flags.get('short') ?? '',
+    ...(flags.has('note') && { note: flags.get('note') ?? '' }),
   }
   const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'record', form]
   // The dry run keeps a refused name from being sent to the upstream servers.
@@ -151,11 +146,7 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
   const own = new Set(listChanges(outcome).map(({ type }) => type))
   const values = record.values.split('\n')
   const alias = listChanges(outcome).find(({ type, to }) => type === 'CNAME' && to !== '')
-  warnLeftBehind(context, outcome, (address) => {
-    const isSameFamily = (value: string): boolean => isIP(value) === isIP(address)
-    return ['move', address, alias ? record.name : (values.find(isSameFamily) ?? record.name)]
-  })
-  warnOfLikelySlips(args, context, outcome)
+  printHints(context, outcome, verb, values)
   if (alias !== undefined) await warnOfUnknownTarget(context, values[0] ?? '')
   if (upstream.length === 0 || own.size === 0) return code
   const hidden = own.has('CNAME')
@@ -181,49 +172,6 @@ async function listUpstreamTypes(url: string, name: string): Promise<readonly st
   return [...new Set([first, ...others].flatMap(({ types }) => types))]
 }
 
-/** Names the other names that keep an address which a name has lost, and how to change them. */
-function warnLeftBehind(
-  context: ClientCommandContext,
-  outcome: RawOutcome,
-  remedyFor: (address: string) => readonly string[],
-): void {
-  const { leftBehind } = asObject<RecordEditResponse>(outcome)
-  for (const shared of asObjects<SharedAddressJson>(leftBehind)) {
-    const address = asString(shared.address)
-    const command = formatCommand('record', remedyFor(address))
-    const names = listNames(asStrings(shared.names).map((name) => name.slice(0, -1)))
-    warn(
-      context,
-      `${address} is still the address of ${names}; if it should not be, run: ${command}`,
-    )
-  }
-}
-
-/** Points out what a valid change of addresses has done, if the user may have meant another. */
-function warnOfLikelySlips(
-  args: RecordArgs,
-  context: ClientCommandContext,
-  outcome: RawOutcome,
-): void {
-  const { sharedWith } = asObject<RecordEditResponse>(outcome)
-  for (const { address, names } of asObjects<SharedAddressJson>(sharedWith)) {
-    context.writeStderr(
-      `${asString(address)} is also the address of ${listNames(asStrings(names))}\n`,
-    )
-  }
-  const change = listChanges(outcome).find(({ type }) => type === 'A' || type === 'AAAA')
-  if (args.verb !== 'add' || change === undefined) return
-  if (change.from !== '') {
-    context.writeStderr(
-      `The name keeps its other addresses. To replace them, use cairn record set.\n`,
-    )
-  } else if (parentOf(change.name) === undefined) {
-    context.writeStderr(
-      `Only ${change.name} resolves. For a host in a domain, add its full name.\n`,
-    )
-  }
-}
-
 async function move(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const [address = '', to = ''] = args.positionals
   const outcome = await sendChange(args, context, ['PUT', 'records/address', { address, to }])
@@ -246,9 +194,7 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
   const outcome = await sendChange(args, context, request)
   if (outcome.changed === true) {
     const code = reportOutcome(args, context, outcome)
-    warnLeftBehind(context, outcome, (address) => ['delete', address])
-    const aliases = asStrings(asObject<RecordEditResponse>(outcome).brokenAliases)
-    if (aliases.length > 0) warn(context, `these aliases still point to it: ${listNames(aliases)}`)
+    printHints(context, outcome, 'delete', [])
     return code
   }
   if (isAddress) throw notFoundError('record', record.name)
@@ -278,7 +224,7 @@ async function exportRecords(
 
 async function history(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const query = { name: args.positionals[0] ?? '', limit: args.flags.get('limit') ?? '' }
-  const { changes, silentMembers } = asObject<RecordHistoryResponse>(
+  const { changes, silentMembers, restoredAt } = asObject<RecordHistoryResponse>(
     await getCairnApi(context.url, 'records/history', query),
   )
   const columns = ['at', 'name', 'type', 'from', 'to', 'by'] as const
@@ -287,6 +233,9 @@ async function history(args: RecordArgs, context: ClientCommandContext): Promise
   )
   context.write(formatRows(rows, args.output, { at: 'time' }))
   if (rows.length === 0 && args.output === 'table') context.writeStderr('no changes found\n')
+  if (rows.some(({ at = '' }) => at < asString(restoredAt))) {
+    warn(context, `a restore at ${asString(restoredAt)} may have undone the changes before it`)
+  }
   const silent = asStrings(silentMembers)
   if (silent.length > 0) warn(context, `no response from ${silent.join(', ')}`)
   return 0

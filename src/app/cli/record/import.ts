@@ -53,13 +53,16 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
       await confirmDeletions(args, context, request)
     }
     const outcome = await sendChange(args, context, request)
-    const { notes, skippedLines } = asObject<RecordImportResponse>(outcome)
+    const { notes, skippedLines, format } = asObject<RecordImportResponse>(outcome)
     const skipped = Number(skippedLines)
     const code = reportOutcome(args, context, outcome, { skippedLines: skipped })
     warn(context, ...asStrings(notes).map(locate))
     if (skipped > 0 && args.output === 'table') {
-      const kinds = 'loopback, link-local, multicast or unspecified'
-      context.write(`Skipped ${countOf(skipped, 'line')} with a ${kinds} address\n`)
+      const what =
+        format === 'dnsmasq'
+          ? 'settings; see "Coming from dnsmasq" in the manual'
+          : 'a loopback, link-local, multicast or unspecified address'
+      context.write(`Skipped ${countOf(skipped, 'line')} with ${what}\n`)
     }
     return code
   } catch (error) {

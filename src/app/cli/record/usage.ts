@@ -29,6 +29,7 @@ type RecordFlag =
   | 'ttl'
   | 'reverse'
   | 'short'
+  | 'note'
   | 'domain'
   | 'owner'
   | 'prune'
@@ -56,6 +57,7 @@ const VALUE_FLAGS = {
   ttl: valueFlag('DURATION', "default: the record's current TTL, or 60s"),
   reverse: switchFlag('give the address a PTR record that follows this record'),
   short: switchFlag('also answer the first label alone, as nas for nas.corp.example'),
+  note: valueFlag('TEXT', 'a comment, which record list shows and searches'),
   ...WRITE_FLAGS,
 }
 
@@ -91,7 +93,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
     },
     import: {
       synopsis: 'FILE',
-      summary: 'import a hosts file or a zone file; - is standard input',
+      summary: 'import a hosts file, a zone file or dnsmasq.conf; - is standard input',
       flags: {
         domain: valueFlag('DOMAIN', "add this domain to short names, or use it as a zone's origin"),
         owner: valueFlag('LABEL', 'mark the records as those of this file'),

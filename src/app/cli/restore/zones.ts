@@ -1,15 +1,25 @@
-import { LOCK_KEY } from '../../../core/dns/stored/entries.ts'
+import {
+  HEAD_KEY,
+  LOCK_KEY,
+  readDnsEntry,
+  toEntryChange,
+} from '../../../core/dns/stored/entries.ts'
 import { planRestoredZones } from '../../../core/dns/stored/zone-plan.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import type { EntryChange } from '../../../core/store/write.ts'
+import { tryParse } from '../../../kernel/try-parse.ts'
 import type { BackupSummary } from '../backup/summary.ts'
 
-/** Raises the serials of a backup's zones, and keeps the lock on records. */
+/** Raises the serials of a backup's zones, notes the restore, and keeps the lock on records. */
 export function planRestoredDns(
   backup: BackupSummary,
   current: BackupSummary,
 ): { readonly changes: readonly EntryChange[]; readonly warnings: readonly string[] } {
-  const { changes, unknown } = planRestoredZones(backup.zones, current.zones)
+  const { changes: zones, unknown } = planRestoredZones(backup.zones, current.zones)
+  const value = backup.zones.get(HEAD_KEY) ?? current.zones.get(HEAD_KEY)
+  const head = tryParse(() => readDnsEntry({ key: HEAD_KEY, value }))
+  const restored = head?.kind === 'head' && head.entry && { ...head.entry, restoredAt: Date.now() }
+  const changes = restored ? [...zones, toEntryChange(HEAD_KEY, restored)] : zones
   const warning =
     `warning: the current serial of ${listNames(unknown)} is unknown. If a secondary has a ` +
     'higher one than cairn zone list shows, run: cairn zone set ZONE --serial NUMBER'

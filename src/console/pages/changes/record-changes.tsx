@@ -17,7 +17,7 @@ export function RecordChanges({ at }: { at: string }) {
   return <QueryResult query={query}>{(history) => <ChangeTable {...history} />}</QueryResult>
 }
 
-function ChangeTable({ changes }: RecordHistoryResponse) {
+function ChangeTable({ changes, restoredAt }: RecordHistoryResponse) {
   const texts = changesTexts()
   const { query } = currentRoute.value
   const author = (query.get('who') ?? '').toLowerCase()
@@ -28,6 +28,11 @@ function ChangeTable({ changes }: RecordHistoryResponse) {
   const heads = [texts.time, texts.change, texts.before, texts.after, texts.changedBy]
   return (
     <>
+      {restoredAt !== null && rows.some(({ at }) => at < restoredAt) && (
+        <p class="note warn">
+          {texts.restored} <Time at={restoredAt} seconds withClock />
+        </p>
+      )}
       {rows.length === 0 ? (
         <p class="empty-page">{changes.length === 0 ? texts.empty : texts.noMatches}</p>
       ) : (

@@ -28,12 +28,28 @@ export async function fetchSet({ name, type }: RecordSetJson): Promise<RecordSet
   return records.find(({ source }) => source === 'stored')
 }
 
-export async function addRecord(form: ApiParams): Promise<void> {
-  const response = await explained(
-    apiSend<RecordChangeResponse>('POST', 'cairn/v1/record', { ...form, wait: true }),
-  )
+export async function addRecord(typed: ApiParams): Promise<void> {
   const texts = recordTexts()
-  report(response, response.changed ? texts.added(String(form['name'])) : texts.unchanged)
+  const form = { ...typed, note: typed['note'] || undefined }
+  const send = (options: ApiParams): Promise<RecordEditResponse> =>
+    explained(apiSend<RecordEditResponse>('POST', 'cairn/v1/record', { ...form, ...options }))
+  // Somebody who picks a taken name would send a part of its traffic to another host.
+  const { changes } = await send({ dryRun: true })
+  const taken = changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
+  if (taken !== undefined) {
+    const title = texts.addAnother(displayName(taken.name))
+    if (!(await confirmDialog({ title, text: taken.from, confirmText: texts.add }))) return
+  }
+  const response = await send({ wait: true })
+  const name = String(typed['name'])
+  const others = response.sharedWith.flatMap(({ names }) => names.map(displayName))
+  const notes = [
+    response.changed ? texts.added(name) : texts.unchanged,
+    response.isNewName && !displayName(name).includes('.') && texts.noDomain,
+    response.isNewDomain && texts.newDomain,
+    others.length > 0 && texts.sharedWith(others.slice(0, 5).join(', ')),
+  ]
+  report(response, notes.filter(Boolean).join(' · '))
 }
 
 /** Saves a set unless `from` has changed, or a set of its new type has appeared. */

@@ -52,20 +52,21 @@ export function AddRecordDialog({ onClose, refetch }: Props) {
       />
       <SetFields
         types={TYPES}
-        initial={{ type: '', values: '', ttl: '', reverse: '', short: '' }}
+        initial={{ type: '', values: '', ttl: '', reverse: '', short: '', note: '' }}
       />
       <p class="quiet">{texts.hostDefaults}</p>
     </FormDialog>
   )
 }
 
-function fieldsOf({ type, values, ttl, reverse, short }: RecordSetJson): FormValues {
+function fieldsOf({ type, values, ttl, reverse, short, note }: RecordSetJson): FormValues {
   return {
     type,
     values: values.join('\n'),
     ttl: `${ttl}`,
     reverse: reverse.length > 0 ? 'true' : '',
     short: short ? 'true' : '',
+    note: note ?? '',
   }
 }
 
@@ -79,6 +80,7 @@ export function EditRecordDialog({ set, onClose, refetch }: Props & { set: Recor
       ttl: texts.ttl,
       reverse: texts.hasReverse,
       short: texts.hasShort,
+      note: texts.note,
     },
   })
   const write = (to: FormValues, from: RecordSetJson): Promise<void> => {
@@ -152,6 +154,7 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
         defaultValue={initial['ttl']}
         placeholder={texts.ttlHint}
       />
+      <FormField label={texts.note} name="note" defaultValue={initial['note']} maxLength={200} />
       {(['reverse', 'short'] as const).map(
         (box) =>
           BOX_TYPES[box].includes(type) && (

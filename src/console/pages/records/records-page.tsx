@@ -128,6 +128,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           </div>
         ))}
         {values.length > VALUES_SHOWN && <div>…</div>}
+        {set.note !== null && <div class="quiet">{set.note}</div>}
         <Tags tags={tags} />
       </td>
       <td class="num narrow">{ttl}</td>

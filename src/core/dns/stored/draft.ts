@@ -187,7 +187,7 @@ function isSameSet(a: RecordSet | undefined, b: RecordSet | undefined): boolean 
 
 /** Compares two sets of one type, whatever their owners and the order of their values. */
 export function hasSameRecords(a: RecordSet, b: RecordSet): boolean {
-  if (a.ttl !== b.ttl || a.short !== b.short) return false
+  if (a.ttl !== b.ttl || a.short !== b.short || a.note !== b.note) return false
   return isSameList(a.values, b.values) && isSameList(a.reverse, b.reverse)
 }
 
@@ -198,7 +198,7 @@ function isSameList(a: readonly string[] = [], b: readonly string[] = []): boole
 /** Describes a set in one line, for logs, the history and commands. Empty if there is none. */
 export function describeSet(set: RecordSet | undefined): string {
   if (set === undefined) return ''
-  const { values, ttl, reverse = [], short, owner } = set
+  const { values, ttl, reverse = [], short, owner, note } = set
   const which = reverse.length < values.length ? ` for ${reverse.join(' ')}` : ''
   const notes = [
     `TTL ${ttl}`,
@@ -206,5 +206,5 @@ export function describeSet(set: RecordSet | undefined): string {
     short && 'short name',
     owner && `owner ${owner}`,
   ]
-  return `${values.join(', ')} (${notes.filter(Boolean).join(', ')})`
+  return `${values.join(', ')} (${notes.filter(Boolean).join(', ')})${note ? ` # ${note}` : ''}`
 }

@@ -11,6 +11,7 @@ import {
   isAddressType,
   parseValue,
   SET_VALUES_MAX,
+  toNote,
   valueKey,
 } from './values.ts'
 
@@ -28,6 +29,8 @@ export interface RecordEdit {
   readonly isReverse?: boolean | undefined
   /** Whether the first label alone also has the values. If undefined, a short name follows. */
   readonly hasShortName?: boolean | undefined
+  /** Undefined keeps the set's note, and an empty text deletes it. */
+  readonly note?: string | undefined
 }
 
 /** Parses typed values. Without a type, returns an edit for each type that the values imply. */
@@ -106,7 +109,8 @@ function withValues(before: RecordSet | undefined, type: number, edit: RecordEdi
     return claimed.includes(value) || (inherits && before?.values.includes(value) === false)
   })
   const ttl = edit.ttl ?? before?.ttl ?? DEFAULT_RECORD_TTL
-  return { ...before, type, ttl, values, reverse: reverse.length > 0 ? reverse : undefined }
+  const note = edit.note === undefined ? before?.note : toNote(edit.note)
+  return { ...before, type, ttl, values, note, reverse: reverse.length > 0 ? reverse : undefined }
 }
 
 function withoutValues(before: RecordSet | undefined, edit: RecordEdit): RecordSet | undefined {

@@ -37,6 +37,8 @@ export interface RecordSet {
   readonly short?: true | undefined
   /** The label from `cairn record import --owner`. */
   readonly owner?: string | undefined
+  /** A comment for people. */
+  readonly note?: string | undefined
 }
 
 export interface NameEntry {
@@ -66,6 +68,8 @@ export interface HeadEntry {
   readonly number: number
   /** The author of the last write, for the history of every member. */
   readonly by?: string | undefined
+  /** When a backup last replaced the records, in Unix ms. The history has no such changes. */
+  readonly restoredAt?: number | undefined
 }
 
 /** A decoded entry. `entry` is undefined if it was deleted. */
@@ -138,7 +142,13 @@ function readName(key: string, prefix: string): string {
 }
 
 function readHead(json: JsonObject): HeadEntry {
-  return { ...json, number: requireNumber(json['number']), by: asString(json['by']) || undefined }
+  const by = asString(json['by']) || undefined
+  return {
+    ...json,
+    number: requireNumber(json['number']),
+    by,
+    restoredAt: Number(json['restoredAt']) || undefined,
+  }
 }
 
 function readNameEntry(json: JsonObject): NameEntry {
@@ -154,7 +164,14 @@ function readSet(json: JsonObject): RecordSet {
   if (values.length === 0) throw invalid('a record set has no values')
   for (const value of values) toRdata(type, value)
   const short = json['short'] === true || undefined
-  const set = { ...json, type, ttl: requireNumber(json['ttl']), values, short }
+  const set = {
+    ...json,
+    type,
+    ttl: requireNumber(json['ttl']),
+    values,
+    short,
+    note: asString(json['note']) || undefined,
+  }
   if (json['reverse'] === undefined) return set
   const reverse = asStrings(json['reverse'])
   for (const address of reverse) reverseNameOf(address)

@@ -1,12 +1,14 @@
 /** Writes records as a zone file. Comments keep what that format lacks, for `readImport`. */
 import { typeName } from '../records/type-names.ts'
 import type { RecordSet } from './entries.ts'
+import { toNote } from './values.ts'
 
 /** Begins the export of all records, which may have several zones and names outside them. */
 export const ALL_RECORDS_HEADER = '; cairn: all records'
 
 /** Cannot match inside a value, because a string ends with a quote. */
-const ANNOTATION = / ; cairn:( generated)?( reverse)?( short)?(?: owner=([\w.:/@-]{1,128}))?$/
+const ANNOTATION =
+  / ; cairn:( generated)?( reverse)?( short)?(?: owner=([\w.:/@-]{1,128}))?(?: note=([^"]*))?$/
 
 export interface Annotation {
   /** Marks NS records that name the members. */
@@ -14,16 +16,18 @@ export interface Annotation {
   readonly isReverse: boolean
   readonly hasShortName: boolean
   readonly owner: string | undefined
+  readonly note: string | undefined
 }
 
 export function formatSet(name: string, set: RecordSet, isGenerated: boolean): string {
-  const { type, ttl, values, reverse, short, owner } = set
+  const { type, ttl, values, reverse, short, owner, note } = set
   const lines = values.map((value) => {
     const words = [
       isGenerated ? ' generated' : '',
       reverse?.includes(value) === true ? ' reverse' : '',
       short ? ' short' : '',
       owner === undefined ? '' : ` owner=${owner}`,
+      note === undefined ? '' : ` note=${encodeURI(note).replaceAll('%20', ' ')}`,
     ].join('')
     return `${name}\t${ttl}\tIN\t${typeName(type)}\t${value}${words && ` ; cairn:${words}`}\n`
   })
@@ -31,11 +35,21 @@ export function formatSet(name: string, set: RecordSet, isGenerated: boolean): s
 }
 
 export function readAnnotation(line: string): Annotation {
-  const [, generated, reverse, short, owner] = ANNOTATION.exec(line.trimEnd()) ?? []
+  const [, generated, reverse, short, owner, note = ''] = ANNOTATION.exec(line.trimEnd()) ?? []
   return {
     isGenerated: generated !== undefined,
     isReverse: reverse !== undefined,
     hasShortName: short !== undefined,
     owner,
+    note: toNote(decodeNote(note)),
+  }
+}
+
+function decodeNote(text: string): string {
+  try {
+    return decodeURI(text)
+  } catch {
+    // Somebody has typed a plain percent sign.
+    return text
   }
 }

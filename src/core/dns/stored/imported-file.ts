@@ -11,6 +11,7 @@ interface ImportedSet extends RecordSet {
   readonly values: string[]
   reverse: string[] | undefined
   short?: true | undefined
+  note?: string | undefined
   /** The line of the set's first record. */
   readonly line: number
 }
@@ -24,16 +25,17 @@ export interface ImportedRecord {
   readonly isReverse?: boolean | undefined
   readonly hasShortName?: boolean | undefined
   readonly owner?: string | undefined
+  readonly note?: string | undefined
 }
 
 /** The content of a hosts file or zone file, and what is wrong with it. */
 export class ImportedFile {
-  readonly format: 'hosts' | 'zone'
+  readonly format: 'hosts' | 'dnsmasq' | 'zone'
   readonly names: Map<string, ImportedSet[]> = new Map()
   readonly zones: Map<string, { soa: string; ttl: number; line: number }> = new Map()
   readonly errors: ZoneDiagnostics = new ZoneDiagnostics('')
   readonly notes: ZoneDiagnostics = new ZoneDiagnostics('')
-  /** The lines of a hosts file whose address means nothing to other hosts. */
+  /** The lines whose address means nothing to other hosts, or that are settings of dnsmasq. */
   skippedLines = 0
   readonly #recordsMax: number
   #recordCount = 0
@@ -44,7 +46,17 @@ export class ImportedFile {
     this.#recordsMax = recordsMax
   }
 
-  add({ name, type, ttl, value, line, isReverse, hasShortName, owner }: ImportedRecord): void {
+  add({
+    name,
+    type,
+    ttl,
+    value,
+    line,
+    isReverse,
+    hasShortName,
+    owner,
+    note,
+  }: ImportedRecord): void {
     const sets = this.names.getOrInsertComputed(name, () => [])
     let set = sets.find((other) => other.type === type)
     if (set === undefined)
@@ -52,6 +64,7 @@ export class ImportedFile {
         (set = { type, ttl, values: [], reverse: undefined, short: undefined, owner, line }),
       )
     set.ttl = Math.min(set.ttl, ttl)
+    set.note ??= note
     if (hasShortName === true) set.short = true
     if (isReverse === true && set.reverse?.includes(value) !== true)
       (set.reverse ??= []).push(value)

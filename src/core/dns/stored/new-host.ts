@@ -1,6 +1,7 @@
 /** A new host gets what the imported hosts of its domain have, as with a line of a hosts file. */
 import { RecordDraft } from './draft.ts'
 import type { RecordEdit } from './edits.ts'
+import { findSet, hasShortName } from './entries.ts'
 import { reverseNameOf } from './names.ts'
 import type { RecordTree } from './record-tree.ts'
 import {
@@ -18,8 +19,9 @@ export function withHostDefaults(
   rules: RuleContext,
 ): RecordEdit {
   const { action, name, type = 0, values } = edit
-  const isNew = action !== 'delete' && tree.nodes.get(name)?.entry === undefined
-  if (!isNew || !isAddressType(type) || !tree.hasShortNames(name)) return edit
+  const sets = tree.nodes.get(name)?.entry?.sets
+  const isHost = sets === undefined ? tree.hasShortNames(name) : hasShortName(sets)
+  if (action === 'delete' || !isHost || !isAddressType(type) || findSet(sets, type)) return edit
   const draft = new RecordDraft(tree)
   const isFree = (address: string): boolean =>
     rules.mayChange(reverseNameOf(address), false) &&
@@ -29,6 +31,6 @@ export function withHostDefaults(
   return {
     ...edit,
     isReverse: edit.isReverse ?? values.every(isFree),
-    hasShortName: edit.hasShortName ?? isShortFree,
+    hasShortName: edit.hasShortName ?? (sets === undefined ? isShortFree : undefined),
   }
 }

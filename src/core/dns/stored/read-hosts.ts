@@ -6,7 +6,7 @@ import { formatRdata } from '../records/rdata.ts'
 import { shorten } from '../records/token-reader.ts'
 import type { ImportedFile } from './imported-file.ts'
 import { isWildcard, parseRecordName } from './names.ts'
-import { DEFAULT_RECORD_TTL } from './values.ts'
+import { DEFAULT_RECORD_TTL, toNote } from './values.ts'
 
 const LINE_NAMES_MAX = 1_000
 
@@ -45,12 +45,22 @@ export function* readHosts(
       if (words.length > LINE_NAMES_MAX) throw invalid(`a line has at most ${LINE_NAMES_MAX} names`)
       const type = octets.length === 4 ? TYPE.A : TYPE.AAAA
       const value = formatRdata(type, octets)
+      const note = toNote(/#(.*)/.exec(text)?.[1] ?? '')
       for (const word of words) {
         const hasShortName = domain !== undefined && !word.includes('.')
         const name = parseRecordName(hasShortName ? parseRecordName(word) + domain : word)
         const isReverse = !claimed.has(value) && !isWildcard(name)
         if (isReverse) claimed.add(value)
-        file.add({ name, type, ttl: DEFAULT_RECORD_TTL, value, line, isReverse, hasShortName })
+        file.add({
+          name,
+          type,
+          ttl: DEFAULT_RECORD_TTL,
+          value,
+          line,
+          isReverse,
+          hasShortName,
+          note,
+        })
       }
     })
     if (file.errors.isTruncated) return

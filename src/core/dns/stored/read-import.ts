@@ -7,9 +7,10 @@ import type { SourceRecord } from '../zone/diagnostics.ts'
 import { EntryReader, type ZoneParseContext } from '../zone/entry-reader.ts'
 import { mayHaveShortName } from './edits.ts'
 import { ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
-import { ImportedFile } from './imported-file.ts'
+import { ImportedFile, listMessages } from './imported-file.ts'
 import { checkOwnerName, listSuffixes, parseZoneName, toNameText } from './names.ts'
 import { convertRoute53, createLineRepair, findWindowsZone } from './provider-exports.ts'
+import { isDnsmasqFile, readDnsmasq } from './read-dnsmasq.ts'
 import { isHostsFile, readHosts } from './read-hosts.ts'
 import { checkStorableType, DEFAULT_RECORD_TTL, isAddressType } from './values.ts'
 
@@ -18,7 +19,6 @@ const NO_ORIGIN = 'no-origin.invalid.'
 /** A `$GENERATE` directive is read in one step. */
 const GENERATED_LINES_MAX = 4_096
 const LINES_MAX = 2_000_000
-const DNSMASQ_SETTING = /^[a-z-]+=\S*\s*$|^(?:domain-needed|bogus-priv|no-resolv|expand-hosts)\s*$/
 const SOA_LINE = /^[^;"]*\sSOA\s/i
 
 export interface ImportSource {
@@ -29,7 +29,7 @@ export interface ImportSource {
   readonly origin?: string | undefined
 }
 
-/** Returns the content of a hosts file or zone file. Throws if it has errors. */
+/** Returns the content of a hosts file, dnsmasq.conf or zone file. Throws if it has errors. */
 export function* readImport(
   { text, domain, origin }: ImportSource,
   recordsMax: number,
@@ -39,16 +39,15 @@ export function* readImport(
     ? convertRoute53(content)
     : content.split(/\r\n?|\n/, LINES_MAX + 1)
   if (lines.length > LINES_MAX) throw invalid(`the file has more than ${LINES_MAX} lines`)
-  if (DNSMASQ_SETTING.test(lines.find((line) => /^\s*[^\s#;]/.test(line)) ?? '')) {
-    throw invalid('this looks like dnsmasq.conf: see "Coming from dnsmasq" in the manual')
-  }
-  const file = new ImportedFile(isHostsFile(lines) ? 'hosts' : 'zone', recordsMax)
-  if (file.format === 'hosts') yield* readHosts(lines, domain, file)
+  const format = isHostsFile(lines) ? 'hosts' : isDnsmasqFile(lines) ? 'dnsmasq' : 'zone'
+  const file = new ImportedFile(format, recordsMax)
+  if (format === 'hosts') yield* readHosts(lines, domain, file)
+  else if (format === 'dnsmasq') yield* readDnsmasq(lines, file)
   else yield* readZoneLines(lines, domain ?? findWindowsZone(lines) ?? origin, file)
   file.checkErrors()
   // With `prune`, a file that was cut off by mistake would delete everything.
-  if (file.names.size + file.zones.size + file.skippedLines === 0) {
-    throw invalid('the file has no records')
+  if (file.names.size + file.zones.size + (format === 'hosts' ? file.skippedLines : 0) === 0) {
+    throw invalid(['the file has no records', ...listMessages(file.notes)].join('\n'))
   }
   return file
 }
@@ -115,7 +114,7 @@ function addRecord(file: ImportedFile, record: SourceRecord, text: string): void
     return
   }
   checkStorableType(type)
-  const { isGenerated, isReverse, hasShortName, owner } = readAnnotation(text)
+  const { isGenerated, isReverse, hasShortName, owner, note } = readAnnotation(text)
   if (isGenerated && type === TYPE.NS) return
   file.add({
     name,
@@ -124,6 +123,7 @@ function addRecord(file: ImportedFile, record: SourceRecord, text: string): void
     value,
     line,
     owner,
+    note,
     isReverse: isReverse && isAddressType(type),
     hasShortName: hasShortName && mayHaveShortName(type),
   })

@@ -237,7 +237,9 @@ export function countValues(sets: readonly RecordSet[] = []): number {
 
 export function lengthOf(name: string, sets: readonly RecordSet[] = []): number {
   let length = sets.length === 0 ? 0 : name.length
-  for (const { values } of sets)
+  for (const { values, note = '' } of sets) {
+    length += note.length
     for (const value of values) length += RECORD_OVERHEAD + value.length
+  }
   return length
 }

@@ -107,3 +107,14 @@ function encodeText(text: string): Uint8Array {
   }
   return rdata
 }
+
+export const NOTE_LENGTH_MAX = 200
+
+/** Returns a comment as one short line without control characters, or undefined if it is empty. */
+export function toNote(text: string): string | undefined {
+  const line = text
+    .slice(0, NOTE_LENGTH_MAX)
+    .toWellFormed()
+    .replaceAll(/[\p{Cc}\p{Cf}\s]+/gu, ' ')
+  return line.trim() || undefined
+}

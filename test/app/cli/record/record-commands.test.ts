@@ -95,3 +95,19 @@ test("a host's other names are reported, and move with one command", async () =>
   await run('record', 'delete', '10.0.0.50')
   expect(await run('record', 'list', 'pair')).toBe('no records found\n=> 0')
 })
+
+test('a short name stands for its host, and likely slips get a note', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  await run('record', 'add', 'pc04.lan', '10.0.0.4', '--short', '--reverse', '--note=Front desk')
+  expect(await run('record', 'set', 'pc04', '10.0.0.5')).toMatch(/^set pc04.lan. A .*\n=> 0$/)
+  expect(await run('record', 'list', 'front')).toContain('# Front desk')
+  expect(await run('record', 'set', 'pc4.lan', '10.0.0.5')).toMatch(
+    /also the address of pc04.lan.*did not exist.*no PTR/s,
+  )
+  expect(await run('record', 'add', 'pc04.lan', 'fd00::4')).toContain('reverse, short name')
+  expect(await run('record', 'add', 'pc04.lan', '10.0.0.6')).toContain('keeps its other addresses')
+  expect(await run('record', 'add', 'tv.lna', '10.0.0.7')).toContain('first record in lna.')
+  await run('record', 'set', 'pc04', '10.0.0.5', '--note=')
+  expect(await run('record', 'list', 'front')).toContain('no records found')
+})

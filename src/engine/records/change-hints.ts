@@ -1,0 +1,60 @@
+/** Finds what a person should know about the other names after changing one. */
+import { parentOf, shortNameOf } from '../../core/dns/stored/names.ts'
+import { followAliases, listAddresses } from '../../core/dns/stored/shared-addresses.ts'
+import type { WriteRecords } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { RecordStore } from './record-store.ts'
+
+/** The number of a name's addresses, and of each one's names, that a change looks at. */
+const LISTED_MAX = 100
+
+interface SharedAddress {
+  readonly address: string
+  readonly names: readonly string[]
+}
+
+export interface ChangeHints {
+  readonly leftBehind: readonly SharedAddress[]
+  readonly sharedWith: readonly SharedAddress[]
+  readonly brokenAliases: readonly string[]
+  readonly isNewName: boolean
+  readonly isNewDomain: boolean
+}
+
+/** Call it before the change, and its result afterwards. Lists only readable names. */
+export function watchChange(
+  { tree, holders }: Pick<RecordStore, 'tree' | 'holders'>,
+  grant: Grant<WriteRecords>,
+  name: string,
+): () => ChangeHints {
+  const addressesOf = (at: string): readonly string[] => listAddresses(tree.nodes.get(at)?.entry)
+  const exists = (at: string): boolean =>
+    (tree.nodes.get(at)?.entry ?? tree.nodes.get(at)?.claims) !== undefined
+  const listOthers = (target: string): readonly string[] =>
+    holders
+      .namesOf(target)
+      .take(LISTED_MAX)
+      .filter((other) => other !== name && grant.mayAccessRecords('read', other, false))
+      .toArray()
+      .toSorted()
+  const listShared = (addresses: ReadonlySet<string>): readonly SharedAddress[] =>
+    Array.from(addresses.values().take(LISTED_MAX), (address) => ({
+      address,
+      names: listOthers(address),
+    })).filter(({ names }) => names.length > 0)
+  const before = new Set(addressesOf(name))
+  const existing = [...new Set([name, shortNameOf(name)])].filter(exists)
+  const domain = parentOf(name)
+  const isUnusedDomain = domain !== undefined && !tree.nodes.has(domain) && tree.recordCount > 0
+  return () => {
+    const reached = new Set(followAliases(tree, name).values().flatMap(addressesOf))
+    const isNewName = !existing.includes(name) && exists(name)
+    return {
+      leftBehind: listShared(before.difference(reached)),
+      sharedWith: listShared(new Set(addressesOf(name)).difference(before)),
+      brokenAliases: existing.filter((at) => !exists(at)).flatMap(listOthers),
+      isNewName,
+      isNewDomain: isNewName && isUnusedDomain,
+    }
+  }
+}

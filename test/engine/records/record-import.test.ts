@@ -325,3 +325,31 @@ test("a hosts line's comment survives a change and an export as plain text", asy
     { values: ['10.0.0.6'], note: 'Büro [2J"100%" ; cairn: owner=x' },
   ])
 })
+
+test('as in dnsmasq, a host precedes the address of its domain, and the first has the PTR', async () => {
+  const site = await Site.start()
+  await site.import('10.0.0.1 old.lan')
+  const lines = (address: string): string =>
+    [
+      `address=/old.lan/new.lan/apps.lan/${address}`,
+      'host-record=new.lan,10.0.0.2',
+      'host-record="other.lan",10.0.0.2',
+      'srv-host=_none._tcp.lan,,389,1,2',
+      'mx-host=lan,50',
+      'address=/#/10.0.0.9',
+      String.raw`dhcp-option=252,"\""`,
+    ].join('\n')
+  expect((await site.import(lines('10.0.0.8'))).notes).toHaveLength(2)
+  await site.import(lines('10.0.0.9'))
+  const answers = ['old', 'new', 'apps', 'a.old'].map((name) => site.dns.lookup(`${name}.lan`))
+  expect(answers).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.9', '10.0.0.9'])
+  expect(site.dns.lookup('2.0.0.10.in-addr.arpa', 'PTR')).toBe('new.lan.')
+  expect(await listRecords(site)).toContain('_none._tcp.lan. SRV 1 2 389 .')
+})
+
+test('an import keeps a note, and reads a long comment once', async () => {
+  const site = await Site.start()
+  await site.run('add nas.lan 10.0.0.5', { note: 'a; b' })
+  await site.import(`nas.lan. A 10.0.0.5${' ; cairn: note='.repeat(50_000)}"`, { owner: 'git' })
+  expect(await site.export()).toContain('; cairn: owner=git note=a%3B b\n')
+})

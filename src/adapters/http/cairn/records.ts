@@ -9,8 +9,8 @@ import type {
 } from '../../../api/records.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
-import { parentOf, parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
-import { findClaimant, type RecordTree } from '../../../core/dns/stored/record-tree.ts'
+import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
+import type { RecordTree } from '../../../core/dns/stored/record-tree.ts'
 import { parseMove } from '../../../core/dns/stored/shared-addresses.ts'
 import { parseRecordType, parseTtl } from '../../../core/dns/stored/values.ts'
 import type { ParamName } from '../../../core/nacos/param-names.ts'
@@ -22,6 +22,7 @@ import {
 } from '../../../core/nacos/params.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
 import type { ReadRecords, WriteRecords } from '../../../engine/auth/actions.ts'
+import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { RecordOutcome } from '../../../engine/records/record-changes.ts'
 import { ignore, invalid } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
@@ -79,7 +80,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
     route: 'GET /records',
     parse: ({ params }) => ({
       search: optionalParam(params, 'search').toLowerCase(),
-      name: parseOptional(params, 'name', parseRecordName),
+      name: parseOptional(params, 'name', checkName),
       zone: parseOptional(params, 'zone', parseZoneName),
       type: parseOptional(params, 'type', parseRecordType),
       after: optionalParam(params, 'after'),
@@ -87,13 +88,16 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
     }),
     access: readsRecords,
     async handle(filter, grant) {
-      const { count, sets, next = null } = await deps.records.queries.list(grant, filter)
+      const { queries, store } = deps.records
+      const only = filter.name && readName(store.tree, grant, filter.name)
+      const { count, sets, next = null } = await queries.list(grant, { ...filter, name: only })
       const rows = await stringifyRows(deps.clock, sets, (set): RecordSetJson => {
         const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
         const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
         const place = {
           source,
-          follows: set.follows ?? null,
+          follows:
+            set.follows && grant.mayAccessRecords('read', set.follows, false) ? set.follows : null,
           zone: set.zone || null,
           isServed,
           mayChange,
@@ -122,7 +126,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
     route: `${method} /record`,
     ...(!isDelete && { bytesMax: Math.min(SET_BYTES_MAX, deps.limits.bodyBytesMax) }),
     parse: ({ params }) => ({
-      name: parseRecordName(requiredParam(params, 'name')),
+      name: checkName(requiredParam(params, 'name')),
       type: parseOptional(params, 'type', parseRecordType),
       text: (isDelete ? optionalParam : requiredParam)(params, 'values'),
       ...(!isDelete && {
@@ -137,8 +141,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
     access: writesRecords,
     async handle({ text, precondition, isDryRun, isWaiting, ...typed }, grant) {
       const { changes, store } = deps.records
-      const isShort = parentOf(typed.name) === undefined
-      const name = isShort ? findFollowed(store.tree, typed.name) : typed.name
+      const name = readName(store.tree, grant, typed.name)
       const values = text.split('\n').flatMap((line) => line.trim() || [])
       // Parsing many values takes milliseconds, so it follows the authorization.
       const edits = parseEdits({ ...typed, name, action, values })
@@ -151,10 +154,21 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
   })
 }
 
-/** A short name or a PTR stands for the record that it follows. */
-function findFollowed(tree: RecordTree, name: string): string {
-  const node = tree.nodes.get(name)
-  return (node && findClaimant(node)) ?? name
+/** Parses a name, and completes one label without a final dot. */
+function readName(
+  tree: RecordTree,
+  grant: Grant<ReadRecords | WriteRecords>,
+  text: string,
+): string {
+  const name = parseRecordName(text)
+  const full = text.endsWith('.') ? name : tree.complete(name)
+  return grant.mayAccessRecords('read', full, false) ? full : name
+}
+
+/** Validates a name, and leaves it to `readName`. */
+function checkName(text: string): string {
+  parseRecordName(text)
+  return text.trim()
 }
 
 function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
@@ -179,8 +193,8 @@ function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
 function readSets(tree: RecordTree, name: string, edits: readonly RecordEdit[]): JsonObject {
   const absent = edits.map(({ type = 0 }) => [typeName(type), null])
   const present = (tree.nodes.get(name)?.entry?.sets ?? []).map(
-    ({ type, values, ttl, reverse = [] }) => {
-      return [typeName(type), { values, ttl, reverse }]
+    ({ type, values, ttl, reverse = [], short = false, note = null }) => {
+      return [typeName(type), { values, ttl, reverse, short, note }]
     },
   )
   return Object.fromEntries([...absent, ...present])
@@ -218,13 +232,13 @@ function historyEndpoint(deps: HttpDeps): AnyEndpoint {
   return endpoint({
     route: 'GET /records/history',
     parse: ({ params }) => ({
-      name: parseOptional(params, 'name', parseRecordName),
+      name: parseOptional(params, 'name', checkName),
       ...parseHistoryParams(params, deps.clock.wall()),
     }),
     access: readsRecords,
     async handle({ name, until, limit }, grant) {
       const { tree } = deps.records.store
-      const subject = name && findFollowed(tree, name)
+      const subject = name && readName(tree, grant, name)
       const page = await deps.clusterHistory.listRecordChanges(grant, subject, { until, limit })
       const restoredAt = tree.head?.restoredAt === undefined ? null : isoDate(tree.head.restoredAt)
       const changes = page.changes.flatMap(({ at, name, by = null, edits = [] }) =>

@@ -7,6 +7,7 @@ import type {
   RecordSetJson,
 } from '../../../api/records.ts'
 import { typeNumber } from '../../../core/dns/records/type-names.ts'
+import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
@@ -16,6 +17,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { printHints } from './hints.ts'
+import { formatHostsFile } from './hosts-file.ts'
 import { importFile } from './import.ts'
 import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { askUpstream, warnOfUnknownTarget } from './upstream.ts'
@@ -137,8 +139,8 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
   }
   const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'record', form]
   // The dry run keeps a refused name from being sent to the upstream servers.
-  const isChange = (await sendChange(args, context, request, true)).changed === true
-  const upstream = isChange ? await listUpstreamTypes(context.url, record.name) : []
+  const [planned] = listChanges(await sendChange(args, context, request, true))
+  const upstream = planned ? await listUpstreamTypes(context.url, planned.name) : []
   const outcome = await sendChange(args, context, request)
   const code = reportOutcome(args, context, outcome)
   if (verb === 'add' && outcome.changed !== true)
@@ -187,9 +189,11 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
     ? ['DELETE', 'records/address', { address: record.name }]
     : ['DELETE', 'record', record]
   if (args.mayAsk && context.ask !== undefined && !isOn(args.flags, 'dry-run')) {
-    const { length } = listChanges(await sendChange(args, context, request, true))
+    const changes = listChanges(await sendChange(args, context, request, true))
+    const { length } = changes
+    const names = listNames([...new Set(changes.map(({ name }) => name))])
     const what = record.values.replaceAll('\n', ', ') || countOf(length, 'record set')
-    if (length > 0) await confirm(args, context, `Delete ${what} of ${record.name}?`)
+    if (length > 0) await confirm(args, context, `Delete ${what} of ${names}?`)
   }
   const outcome = await sendChange(args, context, request)
   if (outcome.changed === true) {
@@ -216,8 +220,12 @@ async function exportRecords(
 ): Promise<number> {
   const [zone] = args.positionals
   if (zone?.trim() === '') throw invalid('ZONE is empty; omit it to export all records')
-  const response = await getCairnApi(url, 'records/export', { zone: zone ?? '' })
-  const content = asString(asObject<RecordExportResponse>(response).content)
+  const filter = { zone: zone ?? '' }
+  const content = isOn(args.flags, 'hosts')
+    ? formatHostsFile(await fetchSets(url, filter))
+    : asString(
+        asObject<RecordExportResponse>(await getCairnApi(url, 'records/export', filter)).content,
+      )
   write(args.output === 'table' ? content : formatObject({ content }, args.output))
   return 0
 }

@@ -30,6 +30,7 @@ type RecordFlag =
   | 'reverse'
   | 'short'
   | 'note'
+  | 'hosts'
   | 'domain'
   | 'owner'
   | 'prune'
@@ -106,6 +107,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
     export: {
       synopsis: '[ZONE]',
       summary: 'print a stored zone as a zone file, or all stored records for import',
+      flags: { hosts: switchFlag('print a hosts file, with all other records as comments') },
     },
     history: {
       synopsis: '[NAME]',
@@ -117,8 +119,9 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
       summary: 'let users change records again after authentication was disabled on a network',
     },
   },
-  notes: `  Names are absolute. An address implies the type A or AAAA, and a host name
-  CNAME. Quote a value that has spaces.
+  notes: `  Names are absolute, but one label is completed with the domain of your hosts.
+  An address implies the type A or AAAA, and a host name CNAME. Quote a value
+  that has spaces.
     cairn record add nas.corp.example 10.0.0.5 --reverse
     cairn record add '*.apps.corp.example' ingress.nacos
     cairn record add corp.example MX '10 mail.corp.example'

@@ -77,9 +77,10 @@ export function createExplainHandler(
     const explain = (query: ExplainQuery): Explanation => explainOne(query, grant)
     const found = explainUserInput(question, zone, explain, forwarding.isEnabled)
     // A typed name of one label means a service, or else the stored record of that name.
-    const name = `${question.name.toLowerCase()}.`
-    const node = deps.records.tree.nodes.get(name)
-    const isRecord = found.service === undefined && (node?.entry ?? node?.claims)
+    const { tree } = deps.records
+    const typed = `${question.name.toLowerCase()}.`
+    const name = /^[\w-]+$/.test(question.name) ? tree.complete(typed) : typed
+    const isRecord = found.service === undefined && tree.nodes.get(name)?.entry
     const own = isRecord && found.name !== name ? explain({ ...question, name }) : found
     const source = describeSource(deps.records, own)
     const isDangling =

@@ -41,11 +41,11 @@ export async function addRecord(typed: ApiParams): Promise<void> {
     if (!(await confirmDialog({ title, text: taken.from, confirmText: texts.add }))) return
   }
   const response = await send({ wait: true })
-  const name = String(typed['name'])
+  const name = displayName(response.changes[0]?.name ?? '')
   const others = response.sharedWith.flatMap(({ names }) => names.map(displayName))
   const notes = [
     response.changed ? texts.added(name) : texts.unchanged,
-    response.isNewName && !displayName(name).includes('.') && texts.noDomain,
+    response.isNewName && !name.includes('.') && texts.noDomain,
     response.isNewDomain && texts.newDomain,
     others.length > 0 && texts.sharedWith(others.slice(0, 5).join(', ')),
   ]
@@ -130,8 +130,8 @@ export function report(
   toast(missedMembers.length === 0 ? done : recordTexts().missed(missedMembers.join(', ')))
 }
 
-function expectationOf({ type, values, ttl, reverse }: RecordSetJson): object {
-  return { [type]: { values, ttl, reverse } }
+function expectationOf({ type, values, ttl, reverse, short, note }: RecordSetJson): object {
+  return { [type]: { values, ttl, reverse, short, note } }
 }
 
 /** Keeps the reason of a denial, which names the lock or the name that the user may not change. */

@@ -7,8 +7,10 @@ import { toNote } from './values.ts'
 export const ALL_RECORDS_HEADER = '; cairn: all records'
 
 /** Cannot match inside a value, because a string ends with a quote. */
-const ANNOTATION =
-  / ; cairn:( generated)?( reverse)?( short)?(?: owner=([\w.:/@-]{1,128}))?(?: note=([^"]*))?$/
+const ANNOTATION = new RegExp(
+  String.raw` ; cairn:( generated)?( reverse)?( short)?(?: owner=([\w.:/@-]{1,128}))?` +
+    '(?: note=([^";]{0,1800}))?$',
+)
 
 export interface Annotation {
   /** Marks NS records that name the members. */
@@ -27,7 +29,9 @@ export function formatSet(name: string, set: RecordSet, isGenerated: boolean): s
       reverse?.includes(value) === true ? ' reverse' : '',
       short ? ' short' : '',
       owner === undefined ? '' : ` owner=${owner}`,
-      note === undefined ? '' : ` note=${encodeURI(note).replaceAll('%20', ' ')}`,
+      note === undefined
+        ? ''
+        : ` note=${encodeURI(note).replaceAll('%20', ' ').replaceAll(';', '%3B')}`,
     ].join('')
     return `${name}\t${ttl}\tIN\t${typeName(type)}\t${value}${words && ` ; cairn:${words}`}\n`
   })
@@ -47,7 +51,7 @@ export function readAnnotation(line: string): Annotation {
 
 function decodeNote(text: string): string {
   try {
-    return decodeURI(text)
+    return decodeURIComponent(text)
   } catch {
     // Somebody has typed a plain percent sign.
     return text

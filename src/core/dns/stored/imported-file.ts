@@ -12,6 +12,7 @@ interface ImportedSet extends RecordSet {
   reverse: string[] | undefined
   short?: true | undefined
   note?: string | undefined
+  readonly isFallback?: boolean | undefined
   /** The line of the set's first record. */
   readonly line: number
 }
@@ -26,6 +27,8 @@ export interface ImportedRecord {
   readonly hasShortName?: boolean | undefined
   readonly owner?: string | undefined
   readonly note?: string | undefined
+  /** True if a stored record of the name takes precedence. */
+  readonly isFallback?: boolean | undefined
 }
 
 /** The content of a hosts file or zone file, and what is wrong with it. */
@@ -56,12 +59,22 @@ export class ImportedFile {
     hasShortName,
     owner,
     note,
+    isFallback,
   }: ImportedRecord): void {
     const sets = this.names.getOrInsertComputed(name, () => [])
     let set = sets.find((other) => other.type === type)
     if (set === undefined)
       sets.push(
-        (set = { type, ttl, values: [], reverse: undefined, short: undefined, owner, line }),
+        (set = {
+          type,
+          ttl,
+          values: [],
+          reverse: undefined,
+          short: undefined,
+          owner,
+          isFallback,
+          line,
+        }),
       )
     set.ttl = Math.min(set.ttl, ttl)
     set.note ??= note

@@ -38,7 +38,14 @@ export function* planImport(
   if (options.isPrune === true) yield* prune(draft, file, options.owner)
   for (const [name, sets] of file.names) {
     checkPermission(name, [], rules)
-    for (const { line, ...set } of sets) file.attempt(line, () => merge(draft, name, set, options))
+    for (const { line, isFallback, ...set } of sets) {
+      // A host keeps its address, unless an earlier import of this line has given it.
+      const own = isFallback ? findSet(draft.setsOf(name), set.type) : undefined
+      const wildcard = findSet(tree.nodes.get(`*.${name}`)?.entry?.sets, set.type)
+      if (own === undefined || own.values.join() === wildcard?.values.join()) {
+        file.attempt(line, () => merge(draft, name, set, options))
+      }
+    }
     yield undefined
   }
   yield* dropTakenClaims(draft, file, rules)
@@ -86,9 +93,10 @@ function* prune(draft: RecordDraft, file: ImportedFile, owner: string | undefine
 function merge(draft: RecordDraft, name: string, read: RecordSet, options: ImportOptions): void {
   const { type } = read
   const owner = options.owner ?? read.owner
-  const set = { ...read, values: distinctValues(type, read.values), owner }
   const sets = draft.setsOf(name)
   const before = findSet(sets, type)
+  const note = read.note ?? before?.note
+  const set = { ...read, values: distinctValues(type, read.values), owner, note }
   const isSame = before !== undefined && hasSameRecords(before, set)
   if (isSame && (before.owner !== undefined || owner === undefined) && options.isForce !== true)
     return

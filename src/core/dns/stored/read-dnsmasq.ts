@@ -2,25 +2,39 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import { TYPE } from '../protocol.ts'
+import { formatRdata } from '../records/rdata.ts'
 import type { ImportedFile, ImportedRecord } from './imported-file.ts'
-import { parseRecordName } from './names.ts'
-import { DEFAULT_RECORD_TTL, inferType, parseTtl, parseValue } from './values.ts'
+import { isWildcard, parseRecordName } from './names.ts'
+import { DEFAULT_RECORD_TTL, encodeText, inferType, parseTtl, parseValue } from './values.ts'
 
 type LineRecord = Pick<ImportedRecord, 'name' | 'type' | 'value' | 'isReverse'> & {
   readonly ttl?: number
 }
 
-const DIRECTIVE = /^\s*([a-z][a-z\d-]*)(?:\s*=\s*((?:"[^"]*"|[^"\s]|\s+(?=[^\s#]))*))?\s*(?:#.*)?$/
-/** A line is read in one step. */
+const RECORD_KEY = /^(?:address|cname|(?:mx|srv)-host|(?:host|txt|ptr)-record)$/
+/** A quoted text, a comment, or any other character. */
+const TOKEN = /"(?:\\.|[^"\\])*"|\s#.*|./g
+const ESCAPES: Readonly<Record<string, string>> = {
+  t: '\t',
+  n: '\n',
+  r: '\r',
+  b: '\b',
+  e: '\u001B',
+}
+/** A record's line is read in one step. */
 const LINE_LENGTH_MAX = 1_024
 
 /** The directives that affect names without being records, each with what to do instead. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^(?:conf-dir|conf-file|addn-hosts|hostsdir)=/, 'import those files too'],
   [/^(?:local|server|address)=\/.*\/$|^auth-zone=/, 'to deny a domain, run cairn zone add'],
+  [/^address=/, 'a record needs a whole name or a wildcard such as *.example.com'],
   [/^server=\/|^rev-server=/, 'set dns.forward_zones'],
   [/^dhcp-(?:range|host)=/, 'Cairn has no DHCP server, and does not learn these names'],
-  [/^(?:[a-z]+-record|dns-rr|interface-name|synth-domain|dynamic-host)=/, 'use cairn record add'],
+  [
+    /^(?:[a-z]+-record|mx-host|dns-rr|interface-name|synth-domain|dynamic-host)=/,
+    'use cairn record add',
+  ],
 ]
 
 /** Returns true if the first entry has a form that no hosts file or zone file can begin with. */
@@ -34,49 +48,77 @@ export function* readDnsmasq(
   lines: readonly string[],
   file: ImportedFile,
 ): Generator<undefined, void> {
+  const claimed = new Set<string>()
+  const domainWide: ImportedRecord[] = []
   for (const [index, text] of lines.entries()) {
+    yield undefined
     const line = index + 1
     if (/^\s*(?:#|$)/.test(text)) continue
     file.attempt(line, () => {
-      const [, key, value = ''] = (text.length <= LINE_LENGTH_MAX && DIRECTIVE.exec(text)) || []
+      const [start = '', key] = /^\s*([a-z][a-z\d-]*)\s*(?:=|#|$)/.exec(text) ?? []
       if (key === undefined) throw invalid('this is not a directive of dnsmasq')
-      const records = toRecords(key, value)
-      for (const record of records ?? []) file.add({ ttl: DEFAULT_RECORD_TTL, ...record, line })
-      const advice = ADVICE.find(([pattern]) => pattern.test(`${key}=${value}`))?.[1]
-      if (records !== undefined) return
+      const isRecord = RECORD_KEY.test(key)
+      if (isRecord && text.length > LINE_LENGTH_MAX) throw invalid('the line is too long')
+      const fields = splitFields(text.slice(start.length, LINE_LENGTH_MAX))
+      const records = isRecord ? toRecords(key, fields) : []
+      for (const { isReverse, ...record } of records) {
+        const isFirst = isReverse === true && !claimed.has(record.value)
+        if (isFirst) claimed.add(record.value)
+        const read = { ttl: DEFAULT_RECORD_TTL, ...record, isReverse: isFirst, line }
+        if (key === 'address' && !isWildcard(read.name))
+          domainWide.push({ ...read, isFallback: true })
+        else file.add(read)
+      }
+      if (records.length > 0) return
       file.skippedLines++
+      const advice = ADVICE.find(([pattern]) => pattern.test(`${key}=${fields.join()}`))?.[1]
       if (advice !== undefined) file.note(line, `skipped ${key}: ${advice}`)
     })
     if (file.errors.isTruncated) return
+  }
+  // In dnsmasq, a name's own record precedes the address of its domain.
+  for (const record of domainWide) {
+    const sets = file.names.get(record.name) ?? []
+    const isTaken = sets.some(
+      ({ type, isFallback }) => !isFallback && (type === record.type || type === TYPE.CNAME),
+    )
+    if (!isTaken) file.add(record)
     yield undefined
   }
 }
 
-/** Returns undefined for a directive that is no record. */
-function toRecords(key: string, value: string): readonly LineRecord[] | undefined {
-  const words = (value.match(/(?:"[^"]*"|[^,])+/g) ?? []).map((word) => word.trim())
-  const [name = '', target = '', ...rest] = words
-  switch (key) {
-    case 'address':
-      return readAddress(value)
-    case 'cname':
-    case 'host-record':
-      return readNames(key === 'cname', words)
-    case 'mx-host':
-      return [toRecord(name, TYPE.MX, `${rest[0] ?? 1} ${target}`)]
-    case 'srv-host': {
-      const [port = 1, priority = 0, weight = 0] = rest
-      return [toRecord(name, TYPE.SRV, `${priority} ${weight} ${port} ${target || '.'}`)]
+/** Splits a directive's value at its commas, and removes its quotes and its comment. */
+function splitFields(value: string): readonly string[] {
+  const fields = ['']
+  for (const [token] of value.matchAll(TOKEN)) {
+    if (token === ',') fields.push('')
+    else if (token.length === 1) fields[fields.length - 1] += token
+    else if (token.startsWith('"')) {
+      fields[fields.length - 1] += token
+        .slice(1, -1)
+        .replaceAll(/\\(.)/g, (_, letter: string) => ESCAPES[letter] ?? letter)
     }
-    case 'txt-record': {
-      const strings = [target, ...rest].map((word) => parseValue(TYPE.TXT, word))
-      return [toRecord(name, TYPE.TXT, strings.join(' '))]
-    }
-    case 'ptr-record':
-      return [toRecord(name, TYPE.PTR, target)]
-    default:
-      return undefined
   }
+  return fields.map((field) => field.trim())
+}
+
+/** Returns none for a line whose records depend on dnsmasq's settings or on its host. */
+function toRecords(key: string, fields: readonly string[]): readonly LineRecord[] {
+  const [name = '', target = '', ...rest] = fields
+  if (key === 'address') return readAddress(name)
+  if (key === 'cname' || key === 'host-record') return readNames(key === 'cname', fields)
+  if (key === 'txt-record') {
+    const strings = [target, ...rest].map((text) => formatRdata(TYPE.TXT, encodeText(text)))
+    return [toRecord(name, TYPE.TXT, strings.join(' '))]
+  }
+  if (key === 'srv-host') {
+    if (name.split('.').length < 3) throw invalid('add the domain to the name of the service')
+    const [port = 1, priority = 0, weight = 0] = rest
+    return [toRecord(name, TYPE.SRV, `${priority} ${weight} ${port} ${target || '.'}`)]
+  }
+  if (/^\d*$/.test(target)) return []
+  if (key === 'ptr-record') return [toRecord(name, TYPE.PTR, target)]
+  return [toRecord(name, TYPE.MX, `${rest[0] ?? 1} ${target}`)]
 }
 
 function toRecord(name: string, type: number, value: string): LineRecord {
@@ -84,10 +126,10 @@ function toRecord(name: string, type: number, value: string): LineRecord {
 }
 
 /** `/DOMAIN/.../ADDRESS` covers each domain and all names below it. `#` is the null address. */
-function readAddress(value: string): readonly LineRecord[] | undefined {
+function readAddress(value: string): readonly LineRecord[] {
   const domains = value.split('/').slice(1)
   const last = domains.pop() ?? ''
-  if (last === '') return undefined
+  if (last === '' || domains.some((domain) => /^(?:#|\*[^.]|\*?$)/.test(domain))) return []
   const addresses = last === '#' ? ['0.0.0.0', '::'] : [last]
   const names = domains.flatMap((domain) => {
     const name = domain.replace(/^\./, '')

@@ -34,10 +34,7 @@ export function* readHosts(
         file.skippedLines++
         const [name] = words
         if (name?.includes('.') === true && !name.startsWith('localhost')) {
-          file.note(
-            line,
-            `skipped ${shorten(name)}, because ${address} is no address of another host`,
-          )
+          file.note(line, `skipped ${shorten(name)}; to block or redirect it, use cairn record add`)
         }
         return
       }

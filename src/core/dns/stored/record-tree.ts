@@ -31,6 +31,7 @@ export interface NameNode {
 
 /** The size that a record counts for beside its name and value, in characters. */
 const RECORD_OVERHEAD = 32
+const NAME_LENGTH_MAX = 254
 
 /** The stored records and zones of a site, as a tree of names. Changing a name costs its depth. */
 export class RecordTree {
@@ -79,6 +80,18 @@ export class RecordTree {
   /** Returns true if a name in the same domain as `name` has a short name. */
   hasShortNames(name: string): boolean {
     return this.#shortCounts.has(parentOf(name))
+  }
+
+  /**
+   * Returns the name that a person means by one label: its own records, the name whose short name
+   * it is, or the name in the only domain that has short names.
+   */
+  complete(name: string): string {
+    const node = this.#nodes.get(name)
+    if (parentOf(name) !== undefined || (node?.entry ?? node?.zone) !== undefined) return name
+    const [domain = ''] = this.#shortCounts.size === 1 ? this.#shortCounts.keys() : []
+    const full = (node && findClaimant(node)) ?? name + domain
+    return full.length <= NAME_LENGTH_MAX ? full : name
   }
 
   /** Returns a name and the names below it, each before its children. */

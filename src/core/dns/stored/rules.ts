@@ -9,7 +9,6 @@ import { listSetChanges, type RecordDraft } from './draft.ts'
 import { findSet, hasShortName, type RecordSet } from './entries.ts'
 import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
 import { isWildcard, listSuffixes, parentOf, reverseNameOf, shortNameOf } from './names.ts'
-import type { RecordTree } from './record-tree.ts'
 import { needsZone } from './stored-table.ts'
 import { SET_VALUES_MAX, toRdata } from './values.ts'
 
@@ -44,7 +43,7 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
     checkUnclaimed(draft, name)
   }
   if (hasShortName(after?.sets) && !hasShortName(before?.sets)) {
-    if (!mayTakeShortName(draft.tree, name, context)) {
+    if (!context.mayChange(shortNameOf(name), false)) {
       const problem = `you may not change the DNS records of ${shortNameOf(name)}`
       throw new CairnError('permission_denied', `${problem}: ask for that, or omit the short name`)
     }
@@ -103,16 +102,6 @@ export function findClaimObstacle(
   if (rival !== undefined) return `the reverse record of ${address} already points to ${rival}`
   const source = sourceIn(draft, reverse, context)
   return isHiding(draft, source, context) ? describeHiding(reverse, source) : undefined
-}
-
-/** Whoever controls a whole domain that has short names controls what such names mean. */
-export function mayTakeShortName(
-  tree: RecordTree,
-  name: string,
-  { mayChange }: RuleContext,
-): boolean {
-  if (mayChange(shortNameOf(name), false)) return true
-  return tree.hasShortNames(name) && mayChange(parentOf(name) ?? name, true)
 }
 
 /** Returns why the name's first label cannot follow it, or undefined if it can. */
@@ -223,7 +212,7 @@ function belowDname(below: string, above: string): CairnError {
 function checkUnclaimed(draft: RecordDraft, name: string): void {
   const [long] = shortNameOf(name) === name ? draft.listClaimants(name) : []
   if (long !== undefined) {
-    const advice = 'change that name instead'
+    const advice = 'use that name, or --domain for a hosts file'
     throw new CairnError('conflict', `${name} is the short name of ${long}: ${advice}`)
   }
   const sets = draft.setsOf(name)

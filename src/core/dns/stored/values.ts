@@ -96,7 +96,7 @@ export function distinctValues(type: number, values: readonly string[]): readonl
 }
 
 /** Encodes text of any length as the strings of one TXT record. */
-function encodeText(text: string): Uint8Array {
+export function encodeText(text: string): Uint8Array {
   const octets = new TextEncoder().encode(text)
   const count = Math.max(1, Math.ceil(octets.length / TXT_STRING_MAX))
   const rdata = new Uint8Array(octets.length + count)

@@ -127,7 +127,9 @@ test('a write with outdated expectations changes nothing, and the history has bo
   await using fixture = new HttpFixture()
   await fixture.text(`POST ${API}/zone?name=lan`)
   await fixture.text(`POST ${API}/record?name=a.lan&values=10.0.0.1`)
-  const expected = encodeURIComponent('{"A":{"values":["10.0.0.1"],"ttl":60,"reverse":[]}}')
+  const expected = encodeURIComponent(
+    '{"A":{"values":["10.0.0.1"],"ttl":60,"reverse":[],"short":false,"note":null}}',
+  )
   const put = `PUT ${API}/record?name=a.lan&expected=${expected}&values=`
   expect(await fixture.json(`${put}10.0.0.3&dryRun=true`)).toMatchObject({ changed: true })
   expect(await statusesOf(fixture, [`${put}10.0.0.2`, `${put}10.0.0.3`])).toEqual([200, 409])
@@ -185,12 +187,12 @@ test('a new host gets what its domain has, as far as its author may', async () =
     await add('c.lan', '10.0.0.3'),
     await add('d.lan', '10.0.0.5&short=false'),
     await add('e.lan', '10.0.0.6', as('desk')),
-    await add('f.lab.lan', '10.0.0.7&short=true', as('desk')),
+    await add('wpad.lan', '10.0.0.7&short=true', as('desk')),
     await add('g.other', '10.0.0.8'),
   ]).toEqual([
     '10.0.0.3 (TTL 60, reverse, short name)',
     '10.0.0.5 (TTL 60)',
-    '10.0.0.6 (TTL 60, short name)',
+    '10.0.0.6 (TTL 60)',
     '403',
     '10.0.0.8 (TTL 60)',
   ])

@@ -108,6 +108,12 @@ test('a short name stands for its host, and likely slips get a note', async () =
   expect(await run('record', 'add', 'pc04.lan', 'fd00::4')).toContain('reverse, short name')
   expect(await run('record', 'add', 'pc04.lan', '10.0.0.6')).toContain('keeps its other addresses')
   expect(await run('record', 'add', 'tv.lna', '10.0.0.7')).toContain('first record in lna.')
+  expect(await run('record', 'add', 'tv', '10.0.0.8')).toContain('added tv.lan. A')
+  expect(await run('record', 'add', 'wiki', 'tv.lan')).toContain('added wiki.lan. CNAME')
+  expect(await run('record', 'add', 'own.', '10.0.0.9')).toContain('added own. A')
+  expect(await run('record', 'export', '--hosts')).toMatch(
+    /^10.0.0.5\tpc04.lan pc04\t# Front desk\n.*\tpc4.lan pc4\n.*# wiki.lan CNAME/s,
+  )
   await run('record', 'set', 'pc04', '10.0.0.5', '--note=')
   expect(await run('record', 'list', 'front')).toContain('no records found')
 })

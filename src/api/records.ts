@@ -66,6 +66,8 @@ export interface RecordEditResponse extends RecordChangeResponse {
   readonly isNewName: boolean
   /** True if other domains have records, and this is the first of its own domain. */
   readonly isNewDomain: boolean
+  /** What a new host has not got, in a domain whose hosts have short names. */
+  readonly lacks: readonly ('reverse' | 'short')[]
   /** After a deletion, the first stored aliases whose target has no records any more. */
   readonly brokenAliases: readonly string[]
 }

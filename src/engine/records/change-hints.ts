@@ -1,6 +1,7 @@
 /** Finds what a person should know about the other names after changing one. */
-import { parentOf, shortNameOf } from '../../core/dns/stored/names.ts'
+import { isWildcard, parentOf, shortNameOf } from '../../core/dns/stored/names.ts'
 import { followAliases, listAddresses } from '../../core/dns/stored/shared-addresses.ts'
+import { isAddressType } from '../../core/dns/stored/values.ts'
 import type { WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { RecordStore } from './record-store.ts'
@@ -19,6 +20,7 @@ export interface ChangeHints {
   readonly brokenAliases: readonly string[]
   readonly isNewName: boolean
   readonly isNewDomain: boolean
+  readonly lacks: readonly ('reverse' | 'short')[]
 }
 
 /** Call it before the change, and its result afterwards. Lists only readable names. */
@@ -49,7 +51,13 @@ export function watchChange(
   return () => {
     const reached = new Set(followAliases(tree, name).values().flatMap(addressesOf))
     const isNewName = !existing.includes(name) && exists(name)
+    const sets =
+      isNewName && tree.hasShortNames(name) && !isWildcard(name)
+        ? tree.nodes.get(name)?.entry?.sets
+        : []
+    const hosts = sets?.filter(({ type }) => isAddressType(type)) ?? []
     return {
+      lacks: (['reverse', 'short'] as const).filter((part) => hosts.some((set) => !set[part])),
       leftBehind: listShared(before.difference(reached)),
       sharedWith: listShared(new Set(addressesOf(name)).difference(before)),
       brokenAliases: existing.filter((at) => !exists(at)).flatMap(listOthers),

@@ -14,8 +14,9 @@ import {
   type NameNode,
 } from '../../core/dns/stored/record-tree.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
+import { isAddressType } from '../../core/dns/stored/values.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { parseIpBytes } from '../../kernel/ip.ts'
+import { hasPrefix, parseIpBytes } from '../../kernel/ip.ts'
 import type { ReadRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
@@ -250,9 +251,23 @@ function matches({ name, node }: Found, set: RecordSet, filter: RecordFilter): b
     const isAsked = (filter.name ?? zone) !== undefined || type === TYPE.PTR
     if (!isAsked) return isInName && search.includes('arpa')
   }
-  // A whole address must not find the longer ones that begin with it.
-  if (set.type === TYPE.A && parseIpBytes(search)?.length === 4)
-    return isInName || set.values.includes(search)
+  // An address must not find the longer ones that begin with it.
+  const network = isAddressType(set.type) ? readNetwork(search) : undefined
+  if (network !== undefined) {
+    const isInside = (octets?: Uint8Array): boolean =>
+      octets?.length === network.base.length && hasPrefix(octets, network.base, network.bits)
+    return isInName || set.values.some((value) => isInside(parseIpBytes(value)))
+  }
   const texts = [...set.values, set.note ?? '']
   return isInName || texts.some((text) => text.toLowerCase().includes(search))
+}
+
+/** Reads `ADDRESS/BITS`, or an IPv4 address. An IPv6 address may be the start of a longer one. */
+function readNetwork(
+  text: string,
+): { readonly base: Uint8Array; readonly bits: number } | undefined {
+  const [, address = '', bits] = /^([\da-f.:]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
+  const base = parseIpBytes(address)
+  if (base === undefined || (bits === undefined && base.length > 4)) return undefined
+  return { base, bits: Math.min(Number(bits ?? 32), 8 * base.length) }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CairnError } from '../../../src/kernel/errors.ts'
+import { CairnError, errorMessage } from '../../../src/kernel/errors.ts'
 import { MemoryStore } from '../memory-store.ts'
 import { Site } from './site.ts'
 
@@ -294,7 +294,7 @@ test('the records of a dnsmasq.conf are read, and lines that affect names are po
   const outcome = await site.import(lines.join('\r\n'))
   expect(outcome).toMatchObject({ format: 'dnsmasq', skippedLines: 3 })
   expect(outcome.notes).toEqual([
-    'line 5: skipped address: to deny a domain, run cairn zone add',
+    'line 5: skipped address: to stop forwarding a domain, run cairn zone add',
     'line 10: skipped conf-dir: import those files too',
   ])
   const records = await listRecords(site)
@@ -329,18 +329,17 @@ test("a hosts line's comment survives a change and an export as plain text", asy
 test('as in dnsmasq, a host precedes the address of its domain, and the first has the PTR', async () => {
   const site = await Site.start()
   await site.import('10.0.0.1 old.lan')
-  const lines = (address: string): string =>
-    [
-      `address=/old.lan/new.lan/apps.lan/${address}`,
-      'host-record=new.lan,10.0.0.2',
-      'host-record="other.lan",10.0.0.2',
-      'srv-host=_none._tcp.lan,,389,1,2',
-      'mx-host=lan,50',
-      'address=/#/10.0.0.9',
-      String.raw`dhcp-option=252,"\""`,
-    ].join('\n')
-  expect((await site.import(lines('10.0.0.8'))).notes).toHaveLength(2)
-  await site.import(lines('10.0.0.9'))
+  const text = [
+    'address=/old.lan/new.lan/apps.lan/10.0.0.8',
+    'host-record=new.lan,10.0.0.2',
+    'host-record="other.lan",10.0.0.2',
+    'srv-host=_none._tcp.lan,,389,1,2',
+    'mx-host=lan,50',
+    'address=/#/10.0.0.9',
+    String.raw`dhcp-option=252,"\""`,
+  ].join('\n')
+  expect((await site.import(text)).notes).toHaveLength(2)
+  await site.import(text.replace('10.0.0.8', '10.0.0.9'))
   const answers = ['old', 'new', 'apps', 'a.old'].map((name) => site.dns.lookup(`${name}.lan`))
   expect(answers).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.9', '10.0.0.9'])
   expect(site.dns.lookup('2.0.0.10.in-addr.arpa', 'PTR')).toBe('new.lan.')
@@ -352,4 +351,10 @@ test('an import keeps a note, and reads a long comment once', async () => {
   await site.run('add nas.lan 10.0.0.5', { note: 'a; b' })
   await site.import(`nas.lan. A 10.0.0.5${' ; cairn: note='.repeat(50_000)}"`, { owner: 'git' })
   expect(await site.export()).toContain('; cairn: owner=git note=a%3B b\n')
+})
+
+test('many errors fit in a response', async () => {
+  const site = await Site.start()
+  const error = await site.import(`10.0.0.300 ${'a'.repeat(50)}\n`.repeat(40)).catch(errorMessage)
+  expect(error).toMatch(/^line 1: .{300,460}\nand more\nnothing was imported$/s)
 })

@@ -7,6 +7,7 @@ import type {
   RecordListResponse,
   RecordSetJson,
 } from '../../../api/records.ts'
+import { TYPE } from '../../../core/dns/protocol.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
 import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
@@ -144,7 +145,10 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const name = readName(store.tree, grant, typed.name)
       const values = text.split('\n').flatMap((line) => line.trim() || [])
       // Parsing many values takes milliseconds, so it follows the authorization.
-      const edits = parseEdits({ ...typed, name, action, values })
+      const isAlias = !isDelete && (typed.type ?? TYPE.CNAME) === TYPE.CNAME
+      const complete = (value: string): string =>
+        isAlias && /^[a-z][a-z\d-]*$/.test(value) ? readName(store.tree, grant, value) : value
+      const edits = parseEdits({ ...typed, name, action, values: values.map(complete) })
       const checkPrerequisites = (tree: RecordTree): void =>
         precondition(readSets(tree, name, edits))
       const outcome = await changes.edit(grant, name, { edits, isDryRun, checkPrerequisites })

@@ -9,6 +9,8 @@ import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { listChanges, type RawOutcome } from './report.ts'
 
+const PARTS: Readonly<Record<string, string>> = { reverse: 'PTR record', short: 'short name' }
+
 /** `values` are those of `add` or `set`, as typed. */
 export function printHints(
   context: ClientCommandContext,
@@ -42,9 +44,9 @@ export function printHints(
     verb === 'add' &&
       address?.from &&
       'the name keeps its other addresses; cairn record set replaces them',
-    address?.from === '' &&
-      /\d, short name/.test(address.to) &&
-      'it has no PTR record; --reverse adds one, or says why not',
+    ...asStrings(hints.lacks).map(
+      (flag) => `it has no ${PARTS[flag]}; --${flag} adds one, or says why not`,
+    ),
   ]
   for (const note of notes) if (note) context.writeStderr(`note: ${note}\n`)
 }

@@ -69,7 +69,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
   subcommands: {
     list: {
       synopsis: '[TEXT]',
-      summary: 'list the records that contain TEXT or have that address, also in zone files',
+      summary: 'list the records with TEXT, or in that network, also those of zone files',
       flags: {
         zone: valueFlag('DOMAIN', 'only this name and the names below it'),
         type: valueFlag('TYPE', 'only records of this type'),

@@ -46,6 +46,7 @@ export async function addRecord(typed: ApiParams): Promise<void> {
   const notes = [
     response.changed ? texts.added(name) : texts.unchanged,
     response.isNewName && !name.includes('.') && texts.noDomain,
+    ...response.lacks.map((part) => texts.lacks[part]),
     response.isNewDomain && texts.newDomain,
     others.length > 0 && texts.sharedWith(others.slice(0, 5).join(', ')),
   ]

@@ -5,6 +5,8 @@ import { SET_VALUES_MAX } from './values.ts'
 
 /** The number of errors or notes that a response lists. */
 const MESSAGES_MAX = 10
+/** An error response is cut off after 500 characters. */
+const ERRORS_LENGTH_MAX = 460
 
 interface ImportedSet extends RecordSet {
   ttl: number
@@ -111,8 +113,13 @@ export class ImportedFile {
 
   /** Throws the first errors, one per line of the message, if there are any. */
   checkErrors(): void {
-    const errors = listMessages(this.errors)
-    if (errors.length > 0) throw invalid([...errors, 'nothing was imported'].join('\n'))
+    const all = listMessages(this.errors)
+    if (all.length === 0) return
+    const fitting = all.filter(
+      (_, i) => i === 0 || all.slice(0, i + 1).join().length < ERRORS_LENGTH_MAX,
+    )
+    const more = fitting.length < all.length ? ['and more'] : []
+    throw invalid([...fitting, ...more, 'nothing was imported'].join('\n'))
   }
 }
 

@@ -27,7 +27,10 @@ const LINE_LENGTH_MAX = 1_024
 /** The directives that affect names without being records, each with what to do instead. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^(?:conf-dir|conf-file|addn-hosts|hostsdir)=/, 'import those files too'],
-  [/^(?:local|server|address)=\/.*\/$|^auth-zone=/, 'to deny a domain, run cairn zone add'],
+  [
+    /^(?:local|server|address)=\/.*\/$|^auth-zone=/,
+    'to stop forwarding a domain, run cairn zone add',
+  ],
   [/^address=/, 'a record needs a whole name or a wildcard such as *.example.com'],
   [/^server=\/|^rev-server=/, 'set dns.forward_zones'],
   [/^dhcp-(?:range|host)=/, 'Cairn has no DHCP server, and does not learn these names'],

@@ -64,7 +64,8 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
         )
       }
       const obstacle = findClaimObstacle(draft, name, address, context)
-      if (obstacle !== undefined) throw new CairnError('conflict', obstacle)
+      if (obstacle === undefined) continue
+      throw new CairnError('conflict', `${obstacle}; to do without a PTR, pass --reverse=false`)
     }
   }
 }

@@ -109,7 +109,9 @@ test('a short name stands for its host, and likely slips get a note', async () =
   expect(await run('record', 'add', 'pc04.lan', '10.0.0.6')).toContain('keeps its other addresses')
   expect(await run('record', 'add', 'tv.lna', '10.0.0.7')).toContain('first record in lna.')
   expect(await run('record', 'add', 'tv', '10.0.0.8')).toContain('added tv.lan. A')
-  expect(await run('record', 'add', 'wiki', 'tv.lan')).toContain('added wiki.lan. CNAME')
+  expect(await run('record', 'add', 'wiki', 'tv')).toContain('added wiki.lan. CNAME tv.lan.')
+  const inNetwork = await run('record', 'list', '10.0.0.7/31')
+  expect(new Set(inNetwork.match(/^\w+\.l\w+/gm))).toEqual(new Set(['pc04.lan', 'tv.lna']))
   expect(await run('record', 'add', 'own.', '10.0.0.9')).toContain('added own. A')
   expect(await run('record', 'export', '--hosts')).toMatch(
     /^10.0.0.5\tpc04.lan pc04\t# Front desk\n.*\tpc4.lan pc4\n.*# wiki.lan CNAME/s,

@@ -44,6 +44,7 @@ async function update(server: TestServer, key: TestKey, ...lines: string[]): Pro
   for (let attempt = 1; ; attempt++) {
     const code = await sendUpdate(server.dns, encodeUpdate('lan', lines, key))
     if (code !== 'SERVFAIL' || attempt === 1_000) return code
+    await new Promise((resolve) => setTimeout(resolve, 20))
   }
 }
 

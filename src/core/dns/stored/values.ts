@@ -108,7 +108,7 @@ export function encodeText(text: string): Uint8Array {
   return rdata
 }
 
-export const NOTE_LENGTH_MAX = 200
+const NOTE_LENGTH_MAX = 200
 
 /** Returns a comment as one short line without control characters, or undefined if it is empty. */
 export function toNote(text: string): string | undefined {

@@ -101,7 +101,7 @@ const RECORD: Resource = {
     const path = `/cairn/v1/record?name=r${id}.chaos.test&type=TXT`
     if (value === undefined) return [`DELETE ${path}`]
     if (typeof condition === 'string') return [`PUT ${path}&values=${value}`]
-    const set = { values: [`"${condition.value}"`], ttl: 60, reverse: [] }
+    const set = { values: [`"${condition.value}"`], ttl: 60, reverse: [], short: false, note: null }
     const expected = JSON.stringify({ TXT: condition.value === undefined ? null : set })
     return [`PUT ${path}&values=${value}&expected=${encodeURIComponent(expected)}`]
   },

@@ -142,7 +142,10 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
     access: writesRecords,
     async handle({ text, precondition, isDryRun, isWaiting, ...typed }, grant) {
       const { changes, store } = deps.records
-      const name = readName(store.tree, grant, typed.name)
+      // A repeated deletion of one label must not go on to a host that does not answer to it.
+      const given = parseRecordName(typed.name)
+      const isLiteral = isDelete && store.tree.nodes.get(given)?.claims === undefined
+      const name = isLiteral ? given : readName(store.tree, grant, typed.name)
       const values = text.split('\n').flatMap((line) => line.trim() || [])
       // Parsing many values takes milliseconds, so it follows the authorization.
       const isAlias = !isDelete && (typed.type ?? TYPE.CNAME) === TYPE.CNAME

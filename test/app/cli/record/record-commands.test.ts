@@ -119,3 +119,14 @@ test('a short name stands for its host, and likely slips get a note', async () =
   await run('record', 'set', 'pc04', '10.0.0.5', '--note=')
   expect(await run('record', 'list', 'front')).toContain('no records found')
 })
+
+test('a repeated deletion of one label leaves the host of that name in the domain', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  await run('record', 'add', 'nas.lan', '10.0.0.5', '--short')
+  for (const name of ['mail.', 'mail.lan']) await run('record', 'add', name, '10.0.0.6')
+  expect(await run('record', 'delete', 'mail')).toContain('deleted mail. A')
+  expect(await run('record', 'delete', 'mail')).toContain('does not exist')
+  expect(await run('record', 'delete', 'nas')).toContain('deleted nas.lan. A')
+  expect(await run('record', 'export')).toContain('mail.lan.')
+})

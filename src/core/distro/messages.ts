@@ -127,6 +127,11 @@ export interface ReportedCheck {
   readonly state: typeof UP | typeof DOWN | typeof UNKNOWN
   /** Why the last check failed, if the state is `DOWN`. Older members do not send it. */
   readonly failure?: string | undefined
+  /**
+   * True if the state is `UNKNOWN`, and the sender has no failure of the instance.
+   * Members of 0.8.0 do not send it.
+   */
+  readonly isPresumedUp?: boolean | undefined
 }
 
 export type DistroMessage =
@@ -240,11 +245,15 @@ export function encodeDistroMessage(message: DistroMessage): Uint8Array {
         to.uint(stamp)
         to.byte(state)
       })
-      // Optional trailing lists. The owners can only follow a list of failures.
+      // Optional trailing lists. Each can only follow the one before it.
       if (message.owners || message.found.some(({ failure }) => failure !== undefined)) {
         writeList(writer, message.found, (to, { failure = '' }) => to.text(failure))
       }
-      if (message.owners) writeList(writer, message.owners, (to, owner) => to.text(owner))
+      if (message.owners === undefined) break
+      writeList(writer, message.owners, (to, owner) => to.text(owner))
+      if (message.found.some(({ isPresumedUp }) => isPresumedUp)) {
+        writeList(writer, message.found, (to, { isPresumedUp }) => to.byte(isPresumedUp ? 1 : 0))
+      }
       break
     case 'want':
       writeList(writer, message.names, (to, name) => to.uint56(name))
@@ -304,7 +313,8 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
         return { path: reader.text(), stamp: reader.uint(), state: readState(reader) }
       })
       const found = withFailures(reader, checks)
-      return { kind: 'found', origin, at, part, parts, found, owners: readOwners(reader) }
+      const owners = readOwners(reader)
+      return { kind: 'found', origin, at, part, parts, found: withPresumed(reader, found), owners }
     }
     case CODES.want:
       return { kind: 'want', names: reader.list(() => readName(reader)) }
@@ -401,6 +411,15 @@ function withFailures(
   if (reader.isAtEnd) return found
   const failures = reader.list(() => readFailure(reader.text()))
   return found.map((check, i) => ({ ...check, failure: failures[i] }))
+}
+
+function withPresumed(
+  reader: ByteReader,
+  found: readonly ReportedCheck[],
+): readonly ReportedCheck[] {
+  if (reader.isAtEnd) return found
+  const flags = reader.list(() => reader.byte())
+  return found.map((check, i) => (flags[i] === 1 ? { ...check, isPresumedUp: true } : check))
 }
 
 function readOwners(reader: ByteReader): readonly MemberName[] | undefined {

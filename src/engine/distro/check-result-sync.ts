@@ -8,7 +8,7 @@ import {
   type DistroMessage,
 } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import { STABLE_MS } from '../../core/cluster/timing.ts'
+import { DEAD_MS, STABLE_MS } from '../../core/cluster/timing.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
@@ -83,6 +83,8 @@ export class CheckResultSync {
   >()
   /** The `undisturbedSince` for which the checks have been restarted. */
   #returnedAt: number
+  /** From a minority until this member is stable: when it last heard a majority before. */
+  #cutOffAt = Number.POSITIVE_INFINITY
   /** The owners for which the checks of other members' services have been discarded. */
   #owners: readonly MemberName[] | undefined
   /** When the last successful read barrier started. */
@@ -108,7 +110,10 @@ export class CheckResultSync {
 
   /** Treats a return from a stall or a minority like a start. Call it after counting the peers. */
   review(): void {
-    const { state, probes, membership } = this.#deps
+    const { state, probes, membership, clock } = this.#deps
+    const silentMs = membership.majoritySilentMs
+    if (silentMs >= DEAD_MS) this.#cutOffAt = Math.min(this.#cutOffAt, clock.now() - silentMs)
+    else if (state.may('speak_for_cluster')) this.#cutOffAt = Number.POSITIVE_INFINITY
     if (this.#owners !== membership.owners) probes.releaseForeign()
     this.#owners = membership.owners
     if (this.#returnedAt !== state.current.undisturbedSince) {
@@ -190,7 +195,8 @@ export class CheckResultSync {
     const listed = new Map<string, readonly [name: RecordId, result: ReportedCheck]>()
     for (const { ref, key } of isComplete ? undecided : []) {
       const path = instanceRecordKey(ref, key)
-      listed.set(path, [recordIdOf(ref, key), unknownResult(path)])
+      // The next loop replaces the entries of the instances that this member regards as unhealthy.
+      listed.set(path, [recordIdOf(ref, key), { ...unknownResult(path), isPresumedUp: true }])
     }
     for (const [path, target] of this.#down) {
       if (!hasNewOwners && !this.#isOwner(target.ref)) continue
@@ -302,7 +308,9 @@ export class CheckResultSync {
     if (parts > 0 && this.#deps.clock.now() < (this.#ignoredUntil.get(origin) ?? 0)) return true
     const changes: RegistryChange[] = []
     const reported = new Set<string>()
-    for (const { path, stamp, state, failure } of found) {
+    for (const { path, stamp, state, failure, isPresumedUp } of found) {
+      // The entry then counts as omitted, which revives the instance.
+      if (isPresumedUp === true && this.#isFromCut(path)) continue
       const { ref, key } = readInstanceKey(path)
       reported.add(path)
       if (state === UNKNOWN || this.#versionOf({ ref, key }) > stamp) continue
@@ -330,6 +338,15 @@ export class CheckResultSync {
       if (isSenders(target.ref)) target.listedBy = origin
     }
     return true
+  }
+
+  /**
+   * Returns true for a failure that was last reported while this member was cut off. The cut may be
+   * its only cause, so the owner's view takes precedence even before the owner's checks decide.
+   */
+  #isFromCut(path: string): boolean {
+    const { reportedAt = Number.NEGATIVE_INFINITY } = this.#down.get(path) ?? {}
+    return reportedAt > this.#cutOffAt && reportedAt < this.#deps.state.current.undisturbedSince
   }
 
   /**

@@ -17,6 +17,7 @@ import type { Engine } from '../../../src/engine/engine.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { SimClock } from '../../sim/clock.ts'
+import { LOST } from '../../sim/prober.ts'
 import { eventually } from '../../support/eventually.ts'
 import { memberAmong, ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
 
@@ -158,5 +159,59 @@ test.each([
     expect(new Set(owners).size).toBe(2)
     const health = SERVICES.map((service) => member.registry.find(service, HOST.key)?.healthy)
     expect(health).toEqual(SERVICES.map(() => isHealthy))
+  },
+)
+
+test('an owner marks the undecided instances that it returns as healthy', async () => {
+  const fixture = await startClustered()
+  const { clock, sent } = fixture
+  using member = fixture.member
+  becomeStable(fixture, 'trust_owners')
+  await new Promise(setImmediate)
+  const dead = instance(2, { kind: 'persistent', ...DEAD })
+  put(member, [HOST, dead], 'restored')
+  member.cluster?.state.apply({ kind: 'owners_changed' })
+  sent.length = 0
+  clock.pass(1_000)
+  const listed = ofKind(sent, 'found').findLast(({ parts }) => parts > 0)?.found ?? []
+  const own = SERVICES.filter((service) => member.cluster?.membership.isOwner(service))
+  expect(own).not.toEqual([])
+  expect(
+    new Set(listed.filter(({ isPresumedUp }) => isPresumedUp).map(({ path }) => path)),
+  ).toEqual(new Set(own.map((service) => instanceRecordKey(service, HOST.key))))
+})
+
+test.each([
+  { failure: 'from a minority', isPresumedUp: true, isHealthy: true },
+  { failure: 'from a minority', isPresumedUp: false, isHealthy: false },
+  { failure: 'from disk', isPresumedUp: true, isHealthy: false },
+  { failure: 'from before the cut', isPresumedUp: true, isHealthy: false },
+  { failure: 'from after the return', isPresumedUp: true, isHealthy: false },
+])(
+  'a failure $failure ends ($isHealthy) if the undecided owner returns the instance ($isPresumedUp)',
+  async ({ failure, isPresumedUp, isHealthy }) => {
+    const fixture = await startClustered()
+    const { clock, deliver } = fixture
+    using member = fixture.member
+    fixture.prober.targets.set(`${HOST.ip}:${HOST.port}`, LOST)
+    const fail = (reason: PutReason) => put(member, [{ ...HOST, ...DEAD }], reason)
+    if (failure === 'from before the cut') fail('checks_failed')
+    becomeStable(fixture)
+    clock.pass(15_000)
+    if (failure === 'from a minority') fail('checks_failed')
+    if (failure === 'from disk') fail('restored')
+    const lists = { members: [], heartbeats: [], decisions: [] }
+    deliver({ kind: 'report', origin: OTHER, start: 1, sequence: 99, latest: 0, ...lists })
+    clock.pass(1_000)
+    if (failure === 'from after the return') fail('checks_failed')
+    const { membership } = member.cluster ?? expect.fail()
+    const theirs = SERVICES.filter((service) => !membership.isOwner(service))
+    const found = theirs.map((service): ReportedCheck => {
+      return { path: instanceRecordKey(service, HOST.key), stamp: 0, state: UNKNOWN, isPresumedUp }
+    })
+    const { owners } = membership
+    deliver({ kind: 'found', origin: OTHER, at: 1, part: 0, parts: 1, found, owners })
+    const health = theirs.map((service) => member.registry.find(service, HOST.key)?.healthy)
+    expect(new Set(health)).toEqual(new Set([isHealthy]))
   },
 )

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdMemberStatus } from '../../core/cluster/raft-status.ts'
 import { CairnError, ignore, systemErrorCode } from '../../kernel/errors.ts'
 import { EtcdChannel } from './channel.ts'
@@ -5,6 +6,9 @@ import { ETCD_DEADLINE_MS, logInToEtcd, type EtcdClientOptions } from './client.
 import { MEMBER_LIST, MEMBER_STATUS, type EtcdMember } from './proto/cluster.ts'
 import type { EtcdMethod } from './proto/wire.ts'
 import type { QuotaCache } from './quota.ts'
+
+/** How often a follower that is behind is asked again. The leader's next heartbeat updates it. */
+const POLL_MS = 100
 
 /** One connection per etcd member, because a TLS handshake costs far more than the calls. */
 class MemberConnections implements Disposable {
@@ -46,7 +50,40 @@ export async function readRaftStatus(
 ): Promise<readonly EtcdMemberStatus[]> {
   using connections = new MemberConnections(config)
   const members = await listMembers(connections)
-  return await Promise.all(members.map((member) => fetchMemberStatus(member, connections, quotas)))
+  const fetch = (member: EtcdMember): Promise<EtcdMemberStatus> =>
+    fetchMemberStatus(member, connections, quotas)
+  const asked = await Promise.all(
+    members.map(async (member) => ({ member, first: await fetch(member) })),
+  )
+  const committed = new Map(asked.map(({ first }) => [first.id, first.status?.index]))
+  return await Promise.all(
+    asked.map(({ member, first }) => {
+      const { leader = '', index = 0 } = first.status ?? {}
+      const isBehind = !first.isLearner && index < (committed.get(leader) ?? 0)
+      return isBehind ? awaitProgress(first, () => fetch(member)) : Promise.resolve(first)
+    }),
+  )
+}
+
+/**
+ * Waits until a follower that is behind gets an entry. If it gets none, it is reported without a
+ * leader. After a partition, etcd 3.5 can resume the heartbeats long before the entries, because
+ * each has its own TCP connection. Until then, the follower is of no use to a quorum.
+ */
+async function awaitProgress(
+  first: EtcdMemberStatus,
+  fetch: () => Promise<EtcdMemberStatus>,
+): Promise<EtcdMemberStatus> {
+  const endsAt = performance.now() + ETCD_DEADLINE_MS
+  let member = first
+  while (member.status !== undefined && member.status.index === first.status?.index) {
+    if (performance.now() >= endsAt) {
+      return { ...member, status: { ...member.status, leader: undefined } }
+    }
+    await sleep(POLL_MS)
+    member = await fetch()
+  }
+  return member
 }
 
 /** Returns true if a reachable etcd lists the member `name` as one that has started before. */

@@ -1,6 +1,6 @@
 /** The status that one etcd member reports. */
 export interface EtcdStatus {
-  /** ID of the leader according to this etcd member, or undefined if there is none. */
+  /** ID of the leader that this etcd member follows. Undefined if it gets no entries from one. */
   readonly leader: string | undefined
   readonly term: number
   /** Raft index of the last committed entry. `applied` is that of the last applied entry. */

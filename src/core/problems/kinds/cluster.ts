@@ -227,7 +227,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     label: 'etcd is unreachable',
     severity: 'warning',
     meaning:
-      'The etcd of a running member or a witness is unreachable, or cannot reach the leader.',
+      'The etcd of a running member or a witness is unreachable, or gets no changes from a leader.',
     effect: 'The cluster tolerates fewer failures. Writes need a leader that reaches a majority.',
     alert: 'CairnEtcdDown',
     describe: ({ on, host, responds }) => ({

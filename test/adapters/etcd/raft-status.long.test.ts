@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { EtcdClient } from '../../../src/adapters/etcd/client.ts'
 import { TXN } from '../../../src/adapters/etcd/proto/kv.ts'
@@ -10,9 +10,9 @@ import { eventually } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 
 /** Starts three etcds whose peers connect through proxies, and lists each proxied connection. */
-async function startProxied(stack) {
-  const links = []
-  const etcds = []
+async function startProxied(stack: AsyncDisposableStack) {
+  const links: { request: string; callee: Socket }[] = []
+  const etcds: EtcdProcess[] = []
   for (const name of ['a', 'b', 'c']) {
     const [client, peer, real] = [await freePort(), await freePort(), await freePort()]
     const proxy = createServer((caller) => {

@@ -1,6 +1,6 @@
 // Builds the site from the blocks of the manual.
 import { execFileSync } from 'node:child_process'
-import { copyFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { COREDNS } from '../../support/recipe.ts'
 import { runBlock } from '../cluster/page-blocks.ts'
@@ -66,7 +66,13 @@ function startProxies(site: ChoreSite): void {
   const nginx = site.manual.readBlock('dns/load-balancers', 'set $orders', edits)
   site.write('app', 'etc/nginx/conf.d/orders.conf', nginx)
   site.do('app', 'systemctl start nginx')
-  runBlock(site, site.manual.readBlock('operations/cluster-clients', 'haproxy.cfg'))
+  const members = site.manual.readBlock('operations/cluster-clients', 'nameserver a ')
+  const haproxy = site.manual.readBlock('dns/load-balancers', 'server-template', {
+    '    nameserver cairn tcp@10.0.0.53:53\n': members,
+  })
+  const frontend = 'frontend orders\n    bind :8080\n    default_backend orders\n'
+  appendFileSync(site.pathOn('app', 'etc/haproxy/haproxy.cfg'), haproxy + frontend)
+  site.do('app', 'systemctl restart haproxy')
 }
 
 function startNameServers(site: ChoreSite): void {

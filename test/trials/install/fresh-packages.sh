@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs each file of a release on a minimal Debian that has no network, and waits for a DNS answer.
+# Installs each file of a release on a minimal Debian that has no network, and looks up a service and a record.
 # Only the installations with npm use this host's network. Reports the seconds from the first command
 # to the first answer, and the disk usage.
 #   fresh-packages.sh CLONE PACKAGES BASE
@@ -42,10 +42,21 @@ online() { nsenter -t "$leader" -m -p -u -r -w "$@"; }
 until offline systemctl is-active -q multi-user.target 2>/dev/null; do sleep 0.2; done
 
 used_mb() { du -smx "$root" 2>/dev/null | cut -f1; }
-answers() { nsenter -t "$leader" -n dig +short +time=1 +tries=1 @127.0.0.1 -p "$1" nacos SOA | grep -q '^[^;]'; }
+lookup() { nsenter -t "$leader" -n dig +short +time=1 +tries=1 @127.0.0.1 -p "$@"; }
+answers() { lookup "$1" nacos SOA | grep -q '^[^;]'; }
 
-# try NAME USER offline|online INSTALL START PORT: runs INSTALL as the user, then runs START
-# without a network, and waits for DNS on PORT.
+# expect PORT NAME ADDRESS: waits up to 20 s for that answer.
+expect() {
+  for _ in $(seq 100); do
+    [ "$(lookup "$1" "$2")" != "$3" ] || return 0
+    sleep 0.2
+  done
+  echo "$2 is not $3"
+  exit 1
+}
+
+# try NAME USER offline|online INSTALL START PORT [COMMAND]: runs INSTALL as the user, then runs START
+# without a network, and waits for DNS on PORT. COMMAND is Cairn's command, if START is not.
 tries=0
 try() {
   tries=$((tries + 1))
@@ -68,6 +79,12 @@ try() {
   done
   took=$((($(date +%s%N) - began) / 100000000))
   echo "$1: $((took / 10)).$((took % 10)) s, $(($(used_mb) - before)) MB"
+  # The instance is the server's own port, so that it passes its check.
+  offline runuser -l "$2" -c "cd trial && ${7:-$5} health --wait 60 &&
+    ${7:-$5} instance add $unit 127.0.0.1:8848 &&
+    ${7:-$5} record add $unit.corp.example 192.0.2.7" >/dev/null
+  expect "$6" $unit.nacos 127.0.0.1
+  expect "$6" $unit.corp.example 192.0.2.7
   offline systemctl --quiet stop $unit
 }
 
@@ -75,7 +92,7 @@ offline sh -ec 'echo "Debian $(cat /etc/debian_version)"; cd /srv/packages; sha2
   if command -v npm || command -v node || ls /usr/lib/*/libatomic* 2>/dev/null; then echo "not a bare system"; exit 1; fi'
 try tarball guest offline "tar -xzf /srv/packages/cairn-*-linux-$(uname -m).tar.gz" './cairn-*/cairn' 5300
 try 'Debian package' ops offline "sudo apt install -y /srv/packages/cairn_*_$(dpkg --print-architecture).deb" \
-  'sleep infinity' 53
+  'sleep infinity' 53 'sudo cairn'
 offline apt-get -qq purge -y cairn >/dev/null
 
 # The settings that this host's network requires.

@@ -1,5 +1,5 @@
 import type { ZoneTable } from '../core/dns/compile/zone-table.ts'
-import type { DnsEntry } from '../core/dns/stored/entries.ts'
+import type { DnsEntry } from '../core/dns/stored/storage-format.ts'
 import type { RecordTree } from '../core/dns/stored/record-tree.ts'
 import type { UpdateAccess } from '../core/dns/update/outcome.ts'
 import type { Millis } from '../kernel/brand.ts'

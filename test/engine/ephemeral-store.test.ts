@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/records.ts'
+import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/storage-format.ts'
 import { Registry } from '../../src/engine/registry/registry.ts'
 import type { Distro } from '../../src/engine/distro/distro.ts'
 import { restoreInstances } from '../../src/engine/distro/restore-ephemeral.ts'

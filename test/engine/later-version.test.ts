@@ -7,13 +7,13 @@ import {
   administratorsEntry,
   roleEntry,
   ROLE_PREFIX,
-} from '../../src/core/auth/records.ts'
+} from '../../src/core/auth/storage-format.ts'
 import { parseRight } from '../../src/core/auth/permissions.ts'
 import type { Account, Role } from '../../src/core/auth/state.ts'
 import { publishRelease, type ConfigMutation } from '../../src/core/config/mutations.ts'
 import { versionId } from '../../src/core/config/ids.ts'
 import { CONFIG_PREFIX, configPath } from '../../src/core/config/keys.ts'
-import { configWrites } from '../../src/core/config/records.ts'
+import { configWrites } from '../../src/core/config/storage-format.ts'
 import { BETA, FORMAL, type ReleaseChannel, type Config } from '../../src/core/config/state.ts'
 import { newWriteId } from '../../src/core/store/ids.ts'
 import type { Checker } from '../../src/core/registry/checkers/checker.ts'
@@ -25,7 +25,7 @@ import {
   encodeServiceSettings,
   instanceRecordKey,
   serviceRecordKey,
-} from '../../src/core/registry/records.ts'
+} from '../../src/core/registry/storage-format.ts'
 import type { Drain } from '../../src/core/registry/instance.ts'
 import { DEFAULT_SETTINGS } from '../../src/core/registry/state.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'

@@ -1,10 +1,10 @@
 import { auditEntry, readAuditRecord } from '../../src/core/auth/audit-records.ts'
-import * as auth from '../../src/core/auth/records.ts'
-import * as config from '../../src/core/config/records.ts'
+import * as auth from '../../src/core/auth/storage-format.ts'
+import * as config from '../../src/core/config/storage-format.ts'
 import { decodeClusterQuery, encodeClusterQuery } from '../../src/core/distro/cluster-query.ts'
 import { decodeDistroMessage, encodeDistroMessage } from '../../src/core/distro/messages.ts'
 import * as history from '../../src/core/history/query.ts'
-import * as notify from '../../src/core/notify/records.ts'
+import * as notify from '../../src/core/notify/storage-format.ts'
 import {
   decodeDeliveryMessage,
   decodeDeliveryStatuses,
@@ -18,7 +18,7 @@ import {
 import { readHostRule } from '../../src/core/registry/host-rules.ts'
 import { parseInstanceKey, parseNamespaceId } from '../../src/core/registry/ids.ts'
 import { encodeNamespace, readNamespace } from '../../src/core/registry/namespaces.ts'
-import * as registry from '../../src/core/registry/records.ts'
+import * as registry from '../../src/core/registry/storage-format.ts'
 import { readPrimaryRecord } from '../../src/core/roles/primary-record.ts'
 import * as roles from '../../src/core/roles/role-messages.ts'
 import * as status from '../../src/core/routing/status-record.ts'

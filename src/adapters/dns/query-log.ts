@@ -1,7 +1,7 @@
 import { PROTOS } from '../../core/dns/counters.ts'
 import { rcodeName } from '../../core/dns/explain/rcode-name.ts'
 import { QueryLogReader, QUERY_LOG_BYTES, type LoggedQuery } from '../../core/dns/query-log/ring.ts'
-import { typeName } from '../../core/dns/records/type-names.ts'
+import { typeName } from '../../core/dns/rdata/type-names.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 
 /** Interval at which the workers' ring buffers are drained. */

@@ -3,11 +3,14 @@ import { realpathSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { CairnError } from '../../kernel/errors.ts'
 import { compileZoneImage, type ZoneImage } from '../../core/dns/compile/zone-image.ts'
-import type { IncludedFile } from '../../core/dns/zone/entry-reader.ts'
-import { packRecords, unpackRecords } from '../../core/dns/zone/packed-records.ts'
-import { readZone } from '../../core/dns/zone/read-zone.ts'
-import { findSignatureExpiry, type SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
-import { formatZoneError, type ZoneRecord } from '../../core/dns/zone/diagnostics.ts'
+import type { IncludedFile } from '../../core/dns/zone-file/entry-reader.ts'
+import { packRecords, unpackRecords } from '../../core/dns/zone-file/packed-records.ts'
+import { readZone } from '../../core/dns/zone-file/read-zone.ts'
+import {
+  findSignatureExpiry,
+  type SignatureExpiry,
+} from '../../core/dns/zone-file/signature-expiry.ts'
+import { formatZoneError, type ZoneRecord } from '../../core/dns/zone-file/diagnostics.ts'
 import { readSavedZone } from './saved-zones.ts'
 import { decodeZoneText, FILE_BYTES_MAX } from './zone-text.ts'
 

@@ -4,7 +4,7 @@ import type { EntryChange } from '../store/write.ts'
 import type { AuditRecord } from './audit-records.ts'
 import { ANONYMOUS, type RoleName } from './ids.ts'
 import type { Permission } from './permissions.ts'
-import { accountEntry, roleEntry } from './records.ts'
+import { accountEntry, roleEntry } from './storage-format.ts'
 import { builtInPermissions } from './roles.ts'
 import type { Account, Role } from './state.ts'
 

@@ -8,7 +8,7 @@ import {
   readAccount,
   readAdministrators,
   ROLE_PREFIX,
-} from './records.ts'
+} from './storage-format.ts'
 import { ANONYMOUS_ACCOUNT } from './roles.ts'
 import type { Account } from './state.ts'
 

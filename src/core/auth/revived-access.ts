@@ -1,6 +1,6 @@
 import { tryParse } from '../../kernel/try-parse.ts'
 import { ANONYMOUS } from './ids.ts'
-import { readAuthEntry, type AuthEntry } from './records.ts'
+import { readAuthEntry, type AuthEntry } from './storage-format.ts'
 import type { AccessRecords } from './restore-guard.ts'
 import type { Account } from './state.ts'
 

@@ -1,7 +1,7 @@
 import type { MemberName } from '../cluster/ids.ts'
 import { adoptDecisions } from '../registry/decisions.ts'
 import type { Instance } from '../registry/instance.ts'
-import { encodeInstanceRecord, readInstanceRecord } from '../registry/records.ts'
+import { encodeInstanceRecord, readInstanceRecord } from '../registry/storage-format.ts'
 import { mergeVersions, versionOf, type DecisionVersions } from './decision-versions.ts'
 import type { WireRecord } from './messages.ts'
 

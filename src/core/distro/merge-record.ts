@@ -13,7 +13,7 @@ import { withDrains, withoutDrains } from '../registry/drain-marks.ts'
 import { isRepeatedRegistration, isSameMetadata, type Instance } from '../registry/instance.ts'
 import { keepOverride } from '../registry/override.ts'
 import { registrationOf } from '../registry/registration.ts'
-import { readInstanceRecord } from '../registry/records.ts'
+import { readInstanceRecord } from '../registry/storage-format.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import type { WireRecord } from './messages.ts'
 import {

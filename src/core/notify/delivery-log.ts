@@ -7,7 +7,7 @@ import {
   type EventNotification,
   type NotificationEvent,
 } from './notification.ts'
-import { readNotification } from './records.ts'
+import { readNotification } from './storage-format.ts'
 
 /** Maximum time between different members' observations of the same event. */
 const SKEW_MS = 15_000

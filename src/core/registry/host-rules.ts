@@ -9,7 +9,7 @@ import {
   requireNumber,
   type JsonObject,
 } from '../../kernel/json.ts'
-import { readInstanceKey } from './records.ts'
+import { readInstanceKey } from './storage-format.ts'
 
 export const HOST_RULE_PREFIX = 'host-drain/'
 

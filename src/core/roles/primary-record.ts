@@ -8,7 +8,7 @@ import {
   requireNumber,
 } from '../../kernel/json.ts'
 import { readEvidence, readLineage, type Evidence } from '../health/evidence.ts'
-import { SERVICE_PREFIX, serviceRecordKey } from '../registry/records.ts'
+import { SERVICE_PREFIX, serviceRecordKey } from '../registry/storage-format.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 

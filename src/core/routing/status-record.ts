@@ -1,6 +1,6 @@
 import { asObject, asObjects, asString, asStrings, parseJson } from '../../kernel/json.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
-import { readServiceKey, serviceRecordKey } from '../registry/records.ts'
+import { readServiceKey, serviceRecordKey } from '../registry/storage-format.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { siteMemoryOf } from './site-status.ts'
 import { NAME_STATUSES, readStatusReason, type NameStatus } from './status-reasons.ts'

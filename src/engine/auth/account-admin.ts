@@ -12,7 +12,7 @@ import {
   administratorsEntry,
   roleEntry,
   ROLE_PREFIX,
-} from '../../core/auth/records.ts'
+} from '../../core/auth/storage-format.ts'
 import {
   isKeyExpired,
   canLogIn,

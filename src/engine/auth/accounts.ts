@@ -4,7 +4,7 @@ import {
   ADMINISTRATORS_KEY,
   readAuthEntry,
   type AuthEntry,
-} from '../../core/auth/records.ts'
+} from '../../core/auth/storage-format.ts'
 import {
   METRICS_ROLE,
   NO_PERMISSIONS,

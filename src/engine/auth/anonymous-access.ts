@@ -4,7 +4,7 @@ import {
   administratorsEntry,
   roleEntry,
   ROLE_PREFIX,
-} from '../../core/auth/records.ts'
+} from '../../core/auth/storage-format.ts'
 import { appliesToNamespace } from '../../core/auth/permissions.ts'
 import {
   ANONYMOUS_ACCOUNT,

@@ -1,5 +1,9 @@
 import type { AccountName } from '../../core/auth/ids.ts'
-import { accountEntry, encodeSigningKey, SIGNING_KEY_PREFIX } from '../../core/auth/records.ts'
+import {
+  accountEntry,
+  encodeSigningKey,
+  SIGNING_KEY_PREFIX,
+} from '../../core/auth/storage-format.ts'
 import { isBcrypt, type SigningKey } from '../../core/auth/state.ts'
 import { isSessionRevoked, revokeSession } from '../../core/auth/revoked-sessions.ts'
 import type { Claims } from '../../core/auth/tokens.ts'

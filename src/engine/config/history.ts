@@ -1,6 +1,6 @@
 import { CONFIG_AGE_PREFIX, historyPrefix } from '../../core/config/keys.ts'
 import { nextVersion, NO_VERSION, formatVersionId, type VersionId } from '../../core/config/ids.ts'
-import { readVersion } from '../../core/config/records.ts'
+import { readVersion } from '../../core/config/storage-format.ts'
 import {
   toAgeIndexEntry,
   planHistoryTrim,

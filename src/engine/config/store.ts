@@ -21,7 +21,7 @@ import {
   readConfigHead,
   readVersion,
   type ConfigHead,
-} from '../../core/config/records.ts'
+} from '../../core/config/storage-format.ts'
 import { findGrayBase } from '../../core/config/gray-base.ts'
 import { withVersionNumbers } from '../../core/config/version-numbers.ts'
 import type { ConfigCriteria, ResultPage, PageQuery } from '../../core/config/search.ts'

@@ -36,7 +36,7 @@ import {
   readInstanceKey,
   readInstanceRecord,
   type ParsedInstanceKey,
-} from '../../core/registry/records.ts'
+} from '../../core/registry/storage-format.ts'
 import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'

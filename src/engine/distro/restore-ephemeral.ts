@@ -8,7 +8,7 @@ import {
   readInstanceKey,
   readInstanceRecord,
   type ParsedInstanceKey,
-} from '../../core/registry/records.ts'
+} from '../../core/registry/storage-format.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'

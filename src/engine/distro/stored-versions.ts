@@ -11,7 +11,7 @@ import {
   instanceRecordKey,
   readInstanceKey,
   type ParsedInstanceKey,
-} from '../../core/registry/records.ts'
+} from '../../core/registry/storage-format.ts'
 import { intern } from '../../kernel/intern.ts'
 import { asString } from '../../kernel/json.ts'
 import type { EngineClock } from '../ports.ts'

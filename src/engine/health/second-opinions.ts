@@ -3,7 +3,7 @@ import { asObject, asObjects, asString, asStrings, parseJson } from '../../kerne
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { checkTimeoutMs } from '../../core/health/check.ts'
 import { readFinding, type Finding, type Opinion } from '../../core/health/opinions.ts'
-import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
+import { instanceRecordKey, readInstanceKey } from '../../core/registry/storage-format.ts'
 import type { EnginePorts } from '../ports.ts'
 import { GAP_KINDS, type CheckGap, type CheckGaps } from './check-gaps.ts'
 import type { CheckTargets, ProbeTarget } from './check-targets.ts'

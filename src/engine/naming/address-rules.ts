@@ -7,7 +7,7 @@ import {
   withAddressOverride,
   type AddressOverride,
 } from '../../core/registry/override.ts'
-import { encodeServiceSettings, serviceRecordKey } from '../../core/registry/records.ts'
+import { encodeServiceSettings, serviceRecordKey } from '../../core/registry/storage-format.ts'
 import {
   areDefaultSettings,
   findService,

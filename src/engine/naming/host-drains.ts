@@ -3,7 +3,7 @@ import { isHostDrained, hasSameDrains } from '../../core/registry/drain-reasons.
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { keptUntil } from '../../core/registry/kept-address.ts'
-import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
+import { instanceRecordKey, readInstanceKey } from '../../core/registry/storage-format.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'

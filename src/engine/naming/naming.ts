@@ -64,7 +64,7 @@ import {
   type ImportStatus,
 } from './write-errors.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
-import { instanceRecordKey } from '../../core/registry/records.ts'
+import { instanceRecordKey } from '../../core/registry/storage-format.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import { describeDrains, type DrainRequest } from '../../core/registry/drain-reasons.ts'
 import { drainDecisions, patchDecisions } from '../../core/registry/decisions.ts'

@@ -3,7 +3,7 @@ import {
   encodeInstanceRecord,
   INSTANCE_PREFIX,
   instanceRecordKey,
-} from '../../core/registry/records.ts'
+} from '../../core/registry/storage-format.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'

@@ -2,7 +2,7 @@ import type { ChangeSubject, ChangeType } from '../../core/history/change-types.
 import type { WebhookConfig } from '../../core/notify/webhook.ts'
 import type { EventNotification, NotificationEvent } from '../../core/notify/notification.ts'
 import { Outages } from '../../core/notify/outage-debouncer.ts'
-import { parseOutboxKey, decodeNotification, outboxKey } from '../../core/notify/records.ts'
+import { parseOutboxKey, decodeNotification, outboxKey } from '../../core/notify/storage-format.ts'
 import { decodeDeliveryMessage, encodeDeliveryStatuses } from '../../core/notify/delivery-log.ts'
 import { ownerOf } from '../../core/cluster/owner-of.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'

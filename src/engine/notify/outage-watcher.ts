@@ -9,7 +9,7 @@ import {
   readOutage,
   writeOutage,
   type ServiceEventDetails,
-} from '../../core/notify/records.ts'
+} from '../../core/notify/storage-format.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'

@@ -1,5 +1,5 @@
 import type { EventNotification } from '../../core/notify/notification.ts'
-import { outboxKey, encodeNotification } from '../../core/notify/records.ts'
+import { outboxKey, encodeNotification } from '../../core/notify/storage-format.ts'
 import type { EphemeralStore } from '../ports.ts'
 
 /**

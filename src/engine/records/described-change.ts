@@ -1,7 +1,7 @@
 /** Words the changes of records and zones, for responses, the log and the history. */
-import { typeName } from '../../core/dns/records/type-names.ts'
+import { typeName } from '../../core/dns/rdata/type-names.ts'
 import { describeSet, type Replacement, type SetChange } from '../../core/dns/stored/draft.ts'
-import { withSerial, type ZoneEntry } from '../../core/dns/stored/entries.ts'
+import { withSerial, type ZoneEntry } from '../../core/dns/stored/storage-format.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
 
 export interface DescribedChange {

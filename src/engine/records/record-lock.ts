@@ -1,5 +1,5 @@
 import { OPERATOR_ACCOUNT } from '../../core/auth/ids.ts'
-import { LOCK_KEY } from '../../core/dns/stored/entries.ts'
+import { LOCK_KEY } from '../../core/dns/stored/storage-format.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'

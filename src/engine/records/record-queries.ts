@@ -1,6 +1,6 @@
 import { formatName } from '../../core/dns/name.ts'
 import { TYPE } from '../../core/dns/protocol.ts'
-import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/entries.ts'
+import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/storage-format.ts'
 import { ALL_RECORDS_HEADER, formatSet } from '../../core/dns/stored/export-format.ts'
 import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
 import { hidesRecords } from '../../core/dns/stored/name-source.ts'

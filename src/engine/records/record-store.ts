@@ -12,7 +12,7 @@ import {
   type DnsEntry,
   type NameEntry,
   type ZoneEntry,
-} from '../../core/dns/stored/entries.ts'
+} from '../../core/dns/stored/storage-format.ts'
 import { findFileSerial } from '../../core/dns/stored/file-records.ts'
 import { findNameSource, type NameSource } from '../../core/dns/stored/name-source.ts'
 import { isComplete, isStaged, RecordTree } from '../../core/dns/stored/record-tree.ts'

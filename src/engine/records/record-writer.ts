@@ -1,6 +1,6 @@
 import { draftBatch, type PlanStep } from '../../core/dns/stored/batches.ts'
 import type { RecordDraft, Replacement } from '../../core/dns/stored/draft.ts'
-import { DNS_PREFIX } from '../../core/dns/stored/entries.ts'
+import { DNS_PREFIX } from '../../core/dns/stored/storage-format.ts'
 import { LEVELS } from '../../core/registry/features.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError, CapacityError } from '../../kernel/errors.ts'

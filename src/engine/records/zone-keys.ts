@@ -1,6 +1,6 @@
 import { nameKey, parseName } from '../../core/dns/name.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
-import { DNS_PREFIX, toEntryChange } from '../../core/dns/stored/entries.ts'
+import { DNS_PREFIX, toEntryChange } from '../../core/dns/stored/storage-format.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
 import {
   checkKeyPatterns,

@@ -1,6 +1,6 @@
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
-import { DNS_PREFIX } from '../../core/dns/stored/entries.ts'
+import { DNS_PREFIX } from '../../core/dns/stored/storage-format.ts'
 import { refreshZone } from '../../core/dns/stored/zone-plan.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'

@@ -12,7 +12,7 @@ import {
   serviceRecordKey,
   type ParsedInstanceKey,
   SERVICE_PREFIX,
-} from '../../core/registry/records.ts'
+} from '../../core/registry/storage-format.ts'
 import { unreachable } from '../../kernel/assert.ts'
 import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
 import { DEFAULT_SETTINGS, findService } from '../../core/registry/state.ts'

@@ -1,5 +1,5 @@
 import { extraNameRef, preferredCaseVariant } from '../../core/dns/compile/name-claims.ts'
-import { instanceRecordPrefix } from '../../core/registry/records.ts'
+import { instanceRecordPrefix } from '../../core/registry/storage-format.ts'
 import { routingOf } from '../../core/registry/routing.ts'
 import { findService, type ServiceRef, type Snapshot } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'

@@ -4,7 +4,7 @@ import { healthCheckOf } from '../../core/health/check.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
-import { readServiceKey, serviceRecordKey } from '../../core/registry/records.ts'
+import { readServiceKey, serviceRecordKey } from '../../core/registry/storage-format.ts'
 import { usesRoles } from '../../core/registry/routing.ts'
 import {
   findService,

@@ -1,7 +1,7 @@
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import type { SecondaryRequest } from '../../core/dns/transfer/secondary-requests.ts'
 import type { StuckZone } from '../../core/dns/transfer/zones.ts'
-import type { SignatureExpiry } from '../../core/dns/zone/signature-expiry.ts'
+import type { SignatureExpiry } from '../../core/dns/zone-file/signature-expiry.ts'
 import { formatIsoTime } from '../../core/notify/message-text.ts'
 
 /** Maximum number of zones that are reported for one cause. */

@@ -14,7 +14,10 @@ import { millis } from '../../../src/kernel/brand.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { instance, ref } from '../registry/build.ts'
 
 const SELF = parseMemberName('a')

@@ -2,7 +2,7 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { TYPE_CASES } from '../../core/dns/records/type-cases.ts'
+import { TYPE_CASES } from '../../core/dns/rdata/type-cases.ts'
 import { hasProgram, KEY, KEY_NAME, KEY_SECRET, recordsIn, serialOf, tool } from './knot.ts'
 import { digTarget } from '../../support/dig.ts'
 import { sendRequest } from '../../support/send-request.ts'

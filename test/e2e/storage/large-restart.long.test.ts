@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { SqliteEphemeralStore } from '../../../src/adapters/sqlite/ephemeral-store.ts'
 import { parseHost } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'

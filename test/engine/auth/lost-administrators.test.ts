@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ANONYMOUS, parseAccountName } from '../../../src/core/auth/ids.ts'
-import { ADMINISTRATORS_KEY } from '../../../src/core/auth/records.ts'
+import { ADMINISTRATORS_KEY } from '../../../src/core/auth/storage-format.ts'
 import { newWriteId } from '../../../src/core/store/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Engine } from '../../../src/engine/engine.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseAccountName } from '../../../src/core/auth/ids.ts'
-import { SIGNING_KEY_PREFIX } from '../../../src/core/auth/records.ts'
+import { SIGNING_KEY_PREFIX } from '../../../src/core/auth/storage-format.ts'
 import type { StoreWrite } from '../../../src/core/store/write.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { NO_CREDENTIALS } from '../../../src/engine/auth/authenticator.ts'

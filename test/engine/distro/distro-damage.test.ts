@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import type { DistroMessage, WireRecord } from '../../../src/core/distro/messages.ts'
 import { GONE, OPEN, type RecordVersion } from '../../../src/core/distro/record.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered } from '../clustered.ts'

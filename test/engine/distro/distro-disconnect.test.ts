@@ -3,7 +3,10 @@ import { CLOSED, GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { withoutDrains } from '../../../src/core/registry/drain-marks.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, readInstanceRecord } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  readInstanceRecord,
+} from '../../../src/core/registry/storage-format.ts'
 import { toRegistration } from '../../../src/core/registry/registration.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { listedInstances } from '../../../src/core/routing/listed-instances.ts'

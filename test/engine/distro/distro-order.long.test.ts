@@ -3,7 +3,10 @@ import type { WireRecord } from '../../../src/core/distro/messages.ts'
 import { CLOSED, GONE, OPEN, type RecordStage } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { startClustered } from '../clustered.ts'

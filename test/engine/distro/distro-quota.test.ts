@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import type { WireRecord } from '../../../src/core/distro/messages.ts'
 import { OPEN, type RecordVersion } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { createEngine, type Engine } from '../../../src/engine/engine.ts'
 import type { Telemetry } from '../../../src/engine/ports.ts'

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { OPEN } from '../../../src/core/distro/record.ts'
 import { connectionId, type ConnectionId } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'

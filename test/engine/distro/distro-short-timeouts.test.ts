@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { recordIdOf } from '../../../src/core/distro/ids.ts'
 import { OPEN, type RecordVersion } from '../../../src/core/distro/record.ts'
 import { parseLeaseTimes } from '../../../src/core/registry/lease-times.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { OTHER, startClustered } from '../clustered.ts'

@@ -8,7 +8,10 @@ import {
 import { GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
 import type { LoadResult } from '../../../src/core/cluster/member-state.ts'
 import type { Peers } from '../../../src/engine/ports.ts'

@@ -5,7 +5,10 @@ import { StorageThread } from '../../../src/adapters/sqlite/storage-thread.ts'
 import type { WireRecord } from '../../../src/core/distro/messages.ts'
 import { OPEN } from '../../../src/core/distro/record.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import type { EphemeralStore } from '../../../src/engine/ports.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { instance, ref } from '../../core/registry/build.ts'

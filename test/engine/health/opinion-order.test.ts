@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Finding, Opinion } from '../../../src/core/health/opinions.ts'
-import { instanceRecordKey } from '../../../src/core/registry/records.ts'
+import { instanceRecordKey } from '../../../src/core/registry/storage-format.ts'
 import type { ProbeTarget } from '../../../src/engine/health/check-targets.ts'
 import { NO_OPINION, SecondOpinions } from '../../../src/engine/health/second-opinions.ts'
 import { instance, ref } from '../../core/registry/build.ts'

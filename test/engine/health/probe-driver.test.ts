@@ -2,7 +2,10 @@ import { describe, expect, test } from 'vitest'
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import { newWriteId } from '../../../src/core/store/ids.ts'
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { instance, ref } from '../../core/registry/build.ts'

@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
 import { parseRight } from '../../../src/core/auth/permissions.ts'
 import { connectionId, parseGroupName, parseNamespaceId } from '../../../src/core/registry/ids.ts'
-import { encodeInstanceRecord, readInstanceRecord } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  readInstanceRecord,
+} from '../../../src/core/registry/storage-format.ts'
 import { DEFAULT_SETTINGS, findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { internalGrant, type Grant } from '../../../src/engine/auth/authorizer.ts'
 import { NO_CREDENTIALS } from '../../../src/engine/auth/authenticator.ts'

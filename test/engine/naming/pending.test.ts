@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { chooseCandidates } from '../../../src/core/routing/candidates.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import { encodeInstanceRecord, readInstanceRecord } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  readInstanceRecord,
+} from '../../../src/core/registry/storage-format.ts'
 import { isReportedHealthy } from '../../../src/core/registry/select.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { HEALTHY_TARGET, REFUSED } from '../../sim/prober.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { serviceRecordKey } from '../../../src/core/registry/records.ts'
+import { serviceRecordKey } from '../../../src/core/registry/storage-format.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { SimRandom } from '../../sim/random.ts'

@@ -5,7 +5,7 @@ import {
   encodeNotification,
   outageKey,
   outboxKey,
-} from '../../../src/core/notify/records.ts'
+} from '../../../src/core/notify/storage-format.ts'
 import { DEFAULT_SETTINGS } from '../../../src/core/registry/state.ts'
 import { buildNotification } from '../../core/notify/build.ts'
 import { ref } from '../../core/registry/build.ts'

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nameKey, parseName } from '../../../src/core/dns/name.ts'
-import { readZone } from '../../../src/core/dns/zone/read-zone.ts'
+import { readZone } from '../../../src/core/dns/zone-file/read-zone.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { DnsFixture, query } from '../../core/dns/answer/fixture.ts'
 import { PathComparator } from '../../core/dns/answer/path-comparator.ts'

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { PUBLIC_NAMESPACE } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
-import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import {
+  encodeInstanceRecord,
+  instanceRecordKey,
+} from '../../../src/core/registry/storage-format.ts'
 import { NAME_PREFIX } from '../../../src/core/registry/routing.ts'
 import { DEFAULT_SETTINGS } from '../../../src/core/registry/state.ts'
 import type { Action } from '../../../src/engine/auth/actions.ts'

@@ -9,7 +9,7 @@ import {
   encodeServiceSettings,
   instanceRecordKey,
   serviceRecordKey,
-} from '../../../src/core/registry/records.ts'
+} from '../../../src/core/registry/storage-format.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { DEFAULT_SETTINGS, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'

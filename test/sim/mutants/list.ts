@@ -26,7 +26,7 @@ const COPY = 'src/engine/distro/restore-ephemeral.ts'
 const CONNECTIONS = 'src/engine/naming/connections.ts'
 const NAMESPACES = 'src/engine/namespaces/namespaces.ts'
 const STRIKES = 'src/core/health/check-streak.ts'
-const RECORDS = 'src/core/registry/records.ts'
+const RECORDS = 'src/core/registry/storage-format.ts'
 
 /**
  * Injected bugs that the simulator must detect. An undetected one stays listed as a gap to close.

@@ -11,7 +11,7 @@ import {
   encodeServiceSettings,
   instanceRecordKey,
   serviceRecordKey,
-} from '../../../src/core/registry/records.ts'
+} from '../../../src/core/registry/storage-format.ts'
 import { DEFAULT_SETTINGS, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { restoredRecord } from '../../../src/core/roles/operator-decisions.ts'
 import {

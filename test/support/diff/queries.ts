@@ -1,6 +1,6 @@
 import { formatName, parentName, prefixName } from '../../../src/core/dns/name.ts'
 import { splitLabels } from '../../core/dns/split-labels.ts'
-import type { ZoneRecord } from '../../../src/core/dns/zone/diagnostics.ts'
+import type { ZoneRecord } from '../../../src/core/dns/zone-file/diagnostics.ts'
 import { Xorshift32 } from './rng.ts'
 
 export interface DiffQuery {

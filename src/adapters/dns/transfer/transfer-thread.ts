@@ -3,7 +3,7 @@ import {
   RejectedSecondaries,
   type SecondaryRequest,
 } from '../../../core/dns/transfer/secondary-requests.ts'
-import type { DnsEntry } from '../../../core/dns/stored/entries.ts'
+import type { DnsEntry } from '../../../core/dns/stored/storage-format.ts'
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { Telemetry } from '../../../engine/ports.ts'

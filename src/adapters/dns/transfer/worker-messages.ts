@@ -1,5 +1,5 @@
 import type { SecondaryRequest } from '../../../core/dns/transfer/secondary-requests.ts'
-import type { DnsEntry } from '../../../core/dns/stored/entries.ts'
+import type { DnsEntry } from '../../../core/dns/stored/storage-format.ts'
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'

@@ -8,7 +8,7 @@ import type {
   RecordSetJson,
 } from '../../../api/records.ts'
 import { TYPE } from '../../../core/dns/protocol.ts'
-import { typeName } from '../../../core/dns/records/type-names.ts'
+import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
 import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
 import type { RecordTree } from '../../../core/dns/stored/record-tree.ts'

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { NewZoneKeyResponse, ZoneKeyListResponse } from '../../../api/records.ts'
 import { parseNamePattern } from '../../../core/auth/record-rights.ts'
-import { typeName } from '../../../core/dns/records/type-names.ts'
+import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { parseRecordType } from '../../../core/dns/stored/values.ts'
 import { parseKeyName } from '../../../core/dns/stored/zone-keys.ts'

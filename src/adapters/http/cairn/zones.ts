@@ -1,6 +1,6 @@
 import type { ZoneJson, ZoneListResponse } from '../../../api/records.ts'
 import { TYPE } from '../../../core/dns/protocol.ts'
-import { withSerial } from '../../../core/dns/stored/entries.ts'
+import { withSerial } from '../../../core/dns/stored/storage-format.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { parseValue } from '../../../core/dns/stored/values.ts'
 import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'

@@ -1,5 +1,5 @@
 import { readScalar, type Scalar } from '../../../core/dns/counters.ts'
-import type { ZoneState } from '../../../core/dns/zone/diagnostics.ts'
+import type { ZoneState } from '../../../core/dns/zone-file/diagnostics.ts'
 import type { MetricRow } from './collectors.ts'
 
 export interface DnsStats {

@@ -8,7 +8,7 @@ import {
 } from '../../../core/definitions/parse-definition.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { parseGroupName, parseNamespaceId } from '../../../core/registry/ids.ts'
-import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/records.ts'
+import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/storage-format.ts'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import type { JsonObject } from '../../../kernel/json.ts'

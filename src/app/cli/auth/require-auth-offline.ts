@@ -9,7 +9,7 @@ import {
   readAccount,
   readAdministrators,
   ROLE_PREFIX,
-} from '../../../core/auth/records.ts'
+} from '../../../core/auth/storage-format.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { METRICS_ROLE, STILL_OPEN_ROLE } from '../../../core/auth/roles.ts'
 import { CairnError } from '../../../kernel/errors.ts'

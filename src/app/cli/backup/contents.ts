@@ -8,7 +8,7 @@ import {
   type ExportedConfig,
 } from '../../../core/config/exported-config.ts'
 import { CONFIG_PREFIX, configPath, contentKey } from '../../../core/config/keys.ts'
-import { readConfigHead } from '../../../core/config/records.ts'
+import { readConfigHead } from '../../../core/config/storage-format.ts'
 import { ALL_CONFIGS, matchesCriteria } from '../../../core/config/search.ts'
 import { parseNamespaceId, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { Instances } from '../../../core/registry/instances.ts'
@@ -21,7 +21,7 @@ import {
   readServiceSettings,
   SERVICE_PREFIX,
   serviceRecordKey,
-} from '../../../core/registry/records.ts'
+} from '../../../core/registry/storage-format.ts'
 import { DEFAULT_SETTINGS, type RegistryService } from '../../../core/registry/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseGlob } from '../../../kernel/glob.ts'

@@ -5,7 +5,7 @@ import {
   INSTANCE_PREFIX,
   readInstanceKey,
   readInstanceRecord,
-} from '../../../core/registry/records.ts'
+} from '../../../core/registry/storage-format.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 

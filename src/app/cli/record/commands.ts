@@ -6,7 +6,7 @@ import type {
   RecordListResponse,
   RecordSetJson,
 } from '../../../api/records.ts'
-import { typeNumber } from '../../../core/dns/records/type-names.ts'
+import { typeNumber } from '../../../core/dns/rdata/type-names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'

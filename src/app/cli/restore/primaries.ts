@@ -1,4 +1,4 @@
-import { readServiceKey } from '../../../core/registry/records.ts'
+import { readServiceKey } from '../../../core/registry/storage-format.ts'
 import { restoredRecord } from '../../../core/roles/operator-decisions.ts'
 import {
   readPrimaryRecord,

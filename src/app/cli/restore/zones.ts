@@ -3,7 +3,7 @@ import {
   LOCK_KEY,
   readDnsEntry,
   toEntryChange,
-} from '../../../core/dns/stored/entries.ts'
+} from '../../../core/dns/stored/storage-format.ts'
 import { planRestoredZones } from '../../../core/dns/stored/zone-plan.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import type { EntryChange } from '../../../core/store/write.ts'

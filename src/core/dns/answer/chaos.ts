@@ -1,4 +1,4 @@
-import { encodeTxtStrings } from '../records/txt-rdata.ts'
+import { encodeTxtStrings } from '../rdata/txt-rdata.ts'
 import { lowerName, parseName } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 import { POINTER_FLAG, type MessageWriter } from '../message/message-writer.ts'

@@ -1,5 +1,5 @@
 import { TYPE } from '../protocol.ts'
-import { decodeBase32Hex } from '../records/base32hex.ts'
+import { decodeBase32Hex } from '../rdata/base32hex.ts'
 import { latin1 } from '../name.ts'
 import { BLOCK, CHAIN, BLOCK_FLAG, BLOCK_KIND } from '../table/layout.ts'
 import type { BlockBuilder } from './block-builder.ts'

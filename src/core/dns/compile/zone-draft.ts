@@ -1,8 +1,8 @@
 import { latin1, lowerName, parentName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { coveredType } from '../records/wire.ts'
+import { coveredType } from '../rdata/wire.ts'
 import { BLOCK_FLAG, KEY_MARK, SIGNATURES } from '../table/layout.ts'
-import type { ZoneRecord } from '../zone/diagnostics.ts'
+import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 
 /** One owner name and its RRsets, in a zone that is about to be compiled. */
 export interface DraftNode {

@@ -1,5 +1,5 @@
 import { BLOCK_FLAG, KEY_MARK } from '../table/layout.ts'
-import type { ZoneRecord } from '../zone/diagnostics.ts'
+import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import { BlockBuilder } from './block-builder.ts'
 import { buildDenialChain, compareOctets } from './denial-chain.ts'
 import { buildNode } from './node-block.ts'

@@ -1,6 +1,6 @@
 import { HOPS_MAX } from '../answer/resolver.ts'
 import { TYPE } from '../protocol.ts'
-import { typeName } from '../records/type-names.ts'
+import { typeName } from '../rdata/type-names.ts'
 import type { Explanation } from './explainer.ts'
 import { copyRow } from './instance-rows.ts'
 

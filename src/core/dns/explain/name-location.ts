@@ -1,7 +1,7 @@
 import { LOOKUP_RESULT, type NameLookup } from '../answer/lookup.ts'
 import { formatName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { typeName } from '../records/type-names.ts'
+import { typeName } from '../rdata/type-names.ts'
 import { hasCnames } from '../selection/cnames.ts'
 import { BLOCK, BLOCK_FLAG, BLOCK_KIND, NODE, RRSET, SECTION, SERVICE } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'

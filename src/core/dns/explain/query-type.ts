@@ -1,5 +1,5 @@
 import { invalid } from '../../../kernel/errors.ts'
-import { isMetaType, typeNumber } from '../records/type-names.ts'
+import { isMetaType, typeNumber } from '../rdata/type-names.ts'
 
 /** Parses a record type to its code. Throws for unknown types and for meta-types such as AXFR. */
 export function parseQueryType(text: string): number {

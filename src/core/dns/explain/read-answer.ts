@@ -1,7 +1,7 @@
 import { ReplyIndex } from '../forward/reply-index.ts'
 import { formatName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { formatRdata } from '../records/rdata.ts'
+import { formatRdata } from '../rdata/rdata.ts'
 
 /** One answer record in human-readable form. */
 export interface FormattedRecord {

@@ -1,7 +1,7 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { latin1, parseName, prefixName } from '../name.ts'
 import { RCODE, TYPE } from '../protocol.ts'
-import { encodeTxtStrings } from '../records/txt-rdata.ts'
+import { encodeTxtStrings } from '../rdata/txt-rdata.ts'
 import type { CacheEntry } from './cache-entry.ts'
 import { buildLocalEntry } from './entry-draft.ts'
 import type { ForwardQuestion } from './question.ts'

@@ -1,7 +1,7 @@
 import { DOMAIN_NAME_MAX, LABEL_MAX, lowerOctet } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
-import { FIELD_SIZE } from '../records/field-codec.ts'
-import { compressibleFieldSizes } from '../records/rdata-names.ts'
+import { FIELD_SIZE } from '../rdata/field-codec.ts'
+import { compressibleFieldSizes } from '../rdata/rdata-names.ts'
 import { FIXED_BYTES, RDLENGTH_AT, TTL_AT } from './cache-entry.ts'
 
 /** One record of a response, with all names decompressed. */

@@ -7,7 +7,7 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../store/write.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import { nextSerial, RecordDraft, type Replacement } from './draft.ts'
-import { isSameEntry, type NameEntry, type ZoneEntry } from './entries.ts'
+import { isSameEntry, type NameEntry, type ZoneEntry } from './storage-format.ts'
 import { isComplete, lengthOf, type RecordTree } from './record-tree.ts'
 
 /** Leaves room for the entries of the step that crosses this bound, and for an audit record. */

@@ -12,7 +12,7 @@ import {
   type NameEntry,
   type RecordSet,
   type ZoneEntry,
-} from './entries.ts'
+} from './storage-format.ts'
 import { listSuffixes, parentOf } from './names.ts'
 import { countValues, isComplete, lengthOf, type RecordTree } from './record-tree.ts'
 

@@ -2,7 +2,7 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { TYPE } from '../protocol.ts'
 import type { RecordDraft } from './draft.ts'
-import { findSet, hasShortName, serialIn, withSerial, type RecordSet } from './entries.ts'
+import { findSet, hasShortName, serialIn, withSerial, type RecordSet } from './storage-format.ts'
 import {
   checkStorableType,
   DEFAULT_RECORD_TTL,

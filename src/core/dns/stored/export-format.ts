@@ -1,6 +1,6 @@
 /** Writes records as a zone file. Comments keep what that format lacks, for `readImport`. */
-import { typeName } from '../records/type-names.ts'
-import type { RecordSet } from './entries.ts'
+import { typeName } from '../rdata/type-names.ts'
+import type { RecordSet } from './storage-format.ts'
 import { toNote } from './values.ts'
 
 /** Begins the export of all records, which may have several zones and names outside them. */

@@ -2,9 +2,9 @@
 import { blockAt, keyAt, nodeCount, type ZoneImage } from '../compile/zone-image.ts'
 import { formatName, sameName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { formatRdata } from '../records/rdata.ts'
+import { formatRdata } from '../rdata/rdata.ts'
 import { KEY_MARK, NEGATIVE_SOA, NODE, RRSET } from '../table/layout.ts'
-import { findSet, serialIn, type RecordSet } from './entries.ts'
+import { findSet, serialIn, type RecordSet } from './storage-format.ts'
 
 /** Offsets in a compiled record, whose owner is a compression pointer. */
 const TTL_AT = 6

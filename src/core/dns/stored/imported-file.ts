@@ -1,6 +1,6 @@
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { ZoneDiagnostics } from '../zone/diagnostics.ts'
-import type { RecordSet } from './entries.ts'
+import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
+import type { RecordSet } from './storage-format.ts'
 import { SET_VALUES_MAX } from './values.ts'
 
 /** The number of errors or notes that a response lists. */

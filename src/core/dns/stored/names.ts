@@ -6,7 +6,7 @@ import { invalid } from '../../../kernel/errors.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import { reverseName } from '../compile/reverse-name.ts'
 import { formatName, lowerName, parseName } from '../name.ts'
-import { shorten } from '../records/token-reader.ts'
+import { shorten } from '../rdata/token-reader.ts'
 
 const FIRST_LABEL = /^(?:[^.\\]|\\.)+\./
 const TYPED_NAME = /^(?:[\w*/.-]|\\[ -~])+$/

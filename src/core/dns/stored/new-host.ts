@@ -1,7 +1,7 @@
 /** A new host gets what the imported hosts of its domain have, as with a line of a hosts file. */
 import { RecordDraft } from './draft.ts'
 import { mayHaveShortName, type RecordEdit } from './edits.ts'
-import { findSet, hasShortName } from './entries.ts'
+import { findSet, hasShortName } from './storage-format.ts'
 import { reverseNameOf, shortNameOf } from './names.ts'
 import type { RecordTree } from './record-tree.ts'
 import { findClaimObstacle, findShortNameObstacle, type RuleContext } from './rules.ts'

@@ -1,9 +1,9 @@
 /** Compares an imported file with the stored records, and checks all of it before any write. */
 import { CairnError } from '../../../kernel/errors.ts'
-import { typeName } from '../records/type-names.ts'
+import { typeName } from '../rdata/type-names.ts'
 import { hasSameRecords, RecordDraft } from './draft.ts'
 import { replacesType } from './edits.ts'
-import { findSet, hasShortName, withSerial, type RecordSet } from './entries.ts'
+import { findSet, hasShortName, withSerial, type RecordSet } from './storage-format.ts'
 import type { ImportedFile } from './imported-file.ts'
 import { listSuffixes } from './names.ts'
 import { findClaimant, isComplete, type RecordTree } from './record-tree.ts'

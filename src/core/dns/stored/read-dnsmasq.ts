@@ -2,7 +2,7 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import { TYPE } from '../protocol.ts'
-import { formatRdata } from '../records/rdata.ts'
+import { formatRdata } from '../rdata/rdata.ts'
 import type { ImportedFile, ImportedRecord } from './imported-file.ts'
 import { isWildcard, parseRecordName } from './names.ts'
 import { DEFAULT_RECORD_TTL, encodeText, inferType, parseTtl, parseValue } from './values.ts'

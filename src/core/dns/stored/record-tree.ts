@@ -1,6 +1,6 @@
 import { parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import type { ZoneRecord } from '../zone/diagnostics.ts'
+import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import {
   findSet,
   hasShortName,
@@ -11,7 +11,7 @@ import {
   type NameEntry,
   type RecordSet,
   type ZoneEntry,
-} from './entries.ts'
+} from './storage-format.ts'
 import { listSuffixes, parentOf } from './names.ts'
 import { isAddressType, toRdata } from './values.ts'
 

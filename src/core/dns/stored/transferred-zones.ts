@@ -1,6 +1,6 @@
 import { formatName } from '../name.ts'
 import type { ZoneVersion } from '../transfer/plan.ts'
-import type { DnsEntry } from './entries.ts'
+import type { DnsEntry } from './storage-format.ts'
 import { isComplete, RecordTree } from './record-tree.ts'
 
 /**

@@ -4,12 +4,12 @@ import { parseIpBytes } from '../../../kernel/ip.ts'
 import { parseSeconds } from '../../../kernel/seconds.ts'
 import { latin1, ROOT } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { canonicalRdata } from '../records/rdata-names.ts'
-import { formatRdata, parseRdata } from '../records/rdata.ts'
-import { shorten, TokenReader } from '../records/token-reader.ts'
-import { isMetaType, typeName, typeNumber } from '../records/type-names.ts'
-import { ZoneDiagnostics } from '../zone/diagnostics.ts'
-import { tokenize } from '../zone/tokenize.ts'
+import { canonicalRdata } from '../rdata/rdata-names.ts'
+import { formatRdata, parseRdata } from '../rdata/rdata.ts'
+import { shorten, TokenReader } from '../rdata/token-reader.ts'
+import { isMetaType, typeName, typeNumber } from '../rdata/type-names.ts'
+import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
+import { tokenize } from '../zone-file/tokenize.ts'
 
 export const DEFAULT_RECORD_TTL = 60
 /** The maximum number of values of one type at one name. */

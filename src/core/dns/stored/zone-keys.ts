@@ -4,8 +4,8 @@ import { asString, asStrings, parseRecordJson } from '../../../kernel/json.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
 import type { EntryChange } from '../../store/write.ts'
 import { parseName } from '../name.ts'
-import { shorten } from '../records/token-reader.ts'
-import { DNS_PREFIX } from './entries.ts'
+import { shorten } from '../rdata/token-reader.ts'
+import { DNS_PREFIX } from './storage-format.ts'
 import { parseRecordType } from './values.ts'
 
 export const KEY_PREFIX: string = `${DNS_PREFIX}key/`

@@ -4,7 +4,13 @@ import { tryParse } from '../../../kernel/try-parse.ts'
 import type { EntryChange } from '../../store/write.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import { nextSerial, type RecordDraft } from './draft.ts'
-import { readDnsEntry, serialIn, toEntryChange, withSerial, type ZoneEntry } from './entries.ts'
+import {
+  readDnsEntry,
+  serialIn,
+  toEntryChange,
+  withSerial,
+  type ZoneEntry,
+} from './storage-format.ts'
 import { findNameSource, type OtherZones } from './name-source.ts'
 import { isComplete } from './record-tree.ts'
 import { checkSets, describeHiding } from './rules.ts'

@@ -1,7 +1,7 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import { POINTER_FLAG, POINTER_MAX } from '../message/message-writer.ts'
 import { CLASS, TYPE } from '../protocol.ts'
-import type { ZoneRecord } from '../zone/diagnostics.ts'
+import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import type { TransferRequest } from './request.ts'
 import type { TsigSigner } from './tsig.ts'
 import type { WallSeconds } from './tsig-guard.ts'

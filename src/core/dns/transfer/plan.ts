@@ -1,4 +1,4 @@
-import type { ZoneRecord } from '../zone/diagnostics.ts'
+import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import { isNewerSerial, soaSerial } from './serial.ts'
 
 /** One version of a zone, which stays unchanged during a transfer. */

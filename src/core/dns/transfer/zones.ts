@@ -1,7 +1,7 @@
 import { InvariantError } from '../../../kernel/errors.ts'
 import { formatName, latin1, nameKey } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import type { ZoneRecord } from '../zone/diagnostics.ts'
+import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import type { ZoneVersion } from './plan.ts'
 import { isNewerSerial, soaSerial } from './serial.ts'
 import { md5 } from '../../../kernel/hash.ts'

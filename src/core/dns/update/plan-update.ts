@@ -3,9 +3,9 @@
  * the prerequisites, so that a forbidden update is refused whatever the zone contains.
  */
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
-import { isMetaType, typeName } from '../records/type-names.ts'
+import { isMetaType, typeName } from '../rdata/type-names.ts'
 import type { RecordEdit } from '../stored/edits.ts'
-import { serialIn } from '../stored/entries.ts'
+import { serialIn } from '../stored/storage-format.ts'
 import { checkOwnerName, isWildcard, listSuffixes } from '../stored/names.ts'
 import type { RecordTree } from '../stored/record-tree.ts'
 import { checkPermission, type RuleContext } from '../stored/rules.ts'

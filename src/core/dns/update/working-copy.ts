@@ -1,6 +1,6 @@
 import { RCODE, TYPE } from '../protocol.ts'
 import type { RecordEdit } from '../stored/edits.ts'
-import { findSet } from '../stored/entries.ts'
+import { findSet } from '../stored/storage-format.ts'
 import { lengthOf, listServedSets, type RecordTree } from '../stored/record-tree.ts'
 import { valueKey } from '../stored/values.ts'
 import { UpdateError } from './outcome.ts'

@@ -1,7 +1,7 @@
 import type { MessageWriter } from '../message/message-writer.ts'
 import type { DnsQuery } from '../message/query.ts'
 import { EDE, TYPE } from '../protocol.ts'
-import { encodeTxtStrings } from '../records/txt-rdata.ts'
+import { encodeTxtStrings } from '../rdata/txt-rdata.ts'
 
 const QNAME = 12
 /** Size of a record excluding RDATA. */

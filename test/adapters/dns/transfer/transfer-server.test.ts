@@ -4,7 +4,7 @@ import type { ToTransferProxy } from '../../../../src/adapters/dns/transfer/work
 import { parseName } from '../../../../src/core/dns/name.ts'
 import { TYPE } from '../../../../src/core/dns/protocol.ts'
 import { TransferZones } from '../../../../src/core/dns/transfer/zones.ts'
-import type { ZoneRecord } from '../../../../src/core/dns/zone/diagnostics.ts'
+import type { ZoneRecord } from '../../../../src/core/dns/zone-file/diagnostics.ts'
 import { query } from '../../../core/dns/answer/fixture.ts'
 
 const APEX = parseName('big.test.')

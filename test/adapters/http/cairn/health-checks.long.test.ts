@@ -5,7 +5,7 @@ import { DEFAULT_CLUSTER } from '../../../../src/core/registry/ids.ts'
 import {
   encodeServiceSettings,
   readServiceSettings,
-} from '../../../../src/core/registry/records.ts'
+} from '../../../../src/core/registry/storage-format.ts'
 import {
   DEFAULT_SETTINGS,
   findService,

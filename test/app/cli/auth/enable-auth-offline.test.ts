@@ -16,7 +16,7 @@ import {
   readAdministrators,
   roleEntry,
   ROLE_PREFIX,
-} from '../../../../src/core/auth/records.ts'
+} from '../../../../src/core/auth/storage-format.ts'
 import {
   ANONYMOUS_ACCOUNT,
   METRICS_ROLE,

@@ -7,7 +7,7 @@ import { makeNameAliases } from '../../../../src/core/dns/answer/name-variants.t
 import { parseName } from '../../../../src/core/dns/name.ts'
 import { TYPE } from '../../../../src/core/dns/protocol.ts'
 import { createTable, type TableMemory } from '../../../../src/core/dns/table/memory.ts'
-import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
+import { readZone } from '../../../../src/core/dns/zone-file/read-zone.ts'
 import {
   type BridgeName,
   parseClusterName,

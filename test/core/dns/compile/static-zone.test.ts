@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { compileZoneImage, type ZoneImage } from '../../../../src/core/dns/compile/zone-image.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
-import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
+import { readZone } from '../../../../src/core/dns/zone-file/read-zone.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from '../answer/fixture.ts'
 

@@ -3,7 +3,7 @@ import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { makeNameAliases } from '../../../../src/core/dns/answer/name-variants.ts'
 import { Explainer } from '../../../../src/core/dns/explain/explainer.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
-import { typeName } from '../../../../src/core/dns/records/type-names.ts'
+import { typeName } from '../../../../src/core/dns/rdata/type-names.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture, RESPONDER } from '../answer/fixture.ts'
 

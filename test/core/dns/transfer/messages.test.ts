@@ -8,7 +8,7 @@ import {
   type TransferRequest,
 } from '../../../../src/core/dns/transfer/request.ts'
 import { TsigSigner, type TsigKey } from '../../../../src/core/dns/transfer/tsig.ts'
-import type { ZoneRecord } from '../../../../src/core/dns/zone/diagnostics.ts'
+import type { ZoneRecord } from '../../../../src/core/dns/zone-file/diagnostics.ts'
 import { readMessage } from '../answer/message-reader.ts'
 import { query } from '../answer/fixture.ts'
 

@@ -6,8 +6,8 @@ import { TYPE } from '../../../../src/core/dns/protocol.ts'
 import { TransferZones } from '../../../../src/core/dns/transfer/zones.ts'
 import { planTransfer } from '../../../../src/core/dns/transfer/plan.ts'
 import { isNewerSerial, soaSerial } from '../../../../src/core/dns/transfer/serial.ts'
-import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
-import type { ZoneRecord } from '../../../../src/core/dns/zone/diagnostics.ts'
+import { readZone } from '../../../../src/core/dns/zone-file/read-zone.ts'
+import type { ZoneRecord } from '../../../../src/core/dns/zone-file/diagnostics.ts'
 import { runCount } from '../../../support/long.ts'
 
 const APEX = parseName('example.test.')

@@ -1,5 +1,5 @@
 import { CairnError } from '../../../kernel/errors.ts'
-import { zoneSyntaxError } from '../records/token-reader.ts'
+import { zoneSyntaxError } from '../rdata/token-reader.ts'
 import { checkZone } from './check-zone.ts'
 import { EntryReader, type IncludeLoader } from './entry-reader.ts'
 import { ZoneDiagnostics, type ZoneReadResult } from './diagnostics.ts'

@@ -1,8 +1,8 @@
 import { formatName, isSubdomain, nameKey, ROOT, sameName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { canonicalRdata } from '../records/rdata-names.ts'
-import { typeName } from '../records/type-names.ts'
-import { coveredType } from '../records/wire.ts'
+import { canonicalRdata } from '../rdata/rdata-names.ts'
+import { typeName } from '../rdata/type-names.ts'
+import { coveredType } from '../rdata/wire.ts'
 import { SIGNATURES } from '../table/layout.ts'
 import { checkPlacement } from './check-placement.ts'
 import {

@@ -2,10 +2,13 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { anyText } from '../../../support/any-text.ts'
 import { formatName, parseName } from '../../../../src/core/dns/name.ts'
-import { typeName } from '../../../../src/core/dns/records/type-names.ts'
-import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
-import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
-import { formatZoneError, type ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
+import { typeName } from '../../../../src/core/dns/rdata/type-names.ts'
+import { formatRdata } from '../../../../src/core/dns/rdata/rdata.ts'
+import { readZone } from '../../../../src/core/dns/zone-file/read-zone.ts'
+import {
+  formatZoneError,
+  type ZoneReadResult,
+} from '../../../../src/core/dns/zone-file/diagnostics.ts'
 import { IS_LONG, runCount } from '../../../support/long.ts'
 
 const APEX = parseName('example.test.')

@@ -47,7 +47,7 @@ import {
   readServiceSettings,
   serviceRecordKey,
   SERVICE_PREFIX,
-} from '../../../src/core/registry/records.ts'
+} from '../../../src/core/registry/storage-format.ts'
 import type { Drain, Instance } from '../../../src/core/registry/instance.ts'
 import { instance as buildInstance } from './build.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { formatName, parseName } from '../../../../src/core/dns/name.ts'
-import { typeName } from '../../../../src/core/dns/records/type-names.ts'
-import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
-import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
-import type { ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
+import { typeName } from '../../../../src/core/dns/rdata/type-names.ts'
+import { formatRdata } from '../../../../src/core/dns/rdata/rdata.ts'
+import { readZone } from '../../../../src/core/dns/zone-file/read-zone.ts'
+import type { ZoneReadResult } from '../../../../src/core/dns/zone-file/diagnostics.ts'
 
 const ZONE = fileURLToPath(new URL('../../../../zones/example.test.zone', import.meta.url))
 const READING = readZone(

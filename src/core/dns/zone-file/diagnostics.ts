@@ -1,5 +1,5 @@
 import { formatName } from '../name.ts'
-import { typeName } from '../records/type-names.ts'
+import { typeName } from '../rdata/type-names.ts'
 
 /** A class IN record of a zone, with uncompressed names in its RDATA. */
 export interface ZoneRecord {

@@ -14,7 +14,7 @@ import {
   readAdministrators,
   readRole,
   readSigningKey,
-} from '../../../src/core/auth/records.ts'
+} from '../../../src/core/auth/storage-format.ts'
 import { parseRight } from '../../../src/core/auth/permissions.ts'
 import {
   isPermitted,

@@ -1,6 +1,6 @@
 import { asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { readCause } from '../routing/cause.ts'
-import { readServiceKey, serviceRecordKey } from '../registry/records.ts'
+import { readServiceKey, serviceRecordKey } from '../registry/storage-format.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { NOTIFICATION_EVENTS, type EventNotification } from './notification.ts'
 import type { Outage } from './outage-debouncer.ts'

@@ -1,4 +1,4 @@
-import { zoneSyntaxError, type TokenReader, type ZoneToken } from '../records/token-reader.ts'
+import { zoneSyntaxError, type TokenReader, type ZoneToken } from '../rdata/token-reader.ts'
 
 /** Maximum number of lines that one `$GENERATE` directive may produce. */
 const STEPS_MAX = 65_536

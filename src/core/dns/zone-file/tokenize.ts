@@ -1,4 +1,4 @@
-import type { ZoneToken } from '../records/token-reader.ts'
+import type { ZoneToken } from '../rdata/token-reader.ts'
 import type { ZoneDiagnostics, ZonePosition } from './diagnostics.ts'
 
 /** One entry of a zone file: a line, or several lines joined by parentheses. */

@@ -1,10 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import { CairnError } from '../../../../src/kernel/errors.ts'
 import { formatName, parseName } from '../../../../src/core/dns/name.ts'
-import { typeName } from '../../../../src/core/dns/records/type-names.ts'
-import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
-import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
-import { formatZoneError, type ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
+import { typeName } from '../../../../src/core/dns/rdata/type-names.ts'
+import { formatRdata } from '../../../../src/core/dns/rdata/rdata.ts'
+import { readZone } from '../../../../src/core/dns/zone-file/read-zone.ts'
+import {
+  formatZoneError,
+  type ZoneReadResult,
+} from '../../../../src/core/dns/zone-file/diagnostics.ts'
 import { IS_LONG } from '../../../support/long.ts'
 
 const APEX = parseName('example.test.')

@@ -1,5 +1,5 @@
 /** The oldest release that may share a cluster with this one, as major and minor version. */
-const PREVIOUS_RELEASE = [0, 8] as const
+const PREVIOUS_RELEASE = [0, 9] as const
 
 export interface RunningMember {
   readonly name: string

@@ -1,37 +1,24 @@
-import type { GrpcResourceLimits } from '../../../adapters/grpc/dependencies.ts'
 import { choice, integer, MIB, OPTIONAL_PATH, PORT_OR_OFF, size } from '../value-types.ts'
 import type { DefineSetting } from '../define-setting.ts'
 import type { MemoryDefaults } from '../memory-defaults.ts'
 import { listType } from '../collection-types.ts'
-import { NETWORK, type Network } from '../network.ts'
-
-export interface GrpcSettings extends GrpcResourceLimits {
-  /** The gRPC port. 0 selects `http.port` + 1000 if it is free, otherwise any free port. */
-  readonly port: number | 'off'
-  /** The HTTP/2 implementation that serves gRPC. */
-  readonly engine: 'auto' | 'lean' | 'node'
-  /** The path of the TLS certificate file. Empty disables TLS. */
-  readonly tlsCert: string
-  readonly tlsKey: string
-  readonly proxyProtocolFrom: readonly Network[]
-}
+import { NETWORK } from '../network.ts'
 
 /**
  * Declares the `[grpc]` settings for Nacos 2.x and 3.x clients. `port` is the default for
  * `grpc.port`; those clients expect the HTTP port plus 1000.
  */
-export function describeGrpc(
-  define: DefineSetting,
-  port: number,
-  memory: MemoryDefaults,
-): GrpcSettings {
+export function describeGrpc(define: DefineSetting, port: number, memory: MemoryDefaults) {
   return {
+    /** The gRPC port. 0 selects `http.port` + 1000 if it is free, otherwise any free port. */
     port: define('grpc.port', PORT_OR_OFF, port, {
       doc: 'Port for Nacos 2.x and 3.x clients, which expect http.port + 1000. off: no gRPC.',
     }),
+    /** The HTTP/2 implementation that serves gRPC. */
     engine: define('grpc.engine', choice(['auto', 'lean', 'node']), 'auto', {
       doc: 'HTTP/2 implementation: lean (fast), node (built into Node.js) or auto.',
     }),
+    /** The path of the TLS certificate file. Empty disables TLS. */
     tlsCert: define('grpc.tls_cert', OPTIONAL_PATH, '', {
       doc: 'Certificate chain file (PEM). If set, the gRPC port also accepts TLS.',
     }),
@@ -65,10 +52,7 @@ export function describeGrpc(
   }
 }
 
-function describeMessages(
-  define: DefineSetting,
-  memory: MemoryDefaults,
-): Pick<GrpcSettings, 'messageBytesMax' | 'arrivingBytesMax'> {
+function describeMessages(define: DefineSetting, memory: MemoryDefaults) {
   const messageBytesMax = define('grpc.message_max', size('64KiB', '64MiB'), 10 * MIB, {
     doc: 'Maximum size of a gRPC message from a client.',
   })

@@ -1,30 +1,10 @@
-import type { HttpAdmissionLimits } from '../../../adapters/http/admission/http-admission.ts'
 import { integer, MIB, OPTIONAL_PATH, PORT, size, stringType } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
-import { NETWORK, type Network } from '../network.ts'
+import { NETWORK } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
 import type { MemoryDefaults } from '../memory-defaults.ts'
 import { NACOS_CONTEXT_PATH, parseContextPath } from '../../../adapters/http/context-path.ts'
 import { parseHostPattern } from '../urls.ts'
-
-export interface HttpSettings extends HttpAdmissionLimits {
-  /** The HTTP port. 0 means any free port. */
-  readonly port: number
-  readonly tlsCert: string
-  readonly tlsKey: string
-  readonly hosts: readonly string[]
-  readonly proxies: readonly Network[]
-  /** The header in which `proxies` report the client. Empty selects the usual headers. */
-  readonly clientHeader: string
-  readonly proxyProtocolFrom: readonly Network[]
-  readonly contextPath: string
-  /** Ends with a slash. Empty selects this server's own address. */
-  readonly consoleUrl: string
-  readonly bodyMaxBytes: number
-  readonly eventStreamsMax: number
-  readonly subscriptionsMax: number
-  readonly subscriptionsPerClientMax: number
-}
 
 const HEADER_NAME = stringType('a header name such as X-Real-IP', (value) =>
   /^[\w-]{0,100}$/.test(value) ? value : undefined,
@@ -46,8 +26,9 @@ const CONSOLE_URL = stringType('a URL such as https://cairn.example.com', (value
 
 const HOST_PATTERN = stringType('a name such as cairn.example or *.example', parseHostPattern)
 
-export function describeHttp(define: DefineSetting, memory: MemoryDefaults): HttpSettings {
+export function describeHttp(define: DefineSetting, memory: MemoryDefaults) {
   return {
+    /** The HTTP port. 0 means any free port. */
     port: define('http.port', PORT, 8848, {
       doc: 'Port for the HTTP API, console, /metrics, /livez and /readyz. 0: any free port.',
     }),
@@ -64,6 +45,7 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
       doc: 'Trusted reverse proxies. Their forwarding headers identify the client.',
       mustMatch: 'value',
     }),
+    /** The header in which `proxies` report the client. Empty selects the usual headers. */
     clientHeader: define('http.client_header', HEADER_NAME, '', {
       doc: 'Header that identifies the client. Empty: X-Forwarded-For, Forwarded or X-Real-IP.',
       mustMatch: 'value',
@@ -75,6 +57,7 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
       doc: 'Context path that Nacos clients use, such as "/" or "/registry". /nacos always works.',
       mustMatch: 'value',
     }),
+    /** Ends with a slash. Empty selects this server's own address. */
     consoleUrl: define('http.console_url', CONSOLE_URL, '', {
       doc: "Console URL for notifications and single sign-on. Empty: this server's address.",
       mustMatch: 'value',
@@ -105,10 +88,7 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
   }
 }
 
-function describeSubscriptions(
-  define: DefineSetting,
-  memory: MemoryDefaults,
-): Pick<HttpSettings, 'subscriptionsMax' | 'subscriptionsPerClientMax'> {
+function describeSubscriptions(define: DefineSetting, memory: MemoryDefaults) {
   return {
     subscriptionsMax: define(
       'http.subscriptions_max',
@@ -127,10 +107,7 @@ function describeSubscriptions(
   }
 }
 
-function describeBodies(
-  define: DefineSetting,
-  memory: MemoryDefaults,
-): Pick<HttpSettings, 'bodyMaxBytes' | 'bodiesBytesMax'> {
+function describeBodies(define: DefineSetting, memory: MemoryDefaults) {
   const bodyMaxBytes = define('http.body_max', size('1KiB', '64MiB'), 10 * MIB, {
     doc: 'Maximum request body size. naming.metadata_bytes_max also limits naming requests.',
   })

@@ -1,4 +1,4 @@
-import { millis, type Millis } from '../../../../kernel/brand.ts'
+import { millis } from '../../../../kernel/brand.ts'
 import { choice, duration, BOOLEAN, integer, MIB, size } from '../../value-types.ts'
 import type { HostFacts, DefineSetting } from '../../define-setting.ts'
 import type { MemoryDefaults } from '../../memory-defaults.ts'
@@ -6,33 +6,17 @@ import type { MemoryDefaults } from '../../memory-defaults.ts'
 /** The default of `dns.tcp_connections_max` with enough memory. */
 const TCP_CONNECTIONS = 1_000
 
-/** The settings for the DNS server's sockets and worker threads. */
-export interface DnsTransportSettings {
-  /** The DNS port for both UDP and TCP. 0 means any free port. */
-  readonly port: number
-  readonly workers: number
-  /** The implementation of UDP I/O. */
-  readonly engine: 'auto' | 'batch' | 'dgram'
-  /** If true, the DNS threads run at real-time priority. */
-  readonly realtime: boolean
-  readonly ednsUdpSize: number
-  readonly tableBytes: number
-  readonly receiveBufferBytes: number
-  readonly tcpConnectionsMax: number
-  readonly tcpConnectionsPerClientMax: number
-  readonly tcpIdleMs: Millis
-  readonly tcpMessageTimeoutMs: Millis
-}
-
+/** Declares the settings for the DNS server's sockets and worker threads. */
 export function describeDnsTransport(
   define: DefineSetting,
   host: HostFacts,
   port: number,
   memory: MemoryDefaults,
-): DnsTransportSettings {
+) {
   const workersMax = host.canSharePorts === false ? 1 : 64
   const workers = Math.min(defaultWorkers(host), workersMax)
   return {
+    /** The DNS port for both UDP and TCP. 0 means any free port. */
     port,
     workers: define('dns.workers', integer(1, workersMax), workers, {
       doc: 'Number of DNS worker threads. Default: 2, or 1 with fewer than three CPU cores.',
@@ -43,9 +27,11 @@ export function describeDnsTransport(
     tableBytes: define('dns.table_bytes', size('1MiB', '2047MiB'), 512 * MIB, {
       doc: 'Maximum size of the in-memory DNS table. Memory is used only as the table grows.',
     }),
+    /** The implementation of UDP I/O. */
     engine: define('dns.engine', choice(['auto', 'batch', 'dgram']), 'auto', {
       doc: 'UDP implementation: batch (fast), dgram (Node.js sockets) or auto.',
     }),
+    /** If true, the DNS threads run at real-time priority. */
     realtime: define('dns.realtime', BOOLEAN, false, {
       doc: 'Run DNS threads at real-time priority (SCHED_RR). Requires CAP_SYS_NICE.',
     }),
@@ -62,10 +48,7 @@ export function describeDnsTransport(
   }
 }
 
-function describeTcpConnections(
-  define: DefineSetting,
-  memory: MemoryDefaults,
-): Pick<DnsTransportSettings, 'tcpConnectionsMax' | 'tcpConnectionsPerClientMax'> {
+function describeTcpConnections(define: DefineSetting, memory: MemoryDefaults) {
   const range = integer(1, 100_000)
   const perClient = define('dns.tcp_connections_per_client_max', range, 50, {
     doc: 'Maximum DNS connections over TCP from one IPv4 address or IPv6 /64.',

@@ -1,3 +1,5 @@
+import type { ApiResponses } from '../../api/routes.ts'
+import type { SignInResponses } from '../../api/sign-in.ts'
 import type { RequestParams } from '../../core/nacos/params.ts'
 import type { Authorizer, Grant } from '../../engine/auth/authorizer.ts'
 import type { Credentials } from '../../engine/auth/authenticator.ts'
@@ -12,15 +14,15 @@ import type { DnsBarrier } from '../../engine/naming/dns-barrier.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { credentialsOf } from './credentials.ts'
 import type { ApiRequest } from './messages/request.ts'
-import type { HttpReply } from './messages/send.ts'
+import type { HttpReply, JsonReply } from './messages/send.ts'
 import { open } from './auth-actions.ts'
 
 type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
-export type HttpResult = HttpReply | Promise<HttpReply>
+export type HttpResult<Reply = HttpReply> = Reply | Promise<Reply>
 
 /** Defines one HTTP route: how its request is parsed, the action to authorize, and its handler. */
-export interface HttpEndpoint<Input, W extends Action> {
+export interface HttpEndpoint<Input, W extends Action, Reply = HttpReply> {
   readonly route: `${Method} /${string}`
   /**
    * Maximum body size in bytes. Defaults to the limit for forms in the naming API (`maxFormBytes`).
@@ -46,7 +48,7 @@ export interface HttpEndpoint<Input, W extends Action> {
   admit?(bytes: number): void
   parse(request: ApiRequest): Input
   access(input: NoInfer<Input>): W
-  handle(input: NoInfer<Input>, grant: Grant<W>): HttpResult
+  handle(input: NoInfer<Input>, grant: Grant<W>): HttpResult<Reply>
   /**
    * Waits before a permission denial is sent, because some clients retry immediately. Resolves to
    * true if the caller gained the permission during the wait.
@@ -122,6 +124,21 @@ export function endpoint<Input, W extends Action>(spec: HttpEndpoint<Input, W>):
   }
 }
 
+type Responses = ApiResponses & SignInResponses
+
+/** The reply that `src/api` declares for a route. */
+export type RouteReply<Route extends keyof Responses> = JsonReply<Responses[Route]>
+
+/**
+ * Defines a JSON route of Cairn's own API. The route determines the type of the response. `handle`
+ * must declare a parameter, even an unused one, or TypeScript checks it before inferring the route.
+ */
+export function apiEndpoint<Route extends keyof Responses, Input, W extends Action>(
+  spec: { readonly route: Route } & HttpEndpoint<Input, W, JsonReply<Responses[Route]>>,
+): AnyEndpoint {
+  return endpoint(spec)
+}
+
 async function authorizeWithDelay<T>(
   authorize: () => T | Promise<T>,
   delay: (error: unknown) => Promise<boolean | undefined>,
@@ -142,10 +159,10 @@ async function authorizeWithDelay<T>(
  * Applies `toReply` to a value or to the result of a promise. A plain value is converted
  * synchronously.
  */
-export function mapMaybePromise<Outcome>(
+export function mapMaybePromise<Outcome, Reply extends HttpReply>(
   outcome: Outcome | Promise<Outcome>,
-  toReply: (outcome: Outcome) => HttpReply,
-): HttpResult {
+  toReply: (outcome: Outcome) => Reply,
+): HttpResult<Reply> {
   return outcome instanceof Promise ? outcome.then(toReply) : toReply(outcome)
 }
 

@@ -1,4 +1,6 @@
 import { signal } from '@preact/signals'
+import type { ApiBodies } from '../../api/routes.ts'
+import { splitRoute, type AnyRoute, type Responses, type StreamRoute } from './routes.ts'
 import { sessionSecret } from './session.ts'
 import { type ErrorReason, REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
 
@@ -23,8 +25,6 @@ export function isStaleWrite(error: unknown): boolean {
   return error instanceof ApiRequestError && error.reason === 'stale_write'
 }
 
-export const ME_API = 'cairn/v1/me'
-
 /** True once the session has ended, which makes the console prompt for the password. */
 export const isSignedOut = signal(false)
 
@@ -48,56 +48,66 @@ export function relativeUrl(route: string): string {
 }
 
 /** Builds a URL relative to the page, so that the console works under any proxy path. */
-export function buildApiUrl(path: string, params: ApiParams = {}): string {
+export function buildApiUrl(route: AnyRoute, params: ApiParams = {}): string {
+  const { path } = splitRoute(route)
   const text = formOf(params).toString()
   return text === '' ? path : `${path}?${text}`
 }
 
 /** Returns a URL that carries the session secret, for requests that cannot set a header. */
-export function authorizedUrl(path: string, params: ApiParams): string {
-  return buildApiUrl(path, { ...params, sessionSecret: sessionSecret.value })
+export function authorizedUrl(route: StreamRoute, params: ApiParams): string {
+  return buildApiUrl(route, { ...params, sessionSecret: sessionSecret.value })
 }
 
-/**
- * Sends a GET request to a path such as `cairn/v1/services` and returns the parsed, unvalidated
- * response.
- */
-export async function apiGet<Result>(path: string, params: ApiParams = {}): Promise<Result> {
-  return parseResponse<Result>(await call(buildApiUrl(path, params), { method: 'GET' }))
-}
-
-/** Sends a write request with form-encoded parameters. */
-export async function apiSend<Result>(
-  method: 'POST' | 'PUT' | 'DELETE',
-  path: string,
+/** Sends a request with form-encoded parameters, and returns the parsed, unvalidated response. */
+export async function callRoute<Route extends Exclude<keyof Responses, keyof ApiBodies>>(
+  route: Route,
   params: ApiParams = {},
   headers: Readonly<Record<string, string>> = {},
-): Promise<Result> {
-  // Some proxies drop the body of a DELETE request.
-  if (method === 'DELETE')
-    return parseResponse<Result>(await call(buildApiUrl(path, params), { method }))
-  return parseResponse<Result>(await call(path, { method, headers, body: formOf(params) }))
+): Promise<Responses[Route]> {
+  return parseResponse(await sendForm(route, params, headers))
 }
 
-export async function sendJson<Result>(
-  method: 'POST' | 'PUT',
-  path: string,
-  value: unknown,
-): Promise<Result> {
+function sendForm(
+  route: AnyRoute,
+  params: ApiParams,
+  headers: Init['headers'] = {},
+): Promise<Response> {
+  const { method, path } = splitRoute(route)
+  // Some proxies drop the body of a DELETE request.
+  return method === 'GET' || method === 'DELETE'
+    ? call(buildApiUrl(route, params), { method, headers })
+    : call(path, { method, headers, body: formOf(params) })
+}
+
+export async function sendJson<Route extends keyof ApiBodies>(
+  route: Route,
+  value: ApiBodies[Route],
+): Promise<Responses[Route]> {
+  const { method, path } = splitRoute(route)
   const headers = { 'content-type': 'application/json' }
-  return parseResponse<Result>(await call(path, { method, headers, body: JSON.stringify(value) }))
+  return parseResponse(await call(path, { method, headers, body: JSON.stringify(value) }))
 }
 
 /** Uploads a file as a multipart form. */
-export async function upload<Result>(url: string, file: File): Promise<Result> {
+export async function upload<Route extends Extract<keyof Responses, `POST ${string}`>>(
+  route: Route,
+  params: ApiParams,
+  file: File,
+): Promise<Responses[Route]> {
   const body = new FormData()
   body.set('file', file)
-  return parseResponse<Result>(await call(url, { method: 'POST', body }))
+  return parseResponse(await call(buildApiUrl(route, params), { method: 'POST', body }))
+}
+
+/** Rejects with an `ApiRequestError` unless the server has the file. Bypasses caches. */
+export async function probeFile(url: string): Promise<void> {
+  await (await call(`${url}?at=${Date.now()}`, { method: 'GET' })).text()
 }
 
 /** Requests a file and saves it as a browser download. */
-export async function download(path: string, params: ApiParams): Promise<void> {
-  const response = await call(path, { method: 'POST', body: formOf(params) })
+export async function download(route: StreamRoute, params: ApiParams): Promise<void> {
+  const response = await sendForm(route, params)
   const disposition = response.headers.get('content-disposition') ?? ''
   const href = URL.createObjectURL(await response.blob())
   const link = document.createElement('a')
@@ -168,7 +178,7 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   // The response to a request of an earlier session says nothing about the current one.
   const isOfSession = !url.startsWith('login') && secret === sessionSecret.peek()
   if (isOfSession && response.status === 401) isSignedOut.value = true
-  if (isOfSession && response.status === 403 && url !== ME_API) await checkSession()
+  if (isOfSession && response.status === 403 && url !== buildApiUrl('GET /me')) await checkSession()
   const status =
     response.status === 403 && isOfSession && isSignedOut.peek() ? 401 : response.status
   const { message, nacosCode } = parseErrorBody(await response.text())

@@ -44,7 +44,7 @@ document.addEventListener('visibilitychange', () => {
 export function startLiveUpdates(): void {
   let isFirst = true
   effect(() => {
-    const url = authorizedUrl('cairn/v1/events', { namespaceId: namespaceId.value })
+    const url = authorizedUrl('GET /events', { namespaceId: namespaceId.value })
     if (isPaused.value) liveness.value = { state: 'paused' }
     if (isPaused.value || isHidden.value) {
       // A window opened in the background loads its data before it connects.

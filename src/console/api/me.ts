@@ -1,8 +1,8 @@
 import { batch, computed, signal } from '@preact/signals'
 import { namespaceId } from '../foundation/router.ts'
 import type { Me } from '../../api/administration.ts'
-import { apiGet, isSignedOut, ME_API, ApiRequestError, apiSend, type ApiParams } from './client.ts'
-import { isRenewalDue, saveSession, sessionSecret, type SessionResponse } from './session.ts'
+import { callRoute, isSignedOut, ApiRequestError, type ApiParams } from './client.ts'
+import { isRenewalDue, saveSession, sessionSecret } from './session.ts'
 
 /** The current user, their permissions and server information. Undefined until loaded. */
 export const me = signal<Me | undefined>(undefined)
@@ -27,7 +27,7 @@ let lastApplied = 0
 export async function loadMe(): Promise<void> {
   const sequence = ++requestCount
   try {
-    const response = await apiGet<Me>(ME_API)
+    const response = await callRoute('GET /me')
     // Accept this response even if a newer request is pending, or a slow server would never get one
     // applied.
     if (sequence <= lastApplied) return
@@ -63,11 +63,7 @@ export function signIn(username: string, password: string): Promise<void> {
 
 export async function startSession(form: ApiParams): Promise<void> {
   // A member of an older version returns no session, and its cookie needs no secret.
-  const { session, ...answer } = await apiSend<Me & { session?: SessionResponse }>(
-    'POST',
-    'login',
-    form,
-  )
+  const { session, ...answer } = await callRoute('POST /login', form)
   batch(() => {
     saveSession(session)
     applyMe(answer, ++requestCount)
@@ -78,7 +74,7 @@ export async function startSession(form: ApiParams): Promise<void> {
 /** Closes the sign-in dialog if another tab has signed in meanwhile. */
 export async function adoptSession(): Promise<void> {
   if (!isSignedOut.peek() || sessionSecret.peek() === undefined) return
-  const response = await apiGet<Me>(ME_API).catch(() => undefined)
+  const response = await callRoute('GET /me').catch(() => undefined)
   if (response === undefined || response.name === null) return
   batch(() => {
     applyMe(response, ++requestCount)
@@ -95,7 +91,7 @@ export async function renewSession(): Promise<void> {
   nextRenewalAt = Infinity
   const secret = sessionSecret.peek()
   try {
-    const response = await apiSend<SessionResponse>('PUT', 'login')
+    const response = await callRoute('PUT /login')
     if (secret === sessionSecret.peek()) saveSession(response)
   } catch (error) {
     // After other errors, later input tries again.
@@ -108,7 +104,7 @@ export async function renewSession(): Promise<void> {
 
 export async function endSession(): Promise<void> {
   try {
-    await apiSend('DELETE', 'login')
+    await callRoute('DELETE /login')
   } finally {
     // Sign out in the browser even if the server failed to record it.
     me.value = undefined

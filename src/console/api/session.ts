@@ -1,18 +1,9 @@
 import { computed, signal } from '@preact/signals'
+import type { SessionResponse } from '../../api/sign-in.ts'
 import { writeLocalStorage, readLocalStorage } from '../foundation/local-storage.ts'
 
 // Browsers send a cookie to every port of a host, so the console's cookie is valid only together
 // with a secret. The secret is kept in local storage, which no other origin can read.
-
-/** The part of a login or renewal response that describes the session. */
-export interface SessionResponse {
-  /**
-   * The secret that must accompany the session cookie. Present after a login, but not after a
-   * renewal.
-   */
-  readonly secret?: string
-  readonly expiresInMs: number
-}
 
 interface StoredSession {
   readonly secret: string

@@ -1,8 +1,7 @@
 // The provider sends the browser back to the console's page, which passes the response on to the
 // server. Meanwhile the ticket stays in session storage, which no other origin can read or write.
 import { signal } from '@preact/signals'
-import type { SsoStartResponse } from '../../api/administration.ts'
-import { apiSend, isSignedOut } from './client.ts'
+import { callRoute, isSignedOut } from './client.ts'
 import { loadMe, mustSignIn, startSession } from './me.ts'
 
 const STORAGE_KEY = 'cairn.sso'
@@ -31,7 +30,7 @@ async function begin(): Promise<void> {
   const { origin, pathname, hash } = location
   const returnTo = origin + pathname
   history.replaceState(null, '', returnTo + hash)
-  const { url, ticket } = await apiSend<SsoStartResponse>('POST', 'login/sso', { returnTo })
+  const { url, ticket } = await callRoute('POST /login/sso', { returnTo })
   sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ ticket, hash }))
   location.replace(url)
 }

@@ -1,7 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ChangeJson } from '../../api/history.ts'
-import { apiGet, ApiRequestError, buildApiUrl, type ApiParams } from './client.ts'
+import { callRoute, ApiRequestError, buildApiUrl, type ApiParams } from './client.ts'
 import { onLiveEvent } from './live.ts'
+import type { Responses } from './routes.ts'
 import { Staleness } from './staleness.ts'
 import { usePolling } from './use-polling.ts'
 
@@ -67,23 +68,23 @@ interface QueryRef {
 }
 
 /**
- * Fetches a path, and refetches as `refresh` says, or when events may have been missed.
- * Sends no request if the path is undefined.
+ * Fetches a route, and refetches as `refresh` says, or when events may have been missed.
+ * Sends no request if the route is undefined.
  */
-export function useQuery<Data>(
-  path: string | undefined,
+export function useQuery<Route extends Extract<keyof Responses, `GET ${string}`>>(
+  route: Route | undefined,
   params: ApiParams = {},
   refresh: Refresh = POLL_MS,
-): QueryState<Data> {
+): QueryState<Responses[Route]> {
   const isRelevant = typeof refresh === 'function' ? refresh : () => false
-  const url = path === undefined ? undefined : buildApiUrl(path, params)
-  const [cached, setCached] = useState<CachedResponse<Data>>()
+  const url = route === undefined ? undefined : buildApiUrl(route, params)
+  const [cached, setCached] = useState<CachedResponse<Responses[Route]>>()
   const [refusal, setRefusal] = useState<ApiRequestError>()
   const latest = useRef(createQueryRef())
   latest.current.isRelevant = isRelevant
 
   const refetch = (): void => {
-    if (url === undefined) return
+    if (route === undefined || url === undefined) return
     const sequence = ++latest.current.count
     const started = performance.now()
     const accept = (): boolean => {
@@ -92,7 +93,7 @@ export function useQuery<Data>(
       latest.current.staleness.onResponse(started)
       return true
     }
-    apiGet<Data>(url).then(
+    callRoute(route, params).then(
       (data) => {
         latest.current.tookMsBefore = latest.current.tookMs
         latest.current.tookMs = performance.now() - started
@@ -128,7 +129,7 @@ export function useQuery<Data>(
   // The server counts and logs each denial.
   usePolling(refetch, typeof refresh === 'number' && refusal?.status !== 403 ? refresh : undefined)
 
-  const put = (next: Data): void => {
+  const put = (next: Responses[Route]): void => {
     latest.current.shown = latest.current.count
     latest.current.staleness.onResponse(performance.now())
     if (url !== undefined) setCached({ url, value: next })

@@ -1,6 +1,6 @@
 import type { ComponentType } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, ApiRequestError } from '../api/client.ts'
+import { probeFile, ApiRequestError } from '../api/client.ts'
 import { onLiveEvent } from '../api/live.ts'
 import { Loading, QueryError } from './query-result.tsx'
 import { UpdateBanner } from './update-banner.tsx'
@@ -52,8 +52,8 @@ async function loadOrDiagnose<Page>(load: () => Promise<Page>): Promise<Page> {
   try {
     return await load()
   } catch {
-    // This script's file name changes with an upgrade. The timestamp bypasses caches.
-    await apiGet(import.meta.url, { at: Date.now() })
+    // This script's file name changes with an upgrade.
+    await probeFile(import.meta.url)
     return await load()
   }
 }

@@ -1,7 +1,3 @@
-import type { ConfigListResponse } from '../../api/configs.ts'
-import type { DnsExplainResponse } from '../../api/dns.ts'
-import type { RecordListResponse } from '../../api/records.ts'
-import type { ServiceListResponse, ServiceSearchResponse } from '../../api/services.ts'
 import { me, namespace, namespaceLabel, namespaceName } from '../api/me.ts'
 import { useQuery } from '../api/use-query.ts'
 import type { IconName } from '../components/icon.tsx'
@@ -67,8 +63,8 @@ export function useSearchHits(text: string): readonly SearchHit[] {
 function useDnsLookup(text: string): Record<'answered' | 'unanswered', readonly SearchHit[]> {
   const texts = shellTexts()
   const isName = DNS_NAME.test(text)
-  const path = isName ? 'cairn/v1/dns/explain' : undefined
-  const query = useQuery<DnsExplainResponse>(path, { name: text, forward: false, limit: 0 }, 'once')
+  const route = isName ? 'GET /dns/explain' : undefined
+  const query = useQuery(route, { name: text, forward: false, limit: 0 }, 'once')
   const { value, isEarlier } = query
   if (!isName || value === undefined) return { answered: [], unanswered: [] }
   const addresses = value.answer.slice(0, ANSWERS_MAX).map(({ data }) => data)
@@ -85,9 +81,9 @@ function useDnsLookup(text: string): Record<'answered' | 'unanswered', readonly 
 
 function useServices(text: string): readonly SearchHit[] {
   const texts = shellTexts()
-  const path = text === '' ? undefined : 'cairn/v1/services'
-  const { value, isEarlier } = useQuery<ServiceListResponse>(
-    path,
+  const route = text === '' ? undefined : 'GET /services'
+  const { value, isEarlier } = useQuery(
+    route,
     {
       namespaceId: namespaceId.value,
       search: text,
@@ -111,8 +107,8 @@ function serviceLabel(group: string, name: string): string {
 
 function useOtherServices(text: string): readonly SearchHit[] {
   const isEnabled = text !== '' && (me.value?.namespaces.length ?? 0) > 1
-  const { value, isEarlier } = useQuery<ServiceSearchResponse>(
-    isEnabled ? 'cairn/v1/services/search' : undefined,
+  const { value, isEarlier } = useQuery(
+    isEnabled ? 'GET /services/search' : undefined,
     { search: text, exceptNamespaceId: namespaceId.value || 'public', limit: OTHER_SERVICES_MAX },
     'once',
   )
@@ -125,8 +121,8 @@ function useOtherServices(text: string): readonly SearchHit[] {
 
 function useConfigs(text: string): readonly SearchHit[] {
   const isEnabled = text !== '' && namespace.value?.mayReadConfigs === true
-  const { value, isEarlier } = useQuery<ConfigListResponse>(
-    isEnabled ? 'cairn/v1/configs' : undefined,
+  const { value, isEarlier } = useQuery(
+    isEnabled ? 'GET /configs' : undefined,
     {
       namespaceId: namespaceId.value,
       search: text,
@@ -141,8 +137,8 @@ function useConfigs(text: string): readonly SearchHit[] {
 
 function useRecords(text: string): readonly SearchHit[] {
   const isEnabled = text !== '' && me.value?.mayReadRecords === true
-  const { value, isEarlier } = useQuery<RecordListResponse>(
-    isEnabled ? 'cairn/v1/records' : undefined,
+  const { value, isEarlier } = useQuery(
+    isEnabled ? 'GET /records' : undefined,
     { search: text, limit: RECORDS_MAX },
     'once',
   )

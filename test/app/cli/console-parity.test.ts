@@ -76,35 +76,17 @@ const REASONS: Readonly<Record<string, string>> = {
     'It previews an unsaved form. service show has the results of a saved check.',
 }
 
-/** Finds the console's write requests. A call that cannot be read is returned as it is written. */
-function findActions(): ReadonlySet<string> {
-  const source = globSync(`${import.meta.dirname}/../../../src/console/**/*.{ts,tsx}`)
-    .map((path) => readFileSync(path, 'utf8'))
-    .join('\n')
-  const constants = new Map(
-    source.matchAll(/const (\w+_API) = '(.+)'/g).map(([, name, path]) => [name, path]),
-  )
-  const calls = source
-    .replaceAll(/\$\{(\w+_API)\}/g, (_, name: string) => constants.get(name) ?? name)
-    .replaceAll(/\b\w+_API\b/g, (name) => `'${constants.get(name)}'`)
-    .replaceAll(/`([\w/]+)\$\{[^}]*\? '(\w+)' : '(\w+)'\}`/g, "'$1$2' '$1$3'")
-    .replaceAll(/buildApiUrl\(('.+?').*\n.* upload\b.*/g, 'upload($1)')
-    .replaceAll(/(?<!function )\b(?:upload|download)(?:<.*?>)?\(/g, "apiSend('POST', ")
-    .matchAll(/(?<!function )\b(?:apiSend|sendJson)(?:<[^(]*>)?\(([^,]+),([^,)]+)/g)
-  const actions = calls.flatMap(([, methods = '', paths = '']) => {
-    return literalsOf(methods).flatMap((method) =>
-      literalsOf(paths).map((path) => `${method} ${path}`),
-    )
-  })
-  return new Set(
-    actions.map((action) =>
-      action.replace(/cairn\/v1\/|nacos\/v3\/admin\//, '').replace(/\$\{.*\}/, '*'),
-    ),
-  )
-}
+/** Matches a computed method too, so that such a call fails the test instead of escaping it. */
+const WRITE_ROUTE = /(?<=['`])(?:POST|PUT|DELETE|\$\{[^}]+\}) \/[\w$][^'`]*/g
 
-function literalsOf(code: string): readonly string[] {
-  return code.match(/['`].+?['`]/g)?.map((literal) => literal.slice(1, -1)) ?? [code]
+/** Finds the write routes that the console's source names, apart from its table of routes. */
+function findActions(): ReadonlySet<string> {
+  const routes = globSync(`${import.meta.dirname}/../../../src/console/**/*.{ts,tsx}`)
+    .filter((path) => !path.endsWith('/api/routes.ts'))
+    .flatMap((path) => readFileSync(path, 'utf8').match(WRITE_ROUTE) ?? [])
+  return new Set(
+    routes.map((route) => route.replace(/\/(?:nacos\/v3\/admin\/)?/, '').replace(/\$\{.*\}/, '*')),
+  )
 }
 
 test('every action of the console has a command or a reason', () => {

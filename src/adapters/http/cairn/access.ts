@@ -1,14 +1,9 @@
-import type {
-  AuditResponse,
-  AuditRecordJson,
-  AccessResponse,
-  AccessRecordJson,
-} from '../../../api/administration.ts'
+import type { AuditRecordJson, AccessRecordJson } from '../../../api/administration.ts'
 import type { AuditRecord } from '../../../core/auth/audit-records.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId, type NamespaceId } from '../../../core/registry/ids.ts'
 import type { DatedAccessRecord } from '../../../engine/auth/access-log.ts'
-import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
@@ -43,7 +38,7 @@ export function accessEndpoints({
   sessions,
   clock,
 }: AccessEndpointDeps): readonly AnyEndpoint[] {
-  const state = endpoint({
+  const state = apiEndpoint({
     route: 'GET /access',
     parse: () => undefined,
     access: admin,
@@ -66,37 +61,37 @@ export function accessEndpoints({
         withoutTls: plain.uses.map(accessRecordToJson),
         silentOnTls: plain.silent,
         silentMembers: silent,
-      } satisfies AccessResponse)
+      })
     },
   })
-  const close = endpoint({
+  const close = apiEndpoint({
     route: 'POST /access/close',
     parse: parseOptionalNamespace,
     access: admin,
     handle: (namespace, grant) =>
       mapMaybePromise(anonymousAccess.close(grant, namespace), () => EMPTY_JSON_REPLY),
   })
-  const open = endpoint({
+  const open = apiEndpoint({
     route: 'POST /access/open',
     parse: parseOptionalNamespace,
     access: admin,
     handle: (namespace, grant) =>
       mapMaybePromise(anonymousAccess.open(grant, namespace), () => EMPTY_JSON_REPLY),
   })
-  const renewKeys = endpoint({
+  const renewKeys = apiEndpoint({
     route: 'POST /access/renew-keys',
     parse: () => undefined,
     access: admin,
     handle: (_, grant) => mapMaybePromise(sessions.revokeAll(grant), () => EMPTY_JSON_REPLY),
   })
-  const changes = endpoint({
+  const changes = apiEndpoint({
     route: 'GET /access/changes',
     parse: ({ params }) => parseListLimit(params),
     access: admin,
     handle: (limit, grant) =>
       jsonReply({
         changes: audit.list(grant).slice(0, limit).map(changeToJson),
-      } satisfies AuditResponse),
+      }),
   })
   return [state, close, open, renewKeys, changes]
 }

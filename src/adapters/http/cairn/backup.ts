@@ -1,5 +1,5 @@
 import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
@@ -31,7 +31,7 @@ export function backupEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       }
     },
   })
-  const list = endpoint({
+  const list = apiEndpoint({
     route: 'GET /backups',
     parse: ({ params }) => parseListLimit(params),
     access: admin,

@@ -1,5 +1,5 @@
 import { booleanParam } from '../../../core/nacos/params.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { jsonReply } from './json-replies.ts'
@@ -9,7 +9,7 @@ import { jsonReply } from './json-replies.ts'
  * synchronization link to a remote Nacos registry).
  */
 export function bridgesEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /bridges',
     parse: ({ params }) => booleanParam(params, 'queryHolders', false),
     access: admin,
@@ -24,7 +24,7 @@ export function bridgesEndpoint(deps: HttpDeps): AnyEndpoint {
  * service.
  */
 export function bridgeSubscribersEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /bridges/subscribers',
     parse: () => undefined,
     access: admin,

@@ -1,17 +1,16 @@
-import type { CanaryResponse } from '../../../api/services.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { CANARY_ACTIONS, type CanaryDecision } from '../../../core/routing/canary.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { jsonReply } from './json-replies.ts'
 
 /** Returns the endpoint that promotes or rolls back a canary, or removes its split afterwards. */
 export function canaryEndpoint({ metadataEdits }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /service/canary',
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
@@ -24,7 +23,7 @@ export function canaryEndpoint({ metadataEdits }: HttpDeps): AnyEndpoint {
         check({ split })
       })
       const changed = before !== after
-      return jsonReply({ changed, split: after, previous: before, owners } satisfies CanaryResponse)
+      return jsonReply({ changed, split: after, previous: before, owners })
     },
   })
 }

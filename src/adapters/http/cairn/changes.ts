@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream'
-import type { ChangeJson, ChangesResponse } from '../../../api/history.ts'
+import type { ChangeJson } from '../../../api/history.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { ChangeSink } from '../../../engine/history/change-streams.ts'
 import type { RecentChange } from '../../../engine/history/recent-change.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import { seesChanges } from '../auth-actions.ts'
@@ -15,7 +15,7 @@ import { formatAddress } from '../../../kernel/address.ts'
 
 /** Returns the endpoint that lists recent changes, newest first, optionally for one service. */
 export function changesEndpoint({ recentChanges }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /changes',
     parse: (request) => ({
       namespace: parseNamespaceId(optionalParam(request.params, 'namespaceId')),
@@ -27,7 +27,7 @@ export function changesEndpoint({ recentChanges }: HttpDeps): AnyEndpoint {
     handle(query, grant) {
       const changes = recentChanges.list(grant, query)
       const rows = changes.map(([id, change]) => changeEventToJson(change, 1, id))
-      return jsonReply({ changes: rows } satisfies ChangesResponse)
+      return jsonReply({ changes: rows })
     },
   })
 }

@@ -9,7 +9,7 @@ import {
 } from '../../../core/cluster/raft-status.ts'
 import type { PeerLastSeen } from '../../../engine/queries/peer-last-seen.ts'
 import type { HostStats } from '../../../engine/queries/host-stats.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { isoDateOrNull, jsonReply } from './json-replies.ts'
@@ -19,7 +19,7 @@ import { isoDateOrNull, jsonReply } from './json-replies.ts'
  * members into one list.
  */
 export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /cluster',
     parse: () => undefined,
     access: admin,
@@ -34,7 +34,7 @@ export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
         health,
         floatingAddresses,
         states: listStates(machines, health),
-      } satisfies ClusterResponse)
+      })
     },
   })
 }

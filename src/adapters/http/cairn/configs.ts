@@ -17,22 +17,17 @@ import {
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { ServedConfig } from '../../../engine/config/store.ts'
 import { parseIpAddress } from '../../../kernel/address.ts'
+import { assert } from '../../../kernel/assert.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseGlob, type Glob } from '../../../kernel/glob.ts'
-import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type {
-  SyntaxCheckResponse,
-  ConfigClientsResponse,
-  ConfigListResponse,
   ReleaseInfo,
   ConfigRow,
   ConfigResponse,
   ConfigText,
-  ConfigVersions,
   ConfigVersion,
-  ConfigVersionResponse,
-  ListenedConfigsResponse,
 } from '../../../api/configs.ts'
 import { readsConfig, seesConfigs, listsNamespaces, writesConfig } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
@@ -73,7 +68,7 @@ export function consoleConfigEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function listConfigs({ configs, clock }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /configs',
     parse: ({ params }) => ({
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
@@ -103,7 +98,7 @@ function listConfigs({ configs, clock }: HttpDeps): AnyEndpoint {
           lines.get(config),
         )
       })
-      return listReply<ConfigListResponse>({ count: total }, 'configs', rows)
+      return listReply({ count: total }, 'configs', rows)
     },
   })
 }
@@ -125,18 +120,19 @@ function configRowToJson(
   config: Config,
   clients: number,
   match: ContentLine | undefined,
-): Partial<ReleaseInfo> & Omit<ConfigRow, keyof ReleaseInfo> {
+): ConfigRow {
   const { id, ref, beta, formal, description, app, labels } = config
+  assert(formal !== undefined, 'a search finds only configs with a formal release')
   return {
     // Nacos' batch routes for configs need this ID.
     id: String(id),
     group: ref.group,
     name: ref.dataId,
-    ...(formal && releaseToJson(formal)),
+    ...releaseToJson(formal),
     clients,
     hasTrial: beta !== undefined,
     tags: [...config.tagged.keys()].toSorted(),
-    isEncrypted: (formal?.encryptedDataKey ?? '') !== '',
+    isEncrypted: formal.encryptedDataKey !== '',
     description: description || undefined,
     app: app || undefined,
     labels: labels.length === 0 ? undefined : labels,
@@ -158,7 +154,7 @@ function releaseToJson({ type, md5, bytes, at, number, by, message }: Release): 
 }
 
 function getConfig({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /config',
     parse: ({ params }) => ({ config: parseConfigRef(params, V3_CONFIG_PARAMS) }),
     access: readsConfig,
@@ -170,15 +166,14 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
       const addresses = beta?.config.beta?.addresses ?? []
       const config = configs.find(grant)
       const tagged = [...(config?.tagged ?? [])].toSorted(([a], [b]) => (a < b ? -1 : 1))
-      const body: ConfigResponse = {
+      return jsonReply({
         group: ref.group,
         name: ref.dataId,
         about: detailsToJson(config),
         published: formal === undefined ? null : contentToJson(formal),
         trial: beta === undefined ? null : { ...contentToJson(beta), addresses },
         tagged: tagged.map(taggedToJson),
-      }
-      return jsonReply(body)
+      })
     },
   })
 }
@@ -188,7 +183,7 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
  * route of the Nacos API cannot change the application.
  */
 function updateDetails({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /config/details',
     parse({ params }) {
       const config = parseConfigRef(params, V3_CONFIG_PARAMS)
@@ -218,7 +213,7 @@ function taggedToJson([tag, release]: readonly [string, Release]): ConfigRespons
 }
 
 function getTagged({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /config/tagged',
     parse({ params }) {
       const config = parseConfigRef(params, V3_CONFIG_PARAMS)
@@ -256,7 +251,7 @@ export function contentToJson({
 }
 
 function listVersions({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /config/versions',
     parse: ({ params }) => ({
       config: parseConfigRef(params, V3_CONFIG_PARAMS),
@@ -266,7 +261,7 @@ function listVersions({ configs }: HttpDeps): AnyEndpoint {
     async handle({ limit }, grant) {
       const versions = listRestorableVersions(await configs.history(grant))
       const rows = versions.slice(0, limit).map(versionToJson)
-      return jsonReply({ count: versions.length, versions: rows } satisfies ConfigVersions)
+      return jsonReply({ count: versions.length, versions: rows })
     },
   })
 }
@@ -299,7 +294,7 @@ function versionToJson({
 }
 
 function getVersion({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /config/version',
     parse: ({ params }) => ({
       config: parseConfigRef(params, V3_CONFIG_PARAMS),
@@ -322,7 +317,7 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
         ...versionToJson(version),
         encryptedDataKey,
         content,
-      } satisfies ConfigVersionResponse)
+      })
     },
   })
 }
@@ -332,7 +327,7 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
  * client holds.
  */
 function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /config/clients',
     parse: ({ params }) => ({ config: parseConfigRef(params, V3_CONFIG_PARAMS) }),
     access: readsConfig,
@@ -352,14 +347,14 @@ function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
         }
       })
       const md5 = configs.find(grant)?.formal?.md5 ?? ''
-      return jsonReply({ md5, isWhole, clients: rows } satisfies ConfigClientsResponse)
+      return jsonReply({ md5, isWhole, clients: rows })
     },
   })
 }
 
 /** Returns the endpoint that lists the configs that the clients at an address listen to. */
 function listListened({ configClients }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /configs/listened',
     parse: ({ params }) => ({
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
@@ -371,7 +366,7 @@ function listListened({ configClients }: HttpDeps): AnyEndpoint {
       const configs = clients.map(({ group, dataId: name, md5, isCurrent, requestedAt }) => {
         return { group, name, md5, isCurrent, requestedAt: isoDate(requestedAt * 1_000) }
       })
-      return jsonReply({ isWhole, configs } satisfies ListenedConfigsResponse)
+      return jsonReply({ isWhole, configs })
     },
   })
 }
@@ -387,7 +382,7 @@ function parseClientAddress(text: string): string {
  * publishing it. Namespaces can be configured to apply the same check on publish.
  */
 function checkContent({ contents, limits }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /config/check',
     bytesMax: limits.bodyBytesMax,
     parse: ({ params }) => ({
@@ -401,7 +396,7 @@ function checkContent({ contents, limits }: HttpDeps): AnyEndpoint {
       const mistakes = (typeof result === 'string' ? [] : [result]).map(
         ({ line, column, reason, code }) => ({ line, column, message: reason, code }),
       )
-      return jsonReply({ isChecked, mistakes } satisfies SyntaxCheckResponse)
+      return jsonReply({ isChecked, mistakes })
     },
   })
 }

@@ -1,4 +1,3 @@
-import type { ApplyResponse, DefinitionResponse } from '../../../api/definitions.ts'
 import type { ServiceDefinition } from '../../../core/definitions/definition.ts'
 import { exportDefinition } from '../../../core/definitions/export-definition.ts'
 import { parseDefinition } from '../../../core/definitions/parse-definition.ts'
@@ -18,7 +17,7 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseJson } from '../../../kernel/json.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { noServiceError } from './instance-params.ts'
 
@@ -32,14 +31,14 @@ export function definitionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function exportEndpoint({ naming }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /service/definition',
     parse: ({ params }) => ({ ref: parseServiceRef(params), owner: optionalOwner(params) }),
     access: readsService,
     handle({ owner }, grant) {
       const service = naming.find(grant)
       if (service === undefined) throw noServiceError()
-      return jsonReply(exportDefinition(service, owner) satisfies DefinitionResponse)
+      return jsonReply(exportDefinition(service, owner))
     },
   })
 }
@@ -47,7 +46,7 @@ function exportEndpoint({ naming }: HttpDeps): AnyEndpoint {
 function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
   const { definitions, naming, serviceQueries, audit, limits } = deps
   const isPut = method === 'PUT'
-  return endpoint({
+  return apiEndpoint({
     route: `${method} /service/definition`,
     ...(isPut ? { bytesMax: Math.min(BODY_BYTES_MAX, limits.bodyBytesMax) } : {}),
     parse: ({ params }) => ({
@@ -89,7 +88,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         changes: mayRead ? differences : differences.map(({ from: _from, ...change }) => change),
         notes,
         movedNames: movedNames.length > 0 ? movedNames : undefined,
-      } satisfies ApplyResponse)
+      })
     },
   })
 }

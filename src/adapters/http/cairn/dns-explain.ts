@@ -18,7 +18,7 @@ import { millis } from '../../../kernel/brand.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadOwnAccount, Action } from '../../../engine/auth/actions.ts'
-import { endpoint, type HttpResult, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type HttpResult, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { readsOwnAccount } from '../auth-actions.ts'
@@ -28,6 +28,8 @@ import { mayHaveDeniedHeartbeats, withDenialReasons } from './denied-heartbeats.
 import { jsonReply, isoDateOrNull } from './json-replies.ts'
 import { nameStatusToJson } from './service-list.ts'
 import { EXPIRY_RULE_TEXT } from '../../../core/health/expiry-rule.ts'
+
+type ExplainResult = HttpResult<RouteReply<'GET /dns/explain'>>
 
 /** Default number of instances listed in a DNS explanation. */
 const LIMIT_DEFAULT = 100
@@ -77,7 +79,7 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     request: ExplainRequest,
     explanation: VisibleExplanation,
     grant: Grant<ReadOwnAccount>,
-  ): HttpResult => {
+  ): ExplainResult => {
     const { question, limit } = request
     const { client } = grant
     const instances = [...explanation.instances]
@@ -104,7 +106,7 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
       return jsonReply({ ...head, instances: all })
     })
   }
-  const explain = (request: ExplainRequest, grant: Grant<ReadOwnAccount>): HttpResult => {
+  const explain = (request: ExplainRequest, grant: Grant<ReadOwnAccount>): ExplainResult => {
     const { client } = grant
     const total = costs.values().reduce((sum, cost) => sum + cost, 0)
     if ((costs.get(client) ?? 0) >= COST_PER_CLIENT_MAX || total >= COST_MAX)
@@ -114,11 +116,11 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const explanation = deps.explain(request.question, grant)
     // Charge upstream lookups in advance, because many can start before the first one ends.
     if (explanation instanceof Promise) charge(client, HINT_COST)
-    const finish = (result: Explanation): HttpResult =>
+    const finish = (result: Explanation): ExplainResult =>
       respond(request, redactFor(grant, result), grant)
     return explanation instanceof Promise ? explanation.then(finish) : finish(explanation)
   }
-  return endpoint({ route: 'GET /dns/explain', parse, access: readsOwnAccount, handle: explain })
+  return apiEndpoint({ route: 'GET /dns/explain', parse, access: readsOwnAccount, handle: explain })
 }
 
 interface VisibleExplanation extends Explanation {

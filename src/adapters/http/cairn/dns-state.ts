@@ -1,12 +1,11 @@
 import { domainToASCII } from 'node:url'
-import type { ZonesResponse } from '../../../api/dns.ts'
-import type { TopNamesResponse, SeriesResponse } from '../../../api/overview.ts'
+import type { SeriesResponse } from '../../../api/overview.ts'
 import { formatName, lowerName, parseName } from '../../../core/dns/name.ts'
 import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DnsSeriesResult } from '../../../engine/queries/dns-series.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { simpleGet, endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps, TopNamesWithServices } from '../dependencies.ts'
 import { admin, metrics, listsNamespaces } from '../auth-actions.ts'
 import { mayReadExplainedService } from './dns-explain.ts'
@@ -16,14 +15,20 @@ import { jsonReply, isoDate } from './json-replies.ts'
 export function dnsStateEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [
     // The zones loaded from files, with their errors.
-    simpleGet(
-      '/dns/zones',
-      () => jsonReply({ zones: deps.zones() } satisfies ZonesResponse),
-      admin,
-    ),
+    apiEndpoint({
+      route: 'GET /dns/zones',
+      parse: () => undefined,
+      access: admin,
+      handle: (_input) => jsonReply({ zones: deps.zones() }),
+    }),
     // The upstream servers for forwarded names, with their status.
-    simpleGet('/dns/forwarding', async () => jsonReply(await deps.forwarding()), admin),
-    endpoint({
+    apiEndpoint({
+      route: 'GET /dns/forwarding',
+      parse: () => undefined,
+      access: admin,
+      handle: async (_input) => jsonReply(await deps.forwarding()),
+    }),
+    apiEndpoint({
       route: 'DELETE /dns/cache',
       parse: ({ params }) => parseDomain(optionalParam(params, 'name').trim()),
       access: admin,
@@ -48,7 +53,7 @@ function parseDomain(text: string): string {
  * only to administrators.
  */
 function topNamesEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /dns/busiest',
     parse: ({ params }) => parseListLimit(params),
     access: listsNamespaces,
@@ -65,7 +70,7 @@ function topNamesEndpoint(deps: HttpDeps): AnyEndpoint {
         names: rows,
         isUnreliable: uncountedPerSecond > (rows.at(-1)?.perSecond ?? 0) || undefined,
         silentMembers: silent,
-      } satisfies TopNamesResponse)
+      })
     },
   })
 }
@@ -84,7 +89,7 @@ const MINUTES_MAX = 60
  * permission to read metrics.
  */
 function seriesEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /series',
     parse: ({ params }) => parseMinutes(params),
     access: metrics,

@@ -3,7 +3,7 @@ import { optionalParam, type RequestParams, booleanParam } from '../../../core/n
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain, Instance } from '../../../core/registry/instance.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
 import {
@@ -24,7 +24,7 @@ const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
  * answers. The instance is identified by Nacos parameters such as `serviceName`, `ip` and `port`.
  */
 export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly AnyEndpoint[] {
-  const begin = endpoint({
+  const begin = apiEndpoint({
     route: 'POST /instance/drain',
     parse: ({ params }) => parseDrainRequest(params),
     access: writesService,
@@ -53,7 +53,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
         })
       }),
   })
-  const cancel = endpoint({
+  const cancel = apiEndpoint({
     route: 'DELETE /instance/drain',
     parse: ({ params }) => parseDrainRequest(params),
     access: writesService,
@@ -78,7 +78,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
           changed: haveChanged(instances, naming.find(grant)),
           keptClusters:
             kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
-        } satisfies DrainResponse)
+        })
       }),
   })
   return [begin, cancel]

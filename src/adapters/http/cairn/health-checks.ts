@@ -1,7 +1,6 @@
 import type {
   CheckResultJson,
   ChecksResponse,
-  CheckTestResponse,
   CheckUpdateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
@@ -30,7 +29,7 @@ import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts
 import type { CheckRequest } from '../../../engine/naming/naming.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseJson } from '../../../kernel/json.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { requireInstance, noServiceError } from './instance-params.ts'
 import { readsService, writesService } from '../auth-actions.ts'
@@ -53,7 +52,7 @@ export function healthCheckEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function instanceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /instance/checks',
     parse: ({ params }) => parseInstanceAddress(params),
     access: readsService,
@@ -67,7 +66,7 @@ function instanceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoin
 
 function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
   const { naming, serviceChecks } = deps
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /service/checks',
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
@@ -97,7 +96,7 @@ function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
           ...instanceToJson(instance, roles?.get(instance.key), statuses.get(instance.key)),
           isUnchecked: deps.probes.gaps.isUnchecked(service.ref, instance.key) || undefined,
         })),
-      } satisfies ServiceChecksResponse)
+      })
     },
   })
 }
@@ -107,7 +106,7 @@ function updateEndpoint(
   method: 'PUT' | 'DELETE',
   parseInput: (params: RequestParams) => CheckRequest['input'],
 ): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: `${method} /service/check`,
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
@@ -139,13 +138,13 @@ function updateEndpoint(
         changed: isChanged,
         passwordChanged: isPasswordChanged,
         ...checkSettingToJson(checker),
-      } satisfies CheckUpdateResponse)
+      })
     },
   })
 }
 
 function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /service/check/test',
     parse({ params }) {
       const ip = optionalParam(params, 'ip')
@@ -172,7 +171,7 @@ function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
         results: results.map(({ ip, port, result }) =>
           Object.assign({ ip, port }, resultToJson(result)),
         ),
-      } satisfies CheckTestResponse)
+      })
     },
   })
 }

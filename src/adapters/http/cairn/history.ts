@@ -19,7 +19,7 @@ import type {
   HistoryCursor,
 } from '../../../engine/history/history.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type {
   ServiceHistoryResponse,
@@ -43,7 +43,7 @@ const EXAMPLE_TIME = '2026-12-24T14:03:00Z'
  * reports which instances DNS returned at a given time.
  */
 export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly AnyEndpoint[] {
-  const serviceHistory = endpoint({
+  const serviceHistory = apiEndpoint({
     route: 'GET /service/history',
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
@@ -57,10 +57,10 @@ export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly 
       const { state, instances, route } = await clusterHistory.serviceAt(grant, at, extraName)
       const head = { at: isoDate(at), state, route, ...historyToJson(await past) }
       const rows = await stringifyRows(clock, instances, pastInstanceToJson)
-      return listReply<ServiceHistoryResponse>(head, 'instances', rows)
+      return listReply<ServiceHistoryResponse, 'instances'>(head, 'instances', rows)
     },
   })
-  const namespaceHistory = endpoint({
+  const namespaceHistory = apiEndpoint({
     route: 'GET /history',
     parse: ({ params }) => ({
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),

@@ -1,7 +1,6 @@
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
-import type { HostDrainResponse, WholeHostDrainResponse } from '../../../api/hosts.ts'
+import { apiEndpoint, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
+import type { WholeHostDrainResponse } from '../../../api/hosts.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import type { HttpReply } from '../messages/send.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
 import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import { findInstance, resolveCluster } from '../../../core/nacos/find-instance.ts'
@@ -40,7 +39,7 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       outcome.keptUntil === undefined ? undefined : new Date(outcome.keptUntil).toISOString()
     return { ...outcome, instances, changed, keptUntil }
   }
-  const begin = endpoint({
+  const begin = apiEndpoint({
     route: 'POST /hosts/drain',
     parse: ({ params }) => ({
       host: parseHost(requiredParam(params, 'ip')),
@@ -54,7 +53,7 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return jsonReply({ ...report(grant, request.host, 'drained', outcome), clearInMs })
     },
   })
-  const end = endpoint({
+  const end = apiEndpoint({
     route: 'DELETE /hosts/drain',
     parse: ({ params }) => parseHost(requiredParam(params, 'ip')),
     access: drainsHosts,
@@ -70,7 +69,7 @@ function drainsHosts(): DrainHosts {
 
 /** Returns the endpoints that begin and end a host's drain for one of its instances. */
 function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): readonly AnyEndpoint[] {
-  const begin = endpoint({
+  const begin = apiEndpoint({
     route: 'POST /host/drain',
     parse: ({ params }) => ({
       ...parseInstanceAddress(params),
@@ -78,20 +77,22 @@ function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): reado
     }),
     access: writesService,
     handle(address, grant) {
-      const drain = async (service: RegistryService | undefined): Promise<HttpReply> => {
+      const drain = async (
+        service: RegistryService | undefined,
+      ): Promise<RouteReply<'POST /host/drain'>> => {
         const instance = requireInstance(service, address)
         const pending = hostDrains.beginAt(grant, instance.key, address.keeps)
         const subject = instanceAuditName(address.ref, instance)
         const changed = await audit.log(grant, 'instance_drained', subject, pending)
         const clearInMs = hostDrains.clearInMs([{ ref: address.ref, key: instance.key }])
-        return jsonReply({ changed, clearInMs } satisfies HostDrainResponse)
+        return jsonReply({ changed, clearInMs })
       }
       return address.keeps
         ? naming.afterSync(grant, drain)
         : naming.withTargets(grant, [address], drain)
     },
   })
-  const end = endpoint({
+  const end = apiEndpoint({
     route: 'DELETE /host/drain',
     parse: ({ params }) => parseInstanceAddress(params),
     access: writesService,
@@ -108,7 +109,7 @@ function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): reado
         const pending = hostDrains.endAt(grant, key)
         const changed = (await audit.log(grant, 'instance_undrained', subject, pending)) || wasKept
         const mayBeKept = sync.status === 'rejected' || hostDrains.isKept(grant, key) || undefined
-        return jsonReply({ changed, mayBeKept } satisfies HostDrainResponse)
+        return jsonReply({ changed, mayBeKept })
       })
     },
   })

@@ -1,15 +1,10 @@
-import type {
-  HostInstanceJson,
-  HostListResponse,
-  HostResponse,
-  HostRuleJson,
-} from '../../../api/hosts.ts'
+import type { HostInstanceJson, HostRuleJson } from '../../../api/hosts.ts'
 import { optionalParam, requiredParam } from '../../../core/nacos/params.ts'
 import { parseHost } from '../../../core/registry/ids.ts'
 import type { HostInstanceView } from '../../../engine/queries/hosts.ts'
 import { listsNamespaces } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceDrainToJson } from './drain.ts'
 import { listReply, stringifyRows, isoDate, jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
@@ -22,7 +17,7 @@ import { impactToJson } from './impact.ts'
 /** Returns the endpoints that list the hosts, and the instances on one host. */
 export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const { hostQueries, clock } = deps
-  const list = endpoint({
+  const list = apiEndpoint({
     route: 'GET /hosts',
     parse: ({ params }) => ({
       search: optionalParam(params, 'search'),
@@ -32,10 +27,10 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     async handle({ search, limit }, grant) {
       const { count, hosts } = await hostQueries.list(grant, search, limit)
       const rows = await stringifyRows(clock, hosts, (host) => host)
-      return listReply<HostListResponse>({ count }, 'hosts', rows)
+      return listReply({ count }, 'hosts', rows)
     },
   })
-  const get = endpoint({
+  const get = apiEndpoint({
     route: 'GET /host',
     parse: ({ params }) => ({
       ip: parseHost(requiredParam(params, 'ip')),
@@ -46,14 +41,10 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       const { count, instances, kept, rules } = await hostQueries.get(grant, ip, limit)
       const { zone } = deps.dns()
       const rows = await stringifyRows(clock, instances, (view) => instanceToJson(view, zone))
-      return listReply<HostResponse>(
-        { count, kept, rules: rules.map(ruleToJson) },
-        'instances',
-        rows,
-      )
+      return listReply({ count, kept, rules: rules.map(ruleToJson) }, 'instances', rows)
     },
   })
-  const traffic = endpoint({
+  const traffic = apiEndpoint({
     route: 'GET /host/traffic',
     parse: ({ params }) => parseHost(requiredParam(params, 'ip')),
     access: listsNamespaces,

@@ -12,7 +12,7 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../../kernel/json.ts'
 import { readsService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseDecision } from './canary.ts'
 
@@ -21,7 +21,7 @@ const EDITS_MAX = 100
 
 /** Returns the endpoint that says what a change would mean for DNS, and stores nothing. */
 export function impactEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /service/impact',
     parse({ params }) {
       const metadata = optionalParam(params, 'metadata')

@@ -1,20 +1,25 @@
 import type { EngineClock } from '../../../engine/ports.ts'
 import { millis } from '../../../kernel/brand.ts'
-import { rawJsonReply, type HttpReply } from '../messages/send.ts'
+import { JSON_TYPE, type JsonReply, type JsonText } from '../messages/send.ts'
 
-export const EMPTY_JSON_REPLY: HttpReply = rawJsonReply('{}')
+export const EMPTY_JSON_REPLY: JsonReply<Record<string, never>> = jsonReply({})
 
-export function jsonReply(value: object): HttpReply {
-  return rawJsonReply(JSON.stringify(value))
+/**
+ * Serializes a response. `Body` is inferred from the route of the enclosing `apiEndpoint`, not from
+ * `value`, so that a misspelt optional field does not compile either.
+ */
+export function jsonReply<Body = never>(value: NoInfer<Body>): JsonReply<Body> {
+  return { status: 200, type: JSON_TYPE, body: JSON.stringify(value) }
 }
 
 /** Returns the fields of `head`, followed by the field `key` with rows from `stringifyRows`. */
-export function listReply<Body>(
-  head: Partial<Body>,
-  key: keyof Body & string,
-  rows: string,
-): HttpReply {
-  return rawJsonReply(`${JSON.stringify(head).slice(0, -1)},"${key}":${rows}}`)
+export function listReply<Body, Key extends keyof Body & string>(
+  head: NoInfer<Omit<Body, Key>>,
+  key: Key,
+  rows: NoInfer<JsonText<Body[Key]>>,
+): JsonReply<Body> {
+  const body = `${JSON.stringify(head).slice(0, -1)},"${key}":${rows}}`
+  return { status: 200, type: JSON_TYPE, body }
 }
 
 /** Formats a timestamp in milliseconds as ISO 8601. */
@@ -31,11 +36,11 @@ export function isoDateOrNull(timestamp: number | undefined): string | null {
 const ROWS_PER_TICK = 1_000
 
 /** Serializes a long list as a JSON array, yielding to the event loop between batches. */
-export async function stringifyRows<Row>(
+export async function stringifyRows<Row, Json>(
   clock: Pick<EngineClock, 'after'>,
   rows: readonly Row[],
-  toJson: (row: Row) => object,
-): Promise<string> {
+  toJson: (row: Row) => Json,
+): Promise<JsonText<readonly Json[]>> {
   const parts: string[] = []
   for (let at = 0; at < rows.length; at += ROWS_PER_TICK) {
     if (at > 0) await new Promise<void>((resolve) => clock.after(millis(0), resolve))

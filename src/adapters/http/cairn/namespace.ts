@@ -1,8 +1,8 @@
-import type { NamespaceAliasResponse, NamespaceJson } from '../../../api/administration.ts'
+import type { NamespaceJson } from '../../../api/administration.ts'
 import { optionalParam, booleanParam } from '../../../core/nacos/params.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { parsePrecondition } from '../precondition.ts'
@@ -13,7 +13,7 @@ import { jsonReply } from './json-replies.ts'
  * that were explicitly created.
  */
 export function namespacesEndpoint({ catalog }: Pick<HttpDeps, 'catalog'>): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /namespaces',
     parse: () => undefined,
     access: admin,
@@ -31,7 +31,7 @@ export function namespacesEndpoint({ catalog }: Pick<HttpDeps, 'catalog'>): AnyE
  * type.
  */
 export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /namespace/strict',
     parse: ({ params }) => ({
       id: parseTenant(optionalParam(params, 'namespaceId')),
@@ -48,7 +48,7 @@ export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>)
 
 /** Returns the endpoint that sets or removes the label that stands for a namespace in DNS names. */
 export function aliasEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /namespace/alias',
     parse: ({ params }) => ({
       id: parseTenant(optionalParam(params, 'namespaceId')),
@@ -63,7 +63,7 @@ export function aliasEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): Any
       if (outcome === 'not_found')
         throw new CairnError('not_found', `namespace ${id} does not exist`)
       const changed = outcome === 'updated'
-      return jsonReply({ namespace: id, alias, changed } satisfies NamespaceAliasResponse)
+      return jsonReply({ namespace: id, alias, changed })
     },
   })
 }

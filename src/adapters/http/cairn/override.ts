@@ -1,9 +1,4 @@
-import type {
-  AddressOverrideJson,
-  OverrideJson,
-  OverriddenFields,
-  OverrideResponse,
-} from '../../../api/services.ts'
+import type { AddressOverrideJson, OverrideJson, OverriddenFields } from '../../../api/services.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
@@ -13,7 +8,7 @@ import { overriddenValues, type AddressOverride } from '../../../core/registry/o
 import { splitInstanceKey } from '../../../core/registry/ids.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
 import {
@@ -30,7 +25,7 @@ import { jsonReply, isoDate } from './json-replies.ts'
  */
 export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const { naming, overrides, audit, limits } = deps
-  const set = endpoint({
+  const set = apiEndpoint({
     route: 'POST /instance/override',
     parse: ({ params }) => ({
       ...parseInstanceAddress(params),
@@ -54,10 +49,10 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
         ...instanceIdentityToJson(ref, after),
         override: overrideToJson(after),
         changed: effectOf(instance) !== effectOf(after),
-      } satisfies OverrideResponse)
+      })
     },
   })
-  const end = endpoint({
+  const end = apiEndpoint({
     route: 'DELETE /instance/override',
     parse: ({ params }) => parseInstanceAddress(params),
     access: writesService,
@@ -77,7 +72,7 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
         ...instanceIdentityToJson(ref, location),
         override: outcome,
         changed: outcome === 'ended',
-      } satisfies OverrideResponse)
+      })
     },
   })
   return [set, end]

@@ -1,7 +1,7 @@
-import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
+import type { ProblemJson } from '../../../api/overview.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { DegradedService } from '../../../engine/queries/overviews.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { ServerProblem } from '../../../core/problems/server-condition.ts'
 import { listsNamespaces } from '../auth-actions.ts'
@@ -39,7 +39,7 @@ const PUBLIC_CODES: ReadonlySet<OverviewCode> = new Set<OverviewCode>(['no_major
  * service without healthy instances. Covers the server and every namespace that the caller may see.
  */
 export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /overview',
     parse: ({ params }) => parseListLimit(params),
     access: listsNamespaces,
@@ -72,7 +72,7 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
         needs,
         problems,
         canaries,
-      } satisfies OverviewResponse)
+      })
     },
   })
 }

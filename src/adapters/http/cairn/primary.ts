@@ -1,9 +1,4 @@
-import type {
-  NamePrimaryResponse,
-  PrimaryResponse,
-  PrimaryServerJson,
-} from '../../../api/primary.ts'
-import type { ReinstateResponse } from '../../../api/services.ts'
+import type { PrimaryResponse, PrimaryServerJson } from '../../../api/primary.ts'
 import type { CheckResult } from '../../../core/health/check-log.ts'
 import { booleanParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
@@ -18,7 +13,7 @@ import { isWithdrawn } from '../../../core/routing/name-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { noServiceError } from './instance-params.ts'
@@ -31,7 +26,7 @@ export function primaryEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /service/primary',
     parse: ({ params }) => ({ ref: parseServiceRef(params) }),
     access: readsService,
@@ -76,7 +71,7 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
         since: since === undefined ? null : isoDate(since),
         isCurrent,
         servers: markUnrelated(record, servers),
-      } satisfies PrimaryResponse)
+      })
     },
   })
 }
@@ -150,7 +145,7 @@ function stateOf(
 }
 
 function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /service/primary',
     parse: ({ params }) => ({
       ...parseServer(params),
@@ -169,13 +164,13 @@ function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
         primary: addressOf(address),
         changed: outcome === 'named',
         superseded: roles.records.find(ref)?.record.superseded ?? [],
-      } satisfies NamePrimaryResponse)
+      })
     },
   })
 }
 
 function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'DELETE /service/superseded',
     parse: ({ params }) => parseServer(params),
     access: writesService,
@@ -187,7 +182,7 @@ function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
         service: groupedName(ref),
         address: addressOf(address),
         changed: outcome === 'cleared',
-      } satisfies ReinstateResponse)
+      })
     },
   })
 }

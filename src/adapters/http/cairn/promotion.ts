@@ -1,4 +1,3 @@
-import type { PromotionPreviewResponse, PromotionResponse } from '../../../api/configs.ts'
 import { findGrayBase } from '../../../core/config/gray-base.ts'
 import type { Promotion } from '../../../core/config/mutations.ts'
 import { FORMAL } from '../../../core/config/state.ts'
@@ -15,8 +14,7 @@ import type { ConfigStore } from '../../../engine/config/store.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { readsConfig, writesConfig } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
-import type { HttpReply } from '../messages/send.ts'
+import { apiEndpoint, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
 import { contentToJson, missingRelease } from './configs.ts'
 import { jsonReply } from './json-replies.ts'
 
@@ -26,7 +24,7 @@ export function promotionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function previewEndpoint({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /config/promotion',
     parse: ({ params }) => ({
       config: parseConfigRef(params, V3_CONFIG_PARAMS),
@@ -47,13 +45,13 @@ function previewEndpoint({ configs }: HttpDeps): AnyEndpoint {
         gray: contentToJson(gray),
         published: formal === undefined ? null : contentToJson(formal),
         base: base && content !== undefined ? contentToJson({ release: base, content }) : null,
-      } satisfies PromotionPreviewResponse)
+      })
     },
   })
 }
 
 function promoteEndpoint({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /config/promote',
     parse: (request) => ({
       config: parseConfigRef(request.params, V3_CONFIG_PARAMS),
@@ -71,7 +69,7 @@ function promoteEndpoint({ configs }: HttpDeps): AnyEndpoint {
 
 /** A separate route, because an older member would ignore `content` and overwrite. */
 function mergeEndpoint({ configs, limits }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /config/merge',
     bytesMax: limits.bodyBytesMax,
     parse(request) {
@@ -99,7 +97,7 @@ function mergeEndpoint({ configs, limits }: HttpDeps): AnyEndpoint {
 function toReply(
   outcome: Awaited<ReturnType<ConfigStore['promote']>>,
   { channel }: Promotion,
-): HttpReply {
+): RouteReply<'POST /config/promote'> {
   if (outcome === 'not_found') throw missingRelease(channel)
   if (outcome === 'stale') {
     throw new CairnError('conflict', 'the config has changed; nothing was promoted')
@@ -109,5 +107,5 @@ function toReply(
     const remedy = 'merge the two in the console, or overwrite the change with force=true'
     throw new CairnError('conflict', `${problem}: ${remedy}`)
   }
-  return jsonReply({ md5: outcome.md5 } satisfies PromotionResponse)
+  return jsonReply({ md5: outcome.md5 })
 }

@@ -1,12 +1,4 @@
-import type {
-  RecordChangeResponse,
-  RecordEditResponse,
-  RecordExportResponse,
-  RecordHistoryResponse,
-  RecordImportResponse,
-  RecordListResponse,
-  RecordSetJson,
-} from '../../../api/records.ts'
+import type { RecordChangeResponse, RecordSetJson } from '../../../api/records.ts'
 import { TYPE } from '../../../core/dns/protocol.ts'
 import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
@@ -29,7 +21,7 @@ import { ignore, invalid } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { isoDate, jsonReply, listReply, stringifyRows } from './json-replies.ts'
 import { parseHistoryParams } from './history.ts'
@@ -46,7 +38,7 @@ const writesRecords = (): WriteRecords => ({ action: 'write_records' })
 
 /** Returns the endpoints behind `cairn record`. */
 export function recordEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  const unlock = endpoint({
+  const unlock = apiEndpoint({
     route: 'DELETE /records/lock',
     parse: () => undefined,
     access: admin,
@@ -54,13 +46,13 @@ export function recordEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return jsonReply({ changed: (await deps.records.lock.lift(grant)) === 'done' })
     },
   })
-  const exportAll = endpoint({
+  const exportAll = apiEndpoint({
     route: 'GET /records/export',
     parse: ({ params }) => parseOptional(params, 'zone', parseZoneName),
     access: readsRecords,
     async handle(zone, grant) {
       const content = await deps.records.queries.export(grant, zone)
-      return jsonReply({ content } satisfies RecordExportResponse)
+      return jsonReply({ content })
     },
   })
   const changes = (['POST', 'PUT', 'DELETE'] as const).map((verb) => changeEndpoint(deps, verb))
@@ -77,7 +69,7 @@ export function recordEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function listEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /records',
     parse: ({ params }) => ({
       search: optionalParam(params, 'search').toLowerCase(),
@@ -115,7 +107,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           ...place,
         }
       })
-      return listReply<RecordListResponse>({ count, next }, 'records', rows)
+      return listReply({ count, next }, 'records', rows)
     },
   })
 }
@@ -123,7 +115,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
 function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoint {
   const action = ACTIONS[method]
   const isDelete = action === 'delete'
-  return endpoint({
+  return apiEndpoint({
     route: `${method} /record`,
     ...(!isDelete && { bytesMax: Math.min(SET_BYTES_MAX, deps.limits.bodyBytesMax) }),
     parse: ({ params }) => ({
@@ -156,7 +148,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
         precondition(readSets(tree, name, edits))
       const outcome = await changes.edit(grant, name, { edits, isDryRun, checkPrerequisites })
       const response = await confirmOutcome(deps, outcome, isWaiting, name)
-      return jsonReply({ ...response, ...outcome.hints } satisfies RecordEditResponse)
+      return jsonReply({ ...response, ...outcome.hints })
     },
   })
 }
@@ -179,7 +171,7 @@ function checkName(text: string): string {
 }
 
 function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: `${method} /records/address`,
     parse: ({ params }) => ({
       move: parseMove(
@@ -208,7 +200,7 @@ function readSets(tree: RecordTree, name: string, edits: readonly RecordEdit[]):
 }
 
 function importEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /records/import',
     bytesMax: deps.limits.bodyBytesMax,
     parse: (http) => ({
@@ -230,13 +222,13 @@ function importEndpoint(deps: HttpDeps): AnyEndpoint {
       }
       const outcome = await deps.records.changes.importFile(grant, request)
       const response = { ...outcome, ...(await confirmOutcome(deps, outcome, request.isWaiting)) }
-      return jsonReply(response satisfies RecordImportResponse)
+      return jsonReply(response)
     },
   })
 }
 
 function historyEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /records/history',
     parse: ({ params }) => ({
       name: parseOptional(params, 'name', checkName),
@@ -255,7 +247,7 @@ function historyEndpoint(deps: HttpDeps): AnyEndpoint {
         changes,
         silentMembers: page.silent,
         restoredAt,
-      } satisfies RecordHistoryResponse)
+      })
     },
   })
 }

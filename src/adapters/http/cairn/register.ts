@@ -1,10 +1,9 @@
-import type { RegisterResponse } from '../../../api/services.ts'
 import { booleanParam } from '../../../core/nacos/params.ts'
 import { parseInstance } from '../../../core/nacos/parse-instance.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceIdentityToJson } from './instance-params.ts'
 import { jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
@@ -12,7 +11,7 @@ import { registeredSpelling } from '../../../core/nacos/find-instance.ts'
 
 /** Returns the endpoint that registers a persistent instance and reports whether it changed. */
 export function persistentInstanceEndpoint({ naming, checkTests, limits }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /instance',
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
@@ -34,7 +33,7 @@ export function persistentInstanceEndpoint({ naming, checkTests, limits }: HttpD
         ...instanceIdentityToJson(ref, spec),
         outcome,
         changed: outcome !== 'unchanged',
-      } satisfies RegisterResponse)
+      })
     },
   })
 }

@@ -20,7 +20,7 @@ import {
 import { ADMIN_ROLE, builtInPermissions } from '../../../core/auth/roles.ts'
 import { requiredParam } from '../../../core/nacos/params.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
@@ -39,7 +39,7 @@ export function cairnRoleEndpoints(deps: RoleDeps): readonly AnyEndpoint[] {
  * explicitly.
  */
 function listEndpoint({ accounts }: RoleDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /roles',
     isAboutAccounts: true,
     parse: () => undefined,
@@ -77,7 +77,7 @@ function permissionsToJson(
 }
 
 function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly AnyEndpoint[] {
-  const assign = endpoint({
+  const assign = apiEndpoint({
     route: 'POST /roles/users',
     isAboutAccounts: true,
     parse: parseUserAndRole,
@@ -92,7 +92,7 @@ function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly Any
       return jsonReply({ changed: outcome === 'done' && !isRepeated })
     },
   })
-  const revoke = endpoint({
+  const revoke = apiEndpoint({
     route: 'DELETE /roles/users',
     isAboutAccounts: true,
     parse: parseUserAndRole,
@@ -117,7 +117,7 @@ function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly Any
 }
 
 function permissionEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[] {
-  const allow = endpoint({
+  const allow = apiEndpoint({
     route: 'POST /roles/rights',
     isAboutAccounts: true,
     parse: parseRolePermission,
@@ -129,7 +129,7 @@ function permissionEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[]
       return jsonReply({ changed: outcome === 'done' })
     },
   })
-  const forbid = endpoint({
+  const forbid = apiEndpoint({
     route: 'DELETE /roles/rights',
     isAboutAccounts: true,
     parse: parseRolePermission,

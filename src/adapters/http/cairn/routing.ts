@@ -1,4 +1,3 @@
-import type { RoutingResponse, ThresholdResponse } from '../../../api/services.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { optionalParam, parseDecimal, requiredParam } from '../../../core/nacos/params.ts'
 import { parseMetadata } from '../../../core/nacos/parse-metadata.ts'
@@ -6,7 +5,7 @@ import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { parsePrecondition } from '../precondition.ts'
@@ -16,7 +15,7 @@ const INSTANCES_MAX = 1_000
 
 /** Returns the endpoint that computes each instance's share of every DNS name of a service. */
 export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /service/routing',
     parse({ params }) {
       const text = optionalParam(params, 'metadata')
@@ -42,7 +41,7 @@ export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
           const isEphemeral = kind === 'ephemeral'
           return { ip, port, cluster, isEphemeral, shares: view.shares[i] ?? [] }
         }),
-      } satisfies RoutingResponse)
+      })
     },
   })
 }
@@ -52,7 +51,7 @@ export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
  * keeps the service's metadata and selector.
  */
 export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /service/threshold',
     parse({ params }) {
       const protectThreshold = parseDecimal(requiredParam(params, 'protectThreshold'))
@@ -67,7 +66,7 @@ export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
         check({ protectThreshold: before.protectThreshold }),
       )
       if (outcome === 'not_found') throw new CairnError('not_found', 'the service does not exist')
-      return jsonReply({ protectThreshold } satisfies ThresholdResponse)
+      return jsonReply({ protectThreshold })
     },
   })
 }

@@ -1,8 +1,4 @@
-import type {
-  ServiceResponse,
-  InstanceJson,
-  ServiceClientsResponse,
-} from '../../../api/services.ts'
+import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { policyName } from '../../../core/definitions/policy.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
@@ -17,9 +13,8 @@ import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { InstanceView, ServiceView } from '../../../engine/queries/service-details.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import type { HttpReply } from '../messages/send.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import { instanceDrainToJson } from './drain.ts'
 import { LIST_LIMIT_MAX, parseListLimit } from './limit-param.ts'
@@ -35,7 +30,7 @@ import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
  * the reason for that state, and the times of scheduled changes such as its removal.
  */
 export function serviceEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /service',
     parse: ({ params }) => ({ ref: parseServiceRef(params), limit: parseListLimit(params) }),
     access: readsService,
@@ -47,7 +42,7 @@ async function serviceReply(
   deps: HttpDeps,
   grant: Grant<ReadService | WriteService>,
   limit: number = LIST_LIMIT_MAX,
-): Promise<HttpReply> {
+): Promise<RouteReply<'GET /service'>> {
   const view = await deps.serviceDetails.get(grant, limit)
   if (view === undefined) throw new CairnError('not_found', 'the service does not exist')
   const { zone } = deps.dns()
@@ -70,7 +65,7 @@ async function serviceReply(
     overrides: overrides.map(addressOverrideToJson),
   }
   const instances = await stringifyRows(deps.clock, view.instances, instanceToJson)
-  return listReply<ServiceResponse>(head, 'instances', instances)
+  return listReply(head, 'instances', instances)
 }
 
 /**
@@ -146,7 +141,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
  * them was changed concurrently.
  */
 export function weightsEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /service/weights',
     parse: (request) => parseWeights(request.text()),
     access: writesService,
@@ -169,7 +164,7 @@ export function weightsEndpoint(deps: HttpDeps): AnyEndpoint {
  */
 export function metadataEndpoint(deps: HttpDeps): AnyEndpoint {
   const { naming, limits } = deps
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /service/metadata',
     parse: (request) => parseMetadataChange(request.text(), limits.metadata),
     access: writesService,
@@ -185,7 +180,7 @@ export function metadataEndpoint(deps: HttpDeps): AnyEndpoint {
 
 /** Returns the endpoint that lists a service's clients on all members. */
 export function serviceClientsEndpoint({ serviceClients }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /service/clients',
     parse: ({ params }) => ({ ref: parseServiceRef(params) }),
     access: readsService,
@@ -195,7 +190,7 @@ export function serviceClientsEndpoint({ serviceClients }: HttpDeps): AnyEndpoin
         const at = since === undefined ? null : new Date(since * 1_000).toISOString()
         return { ip, port, reportedIp, app, agent, since: at }
       })
-      return jsonReply({ isWhole, clients: rows } satisfies ServiceClientsResponse)
+      return jsonReply({ isWhole, clients: rows })
     },
   })
 }

@@ -4,21 +4,16 @@ import { worstStatusOf } from '../../../core/routing/name-status.ts'
 import type { DatedStatus } from '../../../core/routing/status-record.ts'
 import type { ServiceListQuery, ServiceListRow } from '../../../engine/queries/services.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import type {
-  NameStatusJson,
-  ServiceListResponse,
-  ServiceSearchResponse,
-  ServiceSummaryJson,
-} from '../../../api/services.ts'
+import type { NameStatusJson, ServiceSummaryJson } from '../../../api/services.ts'
 import { listsNamespaces, seesServices } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply, stringifyRows, listReply } from './json-replies.ts'
 
 /** Returns the endpoint that lists a namespace's services, degraded services first. */
 export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /services',
     parse: ({ params }) => ({
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
@@ -34,7 +29,7 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
       const { count, services } = await deps.serviceQueries.list(grant, query)
       const { zone } = deps.dns()
       const rows = await stringifyRows(deps.clock, services, (row) => serviceRowToJson(row, zone))
-      return listReply<ServiceListResponse>({ count }, 'services', rows)
+      return listReply({ count }, 'services', rows)
     },
   })
 }
@@ -44,7 +39,7 @@ const SEARCH_LIMIT_MAX = 100
 
 /** Returns the endpoint that searches for services in all namespaces that the caller can read. */
 export function serviceSearchEndpoint({ serviceQueries }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /services/search',
     parse({ params }) {
       const except = optionalParam(params, 'exceptNamespaceId')
@@ -58,7 +53,7 @@ export function serviceSearchEndpoint({ serviceQueries }: HttpDeps): AnyEndpoint
     async handle(query, grant) {
       const refs = await serviceQueries.search(grant, query)
       const services = refs.map(({ namespace, group, name }) => ({ namespace, group, name }))
-      return jsonReply({ services } satisfies ServiceSearchResponse)
+      return jsonReply({ services })
     },
   })
 }

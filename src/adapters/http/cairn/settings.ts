@@ -1,6 +1,4 @@
-import type { SettingsResponse } from '../../../api/administration.ts'
-import type { SharedSettingsResponse } from '../../../api/cluster.ts'
-import { endpoint, simpleGet, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { jsonReply } from './json-replies.ts'
@@ -19,22 +17,23 @@ export function settingsEndpoint(deps: Pick<HttpDeps, 'settings'>): AnyEndpoint 
         from: origin,
       }
     })
-  return simpleGet(
-    '/settings',
-    () => jsonReply({ settings: rows() } satisfies SettingsResponse),
-    admin,
-  )
+  return apiEndpoint({
+    route: 'GET /settings',
+    parse: () => undefined,
+    access: admin,
+    handle: (_input) => jsonReply({ settings: rows() }),
+  })
 }
 
 /** Returns the endpoint behind `cairn cluster sync`. */
 export function sharedSettingsEndpoint(deps: Pick<HttpDeps, 'sharedSettings'>): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /cluster/shared-settings',
     parse: ({ params }) => params.get('name') ?? '',
     access: admin,
     async handle(member, grant) {
       const packed = await deps.sharedSettings.fetch(grant, member)
-      return jsonReply({ packed } satisfies SharedSettingsResponse)
+      return jsonReply({ packed })
     },
   })
 }

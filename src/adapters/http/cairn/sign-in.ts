@@ -7,7 +7,7 @@ import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { SESSION_COOKIE, sessionTokenOf } from '../credentials.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps, SingleSignOn } from '../dependencies.ts'
 import { CAIRN_ERRORS } from '../errors.ts'
 import type { ApiRequest } from '../messages/request.ts'
@@ -24,7 +24,7 @@ import { isExternal } from '../../../core/auth/external-users.ts'
  * 6265 §8.5).
  */
 export function signInEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  const signIn = endpoint({
+  const signIn = apiEndpoint({
     route: 'POST /login',
     isAboutAccounts: true,
     parse: ({ params, agent, isSecure }) => ({
@@ -58,7 +58,7 @@ export function signInEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return withCookie(jsonReply({ ...me, session }), value, isSecure)
     },
   })
-  const renew = endpoint({
+  const renew = apiEndpoint({
     route: 'PUT /login',
     parse: parseSessionRequest,
     access: open,
@@ -82,7 +82,7 @@ export function signInEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function beginSsoEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /login/sso',
     parse: ({ params }) => optionalParam(params, 'returnTo'),
     access: open,
@@ -124,7 +124,11 @@ function invalidCredentials(): CairnError {
   return new CairnError('permission_denied', 'incorrect user name or password')
 }
 
-function withCookie(reply: HttpReply, value: string, isSecure: boolean): HttpReply {
+function withCookie<Reply extends HttpReply>(
+  reply: Reply,
+  value: string,
+  isSecure: boolean,
+): Reply {
   const secure = isSecure ? '; Secure' : ''
   const cookie = `${SESSION_COOKIE}=${value}; HttpOnly; SameSite=Strict${secure}`
   return { ...reply, headers: { 'set-cookie': cookie } }
@@ -132,7 +136,7 @@ function withCookie(reply: HttpReply, value: string, isSecure: boolean): HttpRep
 
 /** Returns the endpoint that describes the current user, their permissions and this server. */
 export function meEndpoint(deps: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /me',
     parse: ({ params }) => ({
       ref: optionalParam(params, 'serviceName') === '' ? undefined : parseServiceRef(params),
@@ -142,7 +146,7 @@ export function meEndpoint(deps: HttpDeps): AnyEndpoint {
       const me = await describeCaller(deps, grant)
       if (ref === undefined) return jsonReply(me)
       const mayReadService = grant.may({ verb: 'read', subject: 'naming', ...ref })
-      return jsonReply({ ...me, mayReadService } satisfies Me)
+      return jsonReply({ ...me, mayReadService })
     },
   })
 }

@@ -1,8 +1,4 @@
-import type {
-  CredentialClientsResponse,
-  User,
-  NewKeyResponse,
-} from '../../../api/administration.ts'
+import type { User } from '../../../api/administration.ts'
 import { parseAccountName, parseBcrypt, parseRoleName } from '../../../core/auth/ids.ts'
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
 import { bcryptSaltOf, isBcrypt, type Account } from '../../../core/auth/state.ts'
@@ -15,10 +11,9 @@ import {
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { md5 } from '../../../kernel/hash.ts'
 import { millis } from '../../../kernel/brand.ts'
-import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import type { HttpReply } from '../messages/send.ts'
 import { admin } from '../auth-actions.ts'
 import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
@@ -47,7 +42,7 @@ function accountEndpoints({
   accounts: accountEndpoints,
   accountAdmin,
 }: UserDeps): readonly AnyEndpoint[] {
-  const list = endpoint({
+  const list = apiEndpoint({
     route: 'GET /users',
     isAboutAccounts: true,
     parse: ({ params }) => optionalParam(params, 'username'),
@@ -62,7 +57,7 @@ function accountEndpoints({
       )
     },
   })
-  const create = endpoint({
+  const create = apiEndpoint({
     route: 'POST /users',
     isAboutAccounts: true,
     parse({ params }) {
@@ -88,7 +83,7 @@ function accountEndpoints({
       return EMPTY_JSON_REPLY
     },
   })
-  const remove = endpoint({
+  const remove = apiEndpoint({
     route: 'DELETE /users',
     isAboutAccounts: true,
     parse: parseUsername,
@@ -103,7 +98,7 @@ function accountEndpoints({
 }
 
 function clientsEndpoint({ credentialClients }: UserDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'GET /users/clients',
     isAboutAccounts: true,
     parse: ({ params }) => optionalParam(params, 'username'),
@@ -115,13 +110,13 @@ function clientsEndpoint({ credentialClients }: UserDeps): AnyEndpoint {
           return { account, key, address, program, last: new Date(at).toISOString() }
         }),
         silentMembers: silent,
-      } satisfies CredentialClientsResponse)
+      })
     },
   })
 }
 
 function passwordEndpoint({ sessions }: UserDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'PUT /users/password',
     isAboutAccounts: true,
     parse: (request) => ({
@@ -141,7 +136,7 @@ function passwordEndpoint({ sessions }: UserDeps): AnyEndpoint {
 }
 
 function keyEndpoints({ accountAdmin, clock }: UserDeps): readonly AnyEndpoint[] {
-  const add = endpoint({
+  const add = apiEndpoint({
     route: 'POST /users/keys',
     isAboutAccounts: true,
     parse: (request) => ({
@@ -154,10 +149,10 @@ function keyEndpoints({ accountAdmin, clock }: UserDeps): readonly AnyEndpoint[]
       const endsAt = days === undefined ? undefined : millis(clock.wall() + days * DAY_MS)
       const key = await accountAdmin.addKey(grant, name, { endsAt, note })
       if (key === undefined) throw userNotFound(name)
-      return jsonReply({ key, ends: isoDateOrNull(endsAt) } satisfies NewKeyResponse)
+      return jsonReply({ key, ends: isoDateOrNull(endsAt) })
     },
   })
-  const remove = endpoint({
+  const remove = apiEndpoint({
     route: 'DELETE /users/keys',
     isAboutAccounts: true,
     parse: (request) => ({ name: parseUsername(request), id: requiredParam(request.params, 'id') }),
@@ -203,7 +198,10 @@ function userToJson(account: Account, isAdmin: boolean): User {
   }
 }
 
-export function userChangeReply(outcome: 'done' | 'not_found', name: string): HttpReply {
+export function userChangeReply(
+  outcome: 'done' | 'not_found',
+  name: string,
+): typeof EMPTY_JSON_REPLY {
   if (outcome === 'not_found') throw userNotFound(name)
   return EMPTY_JSON_REPLY
 }

@@ -1,9 +1,9 @@
-import type { WebhooksResponse, WebhookJson, WebhookTestResponse } from '../../../api/webhooks.ts'
+import type { WebhookJson } from '../../../api/webhooks.ts'
 import { requiredParam } from '../../../core/nacos/params.ts'
 import { parseWebhookInput } from '../../../core/notify/webhook-definition.ts'
 import type { WebhookAdmin, WebhookStatus } from '../../../engine/notify/webhook-admin.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import { admin } from '../auth-actions.ts'
@@ -16,7 +16,7 @@ type WebhookDeps = Pick<HttpDeps, 'hookAdmin'>
  * never returned.
  */
 export function webhookEndpoints(deps: WebhookDeps): readonly AnyEndpoint[] {
-  const list = endpoint({
+  const list = apiEndpoint({
     route: 'GET /webhooks',
     parse: () => undefined,
     access: admin,
@@ -25,17 +25,17 @@ export function webhookEndpoints(deps: WebhookDeps): readonly AnyEndpoint[] {
       return jsonReply({
         webhooks: hooks.map(webhookToJson),
         silentMembers: silent,
-      } satisfies WebhooksResponse)
+      })
     },
   })
-  const put = endpoint({
+  const put = apiEndpoint({
     route: 'PUT /webhooks',
     parse: (request) => parseWebhookInput(request.text()),
     access: admin,
     handle: (webhook, grant) =>
       mapMaybePromise(requireWebhookAdmin(deps).put(grant, webhook), () => EMPTY_JSON_REPLY),
   })
-  const remove = endpoint({
+  const remove = apiEndpoint({
     route: 'DELETE /webhooks',
     parse: parseName,
     access: admin,
@@ -45,7 +45,7 @@ export function webhookEndpoints(deps: WebhookDeps): readonly AnyEndpoint[] {
         return EMPTY_JSON_REPLY
       }),
   })
-  const test = endpoint({
+  const test = apiEndpoint({
     route: 'POST /webhooks/test',
     parse: parseName,
     access: admin,
@@ -55,7 +55,7 @@ export function webhookEndpoints(deps: WebhookDeps): readonly AnyEndpoint[] {
       return jsonReply({
         taken: result.fault === undefined,
         fault: result.fault ?? null,
-      } satisfies WebhookTestResponse)
+      })
     },
   })
   return [list, put, remove, test]

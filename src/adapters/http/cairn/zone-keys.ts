@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import type { NewZoneKeyResponse, ZoneKeyListResponse } from '../../../api/records.ts'
 import { parseNamePattern } from '../../../core/auth/record-rights.ts'
 import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
@@ -9,7 +8,7 @@ import { booleanParam, optionalParam, requiredParam } from '../../../core/nacos/
 import { invalid } from '../../../kernel/errors.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 
 const ALGORITHM = 'hmac-sha256'
@@ -20,14 +19,13 @@ const ITEMS_MAX = 64
 
 /** Returns the endpoints behind `cairn zone key`. */
 export function zoneKeyEndpoints({ records }: HttpDeps): readonly AnyEndpoint[] {
-  const list = endpoint({
+  const list = apiEndpoint({
     route: 'GET /zone/keys',
     parse: () => undefined,
     access: admin,
-    handle: (_, grant) =>
-      jsonReply({ keys: records.keys.list(grant) } satisfies ZoneKeyListResponse),
+    handle: (_, grant) => jsonReply({ keys: records.keys.list(grant) }),
   })
-  const add = endpoint({
+  const add = apiEndpoint({
     route: 'POST /zone/key',
     parse: ({ params }) => ({
       name: parseKeyName(requiredParam(params, 'name')),
@@ -44,10 +42,10 @@ export function zoneKeyEndpoints({ records }: HttpDeps): readonly AnyEndpoint[] 
       const missedMembers = isWaiting ? await records.delivery.wait([]) : []
       const file = `key "${name}" {\n\talgorithm ${ALGORITHM};\n\tsecret "${secret}";\n};\n`
       const key = { name, algorithm: ALGORITHM, secret, file }
-      return jsonReply({ ...key, missedMembers } satisfies NewZoneKeyResponse)
+      return jsonReply({ ...key, missedMembers })
     },
   })
-  const remove = endpoint({
+  const remove = apiEndpoint({
     route: 'DELETE /zone/key',
     parse: ({ params }) => ({
       name: parseKeyName(requiredParam(params, 'name')),

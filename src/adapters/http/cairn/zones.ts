@@ -1,4 +1,4 @@
-import type { ZoneJson, ZoneListResponse } from '../../../api/records.ts'
+import type { ZoneJson } from '../../../api/records.ts'
 import { TYPE } from '../../../core/dns/protocol.ts'
 import { withSerial } from '../../../core/dns/stored/storage-format.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
@@ -9,22 +9,22 @@ import { invalid } from '../../../kernel/errors.ts'
 import { ignore } from '../../../kernel/errors.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { confirmOutcome, parseOptional, parseWriteFlags, readsRecords } from './records.ts'
 
 /** Returns the endpoints behind `cairn zone`. */
 export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  const list = endpoint({
+  const list = apiEndpoint({
     route: 'GET /zones',
     parse: () => undefined,
     access: readsRecords,
     async handle(_, grant) {
       const zones = await deps.records.queries.listZones(grant)
-      return jsonReply({ zones: zones.map(zoneToJson) } satisfies ZoneListResponse)
+      return jsonReply({ zones: zones.map(zoneToJson) })
     },
   })
-  const remove = endpoint({
+  const remove = apiEndpoint({
     route: 'DELETE /zone',
     parse: (http) => ({
       http,
@@ -43,7 +43,7 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function putEndpoint(deps: HttpDeps, method: 'POST' | 'PUT'): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: `${method} /zone`,
     parse: ({ params }) => ({
       apex: parseZoneName(requiredParam(params, 'name')),

@@ -8,7 +8,7 @@ import { md5 } from '../../../kernel/hash.ts'
 import { ArchiveLock } from './archive-lock.ts'
 import { exportConfigsEndpoint } from './import-export.ts'
 import { CONFIG_V3 } from './api-version.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { rawJsonReply } from '../messages/send.ts'
 
@@ -26,7 +26,7 @@ export function archiveEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
  * some. Nothing is published.
  */
 function unpackEndpoint({ archives, limits, clock }: HttpDeps): AnyEndpoint {
-  return endpoint({
+  return apiEndpoint({
     route: 'POST /configs/unpack',
     bytesMax: limits.bodyBytesMax,
     parse: (request) => ({

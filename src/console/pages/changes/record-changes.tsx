@@ -13,7 +13,7 @@ const LIMIT = 500
 /** Lists the changes of DNS records, which belong to no namespace and can be very frequent. */
 export function RecordChanges({ at }: { at: string }) {
   const params = { limit: LIMIT, at: at || undefined }
-  const query = useQuery<RecordHistoryResponse>('cairn/v1/records/history', params, POLL_MS)
+  const query = useQuery('GET /records/history', params, POLL_MS)
   return <QueryResult query={query}>{(history) => <ChangeTable {...history} />}</QueryResult>
 }
 

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { ChangeJson, ChangesResponse, HistoryResponse } from '../../../api/history.ts'
-import { apiGet } from '../../api/client.ts'
+import type { ChangeJson, HistoryResponse } from '../../../api/history.ts'
+import { callRoute } from '../../api/client.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { namespaceId } from '../../foundation/router.ts'
 
@@ -29,14 +29,14 @@ export function useChanges(at: string): ChangeList {
   const scope = { namespaceId: namespaceId.value }
   const [extended, setExtended] = useState<Pick<HistoryResponse, 'changes' | 'next'>>()
   const [isDisabled, setDisabled] = useState(false)
-  const stored = useQuery<HistoryResponse>(
-    isDisabled ? undefined : 'cairn/v1/history',
+  const stored = useQuery(
+    isDisabled ? undefined : 'GET /history',
     { ...scope, limit: INITIAL_LIMIT, at: at || undefined },
     () => at === '',
   )
   if (stored.refusal?.status === 404 && at === '' && !isDisabled) setDisabled(true)
-  const recent = useQuery<ChangesResponse>(
-    isDisabled ? 'cairn/v1/changes' : undefined,
+  const recent = useQuery(
+    isDisabled ? 'GET /changes' : undefined,
     { ...scope, limit: PAGE_LIMIT * PAGES_MAX },
     () => true,
   )
@@ -53,7 +53,7 @@ export function useChanges(at: string): ChangeList {
     let before = next
     for (let i = 0; i < PAGES_MAX && before !== null; i++) {
       const params: Record<string, string | number> = { ...scope, limit: PAGE_LIMIT, before }
-      const page = await apiGet<HistoryResponse>('cairn/v1/history', params)
+      const page = await callRoute('GET /history', params)
       all.push(...page.changes)
       before = page.next
     }

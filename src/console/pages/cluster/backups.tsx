@@ -1,4 +1,3 @@
-import type { BackupsResponse } from '../../../api/administration.ts'
 import { authorizedUrl } from '../../api/client.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Panel } from '../../components/panel.tsx'
@@ -13,7 +12,7 @@ const LISTED_MAX = 5
 /** Offers downloads of a fresh backup of all durable data and of the recent daily backups. */
 export function BackupPanel() {
   const texts = backupTexts()
-  const query = useQuery<BackupsResponse>('cairn/v1/backups', { limit: LISTED_MAX })
+  const query = useQuery('GET /backups', { limit: LISTED_MAX })
   const { value } = query
   return (
     <Panel title={texts.title} end={value?.dailyAt && texts.everyDay(value.dailyAt)}>
@@ -54,7 +53,7 @@ function Download({ label, name }: { label: string; name: string | undefined }) 
   return (
     <a
       class="button small"
-      href={authorizedUrl('cairn/v1/backup', { name })}
+      href={authorizedUrl('GET /backup', { name })}
       download={name ?? 'cairn.backup'}
     >
       {texts.download}

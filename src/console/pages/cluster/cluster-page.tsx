@@ -32,11 +32,7 @@ export function ClusterPage() {
 }
 
 function Members() {
-  const query = useQuery<ClusterResponse>(
-    'cairn/v1/cluster',
-    {},
-    ({ subject }) => subject === 'member',
-  )
+  const query = useQuery('GET /cluster', {}, ({ subject }) => subject === 'member')
   usePolling(query.refetch, POLL_MS)
   return (
     <QueryResult query={query}>

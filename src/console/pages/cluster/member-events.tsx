@@ -1,4 +1,3 @@
-import type { ChangesResponse } from '../../../api/history.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo, namespaceId } from '../../foundation/router.ts'
 import { ChangeFeed } from '../../components/change-feed.tsx'
@@ -17,8 +16,8 @@ const FETCH_LIMIT = 1_000
 /** Lists recent events in which members became unreachable or recovered. */
 export function MemberEvents() {
   const texts = clusterTexts()
-  const query = useQuery<ChangesResponse>(
-    'cairn/v1/changes',
+  const query = useQuery(
+    'GET /changes',
     { namespaceId: namespaceId.value, limit: FETCH_LIMIT },
     ({ subject }) => subject === 'member',
   )

@@ -1,9 +1,9 @@
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
-import { CONFIG_API, fetchConfig } from '../config-list/publish.ts'
+import { fetchConfig } from '../config-list/publish.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 import { useEdit } from '../../components/use-edit.ts'
@@ -42,7 +42,7 @@ export function DetailsDialog({ editor, about = NO_DETAILS, onClose }: Props) {
   })
   const send = async (to: Details, { description, app, labels }: Details): Promise<void> => {
     const expected = JSON.stringify({ description, app, labels })
-    await apiSend('PUT', `${CONFIG_API}/details`, { ...configId, ...toFields(to), expected })
+    await callRoute('PUT /config/details', { ...configId, ...toFields(to), expected })
     setConfig(await fetchConfig(configId))
   }
   const save = async ({ desc = '', app = '', tags = '' }: FormValues): Promise<void> => {

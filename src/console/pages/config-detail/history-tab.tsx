@@ -1,5 +1,5 @@
-import type { ConfigText, ConfigVersion } from '../../../api/configs.ts'
-import { apiGet } from '../../api/client.ts'
+import type { ConfigVersionResponse, ConfigVersion } from '../../../api/configs.ts'
+import { callRoute } from '../../api/client.ts'
 import { mayWriteConfigs, otherNamespaces } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, deferredGoTo, linkTo, updateRouteQuery } from '../../foundation/router.ts'
@@ -9,7 +9,6 @@ import { Button } from '../../components/button.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { Time } from '../../components/time.tsx'
-import { CONFIG_API } from '../config-list/publish.ts'
 import { configsTexts } from '../config-list/texts.ts'
 import { VersionDiff, type TitledText } from './version-diff.tsx'
 import { grayTexts } from './gray-texts.ts'
@@ -158,8 +157,8 @@ async function restoreAsDraft(editor: ConfigEditor, number: number): Promise<voi
   const { configId, draft, setDraft, now } = editor
   const navigate = deferredGoTo()
   const load = async (): Promise<void> => {
-    const old = await apiGet<ConfigText>(`${CONFIG_API}/version`, { ...configId, number })
-    const { content, type, encryptedDataKey } = old
+    const old = await callRoute('GET /config/version', { ...configId, number })
+    const { content, type = 'text', encryptedDataKey = '' } = old
     const restored = findChangedAttributes(editor, number)
     setDraft({
       base: now,
@@ -203,9 +202,9 @@ function VersionComparison({
   const { configId } = editor
   const latest = formalVersionOf(editor.versions, editor.now.md5)
   const numberOf = (text: string): number => Number(text === NOW ? latest : text)
-  const path = `${CONFIG_API}/version`
-  const before = useQuery<ConfigText>(path, { ...configId, number: numberOf(from) }, 'once')
-  const after = useQuery<ConfigText>(path, { ...configId, number: numberOf(to) }, 'once')
+  const route = 'GET /config/version'
+  const before = useQuery(route, { ...configId, number: numberOf(from) }, 'once')
+  const after = useQuery(route, { ...configId, number: numberOf(to) }, 'once')
   const back = linkTo(['configs', configId.groupName, configId.dataId, 'history'])
   const number = numberOf(from)
   return (
@@ -226,7 +225,11 @@ function VersionComparison({
         {(old) => (
           <QueryResult query={after}>
             {(next) => (
-              <VersionDiff before={toTitledText(old)} after={toTitledText(next)} type={next.type} />
+              <VersionDiff
+                before={toTitledText(old)}
+                after={toTitledText(next)}
+                type={next.type ?? 'text'}
+              />
             )}
           </QueryResult>
         )}
@@ -235,7 +238,7 @@ function VersionComparison({
   )
 }
 
-function toTitledText({ number, by, at, content }: ConfigText): TitledText {
+function toTitledText({ number, by, at, content }: ConfigVersionResponse): TitledText {
   const note = [by === null ? '' : configsTexts().by(by), new Date(at).toLocaleDateString()]
   return {
     title: configTexts().version(number),

@@ -1,9 +1,9 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { PromotionPreviewResponse } from '../../../api/configs.ts'
-import { apiGet, ApiRequestError, apiSend, type ApiParams } from '../../api/client.ts'
+import { callRoute, ApiRequestError, type ApiParams } from '../../api/client.ts'
 import { FormDialog } from '../../components/form-dialog.tsx'
 import { grayReleasesOf, saveGrayRelease, type GrayRelease } from '../config-list/gray-releases.ts'
-import { CONFIG_API, fetchConfig, type ConfigIdParams } from '../config-list/publish.ts'
+import { fetchConfig, type ConfigIdParams } from '../config-list/publish.ts'
 import { CHOICES, ConflictChoices, resolvedText, type Choice } from './conflict.tsx'
 import { grayTexts } from './gray-texts.ts'
 import { mergeThreeWay, type MergeSection } from './merge.ts'
@@ -26,7 +26,7 @@ export async function fetchPromotion(
   release: GrayRelease,
 ): Promise<Promotion> {
   const params = paramsOf(configId, release)
-  return { ...(await apiGet<PromotionPreviewResponse>(`${CONFIG_API}/promotion`, params)), release }
+  return { ...(await callRoute('GET /config/promotion', params)), release }
 }
 
 function paramsOf(configId: ConfigIdParams, { target: { tag } }: GrayRelease): ApiParams {
@@ -156,9 +156,8 @@ async function promote(
     saveGrayRelease(configId, release),
   ])
   ownContent.current = content
-  await apiSend(
-    'POST',
-    `${CONFIG_API}/${merged === undefined ? 'promote' : 'merge'}`,
+  await callRoute(
+    merged === undefined ? 'POST /config/promote' : 'POST /config/merge',
     {
       ...paramsOf(configId, release),
       md5: gray.md5,

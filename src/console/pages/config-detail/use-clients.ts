@@ -3,7 +3,7 @@ import type { ConfigClientsResponse } from '../../../api/configs.ts'
 import type { ChangeJson } from '../../../api/history.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
-import { CONFIG_API, type ConfigIdParams } from '../config-list/publish.ts'
+import type { ConfigIdParams } from '../config-list/publish.ts'
 
 /** Poll interval while clients are switching versions. */
 const FAST_POLL_MS = 2_000
@@ -29,11 +29,7 @@ export function useConfigClients(
   configId: ConfigIdParams,
   isRelevant: (change: ChangeJson) => boolean,
 ): QueryState<ConfigClientsResponse> {
-  const query = useQuery<ConfigClientsResponse>(
-    `${CONFIG_API}/clients`,
-    { ...configId },
-    isRelevant,
-  )
+  const query = useQuery('GET /config/clients', { ...configId }, isRelevant)
   const [state, setState] = useState<ClientsState>()
   const { value, refetch } = query
   useEffect(() => {

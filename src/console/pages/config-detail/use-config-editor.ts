@@ -1,14 +1,9 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type {
-  ConfigResponse,
-  ConfigClientsResponse,
-  ConfigVersion,
-  ConfigVersions,
-} from '../../../api/configs.ts'
+import type { ConfigResponse, ConfigClientsResponse, ConfigVersion } from '../../../api/configs.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
-import { CONFIG_API, fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
+import { fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
 import {
   grayReleasesOf,
   stopGrayReleases,
@@ -75,13 +70,9 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
   const { groupName, dataId } = configId
   const isRelevant = ({ subject, group, name }: { subject: string; group: string; name: string }) =>
     subject === 'config' && (name === '' || (group === groupName && name === dataId))
-  const query = useQuery<ConfigResponse>(CONFIG_API, { ...configId }, isRelevant)
+  const query = useQuery('GET /config', { ...configId }, isRelevant)
   const config = query.value
-  const history = useQuery<ConfigVersions>(
-    `${CONFIG_API}/versions`,
-    { ...configId, limit: VERSIONS_MAX },
-    isRelevant,
-  )
+  const history = useQuery('GET /config/versions', { ...configId, limit: VERSIONS_MAX }, isRelevant)
   const versionNow = config?.published?.number
   // Slow queries are refetched less often, so the history may lag behind the config.
   useEffect(() => {

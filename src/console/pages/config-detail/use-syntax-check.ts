@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { SyntaxCheckResponse } from '../../../api/configs.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { namespace } from '../../api/me.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { language } from '../../i18n.ts'
@@ -81,7 +81,7 @@ async function check(dataId: string, text: ConfigDraft | DraftBase): Promise<Syn
   if (!CHECKED_TYPES.has(type) || dataKey)
     return { isChecked: false, mistakes: [], isTooLarge: false, isRejected: false }
   const params = { dataId, type, content: text.content }
-  const response = await apiSend<SyntaxCheckResponse>('POST', 'cairn/v1/config/check', params)
+  const response = await callRoute('POST /config/check', params)
   const isTooLarge = !response.isChecked
   const isRejected = isStrict && (isTooLarge || response.mistakes.length > 0)
   return { ...localizeSyntaxErrors(response), isTooLarge, isRejected }

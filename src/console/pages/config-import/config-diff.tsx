@@ -1,13 +1,11 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiGet } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { namespaceName } from '../../api/me.ts'
 import { currentRoute, linkTo, namespaceId } from '../../foundation/router.ts'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { VersionDiff, type TitledText } from '../config-detail/version-diff.tsx'
 import { configTexts } from '../config-detail/texts.ts'
-import { CONFIG_API } from '../config-list/publish.ts'
 import { configRowKey } from '../config-list/sort-and-filter.ts'
 import type { ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
@@ -79,7 +77,7 @@ async function loadSides(name: string, source: ImportSource): Promise<Sides> {
   const [groupName = '', dataId = ''] = name.split('/')
   const offer = source.offers.find((entry) => configRowKey(entry) === name)
   const [local, remote] = await Promise.all([
-    apiGet<ConfigResponse>(CONFIG_API, { namespaceId: namespaceId.value, groupName, dataId }),
+    callRoute('GET /config', { namespaceId: namespaceId.value, groupName, dataId }),
     offer && source.read(offer),
   ])
   const { published } = local

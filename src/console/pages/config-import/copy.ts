@@ -1,9 +1,9 @@
 import { signal } from '@preact/signals'
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiGet } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
-import { CONFIG_API, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
+import { postConfig, type ConfigIdParams } from '../config-list/publish.ts'
 import { revertConfig } from '../config-list/revert.ts'
 import type { CopyOperation, ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
@@ -28,7 +28,7 @@ export function stopCopying(): void {
 /** Returns a function that reads configs from a namespace. */
 export function namespaceReader(namespaceId: string): ImportSource['read'] {
   return ({ group, name }) =>
-    apiGet<ConfigResponse>(CONFIG_API, { namespaceId, groupName: group, dataId: name })
+    callRoute('GET /config', { namespaceId, groupName: group, dataId: name })
 }
 
 /**
@@ -97,7 +97,7 @@ async function copy(
   message: string,
 ): Promise<CopyRecord> {
   const texts = importTexts()
-  const before = await apiGet<ConfigResponse>(CONFIG_API, { ...configId })
+  const before = await callRoute('GET /config', { ...configId })
   const { about, published } = offer === undefined ? {} : await read(offer)
   const expected = local?.md5 ?? ''
   const isStale = !published || published.md5 !== offer?.md5

@@ -1,6 +1,5 @@
 import { signal } from '@preact/signals'
-import type { UnpackResponse } from '../../../api/configs.ts'
-import { upload, buildApiUrl } from '../../api/client.ts'
+import { upload } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError, readOnlyReason } from '../../components/error-toast.ts'
@@ -23,8 +22,8 @@ interface OpenedArchive extends ImportSource {
 const archive = signal<OpenedArchive | undefined>(undefined)
 
 async function openArchive(file: File): Promise<void> {
-  const url = buildApiUrl('cairn/v1/configs/unpack', { namespaceId: namespaceId.value })
-  const { configs, others: skipped } = await upload<UnpackResponse>(url, file)
+  const params = { namespaceId: namespaceId.value }
+  const { configs, others: skipped } = await upload('POST /configs/unpack', params, file)
   const byKey = new Map(configs.map((config) => [configRowKey(config), config]))
   archive.value = {
     number: (archive.value?.number ?? 0) + 1,

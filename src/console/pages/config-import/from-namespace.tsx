@@ -1,6 +1,5 @@
 import { useMemo } from 'preact/hooks'
 import type { Me } from '../../../api/administration.ts'
-import type { ConfigListResponse } from '../../../api/configs.ts'
 import { me, namespaceLabel, otherNamespaces } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
@@ -44,7 +43,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
   const name = namespaceLabel(id)
   const isRenamed = names !== undefined && hasRenames(names)
   const texts = importTexts()
-  const sourceQuery = useQuery<ConfigListResponse>('cairn/v1/configs', { namespaceId: id }, 'once')
+  const sourceQuery = useQuery('GET /configs', { namespaceId: id }, 'once')
   const { path, query } = currentRoute.value
   const reversed = { namespace: id, from: namespaceId.value || 'public', chosen: '' }
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })

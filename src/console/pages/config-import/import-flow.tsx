@@ -1,6 +1,5 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { ConfigListResponse } from '../../../api/configs.ts'
 import { mayWriteConfigs, namespaceName } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
@@ -35,8 +34,8 @@ interface Props {
 }
 
 function useLocalConfigs() {
-  return useQuery<ConfigListResponse>(
-    'cairn/v1/configs',
+  return useQuery(
+    'GET /configs',
     { namespaceId: namespaceId.value },
     ({ subject }) => subject === 'config',
   )

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { ConfigRow } from '../../../api/configs.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { namespaceId } from '../../foundation/router.ts'
@@ -84,6 +84,6 @@ async function deleteInBatches(nsId: string, rows: readonly ConfigRow[]): Promis
   for (let at = 0; at < rows.length; at += BATCH_SIZE) {
     const ids = rows.slice(at, at + BATCH_SIZE).map(({ id }) => id)
     const params = { namespaceId: nsId, ids: ids.join(',') }
-    await apiSend('DELETE', 'nacos/v3/admin/cs/config/batch', params)
+    await callRoute('DELETE /nacos/v3/admin/cs/config/batch', params)
   }
 }

@@ -37,8 +37,8 @@ export function ConfigsPage() {
   const { query } = currentRoute.value
   const isLong = (namespace.value?.configs ?? 0) > LISTED_MAX
   const { search, group, app, tag } = configFiltersOf(query)
-  const result = useQuery<ConfigListResponse>(
-    'cairn/v1/configs',
+  const result = useQuery(
+    'GET /configs',
     {
       namespaceId: namespaceId.value,
       text: query.get('text') ?? '',

@@ -1,10 +1,10 @@
-import type { ConfigResponse, ConfigClientsResponse } from '../../../api/configs.ts'
-import { apiGet } from '../../api/client.ts'
+import type { ConfigResponse } from '../../../api/configs.ts'
+import { callRoute } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
 import { grayReleasesOf, stopGrayReleases, type SavedGrayRelease } from './gray-releases.ts'
-import { CONFIG_API, fetchConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
+import { fetchConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
 import { restartGrayReleases, revertConfig } from './revert.ts'
 import { stopThenDelete } from './stop-then-delete.ts'
 import { configsTexts } from './texts.ts'
@@ -51,7 +51,7 @@ export async function confirmAndDeleteConfig(
  */
 async function countClients(configId: ConfigIdParams): Promise<number | undefined> {
   try {
-    const { clients, isWhole } = await apiGet<ConfigClientsResponse>(`${CONFIG_API}/clients`, {
+    const { clients, isWhole } = await callRoute('GET /config/clients', {
       ...configId,
     })
     return clients.length > 0 || isWhole ? clients.length : undefined

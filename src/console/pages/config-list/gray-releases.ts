@@ -1,12 +1,6 @@
 import type { ConfigResponse, ConfigRow, ConfigText, ReleaseInfo } from '../../../api/configs.ts'
-import { apiGet } from '../../api/client.ts'
-import {
-  CONFIG_API,
-  fetchConfig,
-  sendGrayStop,
-  type ConfigIdParams,
-  type GrayTarget,
-} from './publish.ts'
+import { callRoute } from '../../api/client.ts'
+import { fetchConfig, sendGrayStop, type ConfigIdParams, type GrayTarget } from './publish.ts'
 
 /** A beta or tagged release, which only some clients receive. */
 export interface GrayRelease extends ReleaseInfo {
@@ -43,9 +37,7 @@ export async function saveGrayRelease(
   if (release === undefined) return undefined
   const { tag } = release.target
   const text =
-    tag === undefined
-      ? config.trial
-      : await apiGet<ConfigText>(`${CONFIG_API}/tagged`, { ...configId, tag })
+    tag === undefined ? config.trial : await callRoute('GET /config/tagged', { ...configId, tag })
   return text === null ? undefined : { ...release, ...text }
 }
 

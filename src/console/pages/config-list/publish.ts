@@ -1,5 +1,5 @@
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiGet, ApiRequestError, apiSend } from '../../api/client.ts'
+import { callRoute, ApiRequestError } from '../../api/client.ts'
 import { configsTexts } from './texts.ts'
 
 /** Identifies a config, in the form of request parameters. */
@@ -8,11 +8,6 @@ export interface ConfigIdParams {
   readonly groupName: string
   readonly dataId: string
 }
-
-/** The API path for reading one config. */
-export const CONFIG_API = 'cairn/v1/config'
-const PUBLISH_API = 'nacos/v3/admin/cs/config'
-const BETA_API = 'nacos/v3/admin/cs/config/beta'
 
 /** The clients of a gray release: those at some addresses (beta), or those with a tag. */
 export type GrayTarget =
@@ -34,7 +29,7 @@ export interface ConfigPublishForm {
 }
 
 export function fetchConfig(configId: ConfigIdParams): Promise<ConfigResponse> {
-  return apiGet<ConfigResponse>(CONFIG_API, { ...configId })
+  return callRoute('GET /config', { ...configId })
 }
 
 /** Publishes a config. Rejects with 409 if another user has published in the meantime. */
@@ -58,7 +53,7 @@ export async function postConfig(
     appName: about?.app,
     configTags: about?.labels.join(','),
   }
-  await apiSend('POST', PUBLISH_API, params, {
+  await callRoute('POST /nacos/v3/admin/cs/config', params, {
     ...(expectedMd5 === '' ? { 'if-none-match': '*' } : { casmd5: expectedMd5 }),
     ...(addresses === undefined ? {} : { betaips: addresses.join(',') }),
   }).catch((error: unknown) => {
@@ -69,9 +64,14 @@ export async function postConfig(
 }
 
 export async function sendConfigDelete(configId: ConfigIdParams): Promise<void> {
-  await apiSend('DELETE', PUBLISH_API, { ...configId })
+  await callRoute('DELETE /nacos/v3/admin/cs/config', { ...configId })
 }
 
 export async function sendGrayStop(configId: ConfigIdParams, { tag }: GrayTarget): Promise<void> {
-  await apiSend('DELETE', tag === undefined ? BETA_API : PUBLISH_API, { ...configId, tag })
+  await callRoute(
+    tag === undefined
+      ? 'DELETE /nacos/v3/admin/cs/config/beta'
+      : 'DELETE /nacos/v3/admin/cs/config',
+    { ...configId, tag },
+  )
 }

@@ -18,7 +18,7 @@ const IDS_MAX = 1_000
 function exportConfigs(ids: readonly string[]): void {
   if (ids.length > IDS_MAX) return toast(configsTexts().tooMany(IDS_MAX))
   const params = { namespaceId: namespaceId.value, ids: ids.join(',') }
-  void toastOnError(download('cairn/v1/configs/export', params))
+  void toastOnError(download('POST /configs/export', params))
 }
 
 /** The listener, compare, export and import buttons of the config list. */

@@ -44,8 +44,8 @@ export function ListenersByAddressPage() {
 
 function ListenedConfigs({ address }: { address: string }) {
   const texts = listenedTexts()
-  const query = useQuery<ListenedConfigsResponse>(
-    'cairn/v1/configs/listened',
+  const query = useQuery(
+    'GET /configs/listened',
     { namespaceId: namespaceId.value, ip: address },
     ({ subject }) => subject === 'config',
   )

@@ -1,5 +1,5 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
-import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
+import type { ServiceSummaryJson } from '../../../api/services.ts'
 import { me, namespaceLabel, namespaceName } from '../../api/me.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId } from '../../foundation/router.ts'
@@ -63,8 +63,8 @@ interface LookupProps {
 
 function Lookup({ name, type, client }: LookupProps) {
   const { isLoading, services } = useServiceMatch(name)
-  const query: QueryState<DnsExplainResponse> = useQuery<DnsExplainResponse>(
-    isLoading ? undefined : 'cairn/v1/dns/explain',
+  const query: QueryState<DnsExplainResponse> = useQuery(
+    isLoading ? undefined : 'GET /dns/explain',
     { name: services[0]?.dns ?? name, type, client, typed: true },
     ({ subject, group, name: changed }) =>
       changed === '' ||
@@ -128,8 +128,7 @@ function ScopeNote({
 function ExampleNames() {
   const texts = dnsTexts()
   const params = { namespaceId: namespaceId.value, limit: EXAMPLE_COUNT }
-  const services =
-    useQuery<ServiceListResponse>('cairn/v1/services', params, 'once').value?.services ?? []
+  const services = useQuery('GET /services', params, 'once').value?.services ?? []
   if (services.length === 0) return null
   return (
     <p class="quiet offers">

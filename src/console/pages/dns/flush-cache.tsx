@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { CacheFlushResponse } from '../../../api/dns.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
@@ -33,11 +32,7 @@ export function FlushCache({ isDown }: { readonly isDown: boolean }) {
 /** Rejects if a member was missed, which keeps the dialog open for another try. */
 async function flush(name: string): Promise<void> {
   const texts = forwardingTexts()
-  const { members, missedMembers } = await apiSend<CacheFlushResponse>(
-    'DELETE',
-    'cairn/v1/dns/cache',
-    { name },
-  )
+  const { members, missedMembers } = await callRoute('DELETE /dns/cache', { name })
   if (missedMembers.length > 0) throw new Error(texts.missed(missedMembers))
   toast(texts.flushed(members.reduce((sum, { dropped }) => sum + dropped, 0)))
 }

@@ -16,7 +16,7 @@ const ICONS = { well: 'well', unused: 'off', silent: 'bad', looping: 'bad' } as 
 /** Lists the upstream DNS servers and their health. */
 export function ForwardingPanel() {
   const texts = forwardingTexts()
-  const query = useQuery<ForwardingResponse>('cairn/v1/dns/forwarding', {}, POLL_MS)
+  const query = useQuery('GET /dns/forwarding', {}, POLL_MS)
   const { hits = 0, misses = 0 } = query.value?.cache ?? {}
   const isDown = (query.value?.routes ?? []).some(
     ({ servers, down }) => down.length > 0 && down.length === servers.length,

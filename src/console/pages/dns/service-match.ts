@@ -1,4 +1,4 @@
-import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
+import type { ServiceSummaryJson } from '../../../api/services.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { namespaceId } from '../../foundation/router.ts'
@@ -19,8 +19,8 @@ interface ServiceMatch {
 export function useServiceMatch(text: string): ServiceMatch {
   const isDnsName = text.endsWith('.') || text.toLowerCase().endsWith(`.${me.value?.zone}`)
   const search = text.includes('@@') ? text : `@@${text}`
-  const { value, refusal } = useQuery<ServiceListResponse>(
-    isDnsName ? undefined : 'cairn/v1/services',
+  const { value, refusal } = useQuery(
+    isDnsName ? undefined : 'GET /services',
     { namespaceId: namespaceId.value, search, limit: CANDIDATES_MAX },
     'once',
   )

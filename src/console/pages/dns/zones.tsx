@@ -16,7 +16,7 @@ const POLL_MS = 5_000
  */
 export function ZonesPanel() {
   const texts = zoneTexts()
-  const query = useQuery<ZonesResponse>('cairn/v1/dns/zones', {}, POLL_MS)
+  const query = useQuery('GET /dns/zones', {}, POLL_MS)
   const { zone = '', namespaces = [] } = me.value ?? {}
   const services = namespaces.reduce((sum, entry) => sum + entry.services, 0)
   return (

@@ -1,10 +1,9 @@
 import type {
   HostInstanceJson,
   HostAddressJson,
-  HostResponse,
   WholeHostDrainResponse,
 } from '../../../api/hosts.ts'
-import { apiSend, apiGet } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { runBulkJob } from '../../components/bulk-job.tsx'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
@@ -14,8 +13,6 @@ import { sendInstanceAction, isDisabled, hasOwnDrain } from '../service-detail/i
 import { listOf } from '../service-list/texts.ts'
 import { hostTexts } from './texts.ts'
 import { describeSiteRisks } from '../../components/site-risks.ts'
-
-const HOST_DRAIN_API = 'cairn/v1/hosts/drain'
 
 type Instances = readonly HostInstanceJson[]
 
@@ -49,7 +46,7 @@ export function describeDrain(targets: Instances): string {
 /** Drains a host from DNS and Nacos clients. Rejects if nothing could be changed. */
 export async function drainHost(ip: string, keep: boolean, refetch: () => void): Promise<void> {
   const texts = hostTexts()
-  const response = await apiSend<WholeHostDrainResponse>('POST', HOST_DRAIN_API, {
+  const response = await callRoute('POST /hosts/drain', {
     ip,
     keep,
     allowEmpty: keep,
@@ -70,7 +67,7 @@ export async function drainHost(ip: string, keep: boolean, refetch: () => void):
 /** Ends a host's drain. */
 export async function restoreHost(ip: string, refetch: () => void): Promise<void> {
   const texts = hostTexts()
-  const response = await apiSend<WholeHostDrainResponse>('DELETE', HOST_DRAIN_API, { ip })
+  const response = await callRoute('DELETE /hosts/drain', { ip })
   refetch()
   const { all, done, failure } = await readOutcome(ip, response)
   const draining = done.filter(hasOwnDrain).length
@@ -91,7 +88,7 @@ async function readOutcome(
   ip: string,
   { instances }: WholeHostDrainResponse,
 ): Promise<{ readonly all: Instances; readonly done: Instances; readonly failure: string }> {
-  const { instances: all } = await apiGet<HostResponse>('cairn/v1/host', { ip })
+  const { instances: all } = await callRoute('GET /host', { ip })
   const keys = new Set(instances.filter(({ error }) => error === undefined).map(hostRowKey))
   const errors = instances.flatMap(({ error }) => error?.message ?? [])
   const done = all.filter((instance) => keys.has(hostRowKey(instance)))

@@ -40,8 +40,8 @@ function namespaceOf({ namespace }: HostInstanceJson) {
 /** Lists the instances on one address in all namespaces, and drains them together. */
 export function HostPage({ host }: { host: string }) {
   const texts = hostTexts()
-  const query = useQuery<HostResponse>(
-    'cairn/v1/host',
+  const query = useQuery(
+    'GET /host',
     { ip: host },
     ({ subject }) => subject === 'instance' || subject === 'service',
   )

@@ -23,11 +23,7 @@ export function HostsPage({ path: [host] }: { path: readonly string[] }) {
 function HostList() {
   const texts = hostTexts()
   const search = currentRoute.value.query.get('search') ?? ''
-  const query = useQuery<HostListResponse>(
-    'cairn/v1/hosts',
-    { search },
-    ({ subject }) => subject === 'instance',
-  )
+  const query = useQuery('GET /hosts', { search }, ({ subject }) => subject === 'instance')
   // Poll, because change events cover only the selected namespace.
   usePolling(query.refetch, POLL_MS)
   return (

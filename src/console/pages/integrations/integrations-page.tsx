@@ -1,6 +1,6 @@
 import type { BridgeJson } from '../../../api/bridges.ts'
-import type { WebhookJson, WebhookTestResponse } from '../../../api/webhooks.ts'
-import { apiSend } from '../../api/client.ts'
+import type { WebhookJson } from '../../../api/webhooks.ts'
+import { callRoute } from '../../api/client.ts'
 import { me } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
@@ -191,6 +191,6 @@ function WebhookStatus({ fault, lastSent }: WebhookJson) {
 
 async function testWebhook(name: string): Promise<void> {
   const texts = integrationsTexts()
-  const { fault } = await apiSend<WebhookTestResponse>('POST', 'cairn/v1/webhooks/test', { name })
+  const { fault } = await callRoute('POST /webhooks/test', { name })
   toast(fault === null ? texts.testPassed(name) : texts.testFailed(name, fault))
 }

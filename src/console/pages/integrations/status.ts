@@ -7,14 +7,14 @@ const POLL_MS = 10_000
 
 /** Polls the status of all bridges. Sends no request unless the user is an administrator. */
 export function useBridges(): QueryState<readonly BridgeJson[]> {
-  const path = me.value?.isAdmin === true ? 'cairn/v1/bridges' : undefined
-  const query = useQuery<readonly BridgeJson[]>(path, { queryHolders: true }, POLL_MS)
+  const route = me.value?.isAdmin === true ? 'GET /bridges' : undefined
+  const query = useQuery(route, { queryHolders: true }, POLL_MS)
   return query
 }
 
 /** Polls the status of all webhooks. Sends no request unless the user is an administrator. */
 export function useWebhooks(): QueryState<WebhooksResponse> {
-  const path = me.value?.isAdmin === true ? 'cairn/v1/webhooks' : undefined
-  const query = useQuery<WebhooksResponse>(path, {}, POLL_MS)
+  const route = me.value?.isAdmin === true ? 'GET /webhooks' : undefined
+  const query = useQuery(route, {}, POLL_MS)
   return query
 }

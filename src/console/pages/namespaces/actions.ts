@@ -1,5 +1,4 @@
-import type { AccessResponse } from '../../../api/administration.ts'
-import { apiGet, ApiRequestError, apiSend } from '../../api/client.ts'
+import { callRoute, ApiRequestError } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -7,7 +6,6 @@ import type { FormValues } from '../../components/form-dialog.tsx'
 import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
 
-const NAMESPACE_API = 'nacos/v3/admin/core/namespace'
 const NAMESPACE_EXISTS = 22002
 const GRANTS_MAX = 5
 
@@ -17,7 +15,7 @@ export async function submitNewNamespace({
   description = '',
 }: FormValues): Promise<void> {
   const grants = id === '' ? '' : await describeGrants(id)
-  await apiSend('POST', NAMESPACE_API, {
+  await callRoute('POST /nacos/v3/admin/core/namespace', {
     namespaceName: name,
     customNamespaceId: id,
     namespaceDesc: description,
@@ -28,8 +26,7 @@ export async function submitNewNamespace({
 
 /** Returns a namespace with its stored name and description. Rejects with 404 if it has none. */
 export async function fetchNamespace(space: NamespaceListItem): Promise<NamespaceListItem> {
-  type Stored = { readonly data: { namespaceShowName: string; namespaceDesc: string } }
-  const { data } = await apiGet<Stored>(NAMESPACE_API, { namespaceId: space.id })
+  const { data } = await callRoute('GET /nacos/v3/admin/core/namespace', { namespaceId: space.id })
   return {
     ...space,
     name: data.namespaceShowName,
@@ -48,7 +45,10 @@ export async function submitNamespaceRename(
   const about = { namespaceName: name, namespaceDesc: description }
   const expected = JSON.stringify({ name: from.name, description: from.description })
   try {
-    await apiSend(isCreated ? 'PUT' : 'POST', NAMESPACE_API, { ...idParams, ...about, expected })
+    await callRoute(
+      isCreated ? 'PUT /nacos/v3/admin/core/namespace' : 'POST /nacos/v3/admin/core/namespace',
+      { ...idParams, ...about, expected },
+    )
   } catch (error) {
     // Nacos' API reports an existing namespace with status 400.
     const exists = error instanceof ApiRequestError && error.nacosCode === NAMESPACE_EXISTS
@@ -72,13 +72,13 @@ export async function submitAlias(
   from: string,
 ): Promise<void> {
   const expected = JSON.stringify({ alias: from })
-  await apiSend('PUT', 'cairn/v1/namespace/alias', { namespaceId: id, alias, expected })
+  await callRoute('PUT /namespace/alias', { namespaceId: id, alias, expected })
   await loadMe()
   toast(namespacesTexts().saved(name))
 }
 
 export async function submitNamespaceDelete({ id, name }: NamespaceListItem): Promise<void> {
-  await apiSend('DELETE', NAMESPACE_API, { namespaceId: id })
+  await callRoute('DELETE /nacos/v3/admin/core/namespace', { namespaceId: id })
   const grants = await describeGrants(id)
   await loadMe()
   const texts = namespacesTexts()
@@ -89,7 +89,7 @@ export async function submitNamespaceDelete({ id, name }: NamespaceListItem): Pr
 
 /** Names the roles that apply to a namespace that is not created. Returns '' if there are none. */
 async function describeGrants(id: string): Promise<string> {
-  const { leftoverGrants = [] } = await apiGet<AccessResponse>('cairn/v1/access', {})
+  const { leftoverGrants = [] } = await callRoute('GET /access', {})
   const grants = leftoverGrants
     .filter(({ namespace }) => namespace === id)
     .map(({ account, role }) => `${account} (${role})`)
@@ -102,7 +102,7 @@ export async function setStrict({ id, name }: NamespaceListItem, value: boolean)
   const texts = namespacesTexts()
   const apply = async (next: boolean): Promise<boolean> => {
     const isDone = await toastOnError(
-      apiSend('PUT', 'cairn/v1/namespace/strict', { namespaceId: id, value: next }),
+      callRoute('PUT /namespace/strict', { namespaceId: id, value: next }),
     )
     await loadMe()
     return isDone

@@ -1,15 +1,5 @@
 import type { Me } from '../../../api/administration.ts'
-
-/**
- * Response of `GET /nacos/v3/admin/core/namespace/list`: the explicitly created namespaces, in the
- * Nacos envelope.
- */
-export interface CreatedNamespaces {
-  readonly data: readonly {
-    readonly namespace: string
-    readonly namespaceDesc: string
-  }[]
-}
+import type { NacosNamespace } from '../../api/routes.ts'
 
 export interface NamespaceListItem extends Pick<
   Me['namespaces'][number],
@@ -27,7 +17,7 @@ export const PUBLIC_NAMESPACE_ID = 'public'
 
 export function buildNamespaceRows(
   visible: Me['namespaces'],
-  created: CreatedNamespaces['data'],
+  created: readonly NacosNamespace[],
 ): readonly NamespaceListItem[] {
   const descriptions = new Map(
     created.map(({ namespace, namespaceDesc }) => [

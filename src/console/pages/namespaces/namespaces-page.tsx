@@ -1,5 +1,4 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { CreatedNamespaces } from './namespace-rows.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../foundation/router.ts'
@@ -24,7 +23,7 @@ import { namespacesTexts } from './texts.ts'
  */
 export function NamespacesPage() {
   const texts = namespacesTexts()
-  const query = useQuery<CreatedNamespaces>('nacos/v3/admin/core/namespace/list')
+  const query = useQuery('GET /nacos/v3/admin/core/namespace/list')
   const [open, setOpen] = useState<NamespaceDialogState>()
   // Refresh the counts, which may date from when the console was opened.
   useEffect(() => void loadMe(), [])

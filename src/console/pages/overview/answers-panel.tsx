@@ -24,7 +24,7 @@ export function DnsAnswersPanel({
   isHiddenIfIdle: boolean
 }) {
   const texts = overviewTexts()
-  const query = useQuery<SeriesResponse>('cairn/v1/series', { minutes: 60 }, STEP_MS)
+  const query = useQuery('GET /series', { minutes: 60 }, STEP_MS)
   const { value } = query
   if (isHiddenIfIdle && (value?.total.answers ?? 0) === 0) return null
   return (

@@ -18,8 +18,8 @@ const POLL_MS = 10_000
 /** Fetches the cluster's state, if there is a cluster and the user may see it. */
 export function useCluster(): QueryState<ClusterResponse> | undefined {
   const isVisible = isClustered.value && me.value?.isAdmin === true
-  const query = useQuery<ClusterResponse>(
-    isVisible ? 'cairn/v1/cluster' : undefined,
+  const query = useQuery(
+    isVisible ? 'GET /cluster' : undefined,
     {},
     ({ subject }) => subject === 'member',
   )

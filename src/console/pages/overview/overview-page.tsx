@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks'
-import type { ChangesResponse } from '../../../api/history.ts'
 import type { OverviewResponse } from '../../../api/overview.ts'
 import type { ClusterProblemJson } from '../../../api/cluster.ts'
 import { Copyable } from '../../components/copyable.tsx'
@@ -37,11 +36,11 @@ const PROBLEMS_MAX = 8
  * limited to the selected namespace.
  */
 export function OverviewPage() {
-  const query = useQuery<OverviewResponse>('cairn/v1/overview', { limit: 500 }, () => true)
+  const query = useQuery('GET /overview', { limit: 500 }, () => true)
   // Poll, because events cover only one namespace and neither disks nor zones.
   usePolling(query.refetch, POLL_MS)
-  const changes = useQuery<ChangesResponse>(
-    'cairn/v1/changes',
+  const changes = useQuery(
+    'GET /changes',
     { namespaceId: namespaceId.value, limit: CHANGES_MAX },
     () => true,
   )

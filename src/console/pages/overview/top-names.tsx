@@ -17,7 +17,7 @@ const POLL_MS = 10_000
 /** Lists the most queried DNS names, with links to their services. */
 export function TopNamesPanel() {
   const texts = overviewTexts()
-  const query = useQuery<TopNamesResponse>('cairn/v1/dns/busiest', { limit: NAMES_MAX }, POLL_MS)
+  const query = useQuery('GET /dns/busiest', { limit: NAMES_MAX }, POLL_MS)
   return (
     <Panel title={texts.topQueries} end={texts.queryRateUnit}>
       <QueryResult query={query}>

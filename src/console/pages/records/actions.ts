@@ -3,11 +3,9 @@ import type {
   RecordChangeResponse,
   RecordEditResponse,
   RecordImportResponse,
-  RecordListResponse,
   RecordSetJson,
-  ZoneKeyRemovalResponse,
 } from '../../../api/records.ts'
-import { apiGet, ApiRequestError, apiSend, type ApiParams } from '../../api/client.ts'
+import { callRoute, ApiRequestError, type ApiParams } from '../../api/client.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
 import { describeServerError } from '../../foundation/server-errors.ts'
@@ -24,7 +22,7 @@ export function labelOf({ name, type }: RecordSetJson): string {
 }
 
 export async function fetchSet({ name, type }: RecordSetJson): Promise<RecordSetJson | undefined> {
-  const { records } = await apiGet<RecordListResponse>('cairn/v1/records', { name, type })
+  const { records } = await callRoute('GET /records', { name, type })
   return records.find(({ source }) => source === 'stored')
 }
 
@@ -32,7 +30,7 @@ export async function addRecord(typed: ApiParams): Promise<void> {
   const texts = recordTexts()
   const form = { ...typed, note: typed['note'] || undefined }
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
-    explained(apiSend<RecordEditResponse>('POST', 'cairn/v1/record', { ...form, ...options }))
+    explained(callRoute('POST /record', { ...form, ...options }))
   // Somebody who picks a taken name would send a part of its traffic to another host.
   const { changes } = await send({ dryRun: true })
   const taken = changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
@@ -61,7 +59,7 @@ export async function saveRecord(
 ): Promise<void> {
   const expected = JSON.stringify({ [String(form['type'])]: null, ...expectationOf(from) })
   const params = { ...form, name: from.name, expected, wait: true }
-  const response = await explained(apiSend<RecordEditResponse>('PUT', 'cairn/v1/record', params))
+  const response = await explained(callRoute('PUT /record', params))
   report(response, recordTexts().saved(displayName(from.name)))
   const [to = ''] = form['type'] === 'CNAME' ? [from.name] : String(form['values']).split('\n')
   // The edit dialog closes meanwhile.
@@ -75,7 +73,7 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   if (!(await confirmDialog({ title, text, confirmText: texts.remove }))) return
   const { name, type } = set
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
-  const sent = explained(apiSend<RecordEditResponse>('DELETE', 'cairn/v1/record', params))
+  const sent = explained(callRoute('DELETE /record', params))
   await toastOnError(
     sent.then((response) => {
       const aliases = response.brokenAliases.map(displayName).join(', ')
@@ -100,19 +98,19 @@ async function offerMove(
     const params = { address, to, wait: true }
     const sent = explained(
       to === undefined
-        ? apiSend<RecordChangeResponse>('DELETE', 'cairn/v1/records/address', params)
-        : apiSend<RecordChangeResponse>('PUT', 'cairn/v1/records/address', params),
+        ? callRoute('DELETE /records/address', params)
+        : callRoute('PUT /records/address', params),
     )
     await toastOnError(sent.then((response) => report(response, texts.saved(text))))
   }
 }
 
 export function importRecords(form: ApiParams): Promise<RecordImportResponse> {
-  return explained(apiSend<RecordImportResponse>('POST', 'cairn/v1/records/import', form))
+  return explained(callRoute('POST /records/import', form))
 }
 
 export function addKey(form: ApiParams): Promise<NewZoneKeyResponse> {
-  return explained(apiSend<NewZoneKeyResponse>('POST', 'cairn/v1/zone/key', form))
+  return explained(callRoute('POST /zone/key', form))
 }
 
 export async function deleteKey(name: string): Promise<void> {
@@ -120,7 +118,7 @@ export async function deleteKey(name: string): Promise<void> {
   const question = { title: texts.removeTitle(name), text: texts.removeEffect }
   if (!(await confirmDialog({ ...question, confirmText: recordTexts().remove }))) return
   const params = { name, wait: true }
-  const sent = explained(apiSend<ZoneKeyRemovalResponse>('DELETE', 'cairn/v1/zone/key', params))
+  const sent = explained(callRoute('DELETE /zone/key', params))
   await toastOnError(sent.then((response) => report(response, recordTexts().removed(name))))
 }
 

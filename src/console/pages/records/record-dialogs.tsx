@@ -1,6 +1,5 @@
 import { useId, useState } from 'preact/hooks'
 import type { RecordSetJson } from '../../../api/records.ts'
-import type { ServiceListResponse } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { useEdit } from '../../components/use-edit.ts'
@@ -174,7 +173,7 @@ function TargetField({ value, onInput }: { value: string; onInput: (value: strin
   const id = useId()
   const [search = ''] = value.split('.', 1)
   const params = { namespaceId: namespaceId.value, search, limit: SERVICES_MAX }
-  const { value: list } = useQuery<ServiceListResponse>('cairn/v1/services', params, 'once')
+  const { value: list } = useQuery('GET /services', params, 'once')
   return (
     <>
       <FormField

@@ -30,11 +30,7 @@ export function RecordsPage() {
   const search = currentRoute.value.query.get('search') ?? ''
   const mayRead = me.value?.mayReadRecords !== false
   const params = { search, limit: NAMES_MAX }
-  const query = useQuery<RecordListResponse>(
-    mayRead ? 'cairn/v1/records' : undefined,
-    params,
-    POLL_MS,
-  )
+  const query = useQuery(mayRead ? 'GET /records' : undefined, params, POLL_MS)
   const [open, setOpen] = useState<OpenDialog>()
   const dialog = { onClose: () => setOpen(undefined), refetch: query.refetch }
   const disabledReason = readOnlyReason(me.value?.mayWriteRecords === true)

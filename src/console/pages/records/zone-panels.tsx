@@ -1,10 +1,5 @@
 import { useState } from 'preact/hooks'
-import type {
-  ZoneJson,
-  ZoneKeyJson,
-  ZoneKeyListResponse,
-  ZoneListResponse,
-} from '../../../api/records.ts'
+import type { ZoneJson, ZoneKeyJson } from '../../../api/records.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
@@ -24,7 +19,7 @@ const POLL_MS = 15_000
 /** Lists the zones, and for an administrator, the keys of the stored ones. */
 export function ZonePanels() {
   const texts = zoneKeyTexts()
-  const { value } = useQuery<ZoneListResponse>('cairn/v1/zones', {}, POLL_MS)
+  const { value } = useQuery('GET /zones', {}, POLL_MS)
   const zones = value?.zones ?? []
   const stored = zones.filter(({ source, state }) => source === 'stored' && state !== 'importing')
   if (zones.length === 0) return null
@@ -65,7 +60,7 @@ function ZoneRow({ zone, source, state, records, serial }: ZoneJson) {
 
 function KeysPanel({ zones }: { zones: readonly string[] }) {
   const texts = zoneKeyTexts()
-  const query = useQuery<ZoneKeyListResponse>('cairn/v1/zone/keys', {}, POLL_MS)
+  const query = useQuery('GET /zone/keys', {}, POLL_MS)
   const { refetch } = query
   const [isAdding, setAdding] = useState(false)
   const add = <Button variant="small" text={texts.add} onClick={() => setAdding(true)} />

@@ -5,7 +5,7 @@ import type {
   ServiceResponse,
   SaveWeightsBody,
 } from '../../../api/services.ts'
-import { ApiRequestError, apiSend, sendJson } from '../../api/client.ts'
+import { ApiRequestError, callRoute, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
@@ -15,7 +15,6 @@ import {
   sendInstanceAction,
   sendKeepOffline,
   sendRemoval,
-  OVERRIDE_API,
   sendNacosDrain,
   isDisabled,
   hasOwnDrain,
@@ -51,7 +50,7 @@ export async function confirmAndClearOverride(
   const title = removeOverrideTitle(address)
   const text = removeOverrideText(lines.join('; '))
   if (!(await confirmDialog({ title, text, confirmText }))) return
-  const request = apiSend('DELETE', OVERRIDE_API, instanceParamsOf(serviceId, instance))
+  const request = callRoute('DELETE /instance/override', instanceParamsOf(serviceId, instance))
   if (await toastOnError(request)) toast(overrideRemoved(address))
 }
 
@@ -63,7 +62,7 @@ export async function confirmAndReinstate(
   const { reinstateTitle, reinstateText: text, reinstate: confirmText, reinstated } = detailTexts()
   if (!(await confirmDialog({ title: reinstateTitle(address), text, confirmText }))) return
   const [, ip, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
-  const request = apiSend('DELETE', 'cairn/v1/service/superseded', { ...serviceId, ip, port })
+  const request = callRoute('DELETE /service/superseded', { ...serviceId, ip, port })
   if (await toastOnError(request)) toast(reinstated(address))
 }
 
@@ -211,7 +210,7 @@ export class InstanceActions {
   async #putWeights(weights: SaveWeightsBody['weights'], mayUndo: boolean): Promise<boolean> {
     const texts = serviceTexts()
     const body = { ...this.#serviceId, weights }
-    const sending = sendJson<ServiceResponse>('PUT', 'cairn/v1/service/weights', body)
+    const sending = sendJson('PUT /service/weights', body)
     // Apply the response at once. If the old weight flashed back, the input would lose its
     // selection.
     const saving = sending.then(this.#setService, (error: unknown) => {
@@ -233,7 +232,7 @@ export class InstanceActions {
   /** Returns the names that edits would harm, if the server tells. */
   async #fetchImpact(edits: readonly InstanceEditJson[]): Promise<ImpactResponse> {
     const params = { ...this.#serviceId, instances: JSON.stringify(edits) }
-    const request = apiSend<ImpactResponse>('POST', 'cairn/v1/service/impact', params)
+    const request = callRoute('POST /service/impact', params)
     return request.catch(() => NO_IMPACT)
   }
 

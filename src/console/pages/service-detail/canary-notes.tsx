@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ImpactResponse, RouteJson, ServiceResponse } from '../../../api/services.ts'
+import type { RouteJson, ServiceResponse } from '../../../api/services.ts'
 import { SPLIT_KEY } from '../../../core/registry/routing.ts'
-import { apiGet, apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/form-dialog.tsx'
@@ -82,13 +82,13 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
   const { serviceId, service, refetch, action, selector, onClose } = props
   const texts = canaryTexts()
   const edit = useEdit(service, {
-    read: () => apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId, limit: 1 }),
+    read: () => callRoute('GET /service', { ...serviceId, limit: 1 }),
     fieldsOf,
     labels: { split: routingTexts().split },
   })
   const send = async (from: ServiceResponse): Promise<void> => {
     const expected = JSON.stringify(fieldsOf(from))
-    await apiSend('PUT', 'cairn/v1/service/canary', {
+    await callRoute('PUT /service/canary', {
       ...serviceId,
       decision: action,
       selector,
@@ -100,7 +100,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
   const [risks, setRisks] = useState('')
   useEffect(() => {
     const params = { ...serviceId, decision: action, selector }
-    apiSend<ImpactResponse>('POST', 'cairn/v1/service/impact', params).then(
+    callRoute('POST /service/impact', params).then(
       ({ sitesAtRisk }) => setRisks(describeSiteRisks(sitesAtRisk)),
       // The decision itself reports why it cannot be made.
       () => undefined,

@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks'
-import type { ChangesResponse, ServiceHistoryResponse } from '../../../api/history.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
 import { ChangeFeed } from '../../components/change-feed.tsx'
@@ -19,11 +18,7 @@ export function ChangesTab({ serviceId }: Pick<ServiceTabProps, 'serviceId'>) {
   const [limit, setLimit] = useState(INITIAL_LIMIT)
   const at = selectedTime()
   const params = { ...serviceId, limit, ...(at === '' ? {} : { at }) }
-  const query = useQuery<ServiceHistoryResponse>(
-    'cairn/v1/service/history',
-    params,
-    affectsService(serviceId),
-  )
+  const query = useQuery('GET /service/history', params, affectsService(serviceId))
   // A 404 means that history is disabled, so fall back to the recent changes in memory.
   if (query.refusal?.status === 404) return <RecentChanges serviceId={serviceId} />
   return (
@@ -34,7 +29,7 @@ export function ChangesTab({ serviceId }: Pick<ServiceTabProps, 'serviceId'>) {
       <QueryResult query={query}>
         {(past) => (
           <>
-            {at !== '' && <PastAnswers past={past} />}
+            {at !== '' && 'state' in past && <PastAnswers past={past} />}
             {at !== '' && past.changes.length > 0 && (
               <header>
                 <h2>{texts.before}</h2>
@@ -55,7 +50,7 @@ export function ChangesTab({ serviceId }: Pick<ServiceTabProps, 'serviceId'>) {
 
 function RecentChanges({ serviceId }: Pick<ServiceTabProps, 'serviceId'>) {
   const params = { ...serviceId, limit: LIMIT_MAX }
-  const query = useQuery<ChangesResponse>('cairn/v1/changes', params, affectsService(serviceId))
+  const query = useQuery('GET /changes', params, affectsService(serviceId))
   return (
     <section class="panel">
       <QueryResult query={query}>{({ changes }) => <ChangeFeed changes={changes} />}</QueryResult>

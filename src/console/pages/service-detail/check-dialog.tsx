@@ -3,10 +3,9 @@ import type {
   CheckSettingJson,
   CheckTestResponse,
   CheckUpdateResponse,
-  ServiceChecksResponse,
   ServiceResponse,
 } from '../../../api/services.ts'
-import { apiGet, apiSend, type ApiParams } from '../../api/client.ts'
+import { callRoute, type ApiParams } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
@@ -23,7 +22,6 @@ import { PasswordWarning } from './password-warning.tsx'
 import { metadataTexts } from './texts.tsx'
 import { useEdit } from '../../components/use-edit.ts'
 
-export const CHECK_API = 'cairn/v1/service/check'
 const CLUSTER_LIST_ID = 'clusters-of-service'
 
 /** A stored check. `cluster` is undefined for the service, and '' for a new cluster check. */
@@ -116,7 +114,7 @@ function toFields({ check, hasPassword }: CheckSettingJson): Readonly<Record<str
 }
 
 async function fetchCheck({ clusterName, ...serviceId }: ApiParams): Promise<CheckSettingJson> {
-  const all = await apiGet<ServiceChecksResponse>(`${CHECK_API}s`, { ...serviceId, limit: 1 })
+  const all = await callRoute('GET /service/checks', { ...serviceId, limit: 1 })
   if (clusterName === undefined) return all
   const own = all.clusters.find(({ cluster }) => cluster === clusterName)
   return own ?? { check: null, hasPassword: false }
@@ -144,14 +142,14 @@ function expecting(params: ApiParams, { check, hasPassword }: CheckSettingJson):
 }
 
 function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse> {
-  return apiSend('PUT', CHECK_API, { ...params, check: JSON.stringify(check) })
+  return callRoute('PUT /service/check', { ...params, check: JSON.stringify(check) })
 }
 
 function restoreCheck(
   params: ApiParams,
   { check, hasPassword }: CheckSettingJson,
 ): Promise<unknown> {
-  if (check === null) return apiSend('DELETE', CHECK_API, params)
+  if (check === null) return callRoute('DELETE /service/check', params)
   const removesPassword = !hasPassword && fieldsOf(check.type).includes('password')
   return putCheck(params, removesPassword ? { ...check, password: '' } : check)
 }
@@ -205,7 +203,7 @@ function CheckTest({ params, check, needsRole }: TestProps) {
     }
     setBusy(true)
     const request = { ...params, check: JSON.stringify(check), ip: bracketed ?? plain, port }
-    const pending = apiSend<CheckTestResponse>('POST', `${CHECK_API}/test`, request)
+    const pending = callRoute('POST /service/check/test', request)
     setLast({ input, outcome: await pending.catch(userErrorMessage) })
     setBusy(false)
     requestAnimationFrame(() => status.current?.scrollIntoView({ block: 'nearest' }))

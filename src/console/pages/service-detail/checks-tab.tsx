@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { ServiceChecksResponse } from '../../../api/services.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -13,7 +13,7 @@ import { DataTable } from '../../components/table.tsx'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
-import { CHECK_API, CheckDialog, checkOwners, type ScopedCheck } from './check-dialog.tsx'
+import { CheckDialog, checkOwners, type ScopedCheck } from './check-dialog.tsx'
 import { fieldsOf, isFlag, toCheckForm } from './check-form.ts'
 import { CheckResults } from './check-results.tsx'
 import { checkTexts } from './check-texts.ts'
@@ -32,8 +32,8 @@ const NEW_CLUSTER_CHECK: ScopedCheck = { cluster: '', check: null, hasPassword: 
 /** Shows and edits a service's health checks, and lists their latest results. */
 export function ChecksTab({ serviceId, service, refetch: refetchService }: ServiceTabProps) {
   const texts = checkTexts()
-  const query = useQuery<ServiceChecksResponse>(
-    'cairn/v1/service/checks',
+  const query = useQuery(
+    'GET /service/checks',
     { ...serviceId, limit: INSTANCES_MAX },
     affectsService(serviceId),
   )
@@ -82,7 +82,7 @@ function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps)
   const reset = async (): Promise<void> => {
     const text = withOwnerWarning(texts.resetText(cluster !== undefined), owners)
     if (!(await confirmDialog({ title: texts.resetTitle, text, confirmText: texts.reset }))) return
-    const request = apiSend('DELETE', CHECK_API, { ...serviceId, clusterName: cluster })
+    const request = callRoute('DELETE /service/check', { ...serviceId, clusterName: cluster })
     if (await toastOnError(request)) toast(texts.wasReset)
     refetch()
   }

@@ -1,5 +1,5 @@
 import type { ServiceResponse } from '../../../api/services.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { runBulkJob } from '../../components/bulk-job.tsx'
 import { deferredGoTo } from '../../foundation/router.ts'
 import { userErrorMessage } from '../../components/error-toast.ts'
@@ -7,7 +7,6 @@ import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import { instanceParamsOf, type ServiceIdParams } from './instance-params.ts'
-import { INSTANCE_API } from './instance-requests.ts'
 import { withOwnerWarning } from './owners.tsx'
 
 /**
@@ -31,12 +30,12 @@ export async function confirmAndDeleteService(
   const title = texts.deleteTitle(serviceName)
   if (!(await confirmDialog({ title, text, confirmText: texts.delete }))) return
   const { done, error } = await runBulkJob(texts.removingInstances, instances, (instance) =>
-    apiSend('DELETE', INSTANCE_API, instanceParamsOf(serviceId, instance)),
+    callRoute('DELETE /nacos/v3/admin/ns/instance', instanceParamsOf(serviceId, instance)),
   )
   const failure =
     done.length < instances.length
       ? (error ?? '')
-      : await apiSend('DELETE', 'nacos/v3/admin/ns/service', { ...serviceId }).then(
+      : await callRoute('DELETE /nacos/v3/admin/ns/service', { ...serviceId }).then(
           () => undefined,
           userErrorMessage,
         )

@@ -1,5 +1,4 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceResponse } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../foundation/router.ts'
@@ -17,11 +16,7 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
   const texts = sideTexts()
   const [type, setType] = useState<string>('A')
   const { dns, instances } = service
-  const query = useQuery<DnsExplainResponse>(
-    'cairn/v1/dns/explain',
-    { name: dns, type, limit: 0 },
-    'once',
-  )
+  const query = useQuery('GET /dns/explain', { name: dns, type, limit: 0 }, 'once')
   // Refetch when the instances change, because the end of a drain alters the answer without an
   // event.
   const lastInstances = useRef(instances)

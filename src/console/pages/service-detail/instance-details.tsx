@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { ChecksResponse, InstanceJson, ServiceResponse } from '../../../api/services.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { QueryResult } from '../../components/query-result.tsx'
@@ -126,7 +126,7 @@ function LatestChecks({
   instance: InstanceJson
 }) {
   const params = instanceParamsOf(serviceId, instance)
-  const query = useQuery<ChecksResponse>('cairn/v1/instance/checks', params, POLL_MS)
+  const query = useQuery('GET /instance/checks', params, POLL_MS)
   return (
     <QueryResult query={query}>
       {({ checker, port, results }) =>

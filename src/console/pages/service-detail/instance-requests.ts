@@ -1,16 +1,11 @@
-import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
-import { ApiRequestError, apiGet, apiSend } from '../../api/client.ts'
+import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
+import { ApiRequestError, callRoute } from '../../api/client.ts'
 import {
   instanceParamsOf,
   instanceRowKey,
   type InstanceId,
   type ServiceIdParams,
 } from './instance-params.ts'
-
-export const OVERRIDE_API = 'cairn/v1/instance/override'
-const DRAIN_API = 'cairn/v1/instance/drain'
-const HOST_PART_API = 'cairn/v1/host/drain'
-export const INSTANCE_API = 'nacos/v3/admin/ns/instance'
 
 /** A reversible operator action on an instance. */
 export type InstanceAction = 'drain' | 'undrain' | 'off' | 'on'
@@ -30,11 +25,14 @@ export async function sendInstanceAction(
   serviceId: ServiceIdParams,
   instance: InstanceId,
   action: InstanceAction,
-): Promise<{ readonly clearOfCachesAt?: string }> {
+): Promise<Pick<DrainResponse, 'clearOfCachesAt'>> {
   const params = instanceParamsOf(serviceId, instance)
-  if (action === 'drain') return apiSend('POST', DRAIN_API, params)
-  if (action === 'undrain') return apiSend('DELETE', DRAIN_API, params)
-  await apiSend('PUT', `${INSTANCE_API}/partial`, { ...params, enabled: action === 'on' })
+  if (action === 'drain') return callRoute('POST /instance/drain', params)
+  if (action === 'undrain') return callRoute('DELETE /instance/drain', params)
+  await callRoute('PUT /nacos/v3/admin/ns/instance/partial', {
+    ...params,
+    enabled: action === 'on',
+  })
   return {}
 }
 
@@ -46,10 +44,10 @@ export async function sendRemoval(
   serviceId: ServiceIdParams,
   instance: InstanceId,
 ): Promise<InstanceJson | undefined> {
-  await apiSend('DELETE', INSTANCE_API, instanceParamsOf(serviceId, instance))
+  await callRoute('DELETE /nacos/v3/admin/ns/instance', instanceParamsOf(serviceId, instance))
   if (!instance.isEphemeral) return undefined
   try {
-    const { instances } = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
+    const { instances } = await callRoute('GET /service', { ...serviceId })
     const key = instanceRowKey(instance)
     return instances.find((other) => instanceRowKey(other) === key && other.client?.isConnected)
   } catch (error) {
@@ -62,7 +60,7 @@ export async function sendNacosDrain(
   serviceId: ServiceIdParams,
   instance: InstanceId,
 ): Promise<void> {
-  await apiSend('POST', DRAIN_API, { ...instanceParamsOf(serviceId, instance), nacos: true })
+  await callRoute('POST /instance/drain', { ...instanceParamsOf(serviceId, instance), nacos: true })
 }
 
 /** Keeps an ephemeral instance offline when its client registers it anew. */
@@ -71,7 +69,7 @@ export async function sendKeepOffline(
   instance: InstanceId,
 ): Promise<void> {
   const params = instanceParamsOf(serviceId, instance)
-  await apiSend('POST', OVERRIDE_API, { ...params, enabled: false, scope: 'address' })
+  await callRoute('POST /instance/override', { ...params, enabled: false, scope: 'address' })
 }
 
 /** Ends everything with which an operator keeps an instance out of traffic. */
@@ -82,7 +80,7 @@ export async function sendReturn(
   if (isDisabled(instance)) await sendInstanceAction(serviceId, instance, 'on')
   if (hasOwnDrain(instance)) await sendInstanceAction(serviceId, instance, 'undrain')
   if (instance.isHostDrained)
-    await apiSend('DELETE', HOST_PART_API, instanceParamsOf(serviceId, instance))
+    await callRoute('DELETE /host/drain', instanceParamsOf(serviceId, instance))
 }
 
 /** Returns true if an instance would be offline without its drains. */

@@ -1,5 +1,4 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { ChangesResponse } from '../../../api/history.ts'
 import type { InstanceJson } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -37,11 +36,7 @@ const NO_DRAFT: WeightDraft = new Map()
 export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
   const { serviceName, groupName, namespaceId } = serviceId
-  const changes = useQuery<ChangesResponse>(
-    'cairn/v1/changes',
-    { ...serviceId, limit: 50 },
-    affectsService(serviceId),
-  )
+  const changes = useQuery('GET /changes', { ...serviceId, limit: 50 }, affectsService(serviceId))
   useRefetchAtDeadline(service.instances, refetch)
   return (
     <div class="columns with-side">

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
-import { apiGet, sendJson } from '../../api/client.ts'
+import { callRoute, sendJson } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
-import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { STORED_POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { toastOnError, readOnlyReason } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -37,9 +37,10 @@ async function save(
   { serviceId, instance, refetch }: MetadataTarget,
   { from, to }: MetadataEdit,
 ): Promise<void> {
-  const { ip, port, cluster } = instance ?? {}
-  const at = instance === undefined ? {} : { instance: { ip, port, cluster } }
-  await sendJson('PUT', 'cairn/v1/service/metadata', { ...serviceId, ...at, from, to })
+  const at = instance && {
+    instance: { ip: instance.ip, port: instance.port, cluster: instance.cluster },
+  }
+  await sendJson('PUT /service/metadata', { ...serviceId, ...at, from, to })
   refetch()
 }
 
@@ -67,7 +68,7 @@ export function useMetadataEdit(
   const edit = useEdit(pairs, {
     fieldsOf: (version) => version,
     async read() {
-      const service = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
+      const service = await callRoute('GET /service', { ...serviceId })
       if (instance === undefined) return service.metadata
       const key = instanceRowKey(instance)
       return service.instances.find((other) => instanceRowKey(other) === key)?.metadata

@@ -1,4 +1,3 @@
-import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { DataTable } from '../../components/table.tsx'
@@ -42,8 +41,8 @@ function Answer({
   name: string
   type: string
 }) {
-  const { value } = useQuery<DnsExplainResponse>(
-    'cairn/v1/dns/explain',
+  const { value } = useQuery(
+    'GET /dns/explain',
     { name, type, limit: 0 },
     affectsService(serviceId),
   )

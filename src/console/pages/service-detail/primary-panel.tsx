@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { PrimaryResponse, PrimaryServerJson } from '../../../api/primary.ts'
-import { apiGet, apiSend, isStaleWrite, ApiRequestError } from '../../api/client.ts'
+import { callRoute, isStaleWrite, ApiRequestError } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -16,7 +16,6 @@ import { Property, RoleTag } from './instance-details.tsx'
 import { affectsService, type ServiceTabProps } from './instance-params.ts'
 import { primaryTexts } from './primary-texts.ts'
 
-const PRIMARY_API = 'cairn/v1/service/primary'
 /** Poll, because the evidence changes without an event. */
 const POLL_MS = 3_000
 const NEEDS_DECISION: ReadonlySet<string> = new Set([
@@ -38,8 +37,8 @@ export function PrimaryPanel(props: ServiceTabProps) {
   const isShown = (service.statuses ?? [service.status]).some(({ reasons }) =>
     reasons.some((reason) => NEEDS_DECISION.has(reason)),
   )
-  const query = useQuery<PrimaryResponse>(
-    isShown ? PRIMARY_API : undefined,
+  const query = useQuery(
+    isShown ? 'GET /service/primary' : undefined,
     { ...serviceId },
     affectsService(serviceId),
   )
@@ -127,11 +126,11 @@ function NamePrimaryDialog(props: ServiceTabProps & Choice & { onClose: () => vo
     const force = seen.state !== 'contested'
     const expected = force ? JSON.stringify({ recordedPrimary: seen.recordedPrimary }) : undefined
     try {
-      await apiSend('PUT', PRIMARY_API, { ...serviceId, ip, port, force, expected })
+      await callRoute('PUT /service/primary', { ...serviceId, ip, port, force, expected })
     } catch (error) {
       const isDecided = error instanceof ApiRequestError && error.reason === 'needs_force'
       if (!isDecided && !isStaleWrite(error)) throw error
-      const now = await apiGet<PrimaryResponse>(PRIMARY_API, { ...serviceId })
+      const now = await callRoute('GET /service/primary', { ...serviceId })
       throw new Error(texts.alreadyNamed(now.recordedPrimary ?? '', now.namedBy), { cause: error })
     }
     refetch()

@@ -1,5 +1,4 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import type { RoutingResponse } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { SelectField } from './form-fields.tsx'
@@ -17,7 +16,7 @@ import {
   type RoutingForm,
 } from './routing-form.ts'
 import { routingTexts } from './routing-texts.ts'
-import { ROUTING_API, ShareTable } from './share-table.tsx'
+import { ShareTable } from './share-table.tsx'
 import { metadataTexts } from './texts.tsx'
 import { describeServerError } from '../../foundation/server-errors.ts'
 
@@ -134,8 +133,8 @@ function Preview({ serviceId, service, form }: ServiceTabProps & { form: Routing
     const timer = setTimeout(() => setMetadata(typed), DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [typed])
-  const { value, refusal, isEarlier } = useQuery<RoutingResponse>(
-    ROUTING_API,
+  const { value, refusal, isEarlier } = useQuery(
+    'GET /service/routing',
     { ...serviceId, metadata, limit: PREVIEW_MAX },
     affectsService(serviceId),
   )

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { InstanceJson, RoutingResponse } from '../../../api/services.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -19,7 +19,7 @@ import { RoutingDialog } from './routing-dialog.tsx'
 import { PRIMARY_ROUTE, routesNacosClients, toRoutingForm } from './routing-form.ts'
 import { InvalidMetadataNotes, RoleSetupNote } from './routing-notes.tsx'
 import { routingTexts } from './routing-texts.ts'
-import { ROUTING_API, ShareTable } from './share-table.tsx'
+import { ShareTable } from './share-table.tsx'
 import { metadataTexts } from './texts.tsx'
 
 const INSTANCES_MAX = 200
@@ -29,11 +29,7 @@ export function RoutingTab(props: ServiceTabProps) {
   const { serviceId, service } = props
   const texts = routingTexts()
   const [dialog, setDialog] = useState<'canary' | 'all'>()
-  const query = useQuery<RoutingResponse>(
-    ROUTING_API,
-    { ...serviceId, limit: INSTANCES_MAX },
-    'once',
-  )
+  const query = useQuery('GET /service/routing', { ...serviceId, limit: INSTANCES_MAX }, 'once')
   // The shares follow from the service, so reload them together.
   const loaded = useRef(service.instances)
   useEffect(() => {

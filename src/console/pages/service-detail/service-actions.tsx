@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { RegisterResponse } from '../../../api/services.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
-import { apiSend, isStaleWrite } from '../../api/client.ts'
+import { callRoute, isStaleWrite } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
@@ -41,7 +40,7 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
     const port = Number(values['port'])
     const clusterName = (values['cluster'] ?? '').trim() || 'DEFAULT'
     const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
-    const added = await apiSend<RegisterResponse>('PUT', 'cairn/v1/instance', {
+    const added = await callRoute('PUT /instance', {
       ...serviceId,
       ip,
       port,

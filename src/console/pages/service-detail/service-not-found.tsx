@@ -1,6 +1,4 @@
-import type { ServiceHistoryResponse } from '../../../api/history.ts'
-import type { ServiceListResponse } from '../../../api/services.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
@@ -15,8 +13,8 @@ import type { ServiceIdParams } from './instance-params.ts'
 /** The page of a service that does not exist, with its removal time and history. */
 export function ServiceNotFound({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const texts = notFoundTexts()
-  const { value, refusal } = useQuery<ServiceHistoryResponse>(
-    'cairn/v1/service/history',
+  const { value, refusal } = useQuery(
+    'GET /service/history',
     {
       ...serviceId,
       limit: 1,
@@ -46,15 +44,15 @@ function OutageNote({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const texts = statusTexts()
   const { namespaceId, groupName, serviceName } = serviceId
   const query = { namespaceId, search: `${groupName}@@${serviceName}`, state: 'trouble' }
-  const { value, refetch } = useQuery<ServiceListResponse>(
-    'cairn/v1/services',
+  const { value, refetch } = useQuery(
+    'GET /services',
     query,
     ({ name }) => name === serviceId.serviceName,
   )
   const row = value?.services.find(({ group, name }) => group === groupName && name === serviceName)
   if (row === undefined) return null
   const endOutage = async (): Promise<void> => {
-    await apiSend('DELETE', 'nacos/v3/admin/ns/service', { ...serviceId })
+    await callRoute('DELETE /nacos/v3/admin/ns/service', { ...serviceId })
     toast(texts.outageEnded)
     refetch()
   }

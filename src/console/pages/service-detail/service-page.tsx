@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
-import type { ServiceResponse, ServiceClientsResponse } from '../../../api/services.ts'
+import type { ServiceResponse } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { lazyPage } from '../../components/lazy-page.tsx'
@@ -55,16 +55,8 @@ export function ServicePage({ path }: { path: readonly string[] }) {
 }
 
 function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab }) {
-  const query = useQuery<ServiceResponse>(
-    'cairn/v1/service',
-    { ...serviceId },
-    affectsService(serviceId),
-  )
-  const subscribers = useQuery<ServiceClientsResponse>(
-    'cairn/v1/service/clients',
-    { ...serviceId },
-    CLIENTS_POLL_MS,
-  )
+  const query = useQuery('GET /service', { ...serviceId }, affectsService(serviceId))
+  const subscribers = useQuery('GET /service/clients', { ...serviceId }, CLIENTS_POLL_MS)
   const service = useMemo(
     () => query.value && { ...NEWER_FIELDS, ...query.value, users: subscribers.value },
     [query.value, subscribers.value],

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { AddressOverrideJson, ServiceResponse } from '../../../api/services.ts'
-import { apiGet, apiSend } from '../../api/client.ts'
+import type { AddressOverrideJson } from '../../../api/services.ts'
+import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/form-dialog.tsx'
@@ -78,14 +78,13 @@ function ThresholdDialog(
   const { serviceId, service, refetch, owners, onClose } = props
   const texts = adminTexts()
   const edit = useEdit(service.protectThreshold, {
-    read: async () =>
-      (await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })).protectThreshold,
+    read: async () => (await callRoute('GET /service', { ...serviceId })).protectThreshold,
     fieldsOf: (value) => ({ value }),
     labels: { value: texts.threshold },
   })
   const send = async (protectThreshold: number, from: number, mayUndo: boolean): Promise<void> => {
     const expected = JSON.stringify({ protectThreshold: from })
-    await apiSend('PUT', 'cairn/v1/service/threshold', { ...serviceId, protectThreshold, expected })
+    await callRoute('PUT /service/threshold', { ...serviceId, protectThreshold, expected })
     refetch()
     const undo = (): void => void toastOnError(send(from, protectThreshold, false))
     toast(texts.thresholdSaved(protectThreshold), mayUndo ? undo : undefined)

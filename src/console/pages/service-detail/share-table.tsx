@@ -9,8 +9,6 @@ import { routingTexts } from './routing-texts.ts'
 import { serviceTexts } from './texts.tsx'
 import { stateTexts } from '../../components/state.tsx'
 
-export const ROUTING_API = 'cairn/v1/service/routing'
-
 interface Props {
   readonly service: ServiceResponse
   readonly routing: RoutingResponse

@@ -1,5 +1,5 @@
-import type { InstanceJson, ServiceResponse, ServiceSummaryJson } from '../../../api/services.ts'
-import { apiGet } from '../../api/client.ts'
+import type { InstanceJson, ServiceSummaryJson } from '../../../api/services.ts'
+import { callRoute } from '../../api/client.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { runBulkJob } from '../../components/bulk-job.tsx'
@@ -61,7 +61,7 @@ async function targetsOf(
   { group, name }: ServiceSummaryJson,
 ): Promise<readonly Target[]> {
   const serviceId = { namespaceId: nsId, groupName: group, serviceName: name }
-  const { instances } = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
+  const { instances } = await callRoute('GET /service', { ...serviceId })
   return instances.map((instance) => ({ serviceId, instance }))
 }
 

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
 import { ROUTE_KEY } from '../../../core/registry/routing.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { deferredGoTo, namespaceId } from '../../foundation/router.ts'
@@ -12,7 +12,6 @@ import { CheckFields } from '../service-detail/check-fields.tsx'
 import { toCheck, toCheckForm, type CheckForm } from '../service-detail/check-form.ts'
 import { checkTexts } from '../service-detail/check-texts.ts'
 import { PasswordWarning } from '../service-detail/password-warning.tsx'
-import { CHECK_API } from '../service-detail/check-dialog.tsx'
 import { splitHostAndPort } from '../../../kernel/address.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
@@ -43,7 +42,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
     const serviceName = name.trim()
     const id = { namespaceId: namespaceId.value, groupName, serviceName }
     const isNew = created.current !== JSON.stringify(id)
-    await apiSend(isNew ? 'POST' : 'PUT', 'nacos/v3/admin/ns/service', {
+    await callRoute(isNew ? 'POST /nacos/v3/admin/ns/service' : 'PUT /nacos/v3/admin/ns/service', {
       ...id,
       protectThreshold,
       // The route is stored before any instance exists, so DNS never returns a replica.
@@ -52,10 +51,10 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
     created.current = JSON.stringify(id)
     // The check goes first, or the default TCP check would end the pending state.
     if (!isNew || check.type !== 'tcp') {
-      await apiSend('PUT', CHECK_API, { ...id, check: JSON.stringify(check) })
+      await callRoute('PUT /service/check', { ...id, check: JSON.stringify(check) })
     }
     for (const instance of instances) {
-      await apiSend('PUT', 'cairn/v1/instance', { ...id, ...instance, pending: true })
+      await callRoute('PUT /instance', { ...id, ...instance, pending: true })
     }
     navigate(['services', groupName, serviceName, ...(isDatabase ? ['checks'] : [])])
   }

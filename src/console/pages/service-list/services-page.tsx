@@ -39,8 +39,8 @@ function keyOf({ group, name }: ServiceSummaryJson): string {
 /** Lists the services of a namespace, degraded ones first. */
 export function ServicesPage() {
   const { query } = currentRoute.value
-  const result = useQuery<ServiceListResponse>(
-    'cairn/v1/services',
+  const result = useQuery(
+    'GET /services',
     { namespaceId: namespaceId.value, search: query.get('search') ?? '' },
     ({ subject }) => subject === 'instance' || subject === 'service',
   )

@@ -28,7 +28,7 @@ export function SettingsPage() {
 
 function SettingsPanel() {
   const texts = settingsTexts()
-  const query = useQuery<SettingsResponse>('cairn/v1/settings')
+  const query = useQuery('GET /settings')
   return (
     <section class="panel">
       <div class="filters">

@@ -1,4 +1,4 @@
-import { ApiRequestError, apiSend } from '../../api/client.ts'
+import { ApiRequestError, callRoute } from '../../api/client.ts'
 import { signIn } from '../../api/me.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { FormField, FormDialog, type FormValues } from '../../components/form-dialog.tsx'
@@ -14,7 +14,7 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
   const save = async ({ old = '', next = '' }: FormValues): Promise<void> => {
     const params = { username: name, oldPassword: old, newPassword: next }
     try {
-      await apiSend('PUT', 'cairn/v1/users/password', params)
+      await callRoute('PUT /users/password', params)
     } catch (error) {
       const isWrong = error instanceof ApiRequestError && error.status === 403
       throw isWrong ? new Error(texts.wrongCurrent) : error

@@ -5,7 +5,7 @@ import type {
   AccessRecordJson,
   User,
 } from '../../../api/administration.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { loadMe, me, namespaceLabel, signIn } from '../../api/me.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
@@ -106,7 +106,7 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
       await createUser(name, password, ADMIN_ROLE_NAME)
       setCreated(values)
     }
-    await apiSend('POST', `cairn/v1/access/${what}`, { namespaceId: scope })
+    await callRoute(`POST /access/${what}`, { namespaceId: scope })
     // If this fails, the console shows the sign-in form.
     if (needsAdmin) await signIn(name, password).catch(() => undefined)
     const label = scope === '' ? '' : namespaceLabel(scope)

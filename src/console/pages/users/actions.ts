@@ -1,20 +1,16 @@
 import type { PermissionJson, User } from '../../../api/administration.ts'
-import { apiSend } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
 import { usersTexts } from './texts.ts'
 
-const USERS_API = 'cairn/v1/users'
-const ROLES_API = 'cairn/v1/roles/users'
-const PERMISSIONS_API = 'cairn/v1/roles/rights'
-
 export const ADMIN_ROLE_NAME = 'admin'
 
 export async function createUser(name: string, password: string, role: string): Promise<void> {
   const isAdmin = role === ADMIN_ROLE_NAME
-  await apiSend('POST', USERS_API, {
+  await callRoute('POST /users', {
     username: name,
     password,
     admin: isAdmin,
@@ -28,14 +24,14 @@ export async function setPassword(
   password: string,
 ): Promise<void> {
   const expected = JSON.stringify({ passwordVersion })
-  await apiSend('PUT', `${USERS_API}/password`, { username: name, newPassword: password, expected })
+  await callRoute('PUT /users/password', { username: name, newPassword: password, expected })
   toast(usersTexts().passwordSet(name))
 }
 
 /** Creates an API key and returns it. The key cannot be retrieved later. */
 export async function submitNewKey(name: string, note: string, days: string): Promise<string> {
   const params = { username: name, desc: note, days }
-  return (await apiSend<{ readonly key: string }>('POST', `${USERS_API}/keys`, params)).key
+  return (await callRoute('POST /users/keys', params)).key
 }
 
 /** Revokes an API key after confirmation. `label` names the key in the dialog. */
@@ -47,7 +43,7 @@ export async function removeKey(name: string, id: string, label: string): Promis
     confirmText: texts.removeKey,
   })
   if (!isConfirmed) return
-  const removing = apiSend('DELETE', `${USERS_API}/keys`, { username: name, id })
+  const removing = callRoute('DELETE /users/keys', { username: name, id })
   if (await toastOnError(removing)) toast(texts.keyRemoved)
 }
 
@@ -60,14 +56,14 @@ export async function removeUser(name: string): Promise<boolean> {
     confirmText: texts.remove,
   })
   if (!isConfirmed) return false
-  if (!(await toastOnError(apiSend('DELETE', USERS_API, { username: name })))) return false
+  if (!(await toastOnError(callRoute('DELETE /users', { username: name })))) return false
   toast(texts.removed(name))
   if (name === me.value?.name) await loadMe()
   return true
 }
 
 export async function submitRoleGrant(name: string, role: string): Promise<void> {
-  await apiSend('POST', ROLES_API, { username: name, role })
+  await callRoute('POST /roles/users', { username: name, role })
   toast(usersTexts().granted(name, role))
 }
 
@@ -78,7 +74,7 @@ export async function submitRoleRevoke(
   refetch: () => void,
 ): Promise<void> {
   if (role === ADMIN_ROLE_NAME && !(await confirmLosingAdmin(name))) return
-  if (!(await toastOnError(apiSend('DELETE', ROLES_API, { username: name, role })))) return
+  if (!(await toastOnError(callRoute('DELETE /roles/users', { username: name, role })))) return
   const undo = (): void => void toastOnError(submitRoleGrant(name, role)).then(refetch)
   if (name === me.value?.name) await loadMe()
   // Only an administrator can grant the role again.
@@ -90,7 +86,7 @@ export async function submitPermissionGrant(
   role: string,
   { resource, action }: PermissionJson,
 ): Promise<void> {
-  await apiSend('POST', PERMISSIONS_API, { role, resource, action })
+  await callRoute('POST /roles/rights', { role, resource, action })
   toast(usersTexts().permissionAdded(role))
 }
 
@@ -100,7 +96,7 @@ export async function submitPermissionRevoke(
   refetch: () => void,
 ): Promise<void> {
   const { resource, action } = permission
-  if (!(await toastOnError(apiSend('DELETE', PERMISSIONS_API, { role, resource, action })))) return
+  if (!(await toastOnError(callRoute('DELETE /roles/rights', { role, resource, action })))) return
   const undo = (): void => void toastOnError(submitPermissionGrant(role, permission)).then(refetch)
   toast(usersTexts().permissionRevoked(role), undo)
   refetch()

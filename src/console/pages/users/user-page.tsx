@@ -1,11 +1,5 @@
 import { useState } from 'preact/hooks'
-import type {
-  AccessResponse,
-  CredentialClientsResponse,
-  PermissionJson,
-  RoleJson,
-  User,
-} from '../../../api/administration.ts'
+import type { AccessResponse, PermissionJson, RoleJson, User } from '../../../api/administration.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { deferredGoTo, linkTo } from '../../foundation/router.ts'
 import { Button } from '../../components/button.tsx'
@@ -30,7 +24,7 @@ import { GeneratedPasswordField } from './password-field.tsx'
 import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { usersTexts } from './texts.ts'
 import { permissionLabel, roleLabel } from './permission-labels.ts'
-import { apiGet, isStaleWrite } from '../../api/client.ts'
+import { callRoute, isStaleWrite } from '../../api/client.ts'
 import { CredentialClients } from './credential-clients.tsx'
 
 /**
@@ -44,9 +38,9 @@ type DialogKind = 'role' | 'password' | 'key'
 /** The page of one account, with its permissions by role and its credentials. */
 export function UserPage({ name }: { name: string }) {
   const texts = usersTexts()
-  const users = useQuery<readonly User[]>('cairn/v1/users', { username: name })
-  const roles = useQuery<readonly RoleJson[]>('cairn/v1/roles')
-  const access = useQuery<AccessResponse>('cairn/v1/access')
+  const users = useQuery('GET /users', { username: name })
+  const roles = useQuery('GET /roles')
+  const access = useQuery('GET /access')
   const [open, setOpen] = useState<DialogKind>()
   const user = users.value?.[0]
   const refetch = (): void => {
@@ -186,7 +180,7 @@ interface CredentialsProps {
 function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
   const texts = usersTexts()
   const { name, password, keys } = user
-  const uses = useQuery<CredentialClientsResponse>('cairn/v1/users/clients', { username: name })
+  const uses = useQuery('GET /users/clients', { username: name })
   const openPassword = (): void => setOpen('password')
   return (
     <section class="panel">
@@ -265,14 +259,14 @@ function Dialog({ open, user, roles, refetch, onClose }: DialogProps) {
 function ResetPasswordDialog({ user, refetch, onClose }: Omit<DialogProps, 'open' | 'roles'>) {
   const texts = usersTexts()
   const { name } = user
-  const uses = useQuery<CredentialClientsResponse>('cairn/v1/users/clients', { username: name })
+  const uses = useQuery('GET /users/clients', { username: name })
   const [seen, setSeen] = useState(user)
   const save = async ({ password = '' }: FormValues): Promise<void> => {
     try {
       await setPassword(seen, password)
     } catch (error) {
       if (!isStaleWrite(error)) throw error
-      const [current = seen] = await apiGet<readonly User[]>('cairn/v1/users', { username: name })
+      const [current = seen] = await callRoute('GET /users', { username: name })
       setSeen(current)
       throw new Error(texts.passwordConflict, { cause: error })
     }

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { AccessResponse, RoleJson, User } from '../../../api/administration.ts'
+import type { RoleJson, User } from '../../../api/administration.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../foundation/router.ts'
@@ -41,9 +41,9 @@ export function UsersPage({ path: [name] }: { path: readonly string[] }) {
 
 function UsersOverview() {
   const texts = usersTexts()
-  const users = useQuery<readonly User[]>('cairn/v1/users')
-  const roles = useQuery<readonly RoleJson[]>('cairn/v1/roles')
-  const access = useQuery<AccessResponse>('cairn/v1/access')
+  const users = useQuery('GET /users')
+  const roles = useQuery('GET /roles')
+  const access = useQuery('GET /access')
   const [isNew, setNew] = useState(false)
   const accounts = users.value?.filter(({ name }) => name !== ANONYMOUS) ?? []
   const refetch = (): void => {

@@ -210,6 +210,11 @@ export function lowerOctet(octet: number): number {
   return octet >= 0x41 && octet <= 0x5a ? octet | 0x20 : octet
 }
 
+/** Converts a range of octets to lower case, in place. */
+export function lowerOctets(bytes: Uint8Array, from: number, end: number): void {
+  for (let at = from; at < end; at++) bytes[at] = lowerOctet(bytes[at] ?? 0)
+}
+
 function badName(text: string, reason: string): CairnError {
   // The text is untrusted input, so limit how much of it the error repeats.
   const excerpt = text.length > 80 ? `${text.slice(0, 80)}…` : text

@@ -41,6 +41,7 @@ export interface WaiterHandler<Waiter> {
 }
 
 interface RunningAttempt<Waiter> extends QuestionRow<RunningAttempt<Waiter>> {
+  /** Orders the attempts by their start. */
   readonly serial: number
   readonly pending: PendingQuestion
   readonly client: ClientKey
@@ -53,6 +54,10 @@ interface RunningAttempt<Waiter> extends QuestionRow<RunningAttempt<Waiter>> {
  * Makes the first attempt at a cache miss within the UDP engine's loop, without a timer, a promise
  * or a turn of Node's event loop. At a timeout, an error, a limit or any unusual response, the
  * `Forwarder` adopts the open socket, and continues as if it had sent the query itself.
+ *
+ * An attempt owns its socket, its waiters and a reservation in the `Forwarder`'s limits. It ends in
+ * one of two ways: `#finish` answers the waiters and releases the socket, or `#handOver` gives both
+ * to the `Forwarder`, which never gives them back.
  */
 export class FirstAttempts<Waiter> implements UnadoptedLookups {
   /** The engine must call `expire` at this time. No attempt times out earlier. */
@@ -62,14 +67,13 @@ export class FirstAttempts<Waiter> implements UnadoptedLookups {
   readonly #handler: WaiterHandler<Waiter>
   readonly #table = new QuestionTable<RunningAttempt<Waiter>>()
   readonly #byFd: (RunningAttempt<Waiter> | undefined)[] = []
-  #serial = 0
-  #waiters = 0
+  #nextSerial = 0
+  #waiterCount = 0
 
   constructor(deps: FirstAttemptsDeps, sockets: PolledSockets, handler: WaiterHandler<Waiter>) {
     this.#deps = deps
     this.#sockets = sockets
     this.#handler = handler
-    deps.forwarder.unadopted = this
   }
 
   get isIdle(): boolean {
@@ -83,14 +87,14 @@ export class FirstAttempts<Waiter> implements UnadoptedLookups {
   add(waiter: Waiter, client: ClientKey, now: number): boolean {
     const { names, cache, forwarder, onBug } = this.#deps
     const { pending, prefetch } = names
-    if (pending === undefined || this.#waiters >= WAITERS_MAX) return false
+    if (pending === undefined || this.#waiterCount >= WAITERS_MAX) return false
     try {
       if (prefetch !== undefined) forwarder.refresh(prefetch)
       const hash = cache.hashOf(pending.question)
       const running = this.#table.find(pending.question, hash)
       if (running !== undefined) running.waiters.push(waiter)
       else if (!this.#start(pending, hash, client, waiter, now)) return false
-      this.#waiters++
+      this.#waiterCount++
       return true
     } catch (error) {
       onBug(error)
@@ -147,7 +151,7 @@ export class FirstAttempts<Waiter> implements UnadoptedLookups {
     if (sent === undefined || !forwarder.makeRoom(question, client)) return false
     const fd = this.#sockets.open(sent.upstream, sent.request.packet)
     if (fd < 0) return false
-    const serial = this.#serial++
+    const serial = this.#nextSerial++
     const waiters = [waiter]
     const attempt = { question, hash, next: undefined, serial, pending, client, sent, fd, waiters }
     forwarder.reserve(client)
@@ -203,11 +207,12 @@ export class FirstAttempts<Waiter> implements UnadoptedLookups {
     }
     const callbacks = waiters.map((waiter) => this.#handler.toCallback(waiter))
     this.#deps.forwarder.adopt(pending, client, { ...sent, attach }, callbacks)
+    // `adopt` calls `attach` before it returns, unless the lookup fails and needs no socket.
     if (receiver === undefined) this.#sockets.release(fd, sent.upstream)
     return receiver
   }
 
-  /** The `Forwarder` takes the order of its lookups for their age. */
+  /** Hands over the oldest first, because the `Forwarder` ranks lookups by their arrival. */
   #handOverInOrder(attempts: readonly RunningAttempt<Waiter>[]): void {
     for (const attempt of attempts.toSorted((a, b) => a.serial - b.serial)) this.#handOver(attempt)
   }
@@ -216,7 +221,7 @@ export class FirstAttempts<Waiter> implements UnadoptedLookups {
     const { fd, client, waiters } = attempt
     this.#table.delete(attempt)
     this.#byFd[fd] = undefined
-    this.#waiters -= waiters.length
+    this.#waiterCount -= waiters.length
     this.#deps.forwarder.unreserve(client)
     if (this.isIdle) this.dueAt = Infinity
   }

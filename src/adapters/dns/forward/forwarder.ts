@@ -38,6 +38,8 @@ export interface ForwarderDeps extends ResolutionDriverDeps {
   readonly cache: ForwardCache
   readonly failures: FailureCache
   readonly limits: ForwardLimits
+  /** Returns the UDP engine's own lookups, or undefined if the engine makes none. */
+  readonly unadopted: () => UnadoptedLookups | undefined
   /** Records the duration of one upstream lookup, in seconds. */
   readonly observe: (seconds: number) => void
   /** Reports an attempt that timed out or failed. */
@@ -81,7 +83,6 @@ interface Lookup extends LookupOwner {
  * lookup. Retries, fallbacks, stale answers and the limits are decided only here.
  */
 export class Forwarder {
-  unadopted: UnadoptedLookups | undefined
   readonly #deps: ForwarderDeps
   readonly #lookups = new Map<string, Lookup>()
   readonly #admission: ForwardAdmission<Lookup>
@@ -111,7 +112,7 @@ export class Forwarder {
     const { cache, count, guard, now } = this.#deps
     guard(() => {
       const key = questionKey(pending.question)
-      this.unadopted?.handOverQuestion(pending.question)
+      this.#deps.unadopted()?.handOverQuestion(pending.question)
       if (this.#lookups.has(key)) return
       const lookup = this.#admit(key, pending, PREFETCH_CLIENT)
       if (lookup === undefined) return cache.cancelRefresh(pending.question, now())
@@ -179,7 +180,7 @@ export class Forwarder {
    */
   restart(matches: NameFilter): void {
     const { cache, failures, now } = this.#deps
-    this.unadopted?.handOverAll()
+    this.#deps.unadopted()?.handOverAll()
     failures.clear()
     for (const lookup of this.#lookups.values()) {
       lookup.isCacheable = false
@@ -190,12 +191,12 @@ export class Forwarder {
 
   /** Cancels all lookups without calling their callbacks. */
   close(): void {
-    this.unadopted?.handOverAll()
+    this.#deps.unadopted()?.handOverAll()
     for (const lookup of this.#lookups.values()) this.#remove(lookup)
   }
 
   #join(key: string, pending: PendingQuestion, client: ClientKey, done: LookupCallback): void {
-    this.unadopted?.handOverQuestion(pending.question)
+    this.#deps.unadopted()?.handOverQuestion(pending.question)
     this.#limitWaiters(1)
     const running = this.#lookups.get(key)
     const lookup = running ?? this.#admit(key, pending, client)
@@ -219,7 +220,7 @@ export class Forwarder {
     const admission = this.#admission
     // Only adopted lookups can be compared and displaced.
     if (!admission.hasRoom(client))
-      this.unadopted?.handOverAll(admission.isClientFull(client) ? client : undefined)
+      this.#deps.unadopted()?.handOverAll(admission.isClientFull(client) ? client : undefined)
     const blocker = admission.findBlocker(client)
     if (blocker !== undefined) {
       // If even the oldest lookup gets its answer, dead names are not the cause.

@@ -20,7 +20,7 @@ import type { PolledSockets } from './exchange.ts'
 import { FirstAttempts, type FirstAttemptsDeps, type WaiterHandler } from './first-attempts.ts'
 import type { ForwardRouting, WorkerForwardSettings } from './worker-settings.ts'
 import type { ForwardEvent } from './worker-messages.ts'
-import { Forwarder } from './forwarder.ts'
+import { Forwarder, type UnadoptedLookups } from './forwarder.ts'
 import type { ResolutionDriverDeps } from './resolution-driver.ts'
 import { UpstreamList, type ListenAddresses } from './upstream-list.ts'
 import { UpstreamMonitor, type UpstreamMonitorDeps } from './upstream-monitor.ts'
@@ -62,6 +62,7 @@ export class WorkerForwarding {
   readonly #monitors = new Map<Upstream, UpstreamMonitor>()
   readonly #countBug = throttleReports()
   readonly #losses = new RepeatedFailures<string>()
+  #firstAttempts: UnadoptedLookups | undefined
   #routing: ForwardRouting
   #listening: ListenAddresses | undefined
 
@@ -89,6 +90,7 @@ export class WorkerForwarding {
     this.#forwarder = new Forwarder({
       ...shared,
       limits: data,
+      unadopted: () => this.#firstAttempts,
       observe: (seconds) => observeForward(deps.slots, seconds),
       onMiss: (upstream, question) => this.#monitors.get(upstream)?.recordMiss(question),
       onHealthyShed: () => this.#losses.record('', AT_LIMIT, performance.now()),
@@ -116,7 +118,9 @@ export class WorkerForwarding {
     sockets: PolledSockets,
     handler: WaiterHandler<Waiter>,
   ): FirstAttempts<Waiter> {
-    return new FirstAttempts(this.#attemptDeps, sockets, handler)
+    const attempts = new FirstAttempts(this.#attemptDeps, sockets, handler)
+    this.#firstAttempts = attempts
+    return attempts
   }
 
   get state(): readonly RouteState[] {
@@ -250,7 +254,7 @@ export class WorkerForwarding {
 
   #rebuildRoutes(): void {
     // A first attempt relies on the tier that its server had.
-    this.#forwarder.unadopted?.handOverAll()
+    this.#firstAttempts?.handOverAll()
     const ownBefore = this.#upstreams.own
     const routes = (this.forwardedNames.routes = this.#buildRoutes())
     for (const upstream of this.#upstreams.own.difference(ownBefore)) {

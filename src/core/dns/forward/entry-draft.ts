@@ -1,3 +1,4 @@
+import { lowerOctets } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 import {
   CacheEntry,
@@ -8,17 +9,29 @@ import {
   RECORD,
   TTL_AT,
 } from './cache-entry.ts'
+import type { ReplyIndex } from './reply-index.ts'
 
 /** Maximum size of an entry's records in bytes. The response must stay below 64 KiB. */
 const BODY_MAX = 64_000
 /** Holds a full body with the heads of its records, and the record that exceeds the limit. */
 const DRAFT_BYTES = 160 * 1_024
 
+/** Numbered records, which copy their RDATA straight into a draft. */
+type DraftSource = Pick<ReplyIndex, 'typeOf' | 'ttlOf' | 'copyData'>
+
+interface CopyOptions {
+  /** The owner is the name at this position of the CNAME chain, without `skip` leading octets. */
+  readonly link: number
+  readonly skip: number
+  readonly ttlMax: number
+  /** If true, the RDATA is a name that is stored in lower case. */
+  readonly lowersData: boolean
+}
+
 /** Builds entries in reused memory, from records that must be added in response order. */
 export class EntryDraft {
-  /** The caller writes an inline owner at `ownerAt`, and RDATA at `dataAt`, before each `add`. */
-  readonly bytes: Uint8Array = new Uint8Array(DRAFT_BYTES)
-  readonly #entry = new CacheEntry(this.bytes)
+  readonly #bytes = new Uint8Array(DRAFT_BYTES)
+  readonly #entry = new CacheEntry(this.#bytes)
   #end = 0
   #count = 0
   #answers = 0
@@ -29,40 +42,45 @@ export class EntryDraft {
 
   /** Starts the entry for a lower-case name. `ttl` applies unless a record has a smaller one. */
   begin(name: Uint8Array, ttl: number): void {
-    this.bytes[ENTRY.NAME_LENGTH] = name.length
-    for (let i = 0; i < name.length; i++) this.bytes[ENTRY.NAME + i] = name[i] ?? 0
+    this.#bytes[ENTRY.NAME_LENGTH] = name.length
+    for (let i = 0; i < name.length; i++) this.#bytes[ENTRY.NAME + i] = name[i] ?? 0
     this.#end = ENTRY.NAME + name.length
     this.#count = this.#answers = this.#aliases = this.#bodyBytes = this.#wireBytes = 0
     this.#ttl = ttl
     this.markAddresses(0)
   }
 
-  /** True if the records are too large for a response. No further record may be written then. */
-  get isOverfull(): boolean {
+  /** True if the records are too large for a response. Further records are then ignored. */
+  get #isOverfull(): boolean {
     return this.#bodyBytes > BODY_MAX
   }
 
-  get ownerAt(): number {
-    return this.#end + RECORD.HEAD_BYTES
+  /** Copies record `i`, whose owner is outside the CNAME chain, together with that owner. */
+  addWithOwner(source: ReplyIndex, i: number, ttlMax: number): void {
+    if (this.#isOverfull) return
+    const ownerAt = this.#end + RECORD.HEAD_BYTES
+    const skip = source.copyOwner(i, this.#bytes, ownerAt) - ownerAt
+    this.add(source, i, { link: INLINE_OWNER, skip, ttlMax, lowersData: false })
   }
 
-  /** Returns the offset for the RDATA of the next record. `RECORD` explains the arguments. */
-  dataAt(link: number, skip: number): number {
-    return this.ownerAt + (link === INLINE_OWNER ? skip : 0) + FIXED_BYTES
-  }
-
-  /** Completes the record whose RDATA ends at `end`. */
-  add(link: number, skip: number, type: number, ttl: number, end: number): void {
+  /** Copies record `i` of the source. */
+  add(source: DraftSource, i: number, { link, skip, ttlMax, lowersData }: CopyOptions): void {
+    if (this.#isOverfull) return
     const { view } = this.#entry
-    const data = this.dataAt(link, skip)
-    const fixed = data - FIXED_BYTES
+    const type = source.typeOf(i)
+    const ttl = Math.min(source.ttlOf(i), ttlMax)
+    const ownerAt = this.#end + RECORD.HEAD_BYTES
+    const fixedAt = ownerAt + (link === INLINE_OWNER ? skip : 0)
+    const dataAt = fixedAt + FIXED_BYTES
+    const end = source.copyData(i, this.#bytes, dataAt)
+    if (lowersData) lowerOctets(this.#bytes, dataAt, end)
     view.setUint8(this.#end + RECORD.LINK, link)
     view.setUint8(this.#end + RECORD.SKIP, skip)
-    view.setInt32(fixed, (type << 16) | CLASS.IN)
-    view.setInt32(fixed + TTL_AT, ttl)
-    view.setUint16(fixed + RDLENGTH_AT, end - data)
-    this.#bodyBytes += end - this.ownerAt
-    this.#wireBytes += end - (link === INLINE_OWNER ? this.ownerAt : this.#end)
+    view.setInt32(fixedAt, (type << 16) | CLASS.IN)
+    view.setInt32(fixedAt + TTL_AT, ttl)
+    view.setUint16(fixedAt + RDLENGTH_AT, end - dataAt)
+    this.#bodyBytes += end - ownerAt
+    this.#wireBytes += end - (link === INLINE_OWNER ? ownerAt : this.#end)
     this.#end = end
     this.#count++
     if (type === TYPE.CNAME) this.#aliases++
@@ -89,7 +107,7 @@ export class EntryDraft {
    * `flags` are `ENTRY_FLAG` bits.
    */
   finish(rcode: number, flags: number, upstreamId: number): CacheEntry | undefined {
-    if (this.isOverfull) return undefined
+    if (this.#isOverfull) return undefined
     const { view } = this.#entry
     view.setInt32(ENTRY.SIZE, (this.#end + 3) & ~3, true)
     view.setInt32(ENTRY.TTL, this.#ttl, true)
@@ -120,9 +138,20 @@ const localDraft = new EntryDraft()
 export function buildLocalEntry(name: Uint8Array, answer: LocalAnswer): CacheEntry | undefined {
   const { rcode, type, ttl, data, zoneAt } = answer
   localDraft.begin(name, ttl)
-  const at = localDraft.dataAt(0, 0)
-  localDraft.bytes.set(data, at)
-  localDraft.add(0, zoneAt ?? 0, type, ttl, at + data.length)
+  const options = { link: 0, skip: zoneAt ?? 0, ttlMax: ttl, lowersData: false }
+  localDraft.add(singleRecord(type, ttl, data), 0, options)
   if (zoneAt === undefined) localDraft.endAnswers()
   return localDraft.finish(rcode, 0, 0)?.copy()
+}
+
+/** Returns a source that has only record 0. */
+export function singleRecord(type: number, ttl: number, data: Uint8Array): DraftSource {
+  return {
+    typeOf: () => type,
+    ttlOf: () => ttl,
+    copyData(_i, target, to) {
+      target.set(data, to)
+      return to + data.length
+    },
+  }
 }

@@ -1,6 +1,6 @@
-import { DOMAIN_NAME_MAX, isSubdomain, lowerOctet } from '../name.ts'
+import { DOMAIN_NAME_MAX, isSubdomain, lowerOctet, lowerOctets } from '../name.ts'
 import { RCODE, TYPE } from '../protocol.ts'
-import { CNAME_LINKS_MAX, ENTRY_FLAG, INLINE_OWNER, type CacheEntry } from './cache-entry.ts'
+import { CNAME_LINKS_MAX, ENTRY_FLAG, type CacheEntry } from './cache-entry.ts'
 import { EntryDraft } from './entry-draft.ts'
 import type { ForwardQuestion } from './question.ts'
 import { ReplyIndex, type ReplyRecord } from './reply-index.ts'
@@ -237,12 +237,7 @@ class ReplyReader {
 
   /** Adds a record whose owner is not part of the CNAME chain. */
   #addProof(i: number): void {
-    const { reply } = this
-    const draft = this.#draft
-    if (draft.isOverfull) return
-    const length = reply.copyOwner(i, draft.bytes, draft.ownerAt) - draft.ownerAt
-    const end = reply.copyData(i, draft.bytes, draft.dataAt(INLINE_OWNER, length))
-    draft.add(INLINE_OWNER, length, reply.typeOf(i), Math.min(reply.ttlOf(i), this.#ttlMax), end)
+    this.#draft.addWithOwner(this.reply, i, this.#ttlMax)
   }
 
   /**
@@ -250,22 +245,12 @@ class ReplyReader {
    * synthesized CNAME loses the random case that it has inherited from the query.
    */
   #add(i: number, skip: number, ttlMax: number, isSynthesized: boolean): void {
-    const { reply } = this
-    const draft = this.#draft
-    if (draft.isOverfull) return
-    const data = draft.dataAt(this.#link, skip)
-    const end = reply.copyData(i, draft.bytes, data)
-    if (isSynthesized) lowerOctets(draft.bytes, data, end)
-    draft.add(this.#link, skip, reply.typeOf(i), Math.min(reply.ttlOf(i), ttlMax), end)
+    this.#draft.add(this.reply, i, { link: this.#link, skip, ttlMax, lowersData: isSynthesized })
   }
 }
 
 /** The thread's reader. Responses are read one at a time, so they can share its memory. */
 export const REPLY_READER: ReplyReader = new ReplyReader()
-
-function lowerOctets(bytes: Uint8Array, from: number, end: number): void {
-  for (let at = from; at < end; at++) bytes[at] = lowerOctet(bytes[at] ?? 0)
-}
 
 /** Returns the signer of an RRSIG that was made for a wildcard (RFC 4035 §5.3.4), or undefined. */
 function findWildcardSigner({ owner, data }: ReplyRecord): Uint8Array | undefined {

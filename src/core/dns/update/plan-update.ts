@@ -15,7 +15,10 @@ import { UpdateError } from './outcome.ts'
 import type { DnsUpdate, UpdateRecord } from './read-update.ts'
 import { WorkingCopy } from './working-copy.ts'
 
-/** One write has 99 places. The rest are for the zones whose serials rise. */
+/**
+ * An update is atomic, so it must fit into one write (`CHANGES_PER_WRITE_MAX`). Each name takes one
+ * change, and so does each zone whose serial rises.
+ */
 const NAMES_MAX = 90
 
 export interface KeyLimits extends Pick<RuleContext, 'mayChange'> {
@@ -41,8 +44,8 @@ export function planUpdate(
     checkInZone(tree, zone, change.name)
     checkForm(change)
   }
-  for (const [name, own] of byName) {
-    const types = new Set(own.map(({ type }) => type))
+  for (const [name, changesOfName] of byName) {
+    const types = new Set(changesOfName.map(({ type }) => type))
     const deleted = types.delete(TYPE.ANY) ? listDeletedTypes(copy, zone, name) : []
     checkLimits(name, [...types, ...deleted], limits)
   }
@@ -97,25 +100,35 @@ function checkLimits(name: string, types: readonly number[], limits: KeyLimits):
 
 /** RFC 2136 §3.2. Wildcards and aliases are not followed. */
 function checkPrerequisites(tree: RecordTree, copy: WorkingCopy, update: DnsUpdate): void {
-  const expected = new Map<ReadonlyMap<string, string>, Set<string>>()
+  const withValues: UpdateRecord[] = []
   for (const record of update.prerequisites) {
-    const { name, type, value } = record
     if (record.ttl !== 0) throw malformed(record)
-    checkInZone(tree, update.zone, name)
-    if (record.class === CLASS.IN && value !== undefined) {
-      const { values } = copy.setOf(name, type)
-      expected.getOrInsertComputed(values, () => new Set()).add(valueKey(type, value))
-      continue
-    }
-    const mustExist = record.class === CLASS.ANY
-    if (value !== undefined || (!mustExist && record.class !== CLASS.NONE)) throw malformed(record)
-    const isName = type === TYPE.ANY
-    const exists = (isName ? copy.typesOf(name).length : copy.setOf(name, type).values.size) > 0
-    if (exists && !mustExist) throw unmet(isName ? RCODE.YXDOMAIN : RCODE.YXRRSET)
-    if (!exists && mustExist) throw unmet(isName ? RCODE.NXDOMAIN : RCODE.NXRRSET)
+    checkInZone(tree, update.zone, record.name)
+    if (record.class === CLASS.IN && record.value !== undefined) withValues.push(record)
+    else checkExistence(copy, record)
   }
-  for (const [values, keys] of expected) {
-    if (keys.size !== values.size || !keys.isSubsetOf(values)) throw unmet(RCODE.NXRRSET)
+  for (const [name, records] of Map.groupBy(withValues, (record) => record.name)) {
+    checkValues(copy, name, records)
+  }
+}
+
+/** RFC 2136 §3.2.1 and §3.2.2. The class ANY requires a name or set, and NONE forbids it. */
+function checkExistence(copy: WorkingCopy, record: UpdateRecord): void {
+  const { name, type, value } = record
+  const mustExist = record.class === CLASS.ANY
+  if (value !== undefined || (!mustExist && record.class !== CLASS.NONE)) throw malformed(record)
+  const isName = type === TYPE.ANY
+  const exists = (isName ? copy.typesOf(name).length : copy.setOf(name, type).values.size) > 0
+  if (exists && !mustExist) throw unmet(isName ? RCODE.YXDOMAIN : RCODE.YXRRSET)
+  if (!exists && mustExist) throw unmet(isName ? RCODE.NXDOMAIN : RCODE.NXRRSET)
+}
+
+/** RFC 2136 §3.2.3. For each type among the records, the name must have exactly their values. */
+function checkValues(copy: WorkingCopy, name: string, records: readonly UpdateRecord[]): void {
+  for (const [type, set] of Map.groupBy(records, (record) => record.type)) {
+    const expected = new Set(set.map(({ value = '' }) => valueKey(type, value)))
+    const { values } = copy.setOf(name, type)
+    if (expected.size !== values.size || !expected.isSubsetOf(values)) throw unmet(RCODE.NXRRSET)
   }
 }
 

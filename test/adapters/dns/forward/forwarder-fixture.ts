@@ -38,6 +38,7 @@ export class ForwarderFixture implements Disposable {
       ({ port }) => new PatientUpstream({ address: '127.0.0.1', port }, false),
     )
     this.forwarder = new Forwarder({
+      unadopted: () => undefined,
       cache: this.cache,
       failures: new FailureCache(),
       rng: new CryptoRng(),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { INLINE_OWNER, type CacheEntry } from '../../../../src/core/dns/forward/cache-entry.ts'
-import { EntryDraft } from '../../../../src/core/dns/forward/entry-draft.ts'
+import { EntryDraft, singleRecord } from '../../../../src/core/dns/forward/entry-draft.ts'
 import { ReplyIndex } from '../../../../src/core/dns/forward/reply-index.ts'
 import { formatName, parseName } from '../../../../src/core/dns/name.ts'
 import { ForwardFixture } from './forward-fixture.ts'
@@ -14,8 +14,7 @@ type DraftRecord = readonly [link: number, skip: number, type: number, data: Uin
 function build(answers: readonly DraftRecord[], authority?: DraftRecord): CacheEntry | undefined {
   const draft = new EntryDraft()
   const add = ([link, skip, type, data]: DraftRecord): void => {
-    draft.bytes.set(data, draft.dataAt(link, skip))
-    draft.add(link, skip, type, 60, draft.dataAt(link, skip) + data.length)
+    draft.add(singleRecord(type, 60, data), 0, { link, skip, ttlMax: 60, lowersData: false })
   }
   draft.begin(NAME, 60)
   for (const record of answers) add(record)

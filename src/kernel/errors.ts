@@ -22,6 +22,13 @@ export const ERROR_CODES = [
 
 export type ErrorCode = (typeof ERROR_CODES)[number]
 
+/** What a client needs to recognize a failure and to word it, without reading the message. */
+export interface ErrorDetail {
+  readonly reason?: ErrorReason | undefined
+  /** The names and numbers that the console's text for the reason inserts. */
+  readonly values?: readonly (string | number)[] | undefined
+}
+
 /**
  * An expected error, caused by the caller or the environment. Thrown by parsers and use cases, and
  * caught only by protocol servers.
@@ -30,16 +37,14 @@ export class CairnError extends Error {
   readonly code: ErrorCode
   /** Set if clients must tell this failure from others with the same code. */
   declare readonly reason?: ErrorReason
+  declare readonly values?: ErrorDetail['values']
 
-  constructor(
-    code: ErrorCode,
-    message: string,
-    options?: ErrorOptions & { readonly reason?: ErrorReason | undefined },
-  ) {
+  constructor(code: ErrorCode, message: string, options?: ErrorOptions & ErrorDetail) {
     super(message, options)
     this.name = 'CairnError'
     this.code = code
     if (options?.reason !== undefined) this.reason = options.reason
+    if (options?.values !== undefined) this.values = options.values
   }
 }
 
@@ -48,16 +53,16 @@ export class LimitedError extends CairnError {
   /** Seconds until the client may retry. */
   readonly seconds: number
 
-  constructor(message: string, seconds: number) {
-    super('limited', message)
+  constructor(message: string, seconds: number, detail?: ErrorDetail) {
+    super('limited', message, detail)
     this.seconds = seconds
   }
 }
 
 /** A request is valid, but the server has reached a limit on what it keeps. */
 export class CapacityError extends CairnError {
-  constructor(message: string) {
-    super('too_large', message)
+  constructor(message: string, detail?: ErrorDetail) {
+    super('too_large', message, detail)
   }
 }
 
@@ -92,8 +97,8 @@ export function isResourceShortage(error: unknown): boolean {
 }
 
 /** Creates an `invalid_argument` error. */
-export function invalid(message: string): CairnError {
-  return new CairnError('invalid_argument', message)
+export function invalid(message: string, detail?: ErrorDetail): CairnError {
+  return new CairnError('invalid_argument', message, detail)
 }
 
 /** A handler for errors that are reported elsewhere, or do not matter. */

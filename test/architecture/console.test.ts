@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { SERVER_MESSAGES } from '../../src/console/foundation/server-error-texts.ts'
+import { BY_REASON } from '../../src/console/foundation/server-error-texts.ts'
 import { DIALOG_CASES } from '../e2e/console/dialog-cases.ts'
 
 const read = (file: string): string => readFileSync(file, 'utf8')
@@ -25,8 +25,7 @@ test('only dialogs that edit nothing bypass FormDialog', () => {
   ])
 })
 
-test('every translated message still occurs in the server', () => {
+test('every translated reason still occurs in the server', () => {
   const server = globSync('src/{core,engine,adapters/http}/**/*.ts').map(read).join('')
-  const parts = SERVER_MESSAGES.flatMap(([template]) => template.split('*'))
-  expect(parts.filter((part) => !server.includes(part.trim()))).toEqual([])
+  expect(Object.keys(BY_REASON).filter((reason) => !server.includes(`'${reason}'`))).toEqual([])
 })

@@ -10,6 +10,9 @@ test('a merge keeps the additions, changes and removals of both users', () => {
 })
 
 test('a translation keeps the names, and an unknown message is quoted', () => {
-  expect(inChinese(400, 'namespaceId [dev] already exist.')).toBe('命名空间 dev 已存在。')
-  expect(inChinese(400, 'bad $1')).toBe('输入无效（服务器原文：bad $1）')
+  const error = { status: 400, message: 'bad $1' }
+  expect(inChinese({ ...error, reason: 'user_exists', values: ['$&'] })).toBe('用户 $& 已存在。')
+  expect(inChinese({ ...error, nacosCode: 22002 })).toBe('命名空间已存在。')
+  for (const reason of [undefined, 'of_a_later_release', 'user_exists'])
+    expect(inChinese({ ...error, reason })).toBe('输入无效（服务器原文：bad $1）')
 })

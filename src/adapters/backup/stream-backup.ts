@@ -84,7 +84,8 @@ class BackupLineBuffer implements Disposable {
     if (this.#isComplete) return
     if (event.kind === 'caught_up') this.#isComplete = true
     else this.#buffered += formatBackupLines(event)
-    if (event.kind === 'damaged') this.#fail(new CairnError('internal', event.message))
+    if (event.kind === 'damaged')
+      this.#fail(new CairnError('internal', event.message, { reason: 'damaged_file' }))
     if (event.kind === 'change' && this.#buffered.length > BUFFERED_MAX) {
       this.#fail(new CairnError('overloaded', 'the client is reading the backup too slowly'))
     }

@@ -45,7 +45,8 @@ export class SqliteChangeFeed {
   async read(range: KeyRange): Promise<StorePage> {
     const { promise, resolve, reject } = Promise.withResolvers<StorePage>()
     this.#thread.read(range, (result) => {
-      if ('damaged' in result) reject(new CairnError('internal', result.damaged))
+      if ('damaged' in result)
+        reject(new CairnError('internal', result.damaged, { reason: 'damaged_file' }))
       else resolve({ entries: sqlitePageEntries(result), next: result.next })
     })
     return promise

@@ -85,15 +85,13 @@ export function isCorrupt(error: unknown): boolean {
 
 export function damagedFileError(path: string, detail: string): CairnError {
   const advice = 'move the file elsewhere and restore a backup'
-  return new CairnError('internal', `${path} is damaged (${detail}): ${advice}`)
+  const message = `${path} is damaged (${detail}): ${advice}`
+  return new CairnError('internal', message, { reason: 'damaged_file' })
 }
 
-/**
- * Returns true for an error created by `damagedFileError`. Matches on the message, because only an
- * error's code and message are passed from the SQLite worker thread.
- */
+/** Returns true for an error created by `damagedFileError`. */
 export function isDamagedError(error: unknown): boolean {
-  return error instanceof CairnError && error.message.includes(' is damaged (')
+  return error instanceof CairnError && error.reason === 'damaged_file'
 }
 
 function openChecked(path: string, durability: Durability): DatabaseSync {

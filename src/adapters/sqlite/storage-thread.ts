@@ -124,7 +124,7 @@ export class StorageThread {
       case 'opened':
         return this.#opened.resolve(reply)
       case 'failed':
-        return this.#opened.reject(new CairnError(reply.code, reply.message))
+        return this.#opened.reject(new CairnError(reply.code, reply.message, reply))
       case 'written':
         return this.#finish(reply.written, reply.seconds)
       case 'page':

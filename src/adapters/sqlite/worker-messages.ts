@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../kernel/errors.ts'
+import type { ErrorCode, ErrorDetail } from '../../kernel/errors.ts'
 import type { StoreEntry } from '../../core/store/events.ts'
 import type { EntryChange, KeyRange } from '../../core/store/write.ts'
 import type { WriteColumns } from './write-encoding.ts'
@@ -104,7 +104,7 @@ export interface StorageOpened {
  */
 export type StorageReply =
   | StorageOpened
-  | { readonly kind: 'failed'; readonly code: ErrorCode; readonly message: string }
+  | ({ readonly kind: 'failed'; readonly code: ErrorCode; readonly message: string } & ErrorDetail)
   | {
       readonly kind: 'written'
       readonly written: readonly SqliteWriteResult[]

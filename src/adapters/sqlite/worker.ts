@@ -112,10 +112,11 @@ export function serve(port: MessagePort, data: StorageWorkerData): void {
     run(port, data)
   } catch (error) {
     const code = error instanceof CairnError ? error.code : 'internal'
+    const reason = error instanceof CairnError ? error.reason : undefined
     const { path } = data
     const text = errorMessage(error)
     const message = text.includes(path) ? text : `${path}: ${text}`
-    port.postMessage({ kind: 'failed', code, message } satisfies StorageReply, [])
+    port.postMessage({ kind: 'failed', code, message, reason } satisfies StorageReply, [])
     port.close()
   }
 }

@@ -2,20 +2,23 @@ import { signal } from '@preact/signals'
 import type { ApiBodies } from '../../api/routes.ts'
 import { splitRoute, type AnyRoute, type Responses, type StreamRoute } from './routes.ts'
 import { sessionSecret } from './session.ts'
-import { type ErrorReason, REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
+import { decodeErrorValues, REASON_HEADER, VALUES_HEADER } from '../../kernel/error-reasons.ts'
 
 /** A failed API request, with the HTTP status and the server's error message. */
 export class ApiRequestError extends Error {
   /** The HTTP status, or 0 if no response arrived. */
   readonly status: number
-  readonly reason: ErrorReason | undefined
+  /** An `ErrorReason`, possibly of another release. */
+  readonly reason: string | undefined
+  readonly values: readonly string[]
   /** The `code` of an error in the format of Nacos' v2 and v3 APIs. */
   readonly nacosCode: number | undefined
 
-  constructor(status: number, message: string, reason?: ErrorReason, nacosCode?: number) {
+  constructor(status: number, message: string, detail: Partial<ApiRequestError> = {}) {
     super(message)
-    this.nacosCode = nacosCode
-    this.reason = reason
+    this.nacosCode = detail.nacosCode
+    this.reason = detail.reason
+    this.values = detail.values ?? []
     this.status = status
   }
 }
@@ -182,10 +185,11 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   const status =
     response.status === 403 && isOfSession && isSignedOut.peek() ? 401 : response.status
   const { message, nacosCode } = parseErrorBody(await response.text())
-  const reason = readErrorReason(response.headers.get(REASON_HEADER), message)
+  const reason = response.headers.get(REASON_HEADER) ?? undefined
+  const values = decodeErrorValues(response.headers.get(VALUES_HEADER))
   // The server has not processed a request that was queued while its process was paused.
   if (tries > 1 && reason === 'late') return call(url, init, tries - 1)
-  throw new ApiRequestError(status, message, reason, nacosCode)
+  throw new ApiRequestError(status, message, { reason, values, nacosCode })
 }
 
 async function parseResponse<Result>(response: Response): Promise<Result> {

@@ -1,13 +1,7 @@
 import { language } from '../i18n.ts'
-import { inChinese } from './server-error-texts.ts'
+import { inChinese, type ServerError } from './server-error-texts.ts'
 
 /** Returns the message of a failed request in the console's language. */
-export function describeServerError({
-  status,
-  message,
-}: {
-  status: number
-  message: string
-}): string {
-  return language.value === 'zh' ? inChinese(status, message) : message
+export function describeServerError(error: ServerError): string {
+  return language.value === 'zh' ? inChinese(error) : error.message
 }

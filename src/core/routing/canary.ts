@@ -43,7 +43,10 @@ export function decideSplit(
   { action, selector }: CanaryDecision,
 ): string | undefined {
   const { split, isByRole } = routingOf(settings).route
-  if (split.length === 0 || isByRole) throw new CairnError('not_found', 'the service has no canary')
+  if (split.length === 0 || isByRole) {
+    const message = 'the service has no canary'
+    throw new CairnError('not_found', message, { reason: 'no_canary' })
+  }
   const percents = [...split.map(({ percent }) => percent), remainingPercent(split)]
   /** The instances of each part, followed by those that match no part. */
   const parts = percents.map((): Instance[] => [])
@@ -73,7 +76,8 @@ function findPart(split: readonly SplitPart[], text: string): number {
 
 function promote(percents: readonly number[], parts: Parts, canary: number): readonly number[] {
   if (!parts[canary]?.some((instance) => isHealthy(instanceStatusOf(instance)))) {
-    throw new CairnError('conflict', 'the canary has no healthy instance: nothing was changed')
+    const message = 'the canary has no healthy instance: nothing was changed'
+    throw new CairnError('conflict', message, { reason: 'canary_unhealthy' })
   }
   return percents.map((_, i) => (i === canary ? 100 : 0))
 }
@@ -85,7 +89,8 @@ function rollBack(percents: readonly number[], parts: Parts, canary: number): re
     .filter((i) => i !== canary && parts[i]?.length !== 0)
     .toSorted((a, b) => (percents[b] ?? 0) - (percents[a] ?? 0) || b - a)
   if (heir === undefined) {
-    throw new CairnError('conflict', 'the service has no other instances: nothing was changed')
+    const message = 'the service has no other instances: nothing was changed'
+    throw new CairnError('conflict', message, { reason: 'canary_alone' })
   }
   return percents.map((percent, i) => {
     if (i === heir) return Math.round((percent + (percents[canary] ?? 0)) * 100) / 100
@@ -101,5 +106,6 @@ function checkIdle(percents: readonly number[], parts: Parts): void {
   )
   if (used.length <= 1) return
   const advice = 'promote or roll back the canary, and then stop or drain the other version'
-  throw new CairnError('conflict', `without the split, both versions would get traffic: ${advice}`)
+  const message = `without the split, both versions would get traffic: ${advice}`
+  throw new CairnError('conflict', message, { reason: 'canary_unfinished' })
 }

@@ -489,7 +489,8 @@ function checkRole(role: RoleName): void {
 }
 
 function limitError(subject: string, max: number): CairnError {
-  return new CairnError('too_large', `the limit of ${max} ${subject} has been reached`)
+  const message = `the limit of ${max} ${subject} has been reached`
+  return new CairnError('too_large', message, { reason: 'limit', values: [max] })
 }
 
 /** Throws `invalid_argument` if the password is too short or too long. */

@@ -238,7 +238,7 @@ export class Sessions {
     }
     if (!grant.isAdmin && !this.#changes.take(account, clock.now())) {
       const message = 'too many password changes: try again in a minute'
-      throw new LimitedError(message, CHANGE_REFILL_MS / 1_000)
+      throw new LimitedError(message, CHANGE_REFILL_MS / 1_000, { reason: 'password_limit' })
     }
     return accountAdmin.setPassword(grant, account, password, check)
   }

@@ -112,7 +112,7 @@ export class ConfigHistory implements Disposable {
     if (this.#bytes < this.#ceiling) return
     const message =
       'the config history is full (config.history_bytes) and old versions are being deleted'
-    throw new CairnError('overloaded', `${message}: try again`)
+    throw new CairnError('overloaded', `${message}: try again`, { reason: 'history_full' })
   }
 
   /**

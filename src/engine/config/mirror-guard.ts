@@ -32,5 +32,6 @@ export function checkMirroredWrite(
   if (url === undefined) return false
   if (md5 !== undefined && existing.formal?.md5 === md5) return true
   const problem = `${existing.ref.dataId} is mirrored from a remote registry by bridge.${from}`
-  throw new CairnError('conflict', `${problem}: change it at ${url}`)
+  const message = `${problem}: change it at ${url}`
+  throw new CairnError('conflict', message, { reason: 'mirrored', values: [url] })
 }

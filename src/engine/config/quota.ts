@@ -1,6 +1,6 @@
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import { CairnError, CapacityError } from '../../kernel/errors.ts'
+import { CairnError, CapacityError, type ErrorDetail } from '../../kernel/errors.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 
 export interface QuotaLimits {
@@ -130,7 +130,10 @@ export class ConfigQuota {
     const { configsMax } = this.#limits
     if (this.#count >= configsMax) {
       const message = `the limit of ${configsMax} configs has been reached (config.configs_max)`
-      throw this.#reject('configs', message)
+      throw this.#reject('configs', message, {
+        reason: 'setting_limit',
+        values: [configsMax, 'config.configs_max'],
+      })
     }
     const capacity = this.capacityOf(namespace)
     if (capacity.configs < capacity.configsMax) return
@@ -140,9 +143,10 @@ export class ConfigQuota {
     throw this.#reject('namespace', message)
   }
 
-  #reject(limit: Limit, message: string): CairnError {
+  #reject(limit: Limit, message: string, detail?: ErrorDetail): CairnError {
     this.#rejected[limit]++
-    return limit === 'size' ? new CairnError('too_large', message) : new CapacityError(message)
+    if (limit === 'size') return new CairnError('too_large', message)
+    return new CapacityError(message, detail)
   }
 }
 

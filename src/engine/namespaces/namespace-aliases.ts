@@ -86,9 +86,13 @@ export class NamespaceAliases {
   checkAlias(id: NamespaceId, alias: string, declared: Iterable<NamespaceId>): void {
     if (id === PUBLIC_NAMESPACE) throw invalid('the namespace public needs no DNS alias')
     if (!isExtraLabel(alias)) {
-      throw invalid('a DNS alias must be up to 63 letters, digits and single inner hyphens')
+      const message = 'a DNS alias must be up to 63 letters, digits and single inner hyphens'
+      throw invalid(message, { reason: 'bad_alias' })
     }
-    if (RESERVED.has(alias)) throw invalid(`the DNS alias ${alias} is reserved`)
+    if (RESERVED.has(alias)) {
+      const message = `the DNS alias ${alias} is reserved`
+      throw invalid(message, { reason: 'alias_reserved', values: [alias] })
+    }
     if (encodeLabel(id, 'namespace').length > LABEL_MAX) {
       throw invalid(`the ID ${id} is too long for a DNS label, so it cannot have an alias`)
     }
@@ -98,22 +102,24 @@ export class NamespaceAliases {
       this.#stored.get(alias) ??
       ids.find((other) => other !== id && other.toLowerCase() === alias)
     if (holder === undefined || holder === id) return
-    throw new CairnError('conflict', `in DNS, ${alias} already stands for the namespace ${holder}`)
+    const message = `in DNS, ${alias} already stands for the namespace ${holder}`
+    throw new CairnError('conflict', message, { reason: 'alias_taken', values: [alias, holder] })
   }
 
   /** Throws if a new namespace, or its first service, would take over a stored alias. */
   checkId(id: NamespaceId): void {
     const holder = this.#stored.get(id.toLowerCase())
     if (holder === undefined || holder === id) return
-    throw invalid(`${id} is the DNS alias of the namespace ${holder}: use that ID`)
+    const message = `${id} is the DNS alias of the namespace ${holder}: use that ID`
+    throw invalid(message, { reason: 'alias_taken', values: [id, holder] })
   }
 
   /** Throws if deleting a namespace's record would end DNS names that are in use. */
   checkRemoval({ id, dnsAlias }: NamespaceInfo): void {
     if (dnsAlias === undefined || !this.hasServices(id)) return
-    throw invalid(
-      `the namespace has services whose DNS names use ${dnsAlias}: remove that alias first`,
-    )
+    const problem = `the namespace has services whose DNS names use ${dnsAlias}`
+    const message = `${problem}: remove that alias first`
+    throw invalid(message, { reason: 'alias_in_use', values: [dnsAlias] })
   }
 
   hasServices(id: NamespaceId): boolean {

@@ -165,8 +165,9 @@ function toEntry(info: NamespaceInfo): EntryChange {
 }
 
 function limitError(max: number): CairnError {
-  return new CairnError(
-    'too_large',
-    `the limit of ${max} namespaces has been reached (naming.namespaces_max)`,
-  )
+  const message = `the limit of ${max} namespaces has been reached (naming.namespaces_max)`
+  return new CairnError('too_large', message, {
+    reason: 'setting_limit',
+    values: [max, 'naming.namespaces_max'],
+  })
 }

@@ -4,7 +4,8 @@ import { decideSplit, type CanaryDecision } from '../../core/routing/canary.ts'
 import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
-import { CairnError, invalid } from '../../kernel/errors.ts'
+import { serviceNotFound } from '../../core/registry/not-found.ts'
+import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { MaybePromise } from '../store/store-client.ts'
@@ -76,7 +77,7 @@ export class MetadataEdits {
       if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
       return after
     })
-    if (outcome === undefined) throw new CairnError('not_found', 'the service does not exist')
+    if (outcome === undefined) throw serviceNotFound()
     return outcome
   }
 }

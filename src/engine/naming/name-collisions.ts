@@ -271,7 +271,8 @@ function nameInUseError(
   holder: ServiceRef,
 ): CairnError {
   const problem = `the DNS name ${ref.name} belongs to ${nameFor(grant, holder)}`
-  return new CairnError('conflict', `${problem}: use another name, or remove it there first`)
+  const message = `${problem}: use another name, or remove it there first`
+  return new CairnError('conflict', message, { reason: 'name_taken' })
 }
 
 function mayWrite(grant: Grant<WriteService>, ref: ServiceRef): boolean {

@@ -32,8 +32,7 @@ export function unlessImported(instance: Instance | undefined): Instance | undef
  * any change.
  */
 export function rejectImported(instance: AnyInstance | undefined): AnyInstance | undefined {
-  if (instance?.copiedFrom !== undefined)
-    throw new CairnError('conflict', importedMessage(instance))
+  if (instance?.copiedFrom !== undefined) throw importedError(instance)
   return instance
 }
 
@@ -52,7 +51,7 @@ export function removableOrThrow(
     member === undefined
       ? ''
       : `; if it is no longer registered there, remove it on member ${member}`
-  throw new CairnError('conflict', `${importedMessage(instance)}${hint}`)
+  throw importedError(instance, hint)
 }
 
 /**
@@ -65,9 +64,11 @@ export interface ImportStatus {
   ownerOf(bridge: BridgeName): string | undefined
 }
 
-function importedMessage({ ip, port, copiedFrom }: AnyInstance): string {
+function importedError({ ip, port, copiedFrom }: AnyInstance, hint: string = ''): CairnError {
   const address = formatAddress(ip, port)
-  return `${address} is imported by bridge.${copiedFrom}: change it in the remote registry`
+  const message = `${address} is imported by bridge.${copiedFrom}: change it in the remote registry`
+  const values = [address, String(copiedFrom)]
+  return new CairnError('conflict', message + hint, { reason: 'imported', values })
 }
 
 export function weightConflictError(key: InstanceKey): CairnError {

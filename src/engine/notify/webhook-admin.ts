@@ -97,7 +97,8 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
       this.#rejectStatic(name)
       const before = this.#stored.get(name)
       if (before === undefined && this.#stored.size >= WEBHOOKS_MAX) {
-        throw new CairnError('too_large', `the limit of ${WEBHOOKS_MAX} webhooks has been reached`)
+        const message = `the limit of ${WEBHOOKS_MAX} webhooks has been reached`
+        throw new CairnError('too_large', message, { reason: 'limit', values: [WEBHOOKS_MAX] })
       }
       const value = encodeStoredWebhook(resolveWebhook(input, before?.webhook), before?.record)
       const outcome = before === undefined ? 'created' : 'replaced'

@@ -55,22 +55,20 @@ export class RecordLock implements Disposable {
   check({ account }: Grant<Action>): void {
     if (!this.isLocked || account === OPERATOR_ACCOUNT) return
     const [cause, remedy] = this.#explain()
-    throw new CairnError(
-      'permission_denied',
+    const message =
       `DNS records are locked, because authentication ${cause} on the network. Only sudo cairn ` +
-        `on the server can change them. To let users change them, ${remedy}`,
-    )
+      `on the server can change them. To let users change them, ${remedy}`
+    throw new CairnError('permission_denied', message, { reason: 'records_locked' })
   }
 
   /** Throws while the lock applies, even to the operator key: a backup would reveal the secret. */
   checkKeys(): void {
     if (!this.isLocked) return
     const [cause, remedy] = this.#explain()
-    throw new CairnError(
-      'permission_denied',
+    const message =
       `this server makes no zone key, because authentication ${cause} on the network. Log in ` +
-        `to the server as root, and ${remedy}`,
-    )
+      `to the server as root, and ${remedy}`
+    throw new CairnError('permission_denied', message, { reason: 'keys_locked' })
   }
 
   /** Returns the entries that lift the lock, if the operator key is enabling authentication. */

@@ -193,7 +193,11 @@ export class RecordQueries {
     const { tree } = this.#deps.store
     if (apex !== undefined) {
       if (![false, true].every((isBelow) => grant.mayAccessRecords('read', apex, isBelow))) {
-        throw new CairnError('permission_denied', `you may not read all DNS records of ${apex}`)
+        const message = `you may not read all DNS records of ${apex}`
+        throw new CairnError('permission_denied', message, {
+          reason: 'zone_denied',
+          values: [apex],
+        })
       }
       if (!isComplete(tree.zones.get(apex))) throw zoneNotFound(apex)
     }

@@ -91,7 +91,8 @@ export class ZoneKeys {
     const { store, lock, featureGate } = this.#deps
     checkKeyPatterns(key)
     if (this.#isTransferKey(name)) {
-      throw new CairnError('conflict', `dns.tsig_keys has a key named ${name}: choose another name`)
+      const message = `dns.tsig_keys has a key named ${name}: choose another name`
+      throw new CairnError('conflict', message, { reason: 'key_in_settings', values: [name] })
     }
     await this.#write(grant, 'zone_key_added', name, (before) => {
       lock.checkKeys()
@@ -99,7 +100,8 @@ export class ZoneKeys {
       const missing = key.zones.find((zone) => !isComplete(store.tree.zones.get(zone)))
       if (missing !== undefined) throw zoneNotFound(missing)
       if (before !== undefined) {
-        throw new CairnError('already_exists', `the key ${name} exists, and keeps its secret`)
+        const message = `the key ${name} exists, and keeps its secret`
+        throw new CairnError('already_exists', message, { reason: 'key_exists', values: [name] })
       }
       if (this.size >= KEYS_MAX) throw new CapacityError(`the limit of ${KEYS_MAX} keys is reached`)
       return key

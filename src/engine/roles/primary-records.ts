@@ -289,14 +289,16 @@ function checkedRoles(
   { contest, hasRivalLocks }: PrimaryRecord,
 ): ReadonlyMap<string, string | undefined> {
   if (!usesRoles(service.settings)) {
-    throw new CairnError('conflict', 'the service has no route that selects by role')
+    const message = 'the service has no route that selects by role'
+    throw new CairnError('conflict', message, { reason: 'no_role_route' })
   }
   const roles = new Map<string, string | undefined>()
   for (const instance of service.instances.list) {
     const type: string | undefined = healthCheckOf(instance, service.settings)?.checker.type
     // A contest under Patroni means that there is no leader lock, or more than one.
     if (type === 'PATRONI' && contest === undefined && hasRivalLocks !== true) {
-      throw new CairnError('conflict', 'Patroni decides who leads: use patronictl switchover')
+      const message = 'Patroni decides who leads: use patronictl switchover'
+      throw new CairnError('conflict', message, { reason: 'patroni_leads' })
     }
     const address = addressOf(instance)
     if (type !== undefined)
@@ -314,7 +316,8 @@ function refusalError(refusal: WinnerRefusal, address: string, record: PrimaryRe
     primary_works: `${record.primary} is the working primary; to replace it, use --force`,
   }
   const mayForce = refusal === 'already_named' || refusal === 'primary_works'
-  return new CairnError('conflict', messages[refusal], mayForce ? { reason: 'needs_force' } : {})
+  const reason = mayForce ? 'needs_force' : refusal
+  return new CairnError('conflict', messages[refusal], { reason, values: [address] })
 }
 
 export function serviceFields(ref: ServiceRef): LogFields {

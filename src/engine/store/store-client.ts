@@ -120,7 +120,9 @@ const NEVER_MET: WritePrecondition = { key: 'withdrawn', revision: toRevision(1)
 /** Other writers have won every attempt of a write, which may succeed later. */
 export class ContentionError extends CairnError {
   constructor() {
-    super('conflict', 'the write conflicts with concurrent changes: try again')
+    super('conflict', 'the write conflicts with concurrent changes: try again', {
+      reason: 'contention',
+    })
   }
 }
 
@@ -403,10 +405,8 @@ export class StoreClient implements Disposable {
         const written = await (this.#groups?.commit(write, writer) ?? this.#commit(write, writer))
         if (written !== 'conflict') {
           if (await this.#until(() => this.#applied >= written.revision)) return decision.outcome
-          throw new CairnError(
-            'timeout',
-            'the change was stored, but this member has not applied it yet',
-          )
+          const message = 'the change was stored, but this member has not applied it yet'
+          throw new CairnError('timeout', message, { reason: 'not_applied' })
         }
         if (tries >= ATTEMPTS_MAX) throw new ContentionError()
         if (context.isStale) throw stalledRequestError()

@@ -59,7 +59,10 @@ test('the cause of a truncated backup is logged', async () => {
   const events: unknown[] = []
   const event = (...line: unknown[]): void => void events.push(line)
   const backups = new BackupManager(settingsIn(''), store, { event }, new SimClock())
-  await expect(text(backups.stream())).rejects.toThrow('entry a is damaged')
+  await expect(text(backups.stream())).rejects.toMatchObject({
+    message: 'entry a is damaged',
+    reason: 'damaged_file',
+  })
   expect(events).toEqual([['error', 'backup_failed', { message: 'entry a is damaged' }]])
 })
 

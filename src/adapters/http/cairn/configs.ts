@@ -202,7 +202,8 @@ function updateDetails({ configs }: HttpDeps): AnyEndpoint {
       )
       return mapMaybePromise(pending, (outcome) => {
         if (outcome === 'described') return EMPTY_JSON_REPLY
-        throw new CairnError('not_found', `config ${config.group}/${config.dataId} does not exist`)
+        const message = `config ${config.group}/${config.dataId} does not exist`
+        throw new CairnError('not_found', message, { reason: 'no_config', values: [config.dataId] })
       })
     },
   })
@@ -232,7 +233,7 @@ function getTagged({ configs }: HttpDeps): AnyEndpoint {
 
 export function missingRelease(channel: ReleaseChannel): CairnError {
   const release = channel.kind === 'tag' ? `release with the tag ${channel.tag}` : 'beta release'
-  return new CairnError('not_found', `the config has no ${release}`)
+  return new CairnError('not_found', `the config has no ${release}`, { reason: 'no_gray_release' })
 }
 
 /** Serializes a config's descriptive fields. Returns null if the config does not exist. */

@@ -8,7 +8,8 @@ import { canonicalHostOf } from '../../../core/registry/instances.ts'
 import { withoutOverride } from '../../../core/registry/override.ts'
 import type { IntendedChange, Impact } from '../../../core/routing/impact.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { serviceNotFound } from '../../../core/registry/not-found.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../../kernel/json.ts'
 import { readsService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -36,7 +37,7 @@ export function impactEndpoint(deps: HttpDeps): AnyEndpoint {
     access: readsService,
     async handle(change, grant) {
       const names = await deps.serviceDetails.impact(grant, change)
-      if (names === undefined) throw new CairnError('not_found', 'the service does not exist')
+      if (names === undefined) throw serviceNotFound()
       return jsonReply(impactToJson(names, deps.dns().zone))
     },
   })

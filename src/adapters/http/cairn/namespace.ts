@@ -1,7 +1,7 @@
 import type { NamespaceJson } from '../../../api/administration.ts'
 import { optionalParam, booleanParam } from '../../../core/nacos/params.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { namespaceNotFound } from '../../../core/registry/not-found.ts'
 import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
@@ -41,7 +41,7 @@ export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>)
     handle: ({ id, isStrict }, grant) =>
       mapMaybePromise(namespaces.setRules(grant, id, { isStrict }), (outcome) => {
         if (outcome === 'updated') return jsonReply({ namespace: id, strict: isStrict })
-        throw new CairnError('not_found', `namespace ${id} does not exist`)
+        throw namespaceNotFound(id)
       }),
   })
 }
@@ -60,8 +60,7 @@ export function aliasEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): Any
       const outcome = await namespaces.setAlias(grant, id, alias || undefined, (before = '') => {
         check({ alias: before })
       })
-      if (outcome === 'not_found')
-        throw new CairnError('not_found', `namespace ${id} does not exist`)
+      if (outcome === 'not_found') throw namespaceNotFound(id)
       const changed = outcome === 'updated'
       return jsonReply({ namespace: id, alias, changed })
     },

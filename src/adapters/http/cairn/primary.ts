@@ -34,7 +34,8 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
       const found = naming.find(grant)
       if (found === undefined) throw noServiceError()
       if (!usesRoles(found.settings)) {
-        throw new CairnError('not_found', 'the service has no route that selects by role')
+        const message = 'the service has no route that selects by role'
+        throw new CairnError('not_found', message, { reason: 'no_role_route' })
       }
       const instances = Map.groupBy(found.instances.list, addressOf)
       const recordOf = (): PrimaryRecord => roles.records.find(ref)?.record ?? NO_RECORD

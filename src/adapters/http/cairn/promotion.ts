@@ -100,12 +100,13 @@ function toReply(
 ): RouteReply<'POST /config/promote'> {
   if (outcome === 'not_found') throw missingRelease(channel)
   if (outcome === 'stale') {
-    throw new CairnError('conflict', 'the config has changed; nothing was promoted')
+    const message = 'the config has changed; nothing was promoted'
+    throw new CairnError('conflict', message, { reason: 'stale_promotion' })
   }
   if (outcome === 'overtaken') {
     const problem = 'the formal release has changed since the gray release began'
     const remedy = 'merge the two in the console, or overwrite the change with force=true'
-    throw new CairnError('conflict', `${problem}: ${remedy}`)
+    throw new CairnError('conflict', `${problem}: ${remedy}`, { reason: 'gray_overtaken' })
   }
   return jsonReply({ md5: outcome.md5 })
 }

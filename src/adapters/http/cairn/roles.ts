@@ -25,7 +25,7 @@ import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
-import { userChangeReply, lastAdminError } from './users.ts'
+import { userChangeReply, lastAdminError, userNotFound } from './users.ts'
 
 type RoleDeps = Pick<HttpDeps, 'accounts' | 'accountAdmin'>
 
@@ -107,10 +107,8 @@ function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly Any
       if (outcome === 'done') return jsonReply({ changed: !isRepeated })
       const exists =
         name === ANONYMOUS || accounts.list(grant).some((account) => account.name === name)
-      const message = exists
-        ? `user ${name} does not have role ${role}`
-        : `user ${name} does not exist`
-      throw new CairnError('not_found', message)
+      if (!exists) throw userNotFound(name)
+      throw new CairnError('not_found', `user ${name} does not have role ${role}`)
     },
   })
   return [assign, revoke]

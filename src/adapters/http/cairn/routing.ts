@@ -2,7 +2,8 @@ import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { optionalParam, parseDecimal, requiredParam } from '../../../core/nacos/params.ts'
 import { parseMetadata } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { serviceNotFound } from '../../../core/registry/not-found.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -28,7 +29,7 @@ export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
     access: readsService,
     async handle({ ref, metadata, limit }, grant) {
       const view = await deps.serviceDetails.shares(grant, metadata, limit)
-      if (view === undefined) throw new CairnError('not_found', 'the service does not exist')
+      if (view === undefined) throw serviceNotFound()
       const { zone } = deps.dns()
       return jsonReply({
         total: view.total,
@@ -65,7 +66,7 @@ export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
       const outcome = await naming.updateService(grant, { protectThreshold }, (before) =>
         check({ protectThreshold: before.protectThreshold }),
       )
-      if (outcome === 'not_found') throw new CairnError('not_found', 'the service does not exist')
+      if (outcome === 'not_found') throw serviceNotFound()
       return jsonReply({ protectThreshold })
     },
   })

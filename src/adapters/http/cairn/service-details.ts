@@ -12,7 +12,7 @@ import type { ServiceSettings } from '../../../core/registry/state.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { InstanceView, ServiceView } from '../../../engine/queries/service-details.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { serviceNotFound } from '../../../core/registry/not-found.ts'
 import { apiEndpoint, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { readsService, writesService } from '../auth-actions.ts'
@@ -44,7 +44,7 @@ async function serviceReply(
   limit: number = LIST_LIMIT_MAX,
 ): Promise<RouteReply<'GET /service'>> {
   const view = await deps.serviceDetails.get(grant, limit)
-  if (view === undefined) throw new CairnError('not_found', 'the service does not exist')
+  if (view === undefined) throw serviceNotFound()
   const { zone } = deps.dns()
   const now = deps.clock.wall()
   const { ref, settings } = view.service

@@ -78,8 +78,10 @@ function accountEndpoints({
     access: admin,
     async handle(account, grant) {
       const outcome = await accountAdmin.create(grant, account)
-      if (outcome === 'exists')
-        throw new CairnError('conflict', `user ${account.name} already exists`)
+      if (outcome === 'exists') {
+        const message = `user ${account.name} already exists`
+        throw new CairnError('conflict', message, { reason: 'user_exists', values: [account.name] })
+      }
       return EMPTY_JSON_REPLY
     },
   })
@@ -206,13 +208,13 @@ export function userChangeReply(
   return EMPTY_JSON_REPLY
 }
 
-function userNotFound(name: string): CairnError {
-  return new CairnError('not_found', `user ${name} does not exist`)
+export function userNotFound(name: string): CairnError {
+  const message = `user ${name} does not exist`
+  return new CairnError('not_found', message, { reason: 'no_user', values: [name] })
 }
 
 export function lastAdminError(name: string): CairnError {
-  return new CairnError(
-    'conflict',
-    `${name} is the last administrator who can log in: add another administrator first`,
-  )
+  const advice = 'add another administrator first'
+  const message = `${name} is the last administrator who can log in: ${advice}`
+  return new CairnError('conflict', message, { reason: 'last_admin', values: [name] })
 }

@@ -71,7 +71,8 @@ function requireWebhookAdmin({ hookAdmin }: WebhookDeps): WebhookAdmin {
 }
 
 function webhookNotFound(name: string): CairnError {
-  return new CairnError('not_found', `webhook ${name} does not exist`)
+  const message = `webhook ${name} does not exist`
+  return new CairnError('not_found', message, { reason: 'no_webhook', values: [name] })
 }
 
 function webhookToJson({ hook, isStated, counts }: WebhookStatus): WebhookJson {

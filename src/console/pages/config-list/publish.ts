@@ -9,6 +9,9 @@ export interface ConfigIdParams {
   readonly dataId: string
 }
 
+/** Nacos' result code for a resource conflict. */
+const CONFLICT = 20005
+
 /** The clients of a gray release: those at some addresses (beta), or those with a tag. */
 export type GrayTarget =
   | { readonly addresses: readonly string[]; readonly tag?: undefined }
@@ -58,7 +61,8 @@ export async function postConfig(
     ...(addresses === undefined ? {} : { betaips: addresses.join(',') }),
   }).catch((error: unknown) => {
     // Nacos reports a failed compare-and-set with status 500.
-    const isStale = error instanceof ApiRequestError && error.message.startsWith('Cas publish fail')
+    const isStale =
+      error instanceof ApiRequestError && error.status === 500 && error.nacosCode === CONFLICT
     throw isStale ? new ApiRequestError(409, configsTexts().changedSince) : error
   })
 }

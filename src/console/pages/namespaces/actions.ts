@@ -52,7 +52,7 @@ export async function submitNamespaceRename(
   } catch (error) {
     // Nacos' API reports an existing namespace with status 400.
     const exists = error instanceof ApiRequestError && error.nacosCode === NAMESPACE_EXISTS
-    throw exists ? new ApiRequestError(409, error.message) : error
+    throw exists ? new ApiRequestError(409, error.message, error) : error
   }
   await loadMe()
   toast(namespacesTexts().saved(name))

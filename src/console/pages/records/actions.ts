@@ -139,7 +139,7 @@ async function explained<Result>(request: Promise<Result>): Promise<Result> {
     return await request
   } catch (error) {
     const hasReason =
-      error instanceof ApiRequestError && error.status === 403 && !error.message.endsWith('!')
+      error instanceof ApiRequestError && error.status === 403 && error.reason !== undefined
     throw hasReason ? new Error(describeServerError(error), { cause: error }) : error
   }
 }

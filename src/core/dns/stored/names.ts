@@ -21,7 +21,8 @@ export function parseRecordName(text: string): string {
     const advice = /\P{ASCII}/u.test(text)
       ? 'write it in its ASCII form, which starts with xn--'
       : 'use letters, digits, hyphens, underscores and dots'
-    throw invalid(`"${shorten(text)}" is not a DNS name: ${advice}`)
+    const message = `"${shorten(text)}" is not a DNS name: ${advice}`
+    throw invalid(message, { reason: 'bad_dns_name', values: [shorten(text)] })
   }
   if (parseIpBytes(text) !== undefined) throw invalid(`${text} is an address, not a name`)
   return checkOwnerName(toNameText(parseName(text)))

@@ -66,7 +66,8 @@ export function* planImport(
 function checkSameZone(tree: RecordTree, apex: string, soa: string): void {
   const zone = tree.zones.get(apex)
   if (isComplete(zone) && zone.soa === withSerial(soa, 0)) return
-  throw new CairnError('permission_denied', `only an administrator may set the SOA of ${apex}`)
+  const message = `only an administrator may set the SOA of ${apex}`
+  throw new CairnError('permission_denied', message, { reason: 'soa_denied', values: [apex] })
 }
 
 function lineOf(file: ImportedFile, name: string): number {
@@ -130,7 +131,8 @@ function* dropTakenClaims(draft: RecordDraft, file: ImportedFile, rules: RuleCon
       const reverse = set.reverse?.filter((address) => {
         if (held?.includes(address) === true) return true
         const obstacle = findClaimObstacle(draft, name, address, rules)
-        if (obstacle !== undefined) file.note(lineOf(file, name), `no PTR for ${name}: ${obstacle}`)
+        if (obstacle !== undefined)
+          file.note(lineOf(file, name), `no PTR for ${name}: ${obstacle.message}`)
         return obstacle === undefined
       })
       const short = taken === undefined ? set.short : undefined

@@ -1,5 +1,5 @@
 /** Decides whether a changed name is permitted and valid. Removing records is always valid. */
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { CairnError, invalid, type ErrorDetail } from '../../../kernel/errors.ts'
 import { parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { typeName } from '../rdata/type-names.ts'
@@ -18,6 +18,11 @@ export interface RuleContext {
   readonly mayChange: (name: string, isBelow: boolean) => boolean
   /** The zones that the change imports. These may be unfinished, or hidden by their own file. */
   readonly imported?: Pick<ReadonlySet<string>, 'has'>
+}
+
+/** Why a record cannot be stored. */
+interface Obstacle extends ErrorDetail {
+  readonly message: string
 }
 
 const NO_POSITION = { line: 1, column: 1 }
@@ -44,8 +49,8 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
   }
   if (hasShortName(after?.sets) && !hasShortName(before?.sets)) {
     if (!context.mayChange(shortNameOf(name), false)) {
-      const problem = `you may not change the DNS records of ${shortNameOf(name)}`
-      throw new CairnError('permission_denied', `${problem}: ask for that, or omit the short name`)
+      const short = shortNameOf(name)
+      throw nameDenied(short, `${short}: ask for that, or omit the short name`)
     }
     const obstacle = findShortNameObstacle(draft, name, context)
     if (obstacle !== undefined) throw new CairnError('conflict', obstacle)
@@ -57,15 +62,12 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
       const reverse = reverseNameOf(address)
       if (!context.mayChange(reverse, false)) {
         const advice = 'ask for that permission, or pass --reverse=false'
-        const subject = `${reverse}, which would point to ${name}`
-        throw new CairnError(
-          'permission_denied',
-          `you may not change the DNS records of ${subject}: ${advice}`,
-        )
+        throw nameDenied(reverse, `${reverse}, which would point to ${name}: ${advice}`)
       }
       const obstacle = findClaimObstacle(draft, name, address, context)
       if (obstacle === undefined) continue
-      throw new CairnError('conflict', `${obstacle}; to do without a PTR, pass --reverse=false`)
+      const message = `${obstacle.message}; to do without a PTR, pass --reverse=false`
+      throw new CairnError('conflict', message, obstacle)
     }
   }
 }
@@ -77,13 +79,14 @@ export function checkPermission(
   { mayChange }: Pick<RuleContext, 'mayChange'>,
 ): void {
   const base = isWildcard(name) ? (parentOf(name) ?? name) : name
-  const denied = !mayChange(name, false)
-    ? name
-    : (isWildcard(name) || types.some(needsZone)) && !mayChange(base, true)
-      ? `all names below ${base}`
-      : undefined
-  if (denied === undefined) return
-  throw new CairnError('permission_denied', `you may not change the DNS records of ${denied}`)
+  if (!mayChange(name, false)) throw nameDenied(name)
+  if ((isWildcard(name) || types.some(needsZone)) && !mayChange(base, true))
+    throw nameDenied(`*.${base}`, `all names below ${base}`)
+}
+
+function nameDenied(name: string, wording: string = name): CairnError {
+  const message = `you may not change the DNS records of ${wording}`
+  return new CairnError('permission_denied', message, { reason: 'name_denied', values: [name] })
 }
 
 /** Returns why the PTR of an address cannot point to the name, or undefined if it can. */
@@ -92,15 +95,18 @@ export function findClaimObstacle(
   name: string,
   address: string,
   context: RuleContext,
-): string | undefined {
-  if (isWildcard(name)) return 'a wildcard cannot have a reverse record'
+): Obstacle | undefined {
+  if (isWildcard(name)) return { message: 'a wildcard cannot have a reverse record' }
   const reverse = reverseNameOf(address)
   const sets = draft.setsOf(reverse)
   const own = findSet(sets, TYPE.PTR) ?? findSet(sets, TYPE.CNAME)
   const rival = [...draft.listClaimants(reverse), ...(own?.values ?? [])].find(
     (other) => other.toLowerCase() !== name,
   )
-  if (rival !== undefined) return `the reverse record of ${address} already points to ${rival}`
+  if (rival !== undefined) {
+    const message = `the reverse record of ${address} already points to ${rival}`
+    return { message, reason: 'reverse_taken', values: [address, rival] }
+  }
   const source = sourceIn(draft, reverse, context)
   return isHiding(draft, source, context) ? describeHiding(reverse, source) : undefined
 }
@@ -141,15 +147,18 @@ export function checkSets(draft: RecordDraft, name: string): void {
   const errors = new ZoneDiagnostics('')
   checkName(records, isApex, errors)
   const [error] = errors.list()
-  if (error !== undefined) throw invalid(error.message)
+  if (error !== undefined) throw invalid(error.message, error.detail)
 }
 
-export function describeHiding(name: string, { kind, apex }: NameSource): string {
-  return kind === 'file'
-    ? `${name} is in the zone file of ${apex}, which would hide it: edit that file, or import ` +
+export function describeHiding(name: string, { kind, apex }: NameSource): Obstacle {
+  const message =
+    kind === 'file'
+      ? `${name} is in the zone file of ${apex}, which would hide it: edit that file, or import ` +
         'it with cairn record import and then delete it'
-    : `${name} is in ${apex}, which Cairn generates from its services: choose another name, or ` +
+      : `${name} is in ${apex}, which Cairn generates from its services: choose another name, or ` +
         'use cairn instance add'
+  const reason = kind === 'file' ? 'in_zone_file' : 'in_service_zone'
+  return { message, reason, values: [name, apex] }
 }
 
 function sourceIn(draft: RecordDraft, name: string, { others }: RuleContext): NameSource {
@@ -175,7 +184,8 @@ function checkPlace(
 ): void {
   const source = sourceIn(draft, name, context)
   if (isHiding(draft, source, context)) {
-    throw new CairnError('conflict', describeHiding(name, source))
+    const obstacle = describeHiding(name, source)
+    throw new CairnError('conflict', obstacle.message, obstacle)
   }
   const { kind, apex } = source
   if (draft.zoneAt(apex)?.pendingSince !== undefined && context.imported?.has(apex) !== true) {

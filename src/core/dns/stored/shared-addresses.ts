@@ -75,7 +75,10 @@ export interface AddressMove {
 }
 
 export function parseMove(from: string, to: string | undefined): AddressMove {
-  if (parseIpBytes(from) === undefined) throw invalid(`"${shorten(from)}" is not a valid address`)
+  if (parseIpBytes(from) === undefined) {
+    const message = `"${shorten(from)}" is not a valid address`
+    throw invalid(message, { reason: 'bad_address', values: [shorten(from)] })
+  }
   const type = inferType(from)
   const move = { type, from: parseValue(type, from), to: undefined }
   if (to === undefined) return move

@@ -64,8 +64,9 @@ export function inferType(value: string): number {
 /** Validates a value that a user has typed, and returns its stored form. Names are absolute. */
 export function parseValue(type: number, text: string): string {
   if (type === TYPE.CNAME && ADDRESS_LIKE.test(text)) {
-    const problem = parseIpBytes(text) ? 'an address, not a host name' : 'not a valid address'
-    throw invalid(`"${shorten(text)}" is ${problem}`)
+    const shown = shorten(text)
+    if (parseIpBytes(text)) throw invalid(`"${shown}" is an address, not a host name`)
+    throw invalid(`"${shown}" is not a valid address`, { reason: 'bad_address', values: [shown] })
   }
   const isPlainText = type === TYPE.TXT && !/^(?:"|\\# )/.test(text)
   return formatRdata(type, isPlainText ? encodeText(text) : toRdata(type, text))

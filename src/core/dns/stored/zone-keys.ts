@@ -29,7 +29,8 @@ export interface ZoneKey {
 export function parseKeyName(text: string): string {
   const name = text.toLowerCase().replace(/\.$/, '')
   if (KEY_NAME.test(name)) return name
-  throw invalid(`"${shorten(text)}" is not a key name: use a DNS name, such as dhcp`)
+  const message = `"${shorten(text)}" is not a key name: use a DNS name, such as dhcp`
+  throw invalid(message, { reason: 'bad_key_name', values: [shorten(text)] })
 }
 
 /** The key is undefined if it was deleted. */
@@ -56,7 +57,8 @@ export function checkKeyPatterns({ zones, names }: Pick<ZoneKey, 'zones' | 'name
     const fits = (zone: string): boolean =>
       end === zone || end.endsWith(`.${zone}`) || (pattern.includes('*') && zone.endsWith(end))
     if (zones.some(fits)) continue
-    throw invalid(`${pattern} matches no name in ${zones.join(' or ')}: write it in full`)
+    const message = `${pattern} matches no name in ${zones.join(' or ')}: write it in full`
+    throw invalid(message, { reason: 'pattern_outside', values: [pattern, zones.join(', ')] })
   }
 }
 

@@ -81,9 +81,13 @@ function chooseSerial(
 
 function checkNewZone(draft: RecordDraft, apex: string, { others }: ZoneContext): void {
   const source = findNameSource(apex, new Set([apex]), others)
-  if (source.kind === 'generated') throw invalid(describeHiding(apex, source))
+  if (source.kind === 'generated') {
+    const obstacle = describeHiding(apex, source)
+    throw invalid(obstacle.message, obstacle)
+  }
   if (draft.tree.zones.size + draft.zones.size >= ZONES_MAX) {
-    throw new CairnError('too_large', `the limit of ${ZONES_MAX} stored zones has been reached`)
+    const message = `the limit of ${ZONES_MAX} stored zones has been reached`
+    throw new CairnError('too_large', message, { reason: 'limit', values: [ZONES_MAX] })
   }
 }
 

@@ -157,7 +157,10 @@ function checkAliases(node: ZoneNode, errors: ZoneDiagnostics): void {
   const [first, ...extras] = aliases
   if (first === undefined) return
   for (const extra of extras)
-    errors.add(extra.position, `${describeZoneRecord(extra)} is a second CNAME at this name`)
+    errors.add(extra.position, `${describeZoneRecord(extra)} is a second CNAME at this name`, {
+      reason: 'second_cname',
+      values: [formatName(extra.owner)],
+    })
   // RRSIG and NSEC records describe the CNAME itself, so they may accompany it (RFC 4034 §2, §4).
   const others = [...node.keys()].filter(
     (type) => type !== TYPE.CNAME && type !== TYPE.NSEC && (type & SIGNATURES) === 0,
@@ -167,6 +170,7 @@ function checkAliases(node: ZoneNode, errors: ZoneDiagnostics): void {
   errors.add(
     first.position,
     `${describeZoneRecord(first)} cannot coexist with other data (${types})`,
+    { reason: 'cname_conflict', values: [formatName(first.owner), types] },
   )
 }
 

@@ -1,3 +1,4 @@
+import type { ErrorDetail } from '../../../kernel/errors.ts'
 import { formatName } from '../name.ts'
 import { typeName } from '../rdata/type-names.ts'
 
@@ -16,6 +17,7 @@ export interface ZoneError {
   readonly line: number
   readonly column: number
   readonly message: string
+  readonly detail?: ErrorDetail
 }
 
 export interface ZoneReadResult {
@@ -97,13 +99,13 @@ export class ZoneDiagnostics {
     return this.#isTruncated
   }
 
-  add(position: ZonePosition | undefined, message: string): void {
+  add(position: ZonePosition | undefined, message: string, detail?: ErrorDetail): void {
     if (this.isFull) {
       this.#isTruncated = true
       return
     }
     const { file = this.#file, line, column } = position ?? { line: 1, column: 1 }
-    this.#items.push({ file, line, column, message })
+    this.#items.push({ file, line, column, message, ...(detail && { detail }) })
   }
 
   list(): readonly ZoneError[] {

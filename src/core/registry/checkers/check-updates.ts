@@ -63,7 +63,8 @@ function keptPassword(input: Checker, existing: Checker): JsonObject {
   if (['tls', 'verify', 'ca', 'serverName'].every((name) => after[name] === before[name])) {
     return { password }
   }
-  throw invalid("to change a health check's TLS options, send the password again")
+  const message = "to change a health check's TLS options, send the password again"
+  throw invalid(message, { reason: 'needs_password' })
 }
 
 /** Stores the port as Nacos' check port, which MySQL checks ignore, so they keep their own. */

@@ -867,14 +867,6 @@ groups:
           summary: >-
             Stored DNS records are not served on {{ $labels.instance }}.
           runbook_url: docs/operations/alerts.md#cairnrecordsunserved
-      - alert: CairnRecordsNeedUpgrade
-        expr: max by (job, subject) (cairn_server_problems{problem="records_need_upgrade"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            Stored DNS records are not served by {{ $labels.subject }}, whose release is too old.
-          runbook_url: docs/operations/alerts.md#cairnrecordsneedupgrade
       - alert: CairnRecordsHidden
         expr: max by (job, instance, subject) (cairn_server_problems{problem="records_hidden"}) > 0
         for: 15m

@@ -299,7 +299,6 @@ export function createEngine(
       bridges,
       stalls,
       probes,
-      featureGate,
       isCheckedByAll,
     },
     settings,
@@ -387,7 +386,7 @@ export function createEngine(
       cluster,
       namespaces,
       configs,
-      featureGate,
+      isClustered: features !== undefined,
     },
     settings,
   )
@@ -578,7 +577,6 @@ function joinCluster(
   ports: EnginePorts,
   deps: Pick<Engine, 'registry' | 'health' | 'connections' | 'bridges' | 'stalls' | 'probes'> & {
     readonly durable: StoreClient
-    readonly featureGate: FeatureGate | undefined
     readonly isCheckedByAll: (ref: ServiceRef) => boolean
   },
   { limits }: EngineSettings,

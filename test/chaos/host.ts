@@ -60,10 +60,7 @@ export class Host {
       main,
       // Linux shares the cores by session, so a busy program then does not starve the other hosts.
       wrapper: ['setsid', ...network.addHost(name, address)],
-      flags: [
-        '--dns.rrl-exempt=10.0.0.0/24,fd00::/64',
-        ...(site.uses(run.site, 'previous') ? [] : ['--access.unlock-records']),
-      ],
+      flags: ['--dns.rrl-exempt=10.0.0.0/24,fd00::/64', '--access.unlock-records'],
       env: run.history.schedule.faults.some(({ kind }) => kind === 'clock') ? fakeClock : {},
       dnsSettings: site.uses(run.site, 'forwarding') ? formatForwarding(run.site) : '',
       isWitness: name === site.WITNESS,

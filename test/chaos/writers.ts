@@ -150,14 +150,12 @@ export class Writers {
 
   #startWriters(): readonly Promise<void>[] {
     const tasks = []
-    // The previous release has no records.
-    const records = uses(this.#run.site, 'previous') ? [] : [RECORD]
-    const lone = [CONFIG, INSTANCE, CONFIG, INSTANCE, NAMESPACE, ...records, ...records]
+    const lone = [CONFIG, INSTANCE, CONFIG, INSTANCE, NAMESPACE, RECORD, RECORD]
     for (let i = 0; i < LONE_WRITERS; i++) {
       const slot = this.#addSlot(lone[i % lone.length] ?? CONFIG)
       tasks.push(this.#write(slot, i % 3 === 2, 10_000))
     }
-    for (const slot of [CONFIG, INSTANCE, ...records].map((kind) => this.#addSlot(kind))) {
+    for (const slot of [CONFIG, INSTANCE, RECORD].map((kind) => this.#addSlot(kind))) {
       // Rivals use HTTP, because a library's registration keeps the weight that a PATCH has set.
       for (let i = 0; i < RIVAL_WRITERS; i++) tasks.push(this.#write(slot, false, 2_000))
     }

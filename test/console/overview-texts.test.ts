@@ -117,13 +117,3 @@ test('an update is described by its fields', () => {
   setLanguage('zh')
   expect(describeEdits(edits.slice(0, 1))).toBe('权重 2 → 5')
 })
-
-test('the headline names the problems that a member of 0.4.0 only counts', () => {
-  setLanguage('en')
-  const codes = ['disk_full', 'member_silent', 'broken_zone']
-  expect(codes.map((code) => headlineOf({ counts: { [code]: 1 }, problems: [] }))).toEqual([
-    ['The disk is full', 'bad'],
-    ['A member is unreachable', 'bad'],
-    ['A zone file has errors', 'warn'],
-  ])
-})

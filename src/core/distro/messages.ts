@@ -40,7 +40,7 @@ export interface ExpiryDecision extends NamedVersion {
   readonly isGone: boolean
 }
 
-/** The sender's `Hearing`, in ages. A member of 0.8.0 omits the gaps, and what is 0 or old. */
+/** The sender's `Hearing`, in ages. Members send every field, although the format needs none. */
 export interface HearingReport {
   readonly lagMs?: number
   /** The time since `Hearing.since`. Present only with `lagMs`. */
@@ -69,7 +69,7 @@ export interface StatusReport extends HearingReport {
   /** Instance heartbeats that the sender received recently. */
   readonly heartbeats: readonly ReportedHeartbeat[]
   readonly decisions: readonly ExpiryDecision[]
-  /** Present only with `lossAgeMs`. Members of 0.8.0 neither send nor read it. */
+  /** Present only with `lossAgeMs`. */
   readonly fitness?: FitnessReport
 }
 
@@ -85,11 +85,10 @@ export interface WireRecord extends RecordVersion {
   readonly holder: ConnectionOwner | undefined
   /** Time since the last heartbeat, or the age of the tombstone. */
   readonly ageMs: number
-  /** Undefined if that is unknown. Members of 0.8.0 neither send nor read it. */
+  /** Undefined if that is unknown. */
   readonly origin?: HeartbeatOrigin | undefined
   /** The serialized instance. A tombstone's value is not read. */
   readonly value: string
-  /** Members of 0.7.0 neither send nor read it. */
   readonly decisions?: DecisionVersions | undefined
 }
 
@@ -125,12 +124,9 @@ export interface ReportedCheck {
   /** Identifies the version of the instance that was checked. */
   readonly stamp: number
   readonly state: typeof UP | typeof DOWN | typeof UNKNOWN
-  /** Why the last check failed, if the state is `DOWN`. Older members do not send it. */
+  /** Why the last check failed, if the state is `DOWN`. */
   readonly failure?: string | undefined
-  /**
-   * True if the state is `UNKNOWN`, and the sender has no failure of the instance.
-   * Members of 0.8.0 do not send it.
-   */
+  /** True if the state is `UNKNOWN`, and the sender has no failure of the instance. */
   readonly isPresumedUp?: boolean | undefined
 }
 
@@ -161,10 +157,7 @@ export type DistroMessage =
       readonly part: number
       readonly parts: number
       readonly found: readonly ReportedCheck[]
-      /**
-       * The members that own services, according to the sender. Only full lists have this field,
-       * and older members neither send nor read it.
-       */
+      /** The members that own services, according to the sender. Only in full lists. */
       readonly owners?: readonly MemberName[] | undefined
     }
   | { readonly kind: 'want'; readonly names: readonly RecordId[] }
@@ -176,7 +169,7 @@ export type DistroMessage =
       readonly kind: 'load'
       readonly id: number
       readonly from: number
-      /** Older members neither send nor read it, and so exchange whole records. */
+      /** Without this field, the members exchange whole records. */
       readonly known?: KnownVersions | undefined
     }
   | {
@@ -360,7 +353,7 @@ function readPage(reader: ByteReader): DistroMessage {
   }
 }
 
-/** Writes the records' decisions and origins as trailing lists, which older members ignore. */
+/** Writes the records' decisions and origins as trailing lists. */
 function writeTrailers(
   writer: ByteWriter,
   records: readonly WireRecord[],

@@ -138,7 +138,7 @@ function assessReadiness(facts: ConditionFacts): Pick<ServerCondition, 'reasons'
   return { reasons, faults: [...faults.values()] }
 }
 
-/** An unserved zone has both faults, because a member of 0.8.0 knows only `zone_broken`. */
+/** An unserved zone has both faults, because alerts on `zone_broken` must cover it too. */
 function* findZoneFileFaults(zones: ConditionFacts['zones']): Iterable<ServerFault> {
   for (const { zone, records } of zones.filter(({ errors }) => errors > 0)) {
     // A file that defines no zone of its own is listed under its file name, without a final dot.

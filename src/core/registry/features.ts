@@ -25,4 +25,4 @@ export type FeatureLevel = (typeof LEVELS)[Release]
 /** The level that this version announces. */
 export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_9
 /** The level of the oldest release that can share a cluster with this one (`upgrade-path.ts`). */
-export const PREVIOUS_LEVEL: FeatureLevel = LEVELS.V0_8
+export const PREVIOUS_LEVEL: FeatureLevel = LEVELS.V0_9

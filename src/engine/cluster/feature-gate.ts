@@ -66,30 +66,12 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     }
   }
 
-  /** Returns true if every member is known to have reached the level. */
-  supports(level: FeatureLevel): boolean {
-    return this.#obstacles(level).length === 0
-  }
-
   /** Throws `conflict`, naming the operation and the member, if a member may be below the level. */
   checkOperation(operation: string, level: FeatureLevel): void {
-    const obstacles = this.#obstacles(level)
+    const { others } = this.#deps.features
+    const obstacles = others.flatMap((name) => this.#obstacle(name, level) ?? [])
     if (obstacles.length === 0) return
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
-  }
-
-  /** Lists the other members that are known to be below the level. */
-  listOlderMembers(level: FeatureLevel): readonly MemberName[] {
-    const { features } = this.#deps
-    return features.others.filter((name) => {
-      return (
-        (features.featureLevelOf(name) ?? this.#stored.get(this.prefix + name) ?? level) < level
-      )
-    })
-  }
-
-  #obstacles(needed: FeatureLevel): readonly string[] {
-    return this.#deps.features.others.flatMap((name) => this.#obstacle(name, needed) ?? [])
   }
 
   #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {

@@ -1,9 +1,7 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { FitnessReport } from '../../core/distro/messages.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
-import type { FeatureGate } from './feature-gate.ts'
 import type { MemberStateMachine } from './member-state-machine.ts'
 import type { Membership } from './membership.ts'
 
@@ -12,7 +10,6 @@ export interface FitnessDeps {
   readonly state: MemberStateMachine
   readonly membership: Membership
   readonly durable: Pick<StoreClient, 'afterSync' | 'appliedRevision'>
-  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
 }
 
 /**
@@ -29,18 +26,17 @@ export class Fitness {
 
   /** Returns this member's part of the next status report, and acts on it as the peers will. */
   report(): FitnessReport {
-    const { self, state, membership, durable, featureGate } = this.#deps
-    // A member of 0.8.0 ignores the notice, and would accept no results from the new owners.
-    const isUnfit = !state.may('own_services') && featureGate?.supports(LEVELS.V0_9) !== false
+    const { self, state, membership, durable } = this.#deps
+    const isUnfit = !state.may('own_services')
     membership.setUnfit(self.member, isUnfit)
     return { isUnfit, revision: durable.appliedRevision }
   }
 
-  /** Takes a peer's latest report. Members of 0.8.0 send none. */
-  onReport(peer: MemberName, report: FitnessReport | undefined): void {
+  /** Takes a peer's latest report. */
+  onReport(peer: MemberName, report: FitnessReport): void {
     const { membership, durable } = this.#deps
-    membership.setUnfit(peer, report?.isUnfit === true)
-    if (report !== undefined && report.revision > durable.appliedRevision && !this.#isSyncing)
+    membership.setUnfit(peer, report.isUnfit)
+    if (report.revision > durable.appliedRevision && !this.#isSyncing)
       void this.#catchUp(report.revision)
   }
 

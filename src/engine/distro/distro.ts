@@ -242,8 +242,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   /** Handles a process stall, after which the local state may be stale. */
   #onStall(stallMs: number): void {
     if (!needsReload(stallMs)) return
-    // A member of 0.8.0 would take the heartbeats from before the stall for recent ones.
-    if (stallMs >= DEAD_MS) this.#reporter.clear()
     if (stallMs > STALE_RECORD_MS) this.records.stale.markOld(0)
     // A load that began before `start` could hear no peer, and would end as if none responded.
     if (this.#onLoaded !== undefined) this.#resync()
@@ -483,7 +481,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { hearings } = this.#deps.health
     if (last !== undefined && last.start !== start) hearings.recordRestart(origin)
     hearings.recordReport(origin, report)
-    this.#fitness.onReport(origin, report.fitness)
+    if (report.fitness !== undefined) this.#fitness.onReport(origin, report.fitness)
   }
 
   /**

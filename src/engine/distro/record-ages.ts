@@ -8,7 +8,6 @@ import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import type { NamingLimits } from '../naming/quota.ts'
 import type { EnginePorts } from '../ports.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { Membership } from '../cluster/membership.ts'
 import { DEAD_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
@@ -23,7 +22,6 @@ import {
   plainSituation,
   type ConnectionEvidence,
 } from '../../core/health/lease-verdict.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 
 /** Dependencies shared by all Distro components. */
 export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'copy'> {
@@ -32,7 +30,6 @@ export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'c
   readonly connections: ClientConnections
   readonly membership: Membership
   readonly state: MemberStateMachine
-  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly limits: NamingLimits
   /** The identity of this member's current process. */
   readonly self: MemberProcess
@@ -72,7 +69,7 @@ export class RecordAges {
       return { ageMs: Math.max(0, silentMs) }
     }
     const { renewedAt, reader, roamingCount } = lease
-    const ageMs = this.#ageForOlderPeers(lease) ?? now - renewedAt
+    const ageMs = now - renewedAt
     // A restarted reader would begin the timeout anew, although the verdict has been given.
     if (reader === undefined || this.#isSilent(lease)) return { ageMs, origin: undefined }
     return { ageMs, origin: { reader, roamingCount } }
@@ -88,18 +85,6 @@ export class RecordAges {
     const { connections, registry } = this.#deps
     const connection = connections.hasDeparted ? registry.find(ref, key)?.connection : undefined
     return connection && connections.departureOf(connection)
-  }
-
-  /**
-   * Returns the silence in place of the age while a member may run 0.8.0, which does not know this
-   * member's gaps. Only the reader shortens an age, because each receiver would shorten it again.
-   */
-  #ageForOlderPeers(lease: InstanceLease): number | undefined {
-    const { clock, health, registry, featureGate, self } = this.#deps
-    if (lease.reader !== self.member || clock.now() - lease.renewedAt < DEAD_MS) return undefined
-    if (featureGate?.supports(LEVELS.V0_9) !== false) return undefined
-    const isHealthy = registry.find(lease.ref, lease.key)?.healthy === true
-    return isHealthy ? Math.max(0, health.judge(lease).silentMs) : undefined
   }
 
   /** Returns the last sign of life of a connection whose lease was renewed at `renewedAt`. */

@@ -55,11 +55,6 @@ export class StatusReporter {
     else if (this.#lateMs.size > 0) this.#lateMs.delete(id)
   }
 
-  clear(): void {
-    this.#heartbeats.clear()
-    this.#lateMs.clear()
-  }
-
   /** Yields the next status report, split into several if it is too large. */
   *next(decisions: readonly ExpiryDecision[], fitness: FitnessReport): Iterable<StatusReport> {
     const heartbeats = this.#recentHeartbeats()

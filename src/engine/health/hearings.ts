@@ -119,18 +119,17 @@ export class Hearings {
     this.#earlier.set(peer, { ...before, gaps: gapsUntil(ended(before), this.#ports.clock.now()) })
   }
 
-  recordReport(peer: MemberName, { lagMs = 0, lossAgeMs, gaps }: HearingReport): void {
+  recordReport(peer: MemberName, report: HearingReport): void {
+    const { lagMs = 0, lossAgeMs = NEVER_MS, gaps = [] } = report
     const now = this.#ports.clock.now()
-    // A member of 0.8.0 reports no gaps and only a recent loss, so its earlier reports stay valid.
-    const before = this.#heartbeats.get(peer) ?? FULL_HEARING
     const earlier = this.#earlier.get(peer) ?? FULL_HEARING
     let hearing: Hearing = {
-      since: lossAgeMs === undefined ? before.since : Math.max(earlier.since, now - lossAgeMs),
-      gaps: gaps === undefined ? gapsUntil(before, now) : earlier.gaps,
+      since: Math.max(earlier.since, now - lossAgeMs),
+      gaps: earlier.gaps,
       lagMs,
       reportedAt: now,
     }
-    for (const [fromAgeMs, toAgeMs] of gaps ?? []) {
+    for (const [fromAgeMs, toAgeMs] of gaps) {
       hearing = withGap(hearing, { from: now - fromAgeMs, to: now - toAgeMs })
     }
     // A peer that is behind stays so until it reports otherwise, or dies.

@@ -1,5 +1,5 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
-import { HEARTBEAT_REPEAT_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
+import { HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 import {
   CLOSED_TIMES,
   DEPARTED_TIMES,
@@ -233,9 +233,8 @@ export class LeaseExpiry {
     const { key, times, httpRegistration } = instance
     const ageMs = this.#now - at
     const { self: reader } = this.hearings
-    const { state, silentMs } = judgeLease({ kind: 'heartbeat', at, reader }, times, this.situation)
-    // A member of 0.8.0 takes every reported heartbeat for a recent one.
-    const cluster = silentMs <= HEARTBEAT_REPEAT_MS ? this.#context.cluster() : undefined
+    const { state } = judgeLease({ kind: 'heartbeat', at, reader }, times, this.situation)
+    const cluster = this.#context.cluster()
     if (httpRegistration !== undefined) {
       this.#waiting.record(ref, key, at)
       return cluster?.recordHeartbeat(ref, key, ageMs)

@@ -71,7 +71,7 @@ export class LateHostRules implements Disposable {
     const { hostRules, cluster } = this.#deps
     const rule = hostRules.find(ref, instance)
     if (rule === undefined || instance.drain !== undefined) return false
-    // An undrain through a member of 0.7.0 has no version, but it changes the status.
+    // An undrain that 0.7.0 stored has no version, but it has changed the status.
     return Math.max(instance.since, cluster?.decidedAt(ref, instance.key, 'host') ?? 0) < rule.at
   }
 

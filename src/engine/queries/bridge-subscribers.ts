@@ -8,7 +8,7 @@ import type { Bridges } from '../bridge/bridges.ts'
 import type { RemoteSubscriber } from '../bridge/remote-subscribers.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 
-/** Topic of the cluster query. A member of 0.6.0 does not reply to it. */
+/** Topic of the cluster query. */
 const TOPIC = 'bridge-subscribers'
 /** How long to wait for a holder, which sends one request per service to the remote registry. */
 const REPLY_TIMEOUT_MS = millis(5_000)

@@ -42,10 +42,10 @@ export interface HostStats {
   readonly revision: number | null
   /**
    * False while the member starts or stops, or has instances that wait for their clients to
-   * register again. Members before 0.4.0 do not report it, and count as settled.
+   * register again.
    */
   readonly isSettled: boolean
-  /** The member's phase and contact, except the usual ones. Release 0.4.0 reports none. */
+  /** The member's phase and contact, except the usual ones. */
   readonly states?: readonly string[]
   /**
    * Counts of the services and instances that the member owns. Null while counting or in standalone

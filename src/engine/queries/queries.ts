@@ -39,7 +39,6 @@ import { createRecordHistory } from '../history/record-history.ts'
 import { HostTraffic } from './host-traffic.ts'
 import type { HostRules } from '../naming/host-rules.ts'
 import type { AnonymousAccess } from '../auth/anonymous-access.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
@@ -87,7 +86,7 @@ interface QuerySources {
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
   readonly anonymousAccess: AnonymousAccess
-  readonly featureGate: FeatureGate | undefined
+  readonly isClustered: boolean
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined
 }

@@ -1,13 +1,11 @@
 import { draftBatch, type PlanStep } from '../../core/dns/stored/batches.ts'
-import type { RecordDraft, Replacement } from '../../core/dns/stored/draft.ts'
+import type { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { DNS_PREFIX } from '../../core/dns/stored/storage-format.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError, CapacityError } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { authorOf, type Decision, type StoreClient } from '../store/store-client.ts'
 import { describeSetChange } from './described-change.ts'
 import type { RecordLock } from './record-lock.ts'
@@ -24,7 +22,7 @@ export interface RecordWriterDeps {
   readonly lock: RecordLock
   readonly durable: Pick<StoreClient, 'write'>
   readonly audit: Pick<Audit, 'write' | 'log'>
-  readonly featureGate: FeatureGate | undefined
+  readonly isClustered: boolean
   readonly recordsMax: number
 }
 
@@ -36,13 +34,10 @@ export class RecordWriter {
     this.#deps = deps
   }
 
-  /** Throws if the lock, a limit or an older member forbids the draft. */
+  /** Throws if the lock or a limit forbids the draft. */
   check(grant: Grant<Action>, draft: RecordDraft): void {
-    const { store, lock, featureGate, recordsMax } = this.#deps
+    const { store, lock, recordsMax } = this.#deps
     lock.check(grant)
-    if (draft.names.values().some(isKept) || draft.zones.values().some(isKept)) {
-      featureGate?.checkOperation('store DNS records', LEVELS.V0_9)
-    }
     const { records, length } = draft.growth
     const { tree, table } = store
     if (records > 0 && tree.recordCount + records > recordsMax) {
@@ -67,7 +62,7 @@ export class RecordWriter {
     decide: () => RecordDraft,
     { zone, isFence = false }: { readonly zone?: ZoneAudit; readonly isFence?: boolean } = {},
   ): Promise<RecordDraft> {
-    const { durable, audit, store, featureGate } = this.#deps
+    const { durable, audit, store, isClustered } = this.#deps
     const toDecision = (): Decision<RecordDraft> => {
       const draft = decide()
       this.check(grant, draft)
@@ -75,7 +70,7 @@ export class RecordWriter {
         const limit = `${CHANGES_PER_WRITE_MAX - 1} names and zones`
         throw new CairnError('too_large', `one change must not affect more than ${limit}`)
       }
-      const isWritten = !draft.isEmpty || (isFence && featureGate !== undefined)
+      const isWritten = !draft.isEmpty || (isFence && isClustered)
       const changes = isWritten ? draft.toEntries(authorOf(grant)) : []
       return { changes, outcome: draft, guardedPrefix: DNS_PREFIX }
     }
@@ -129,10 +124,6 @@ export class RecordWriter {
 export interface ZoneAudit {
   readonly operation: 'zone_set' | 'zone_removed'
   readonly subject: string
-}
-
-function isKept({ after }: Replacement<object>): boolean {
-  return after !== undefined
 }
 
 function auditOf(steps: readonly PlanStep[]): ZoneAudit | undefined {

@@ -1,13 +1,10 @@
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
-import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EngineClock, EnginePorts } from '../ports.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import type { StallDetector } from '../time/stall-detector.ts'
@@ -45,7 +42,7 @@ interface RecordsDeps
   readonly clock: EngineClock
   readonly anonymousAccess: Pick<AnonymousAccess, 'entriesOnClose'>
   readonly zoneTable?: ZoneTable | undefined
-  readonly featureGate: FeatureGate | undefined
+  readonly isClustered: boolean
   readonly queries: ClusterQueries | undefined
 }
 
@@ -100,8 +97,6 @@ export class Records implements Disposable {
     const { tree, table } = this.store
     if (tree.nodes.size === 0) return
     if (table?.failure !== undefined) yield serverFault('records_unserved', '', table.failure)
-    const older = this.#deps.featureGate?.listOlderMembers(LEVELS.V0_9) ?? []
-    if (older.length > 0) yield serverFault('records_need_upgrade', listNames(older))
     for (const [zone, count] of table?.hiddenCounts.entries().take(FAULTS_MAX) ?? []) {
       yield serverFault('records_hidden', zone, String(count))
     }

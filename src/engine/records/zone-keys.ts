@@ -9,12 +9,10 @@ import {
   type ZoneKey,
 } from '../../core/dns/stored/zone-keys.ts'
 import type { UpdateAccess } from '../../core/dns/update/outcome.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import { CairnError, CapacityError } from '../../kernel/errors.ts'
 import type { Action, AdminAction } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { authorOf, type StoreClient } from '../store/store-client.ts'
 import type { RecordLock } from './record-lock.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
@@ -33,7 +31,6 @@ interface ZoneKeysDeps {
   readonly lock: RecordLock
   readonly durable: Pick<StoreClient, 'addConsumer'>
   readonly audit: Pick<Audit, 'write'>
-  readonly featureGate: FeatureGate | undefined
   /** The names in `dns.tsig_keys`, each with a final dot. */
   readonly transferKeys?: readonly string[] | undefined
 }
@@ -88,7 +85,7 @@ export class ZoneKeys {
   }
 
   async add(grant: Grant<AdminAction>, name: string, key: ZoneKey): Promise<void> {
-    const { store, lock, featureGate } = this.#deps
+    const { store, lock } = this.#deps
     checkKeyPatterns(key)
     if (this.#isTransferKey(name)) {
       const message = `dns.tsig_keys has a key named ${name}: choose another name`
@@ -96,7 +93,6 @@ export class ZoneKeys {
     }
     await this.#write(grant, 'zone_key_added', name, (before) => {
       lock.checkKeys()
-      featureGate?.checkOperation('store keys for DNS updates', LEVELS.V0_9)
       const missing = key.zones.find((zone) => !isComplete(store.tree.zones.get(zone)))
       if (missing !== undefined) throw zoneNotFound(missing)
       if (before !== undefined) {

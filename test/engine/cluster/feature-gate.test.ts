@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import { FEATURE_LEVEL, LEVELS, PREVIOUS_LEVEL } from '../../../src/core/registry/features.ts'
+import {
+  FEATURE_LEVEL,
+  LEVELS,
+  PREVIOUS_LEVEL,
+  type FeatureLevel,
+} from '../../../src/core/registry/features.ts'
 import { DEFAULT_CLUSTER } from '../../../src/core/registry/ids.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
@@ -12,6 +17,9 @@ const DB = toWrite(ref('db'))
 const OLDER = 'member b runs an older version'
 
 /** The state of the only other member. */
+/** The level of a feature that the previous release lacks. */
+const NEXT_LEVEL = (PREVIOUS_LEVEL + 1) as FeatureLevel
+
 interface Peer {
   level: number | undefined
   isUp: boolean
@@ -62,7 +70,7 @@ test('a member of 0.3.0 blocks only the features of later releases', async () =>
     await expect(setCheck(built, check, false)).rejects.toThrow(OLDER)
   }
   const gate = built.member.featureGate
-  expect([gate?.supports(LEVELS.V0_3), gate?.supports(LEVELS.V0_4)]).toEqual([true, false])
+  expect(() => gate?.checkOperation('do this', LEVELS.V0_3)).not.toThrow()
   expect(() => gate?.checkOperation('do this', LEVELS.V0_4)).toThrow(OLDER)
 })
 
@@ -79,8 +87,8 @@ test('existing settings can be kept and removed while a member is older', async 
 test.each([
   [[], 'member b is unreachable and may run an older version'],
   [[0], OLDER],
-  [[FEATURE_LEVEL, PREVIOUS_LEVEL], OLDER],
-  [[0, FEATURE_LEVEL], undefined],
+  [[NEXT_LEVEL, PREVIOUS_LEVEL], OLDER],
+  [[0, NEXT_LEVEL], undefined],
 ])('after a restart, a member that is down is judged by the last of %j', async (levels, text) => {
   const peer: Peer = { level: undefined, isUp: true }
   const first = await start(peer)
@@ -92,7 +100,7 @@ test.each([
   }
   first.member[Symbol.dispose]()
   const second = await start({ level: undefined, isUp: false }, first.store)
-  const check = () => second.member.featureGate?.checkOperation('do this', FEATURE_LEVEL)
+  const check = () => second.member.featureGate?.checkOperation('do this', NEXT_LEVEL)
   if (text === undefined) expect(check).not.toThrow()
   else expect(check).toThrow(text)
   // No older release than the previous one can return.

@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest'
-import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { nameKey, parseName } from '../../../src/core/dns/name.ts'
 import { parseMove } from '../../../src/core/dns/stored/shared-addresses.ts'
 import { planRestoredZones } from '../../../src/core/dns/stored/zone-plan.ts'
-import { LEVELS } from '../../../src/core/registry/features.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { ForwardFixture } from '../../core/dns/forward/forward-fixture.ts'
@@ -325,22 +323,6 @@ test('records that do not fit in the table are a fault until they do', async () 
   for (let i = 0; i < 20; i++) await small.run(`delete t${i}.lan`)
   small.fixture.clock.pass(10_000)
   expect(small.faults).toEqual([])
-})
-
-test('an older member blocks additions, and is a fault while records exist', async () => {
-  let level: number = LEVELS.V0_9
-  const features = {
-    others: [parseMemberName('b')],
-    isConnected: () => true,
-    featureLevelOf: () => level,
-  }
-  const site = await Site.start({ features })
-  await site.run('add a.lan 10.0.0.1')
-  level = LEVELS.V0_8
-  await expect(site.run('add b.lan 10.0.0.2')).rejects.toThrow('member b runs an older version')
-  expect(site.faults).toEqual(['records_need_upgrade b'])
-  await site.run('delete a.lan')
-  expect(site.faults).toEqual([])
 })
 
 test('the list pages through stored records and those of zone files', async () => {

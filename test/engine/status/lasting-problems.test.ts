@@ -172,7 +172,6 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   zone_broken: { dns: { zones: () => [{ zone: 'lan.', records: 3, errors: 1 }] } },
   zone_unserved: { dns: { zones: () => [{ zone: 'lan.', records: 0, errors: 1 }] } },
   records_unserved: records('records_unserved'),
-  records_need_upgrade: records('records_need_upgrade'),
   records_hidden: records('records_hidden'),
   zone_unfinished: records('zone_unfinished'),
   update_key_rejected: records('update_key_rejected'),

@@ -31,8 +31,8 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
     name: 'an excuse travels as a heartbeat',
     seed: 5,
     file: 'src/engine/distro/record-ages.ts',
-    find: 'this.#ageForOlderPeers(lease) ?? now - renewedAt',
-    put: 'Math.max(0, this.#deps.health.judge(lease).silentMs)',
+    find: 'ageMs = now - renewedAt',
+    put: 'ageMs = Math.max(0, this.#deps.health.judge(lease).silentMs)',
   },
   {
     name: 'an instance that stays loses its lease',

@@ -79,8 +79,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'records are replicated without their age',
     seed: 2,
     file: 'src/engine/distro/record-ages.ts',
-    find: 'this.#ageForOlderPeers(lease) ?? now - renewedAt',
-    put: '0',
+    find: 'ageMs = now - renewedAt',
+    put: 'ageMs = 0',
   },
   {
     name: 'versions are not persisted',

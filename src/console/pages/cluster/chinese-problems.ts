@@ -255,11 +255,6 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '这些名称缺失，或仍返回旧值。',
     '请增大 dns.table_bytes 或删除记录。列出记录：',
   ],
-  records_need_upgrade: [
-    '{subjects} 的版本低于 0.9.0，无法提供已存储的 DNS 记录。',
-    '该节点会转发或拒绝这些名称，记录也无法添加或修改。',
-    '请升级所有节点，或将记录移入区域文件。查看版本：',
-  ],
   records_hidden: [
     '{members} 上的区域 {subjects} 遮蔽了 {detail} 个名称的已存储记录。',
     'DNS 使用该区域应答，忽略已存储的记录。',

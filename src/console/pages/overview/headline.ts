@@ -29,9 +29,5 @@ export function headlineOf(
   if (down > 0) return [texts.down(down), 'bad']
   if (degraded > 0) return [texts.degraded(degraded), 'warn']
   if (worst !== undefined) return [headlineOfProblem(worst), 'warn']
-  // A member of 0.4.0 lists no problems, but counts these three.
-  if (overview.counts.disk_full !== undefined) return [texts.diskFull, 'bad']
-  if (overview.counts.member_silent !== undefined) return [texts.memberDown, 'bad']
-  if (overview.counts.broken_zone !== undefined) return [texts.zoneBroken, 'warn']
   return stopped > 0 ? [texts.stopped(stopped), 'warn'] : [texts.allHealthy, 'good']
 }

@@ -138,9 +138,6 @@ export const overviewTexts = defineTexts(
   {
     allHealthy: 'Everything is healthy',
     writesFail: 'The cluster rejects writes',
-    diskFull: 'The disk is full',
-    memberDown: 'A member is unreachable',
-    zoneBroken: 'A zone file has errors',
     inAllNamespaces: (summary: string) => `All namespaces: ${summary}`,
     partialUntil: (time: string) => `A member started at ${time}. Its earlier queries are missing.`,
     degraded: (count: number) =>
@@ -202,9 +199,6 @@ export const overviewTexts = defineTexts(
   {
     allHealthy: '一切正常',
     writesFail: '集群拒绝写入',
-    diskFull: '磁盘已满',
-    memberDown: '有节点失联',
-    zoneBroken: '区域文件有错误',
     inAllNamespaces: (summary) => `全部命名空间：${summary}`,
     partialUntil: (time) => `有节点于 ${time} 启动，不含其此前的查询。`,
     degraded: (count) => `有 ${number(count)} 个服务降级`,

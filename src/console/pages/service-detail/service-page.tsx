@@ -21,14 +21,6 @@ import { serviceTexts } from './texts.tsx'
 import { affectsService, type ServiceIdParams } from './instance-params.ts'
 
 const CLIENTS_POLL_MS = 10_000
-/** Stands in for the fields that an older member omits during a rolling upgrade. */
-const NEWER_FIELDS = {
-  protectThreshold: 0,
-  usesRoles: false,
-  hasRoleCheck: false,
-  superseded: [],
-  owners: [],
-} as const
 const TABS = ['', 'clients', 'names', 'routing', 'checks', 'changes'] as const
 type Tab = (typeof TABS)[number]
 
@@ -58,7 +50,7 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
   const query = useQuery('GET /service', { ...serviceId }, affectsService(serviceId))
   const subscribers = useQuery('GET /service/clients', { ...serviceId }, CLIENTS_POLL_MS)
   const service = useMemo(
-    () => query.value && { ...NEWER_FIELDS, ...query.value, users: subscribers.value },
+    () => query.value && { ...query.value, users: subscribers.value },
     [query.value, subscribers.value],
   )
   if (query.refusal?.status === 404) {

@@ -3,7 +3,6 @@ import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
 
 export type RecordProblemCode =
   | 'records_unserved'
-  | 'records_need_upgrade'
   | 'records_hidden'
   | 'zone_unfinished'
   | 'update_key_rejected'
@@ -24,23 +23,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       message: `Stored DNS records are not served on ${on}: ${detail}`,
       advice: 'Raise dns.table_bytes, or delete records. To list them',
       command: 'cairn record list',
-    }),
-  },
-  records_need_upgrade: {
-    label: 'A member is too old for DNS records',
-    severity: 'error',
-    meaning: 'DNS records are stored, and another member runs a release before 0.9.0.',
-    effect: 'That member forwards or refuses those names, and records cannot be added or changed.',
-    alert: {
-      name: 'CairnRecordsNeedUpgrade',
-      for: '1m',
-      severity: 'critical',
-      summary: 'Stored DNS records are not served by {subject}, whose release is too old.',
-    },
-    describe: ({ subject }) => ({
-      message: `Stored DNS records are not served by ${subject}, whose release is before 0.9.0.`,
-      advice: 'Upgrade every member, or move the records to zone files. To see the versions',
-      command: 'cairn cluster status',
     }),
   },
   records_hidden: {

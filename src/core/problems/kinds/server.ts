@@ -567,7 +567,6 @@ function adviseOnUpstream(on: string, cause: string): string {
   return `${cure}, or change the setting that names it and reload. On ${on}`
 }
 
-/** Members of 0.5.0 send no cause, because they report only silence. */
 function describeUpstream(on: string, server: string, cause: string): string {
   if (cause === NO_SERVER_IN_FILE)
     return `The file ${server} on ${on} is unreadable or names no upstream DNS server`

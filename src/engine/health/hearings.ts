@@ -1,3 +1,14 @@
+/**
+ * A client's silence counts only while a server could have heard the client. A `Hearing` describes
+ * that time for one server and one channel, by what is missing from it:
+ *
+ * - A lag: requests are queued, so the latest moments do not count yet.
+ * - A gap: the server stalled or was far behind, so that period never counts.
+ * - A loss: requests may have been dropped, so nothing before it counts (`Hearing.since`).
+ *
+ * The channels are HTTP heartbeats and the reconnects of gRPC clients. Members report only their
+ * hearing of heartbeats to each other.
+ */
 import { parseMemberName, type MemberName } from '../../core/cluster/ids.ts'
 import { DEAD_MS, REQUEST_WAIT_MAX_MS, TICK_GAP_MAX_MS } from '../../core/cluster/timing.ts'
 import type { HearingReport } from '../../core/distro/messages.ts'
@@ -16,8 +27,10 @@ import { LoadMonitor } from '../time/load-monitor.ts'
 
 /** Stalls shorter than this are not logged. */
 const WARN_MS = 1_000
+/** The time of an event that has not happened. It precedes every other time. */
+const NEVER = -Infinity
 /** The age that a report gives for a loss that never happened. */
-const NEVER_MS = 2 ** 40
+const NEVER_AGE_MS = 2 ** 40
 
 /** The times from which a cluster member counts silence. See `Situation`. */
 export interface CountingTimes {
@@ -31,16 +44,20 @@ export class Hearings {
   /** This server's name as a reader of heartbeats. */
   readonly self: MemberName
   readonly #ports: EnginePorts
+  /** Each member's hearing of heartbeats, including this server's. */
   readonly #heartbeats = new Map<MemberName, Hearing>()
   /** The hearing of each peer's earlier processes, which its present one cannot report. */
   readonly #earlier = new Map<MemberName, Hearing>()
   readonly #identity: { readonly name: MemberName; readonly startedAt: number }
+  /** This server's hearing of gRPC clients that connect and register again. */
   #reconnects = FULL_HEARING
-  #hungAt = Number.NEGATIVE_INFINITY
-  #countsFrom = Number.NEGATIVE_INFINITY
+  /** The last sample at which a peer hung. */
+  #peerHungAt = NEVER
+  /** The latest time passed to `restartAt`. */
+  #countsFrom = NEVER
   #sampledAt: number
-  /** The end of the last stall in which clients gave up. */
-  #resumedAt = Number.NEGATIVE_INFINITY
+  /** A stall is long if clients give up their requests during it. */
+  #longStallEndedAt = NEVER
   /** The total length of the stalls since the last sample without one. */
   #stalledMs = 0
 
@@ -60,10 +77,10 @@ export class Hearings {
   situation(counting: CountingTimes | undefined): Situation {
     const now = this.#ports.clock.now()
     this.#recordStall(now)
-    const countsFrom = Math.max(this.#countsFrom, counting?.countsFrom ?? -Infinity)
+    const countsFrom = Math.max(this.#countsFrom, counting?.countsFrom ?? NEVER)
     const cluster = counting && {
       self: this.#identity,
-      hungAt: this.#hungAt,
+      hungAt: this.#peerHungAt,
       splitAt: counting.splitAt,
     }
     const hearings = { heartbeats: this.#heartbeats, reconnects: this.#reconnects }
@@ -80,18 +97,21 @@ export class Hearings {
     this.#countsFrom = Math.max(this.#countsFrom, time)
   }
 
-  /** Call it several times within `TICK_GAP_MAX_MS`. A loading member refuses registrations. */
+  /**
+   * Extends this server's hearings to the present. Call it several times within `TICK_GAP_MAX_MS`,
+   * because a longer pause is a stall. A loading member refuses registrations, which is a gap.
+   */
   sample(isLoading: boolean): void {
     const now = this.#ports.clock.now()
     const period = { from: this.#sampledAt, to: now }
-    this.#reportStall(this.#recordStall(now))
-    if (now - this.#sampledAt >= REQUEST_WAIT_MAX_MS) this.#resumedAt = now
+    this.#logStall(this.#recordStall(now))
+    if (this.#isLongStall(now)) this.#longStallEndedAt = now
     this.#sampledAt = now
     const { heartbeatsMs, reconnectsMs } = this.load.sample()
     this.#heartbeats.set(this.self, this.#withLag(this.#own, heartbeatsMs, period))
     this.#reconnects = this.#withLag(this.#reconnects, reconnectsMs, period)
     if (isLoading) this.#reconnects = withGap(this.#reconnects, period)
-    if (this.#ports.hangs?.hasHungPeer() === true) this.#hungAt = now
+    if (this.#ports.hangs?.hasHungPeer() === true) this.#peerHungAt = now
   }
 
   /** Treats the peers as having heard nothing, until they report otherwise or count as dead. */
@@ -107,7 +127,7 @@ export class Hearings {
     const { lagMs, since, gaps } = this.#own
     return {
       lagMs: Math.round(lagMs),
-      lossAgeMs: Math.round(Math.min(now - since, NEVER_MS)),
+      lossAgeMs: Math.round(Math.min(now - since, NEVER_AGE_MS)),
       gaps: gaps.map(({ from, to }) => [Math.round(now - from), Math.round(now - to)]),
     }
   }
@@ -119,8 +139,9 @@ export class Hearings {
     this.#earlier.set(peer, { ...before, gaps: gapsUntil(ended(before), this.#ports.clock.now()) })
   }
 
+  /** Replaces a peer's hearing with its report, added to the hearing of its earlier processes. */
   recordReport(peer: MemberName, report: HearingReport): void {
-    const { lagMs = 0, lossAgeMs = NEVER_MS, gaps = [] } = report
+    const { lagMs = 0, lossAgeMs = NEVER_AGE_MS, gaps = [] } = report
     const now = this.#ports.clock.now()
     const earlier = this.#earlier.get(peer) ?? FULL_HEARING
     let hearing: Hearing = {
@@ -146,10 +167,7 @@ export class Hearings {
     // The peers have given up a member that was gone for longer, and so have its clients.
     const wasDead = this.#ports.peers !== undefined && now - this.#sampledAt >= DEAD_MS
     if (gap.to <= gap.from || wasDead) return 0
-    // A frozen host drops requests, and a client can miss a calm that is shorter than its interval.
-    const isLoss =
-      now - this.#sampledAt >= REQUEST_WAIT_MAX_MS &&
-      this.#sampledAt - this.#resumedAt < DEFAULT_LEASE_TIMES.intervalMs
+    const isLoss = this.#isLongStall(now) && this.#followsLongStall()
     const withStall = (hearing: Hearing): Hearing =>
       withGap(isLoss ? { ...hearing, since: now } : hearing, gap)
     this.#heartbeats.set(this.self, withStall(this.#own))
@@ -157,17 +175,30 @@ export class Hearings {
     return gap.to - gap.from
   }
 
-  /** Records that the oldest unread request of a channel was `lagMs` old during a period. */
+  #isLongStall(now: number): boolean {
+    return now - this.#sampledAt >= REQUEST_WAIT_MAX_MS
+  }
+
+  /**
+   * Returns true if the server ran for less than a heartbeat interval since its last long stall.
+   * A frozen host drops requests, and a client may have sent none between the two stalls.
+   */
+  #followsLongStall(): boolean {
+    return this.#sampledAt - this.#longStallEndedAt < DEFAULT_LEASE_TIMES.intervalMs
+  }
+
+  /** Returns a channel's hearing after a period whose oldest unread request was `lagMs` old. */
   #withLag(hearing: Hearing, lagMs: number, period: Gap): Hearing {
     if (lagMs < REQUEST_WAIT_MAX_MS)
       return lagMs === hearing.lagMs ? hearing : { ...hearing, lagMs }
     // Clients give up by now, and an overloaded server closes their connections unread.
-    const since = this.load.overload === undefined ? hearing.since : period.to
+    const isLoss = this.load.overload !== undefined
+    const since = isLoss ? period.to : hearing.since
     return withGap({ ...hearing, since, lagMs: REQUEST_WAIT_MAX_MS }, period)
   }
 
   /** Counts a stall, and logs one warning for a series of them. */
-  #reportStall(ms: number): void {
+  #logStall(ms: number): void {
     const { telemetry } = this.#ports
     if (ms > 0) telemetry.count('stalled_ms', 'lease', ms)
     const before = this.#stalledMs
@@ -177,6 +208,7 @@ export class Hearings {
   }
 }
 
+/** Returns the gaps without their parts that lie ahead. */
 function gapsUntil({ gaps }: Hearing, now: number): readonly Gap[] {
   return gaps.map(({ from, to }) => ({ from, to: Math.min(to, now) }))
 }

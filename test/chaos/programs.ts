@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { PREVIOUS_RELEASE } from '../../src/core/cluster/upgrade-path.ts'
+import { RELEASES } from '../released/releases.ts'
 import { MAIN } from '../support/server.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
@@ -17,18 +19,14 @@ export async function buildCheckout(): Promise<void> {
   if (dirname(MAIN) === program) await execute(process.execPath, [join(ROOT, BUILD), program])
 }
 
-/**
- * Builds the previous release with the checkout's dependencies, and returns its entry point. The
- * first commit after a release raises `PREVIOUS_RELEASE`, so the release is that commit's parent.
- */
+/** Builds the previous release with the checkout's dependencies, and returns its entry point. */
 export async function buildPreviousRelease(): Promise<string> {
-  const search = ['-G^const PREVIOUS_RELEASE', '--', 'src/core/cluster/upgrade-path.ts']
-  const { stdout } = await execute('git', ['log', '-1', '--format=%P', ...search], { cwd: ROOT })
-  if (stdout.trim() === '') throw new Error('the previous release needs the whole Git history')
+  const release = RELEASES.find(({ version }) => version === PREVIOUS_RELEASE)
+  if (release === undefined) throw new Error(`test/released lacks ${PREVIOUS_RELEASE}`)
   const source = join(tmpdir(), 'previous-source')
   const program = join(tmpdir(), 'previous')
   mkdirSync(source)
-  await execute('git', ['archive', '-o', `${source}.tar`, stdout.trim()], { cwd: ROOT })
+  await execute('git', ['archive', '-o', `${source}.tar`, release.commit], { cwd: ROOT })
   await execute('tar', ['-xf', `${source}.tar`, '-C', source])
   symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'))
   await execute(process.execPath, [join(source, BUILD), program])

@@ -1,10 +1,11 @@
-import { globSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { readCommand } from '../../src/app/cli/parse-command.ts'
 import { HttpFixture } from '../adapters/http/fixture.ts'
 import { sampleOf, IS_LONG } from '../support/long.ts'
 import { play, type Outcome, type Scenario, type Step } from './play-inputs.ts'
+import { listVersionsWith } from './releases.ts'
 
 /**
  * Returns true for the only refusal that is allowed: two services would have one name. The proof
@@ -18,8 +19,8 @@ function isException(refusal: string, { deadNames }: Outcome): boolean {
 }
 
 /** The newest release comes first. It repeats most inputs of the others. */
-const FILES = globSync('*/inputs.jsonl', { cwd: import.meta.dirname })
-  .toSorted()
+const FILES = listVersionsWith('inputs.jsonl')
+  .map((version) => `${version}/inputs.jsonl`)
   .toReversed()
 
 /** Each distinct scenario, with the newest file that has it. */

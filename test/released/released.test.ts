@@ -17,12 +17,11 @@ import { at, DnsFixture } from '../core/dns/answer/fixture.ts'
 import { ref } from '../core/registry/build.ts'
 import { startClustered } from '../engine/clustered.ts'
 import { ROUND_TRIPS } from './formats.ts'
+import { listVersionsWith } from './releases.ts'
 import { IS_LONG } from '../support/long.ts'
 
 const HERE = new URL('./', import.meta.url)
-const RELEASES = readdirSync(HERE, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name)
+const RELEASES = listVersionsWith('commands.txt')
 
 function run(argv: readonly string[], overrides: Partial<CliContext> = {}): Command {
   return readCommand({

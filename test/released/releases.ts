@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export interface Release {
@@ -17,3 +17,9 @@ export const RELEASES: readonly Release[] = readFileSync(
     const [version = '', commit = ''] = line.split(' ')
     return { version, commit }
   })
+
+/** Lists the versions whose directory has a file, oldest first. */
+export function listVersionsWith(file: string): readonly string[] {
+  const versions = RELEASES.map(({ version }) => version)
+  return versions.filter((version) => existsSync(join(import.meta.dirname, version, file)))
+}

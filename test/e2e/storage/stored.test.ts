@@ -1,15 +1,16 @@
 import { execFileSync } from 'node:child_process'
-import { globSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
+import { listVersionsWith } from '../../released/releases.ts'
 import { sampleOf } from '../../support/long.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const RELEASED = fileURLToPath(new URL('../../released/', import.meta.url))
 /** The releases that have stored data. */
-const RELEASES = globSync('*/stored.tar.gz', { cwd: RELEASED }).map(dirname).toSorted()
+const RELEASES = listVersionsWith('stored.tar.gz')
 const FLAGS = ['--config.history-days=36500', '--history.days=3650']
 
 /** Returns a response without the audit record that the restore itself has added. */

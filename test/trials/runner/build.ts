@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { isVersionBefore } from '../../../src/kernel/version.ts'
 import { RELEASES } from '../../released/releases.ts'
 
 export const ROOT: string = join(import.meta.dirname, '../../..')
@@ -23,9 +24,7 @@ export class Build {
   /** Returns the newest recorded release whose version is lower than this commit's. */
   findPrevious(): Build {
     const own = JSON.parse(git('show', `${this.commit}:package.json`)) as { version: string }
-    const previous = RELEASES.findLast(
-      ({ version }) => version.localeCompare(own.version, 'en', { numeric: true }) < 0,
-    )
+    const previous = RELEASES.findLast(({ version }) => isVersionBefore(version, own.version))
     if (previous === undefined) throw new Error(`no release precedes ${own.version}`)
     return new Build(this.#cache, previous.commit)
   }

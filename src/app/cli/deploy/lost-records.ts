@@ -1,12 +1,13 @@
+import { isVersionBefore } from '../../../kernel/version.ts'
 import type { DeployJob } from './rollout.ts'
 
-/** Matches a version before 0.9.0, which keeps stored DNS records but does not serve them. */
-const WITHOUT_RECORDS = /(?:^|\s)0\.[0-8]\./
+/** Returns true for a version that keeps stored DNS records but does not serve them. */
+const lacksRecords = (version: string): boolean => isVersionBefore(version, '0.9.0')
 
 /** Returns a warning if a rollback would stop stored DNS records from being served, or ''. */
 export async function describeLostRecords(jobs: readonly DeployJob[]): Promise<string> {
   const job = jobs.find(({ action, facts: { installed = '', before = '' } }) => {
-    return action === 'back' && WITHOUT_RECORDS.test(before) && !WITHOUT_RECORDS.test(installed)
+    return action === 'back' && lacksRecords(before) && !lacksRecords(installed)
   })
   if (job === undefined) return ''
   const hasRecords = await job.machine.hasRecords()

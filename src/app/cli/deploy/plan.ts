@@ -1,3 +1,4 @@
+import { isVersionBefore } from '../../../kernel/version.ts'
 import { RESOLVED_STUBS } from '../../../adapters/dns/local-addresses.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
 
@@ -19,8 +20,8 @@ const CLOCK_SKEW_MAX_S = 300
 /** The oldest glibc 2.x minor version on which the pinned Node starts. */
 const GLIBC_MINOR_MIN = 28
 const SUPPORTED_ARCHS = new Set(['x86_64', 'aarch64'])
-/** The versions that ignore conf.d, and would start without their addresses or their cluster. */
-const BEFORE_DROP_INS = /^0\.[0-2]\./
+/** The first release that reads `conf.d`. */
+const DROP_INS_SINCE = '0.3.0'
 
 export interface DeployGoal {
   /** The version and build being deployed. */
@@ -66,7 +67,7 @@ function rollbackProblems(
     return ['the hosts would exchange their versions; name only the hosts to roll back']
   if (others.length > 0) return []
   if (info.before === undefined) return ['the host has no previous version to roll back to']
-  if (!info.hasDropIns || !BEFORE_DROP_INS.test(info.before)) return []
+  if (!info.hasDropIns || !isVersionBefore(info.before, DROP_INS_SINCE)) return []
   return [
     'the previous version does not read /etc/cairn/conf.d; ' +
       'move those settings into cairn.toml and delete the drop-in files',

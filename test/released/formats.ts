@@ -3,6 +3,8 @@ import * as auth from '../../src/core/auth/storage-format.ts'
 import * as config from '../../src/core/config/storage-format.ts'
 import { decodeClusterQuery, encodeClusterQuery } from '../../src/core/distro/cluster-query.ts'
 import { decodeDistroMessage, encodeDistroMessage } from '../../src/core/distro/messages.ts'
+import { readDnsEntry } from '../../src/core/dns/stored/storage-format.ts'
+import { readZoneKey } from '../../src/core/dns/stored/zone-keys.ts'
 import * as history from '../../src/core/history/query.ts'
 import * as notify from '../../src/core/notify/storage-format.ts'
 import {
@@ -44,6 +46,10 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
     return config.configWrites({ config: undefined, version }).find((entry) => entry.key === key)
       ?.value
   },
+  'dns-head': (value) => reencodeDnsEntry('dns/head', value),
+  'dns-name': (value) => reencodeDnsEntry('dns/name/nas.corp.example.', value),
+  'dns-zone': (value) => reencodeDnsEntry('dns/zone/corp.example.', value),
+  'zone-key': (value) => JSON.stringify(readZoneKey({ key: 'dns/key/dhcp', value })[1]),
   account: (value) => auth.accountEntry(auth.readAccount('shop', value)).value,
   role: (value) => auth.roleEntry(auth.readRole('deploy', value)).value,
   administrators: (value) => auth.administratorsEntry(auth.readAdministrators(value)).value,
@@ -84,6 +90,11 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
     return message && encodeDistroMessage(message).toHex()
   },
   'cluster-query': (hex) => encodeClusterQuery(decodeClusterQuery(Uint8Array.fromHex(hex))).toHex(),
+}
+
+function reencodeDnsEntry(key: string, value: string): string | undefined {
+  const read = readDnsEntry({ key, value })
+  return read.kind === 'other' ? undefined : JSON.stringify(read.entry)
 }
 
 function reencodeOutage(key: string, value: string): string | undefined {

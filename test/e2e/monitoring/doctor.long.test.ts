@@ -56,6 +56,10 @@ function doctor({ args = [], env = [], on = machine, url = on.server.url }: Opti
   return { code: Number(code), findings, problems }
 }
 
+function checkName(name: string) {
+  return doctor({ args: [name] }).findings.find(({ check }) => check === 'name')
+}
+
 /** Asserts that the command exits with code 1 and reports exactly these problems. */
 function expectFailure(options: Options, ...patterns: RegExp[]) {
   const { code, problems } = doctor(options)
@@ -111,7 +115,12 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
       '--health.checks=false',
       ...PORTS,
     )
-    upstream = await startDnsmasq(machine, UPSTREAM, '--host-record=db.example.net,192.0.2.2')
+    upstream = await startDnsmasq(
+      machine,
+      UPSTREAM,
+      '--host-record=db.example.net,192.0.2.2',
+      '--address=/wild.example.net/192.0.2.3',
+    )
     for (const host of [1, 2, 3])
       machine.call('POST', `serviceName=orders&ip=10.20.0.${host}&port=80`)
     restore()
@@ -268,6 +277,18 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
       expect(problems).toEqual([])
       expect(findings.find(({ check }) => check === 'name')?.message).toContain('db.example.net')
     }
+  })
+
+  test('checks a service, even without instances, before a wildcard of the search list', () => {
+    machine.write('/etc/resolv.conf', `nameserver ${ADDRESS}\nsearch wild.example.net\n`)
+    const instance = 'serviceName=idle&ip=10.20.0.9&port=80'
+    expect(checkName('idle')?.message).toContain('192.0.2.3 for idle.wild.example.net')
+    machine.call('POST', instance)
+    expect(checkName('idle')?.message).toContain('10.20.0.9 for idle.nacos')
+    machine.call('DELETE', instance)
+    expect(checkName('idle')?.status).toBe('fail')
+    // Later tests expect no service to be down.
+    machine.call('POST', instance)
   })
 
   test('reports an nsswitch.conf that ends lookups before DNS', () => {

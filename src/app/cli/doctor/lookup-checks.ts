@@ -15,9 +15,9 @@ const SLOW_MS = 1_000
 const GUIDE = 'See docs/operations/cluster-clients.md.'
 
 /**
- * Returns the first name of the host's search list that the server or the host's resolver knows.
- * Without one, a single label stands for a service. A name in the zone is complete, so that a
- * wildcard in a search domain cannot hide a missing service.
+ * Returns the name to check. A single label stands for a service, and a name in the zone is
+ * complete, so that a wildcard in a search domain cannot hide a service's failure. Only if there is
+ * no such service, returns the first name of the host's search list that has an address.
  */
 export async function completeName(
   name: string,
@@ -25,6 +25,10 @@ export async function completeName(
 ): Promise<string> {
   const fallback = name.includes('.') ? name : `${name}.${zone}`
   if (host.search.length === 0 || name.endsWith(`.${zone}`)) return fallback
+  if (!name.includes('.')) {
+    const { response } = await probeName(server, fallback)
+    if (response.rcode !== 'NXDOMAIN') return fallback
+  }
   const candidates = expandName(name, { domains: host.search, ndots: 1 })
   const sources = [server, ...host.resolvers.slice(0, 1)]
   const probes = await Promise.all(

@@ -26,8 +26,14 @@ type ListApi = 'v1' | 'v2' | 'grpc'
 const COMPUTED_MARK = '@@'
 
 /** Returns true if a list has computed weights that the client would copy into its heartbeats. */
-export function needsMarks(service: RegistryService, query: InstanceListQuery): boolean {
+function needsMarks(service: RegistryService, query: InstanceListQuery): boolean {
   return query.rebuildsHeartbeats === true && hasNacosRouting(service.settings) && hasSplit(service)
+}
+
+/** Returns a letter for cache keys, which differs for HTTP callers whose lists may differ. */
+export function listVariantOf(service: RegistryService, query: InstanceListQuery): string {
+  if (needsMarks(service, query)) return 'm'
+  return query.isForScript === true && hasNacosRouting(service.settings) ? 's' : 'c'
 }
 
 /**
@@ -94,11 +100,11 @@ function withoutUnheard(instances: readonly ListedInstance[]): readonly ListedIn
 /**
  * Selects instances as DNS does. If none is left, returns the excluded instances as unhealthy, or
  * else the disabled instances: the Go and Python SDKs would ignore an empty list, and keep a list
- * that may have a superseded primary or a drained host.
+ * that may have a superseded primary or a drained host. A script never gets disabled instances.
  */
 function selectRouted(
   service: RegistryService,
-  { clusters, healthyOnly, failOpen = true }: InstanceListQuery,
+  { clusters, healthyOnly, isForScript = false, failOpen = true }: InstanceListQuery,
 ): ClientList {
   const routed = listRouted(service, failOpen)
   const instances = inClusters(routed.instances, clusters)
@@ -107,7 +113,7 @@ function selectRouted(
     return { instances, isProtectedNow: routed.isProtectedNow && mayProtect }
   const all = inClusters(listedInstances(service), clusters)
   const enabled = all.filter((instance) => instance.enabled)
-  const excluded = enabled.length > 0 ? enabled : all.map(withoutDrainMarks)
+  const excluded = enabled.length > 0 || isForScript ? enabled : all.map(withoutDrainMarks)
   return {
     instances: Array.from(excluded, (instance) => ({ ...instance, healthy: false })),
     isProtectedNow: false,

@@ -6,7 +6,7 @@ import { metadataJson, jsonString } from './json.ts'
 import { memoizeList, type EncodedList, type ListParts } from './list-cache.ts'
 import type { InstanceListQuery } from './parse-service.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
-import { encodeClientHosts, needsMarks } from './client-list.ts'
+import { encodeClientHosts, listVariantOf } from './client-list.ts'
 
 /**
  * Encodes the response of GET /instance/list, with the fields of both Nacos 1.x and 2.x. An unknown
@@ -65,7 +65,7 @@ function cachedList(
   query: InstanceListQuery,
   isV1: boolean,
 ): EncodedList {
-  const reader = query.isForBridge ? 'b' : needsMarks(service, query) ? 'm' : 'c'
+  const reader = query.isForBridge ? 'b' : listVariantOf(service, query)
   const flags = `${query.healthyOnly ? 'h' : 'a'}${reader}`
   return memoizeList(service, `${isV1 ? 1 : 2}${flags}${query.clustersText}`, () => {
     const { hosts, isProtectedNow } = encodeClientHosts(service, query, isV1 ? 'v1' : 'v2')

@@ -107,6 +107,8 @@ export interface InstanceListQuery {
   readonly healthyOnly: boolean
   /** True if the client is a bridge, which also gets the verdict of DNS on each instance. */
   readonly isForBridge?: boolean
+  /** True for a caller such as curl, which is no client library and may ignore `enabled`. */
+  readonly isForScript?: boolean
   /** True if the client would copy its own entry of the list into its heartbeats. */
   readonly rebuildsHeartbeats?: boolean
   /** The server's `dns.fail_open`, which a routed list follows. Defaults to true. */

@@ -22,7 +22,9 @@ export function isClientLibrary(userAgent: string, clientVersion: string): boole
  * reports 1.0.0.
  */
 export function rebuildsHeartbeats(userAgent: string): boolean {
-  return /^Nacos-Java-Client:(?!v?(?:0|1\.[0-2])\.)/.test(userAgent)
+  if (!userAgent.startsWith('Nacos-Java-Client:')) return false
+  const [, major, minor = 0] = /^[^:]+:v?(\d{1,9})\.(\d{1,9})/.exec(userAgent)?.map(Number) ?? []
+  return major === undefined || (major === 1 && minor >= 3)
 }
 
 /** Returns true if the client fails on a field of an instance list that Nacos 2 does not send. */

@@ -126,6 +126,19 @@ test('only the push to a Java client marks the entries that have computed weight
   expect((await java.next()).text).toContain('@@x@@')
 })
 
+test('any subscriber gets the disabled last instance of a routed list', async () => {
+  using other = await new Listener(fixture, 'Go-http-client/1.1').start()
+  const definition = JSON.stringify({ nacos_routing: true })
+  await fixture.text('PUT /cairn/v1/service/definition', `serviceName=x&definition=${definition}`)
+  await other.poll('x')
+  await other.next()
+  await change('POST', '1.1.1.1')
+  await other.next()
+  await fixture.text('POST /cairn/v1/hosts/drain?ip=1.1.1.1')
+  fixture.clock.pass(500)
+  expect(await other.hosts()).toBe('1.1.1.1')
+})
+
 /** A push from Nacos 2.2.4, without timestamps. */
 const NACOS = String.raw`{"type":"dom","data":"{\"name\":\"DEFAULT_GROUP@@x\",\"clusters\":\"\",\"cacheMillis\":10000,\"hosts\":[{\"instanceId\":\"10.1.0.1#8080#DEFAULT#DEFAULT_GROUP@@x\",\"ip\":\"10.1.0.1\",\"port\":8080,\"weight\":1.0,\"healthy\":true,\"enabled\":true,\"ephemeral\":true,\"clusterName\":\"DEFAULT\",\"serviceName\":\"DEFAULT_GROUP@@x\",\"metadata\":{\"a\":\"b\"},\"instanceHeartBeatInterval\":5000,\"instanceHeartBeatTimeOut\":15000,\"ipDeleteTimeout\":30000}],\"checksum\":\"\",\"allIPs\":false,\"reachProtectionThreshold\":false,\"valid\":true}"}`
 

@@ -18,7 +18,7 @@ import { readsService } from '../auth-actions.ts'
 import { NAMING_V1, type NamingApiVersion } from './api-version.ts'
 import { BRIDGE_APP_NAME } from '../../../core/bridge/remote-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
-import { rebuildsHeartbeats } from '../../../core/nacos/user-agent.ts'
+import { isClientLibrary, rebuildsHeartbeats } from '../../../core/nacos/user-agent.ts'
 
 /** Returns the v1 or v2 endpoint that lists a service's instances for clients. */
 export function instanceListEndpoint(
@@ -31,13 +31,16 @@ export function instanceListEndpoint(
     route: 'GET /instance/list',
     parse(request) {
       const isForBridge = optionalParam(request.params, 'app') === BRIDGE_APP_NAME
+      const listener = pushTargetOf(request)
       const query = {
         ...parseListQuery(request.params, clusterParam),
         isForBridge,
+        // Only a library asks for pushes, whatever its headers say.
+        isForScript: listener === undefined && isFromScript(request),
         rebuildsHeartbeats: api === NAMING_V1 && rebuildsHeartbeats(request.agent),
         failOpen,
       }
-      return { ref: query.ref, query, listener: pushTargetOf(request) }
+      return { ref: query.ref, query, listener }
     },
     access: readsService,
     handle({ query, listener }, grant) {
@@ -54,6 +57,10 @@ export function instanceListEndpoint(
       )
     },
   })
+}
+
+function isFromScript(request: ApiRequest): boolean {
+  return !isClientLibrary(request.agent, request.header('client-version'))
 }
 
 /**
@@ -79,7 +86,11 @@ export function instanceListEndpointV3(
   const defaultCluster = caller === 'client' ? DEFAULT_CLUSTER : ''
   return endpoint({
     route: 'GET /instance/list',
-    parse: ({ params }) => ({ ...parseListQuery(params, 'clusterName', defaultCluster), failOpen }),
+    parse: (request) => ({
+      ...parseListQuery(request.params, 'clusterName', defaultCluster),
+      isForScript: isFromScript(request),
+      failOpen,
+    }),
     access: readsService,
     handle(query, grant) {
       if (caller === 'client')

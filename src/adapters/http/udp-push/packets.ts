@@ -1,6 +1,6 @@
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { needsMarks } from '../../../core/nacos/client-list.ts'
+import { listVariantOf } from '../../../core/nacos/client-list.ts'
 import { encodeInstanceList } from '../../../core/nacos/encode-list.ts'
 import type { InstanceListQuery } from '../../../core/nacos/parse-service.ts'
 import {
@@ -64,7 +64,7 @@ export class PushPacketCache {
       this.#service = service
       this.#packets.clear()
     }
-    const variant = `${needsMarks(service, query) ? 'm' : 'c'}${query.clustersText}`
+    const variant = `${listVariantOf(service, query)}${query.clustersText}`
     const cached = this.#packets.get(variant)
     if (cached !== undefined) return cached
     if (this.#packets.size === VARIANTS_MAX) return undefined

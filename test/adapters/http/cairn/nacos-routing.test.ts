@@ -5,6 +5,7 @@ import { ref } from '../../../core/registry/build.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const CANARY = '10.0.0.2'
+const GO_CLIENT = { 'user-agent': 'Nacos-Go-Client:v1.1.4' }
 
 async function define(http: HttpFixture, fields: object): Promise<void> {
   const form = new URLSearchParams({ serviceName: 'web', definition: JSON.stringify(fields) })
@@ -55,13 +56,19 @@ test('a Java 1.x provider never recognizes an entry with a computed weight as it
   await define(http, { nacos_routing: true })
   for (const agent of [java, 'Nacos-Java-Client:v1.3.1', 'Nacos-Java-Client:vnull'])
     expect(await readEntry(agent), agent).toBe('DEFAULT_GROUP@@web@@ 10000')
-  for (const agent of ['Nacos-Java-Client:v1.0.0', 'Nacos-Go-Client:v1.1.4', 'curl/8.0'])
+  for (const agent of [
+    'Nacos-Java-Client:v1.0.0',
+    'Nacos-Java-Client:v2.2.3',
+    'Nacos-Java-Client:v10.0.0',
+    'Nacos-Go-Client:v1.1.4',
+    'curl/8.0',
+  ])
     expect(await readEntry(agent), agent).toBe('DEFAULT_GROUP@@web 10000')
   await define(http, { nacos_routing: false })
   expect(await readEntry(java)).toBe('DEFAULT_GROUP@@web 1')
 })
 
-test('a routed list does not become empty when its last host is drained', async () => {
+test("a library's routed list does not become empty when its last host is drained", async () => {
   await using http = new HttpFixture()
   await define(http, { nacos_routing: true })
   const ips = ['10.0.0.1', CANARY]
@@ -70,11 +77,31 @@ test('a routed list does not become empty when its last host is drained', async 
   await http.text('POST /cairn/v1/hosts/drain?ip=10.0.0.1')
   expect(await http.hosts('serviceName=web')).toBe(`${CANARY}:80/DEFAULT+`)
   await http.text(`POST /cairn/v1/hosts/drain?ip=${CANARY}`)
-  const text = await http.text('GET /nacos/v1/ns/instance/list?serviceName=web')
+  const list = 'GET /nacos/v1/ns/instance/list?serviceName=web'
+  const { text } = await http.request(list, undefined, GO_CLIENT)
   const hosts = ips.map((ip) => ({ ip, healthy: false, enabled: false }))
   expect(JSON.parse(text)).toMatchObject({ hosts })
   expect(text).not.toContain('host-drain')
-  expect(await http.hosts('serviceName=web&healthyOnly=true')).toBe('')
+  const healthy = await http.request(`${list}&healthyOnly=true`, undefined, GO_CLIENT)
+  expect(JSON.parse(healthy.text)).toMatchObject({ hosts: [] })
+})
+
+test.each(['v1', 'v2', 'v3/client'])('only libraries get disabled instances in %s', async (api) => {
+  await using http = new HttpFixture()
+  await define(http, { nacos_routing: true })
+  const register = `POST /nacos/v1/ns/instance?serviceName=web&ip=${CANARY}&enabled=false`
+  // Enough instances for the list to be cached.
+  for (let port = 1; port <= 20; port++) await http.text(`${register}&port=${port}`)
+  const isListed = async (headers: Record<string, string>): Promise<boolean> => {
+    const request = `GET /nacos/${api}/ns/instance/list?serviceName=web`
+    const { status, text } = await http.request(request, undefined, headers)
+    expect(status).toBe(200)
+    return text.includes(CANARY)
+  }
+  const curl = { 'user-agent': 'curl/8.0' }
+  expect(await isListed(GO_CLIENT)).toBe(true)
+  expect(await isListed(curl)).toBe(false)
+  expect(await isListed({ ...curl, 'client-version': '1.0' })).toBe(true)
 })
 
 test.each([

@@ -3,6 +3,7 @@ import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { UpstreamFailure } from '../core/dns/forward/upstream-failure.ts'
 import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
 import type { ExpiryRule } from '../core/health/expiry-rule.ts'
+import type { AnswerSource } from '../core/dns/explain/answer-source.ts'
 
 export interface DnsExplainResponse {
   readonly name: string
@@ -13,6 +14,8 @@ export interface DnsExplainResponse {
   readonly hint?: string | undefined
   /** Names the stored record, stored zone or zone file that has the queried name. */
   readonly source?: string | undefined
+  /** The facts of `source`, for programs. */
+  readonly sourceDetails?: AnswerSource | undefined
   /** The number of records omitted because the caller may not read their service. */
   readonly hidden?: number | undefined
   /**

@@ -39,8 +39,12 @@ async function waitForCaches(output: string): Promise<void> {
  * Runs the shell commands of a transcript on an empty server, and returns the new transcript. The
  * output of a command after `+` is not recorded.
  */
-export async function replayListings(transcript: string, command?: string): Promise<string> {
-  await using server = await TestServer.start({ command })
+export async function replayListings(
+  transcript: string,
+  command?: string,
+  serverCommand: string | undefined = command,
+): Promise<string> {
+  await using server = await TestServer.start({ command: serverCommand })
   writeFileSync(join(server.folder, 'app.yaml'), 'port: 80\n')
   const env = { CAIRN_SERVER: server.url, CAIRN_CONFIG: '/dev/null' }
   let replayed = ''

@@ -1,41 +1,30 @@
-import { asObject, asObjects, asString, type Unvalidated } from '../../kernel/json.ts'
-import { callCairnApi } from '../remote/api-client.ts'
+import { callRoute } from '../remote/api-client.ts'
 import { resolveNamespace } from './namespace-lookup.ts'
 import type { FlagValues } from './flags.ts'
 import type { ScopeFlag } from './define-command.ts'
-import type { ApiResponses } from '../../api/routes.ts'
 import { ignore } from '../../kernel/errors.ts'
+import type { Route } from '../remote/routes.ts'
+import type { Responses } from '../remote/old-servers/responses.ts'
 
 /** The shell is blocked meanwhile. */
 const TIMEOUT_MS = 3_000
 /** Any client can register a name, so one that the shell would interpret is not offered. */
 const PLAIN_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:@/+-]*$/u
 
-type Source = readonly [route: string, list: string, field: string]
-type FieldOf<List> = List extends readonly (infer Item)[] ? keyof Item : never
-type ListOf<Body> = Body extends readonly unknown[]
-  ? ['', FieldOf<Body>]
-  : { [List in keyof Body]-?: [List, FieldOf<Body[List]>] }[keyof Body]
-type SourceAt<Route extends string> = [
-  Route,
-  ...ListOf<ApiResponses[`GET /${Route}` & keyof ApiResponses]>,
-]
+type Get = <Name extends Route>(route: Name) => Promise<Responses[Name]>
+type Source = (get: Get) => Promise<readonly { readonly name: string; readonly group?: string }[]>
 
-type GroupedItem =
-  | Unvalidated<ApiResponses['GET /services']['services'][number]>
-  | Unvalidated<ApiResponses['GET /configs']['configs'][number]>
-
-/** The route, the list in its response and the field of an item, by placeholder. */
+/** Fetches the candidates, by placeholder. */
 const SOURCES = new Map<string, Source>([
-  ['SERVICE', ['services', 'services', 'name'] satisfies SourceAt<'services'>],
-  ['DATAID', ['configs', 'configs', 'name'] satisfies SourceAt<'configs'>],
-  ['NAMESPACE', ['me', 'namespaces', 'id'] satisfies SourceAt<'me'>],
-  ['HOST', ['hosts', 'hosts', 'ip'] satisfies SourceAt<'hosts'>],
-  ['RECORD', ['records', 'records', 'name'] satisfies SourceAt<'records'>],
-  ['ZONE', ['zones', 'zones', 'zone'] satisfies SourceAt<'zones'>],
-  ['ZONEKEY', ['zone/keys', 'keys', 'name'] satisfies SourceAt<'zone/keys'>],
-  ['USER', ['users', '', 'name'] satisfies SourceAt<'users'>],
-  ['ROLE', ['roles', '', 'role'] satisfies SourceAt<'roles'>],
+  ['SERVICE', async (get) => (await get('GET /services')).services],
+  ['DATAID', async (get) => (await get('GET /configs')).configs],
+  ['NAMESPACE', async (get) => (await get('GET /me')).namespaces.map(({ id }) => ({ name: id }))],
+  ['HOST', async (get) => (await get('GET /hosts')).hosts.map(({ ip }) => ({ name: ip }))],
+  ['RECORD', async (get) => (await get('GET /records')).records],
+  ['ZONE', async (get) => (await get('GET /zones')).zones.map(({ zone }) => ({ name: zone }))],
+  ['ZONEKEY', async (get) => (await get('GET /zone/keys')).keys],
+  ['USER', (get) => get('GET /users')],
+  ['ROLE', async (get) => (await get('GET /roles')).map(({ role }) => ({ name: role }))],
 ])
 
 /** Returns the names on the server that complete `prefix` for a placeholder such as `SERVICE`. */
@@ -46,7 +35,6 @@ export async function fetchCompletions(
 ): Promise<readonly string[]> {
   const source = SOURCES.get(kind)
   if (source === undefined) return []
-  const [route, list, field] = source
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   const namespaceId = await resolveNamespace(
     { url, writeStderr: ignore },
@@ -54,12 +42,9 @@ export async function fetchCompletions(
     signal,
   )
   const query = { namespaceId, search: prefix, limit: '10000' }
-  const response = await callCairnApi(url, 'GET', route, query, signal)
-  const names = asObjects(list === '' ? response : asObject(response)[list])
-    .filter(
-      ({ group }: GroupedItem) => group === undefined || group === (flags.get('group') ?? group),
-    )
-    .map((item) => asString(item[field]))
+  const names = (await source((route) => callRoute(url, route, query, signal)))
+    .filter(({ group }) => group === undefined || group === (flags.get('group') ?? group))
+    .map(({ name }) => name)
   return [...new Set(names)]
     .filter((name) => name.startsWith(prefix) && PLAIN_WORD.test(name))
     .toSorted()

@@ -79,9 +79,9 @@ export function formatJson(value: unknown): string {
 }
 
 /** Formats one object. As a table, it has a line for each value or list item that is not empty. */
-export function formatObject(fields: Readonly<Record<string, unknown>>, format: Format): string {
+export function formatObject(fields: object, format: Format): string {
   if (format === 'json') return formatJson(fields)
-  const entries = Object.entries(fields)
+  const entries = Object.entries<unknown>({ ...fields })
   if (format === 'yaml')
     return entries.map(([name, value]) => `${name}: ${JSON.stringify(value ?? null)}\n`).join('')
   const screen = findTerminal()

@@ -1,13 +1,5 @@
-import type { Me, VisibleNamespace } from '../../api/administration.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
-import { asObject, asObjects } from '../../kernel/json.ts'
-import {
-  checkNamespace,
-  fetchVisibleNamespaces,
-  getCairnApi,
-  callCairnApi,
-} from '../remote/api-client.ts'
-import type { ConfigListResponse } from '../../api/configs.ts'
+import { checkNamespace, fetchVisibleNamespaces, callRoute } from '../remote/api-client.ts'
 import { MissingRouteError } from '../remote/foreign-response.ts'
 import { warn } from './changes.ts'
 import type { ClientCommandContext } from './command-types.ts'
@@ -43,9 +35,9 @@ async function hasConfigs(
   signal: AbortSignal | null,
 ): Promise<boolean> {
   if (!/^[\w-]{1,64}$/.test(namespaceId)) return false
-  if (asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, signal)).isAdmin !== true) return false
-  const list = await callCairnApi(url, 'GET', 'configs', { namespaceId, limit: '1' }, signal)
-  return asObjects(asObject<ConfigListResponse>(list).configs).length > 0
+  if (!(await callRoute(url, 'GET /me', {}, signal)).isAdmin) return false
+  const list = await callRoute(url, 'GET /configs', { namespaceId, limit: '1' }, signal)
+  return list.configs.length > 0
 }
 
 /** Returns the ID of the namespace with this ID, name or DNS alias, or else the text itself. */
@@ -75,8 +67,8 @@ export function chooseNamespace(
 /** Returns true if a namespace is known not to exist. Only administrators see all namespaces. */
 export async function isNamespaceMissing(url: string, id: string = ''): Promise<boolean> {
   if (id === '' || id === 'public') return false
-  const { isAdmin, namespaces } = asObject<Me>(await getCairnApi(url, 'me'))
-  return isAdmin === true && !asObjects<VisibleNamespace>(namespaces).some((one) => one.id === id)
+  const { isAdmin, namespaces } = await callRoute(url, 'GET /me')
+  return isAdmin && !namespaces.some((one) => one.id === id)
 }
 
 export async function rejectMissingNamespace(url: string, id: string = ''): Promise<void> {

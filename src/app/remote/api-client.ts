@@ -1,12 +1,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { userInfo } from 'node:os'
-import type { Me, VisibleNamespace } from '../../api/administration.ts'
-import type { Unvalidated } from '../../kernel/json.ts'
+import type { VisibleNamespace } from '../../api/administration.ts'
 import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { CairnError, errorMessage, type ErrorCode, systemErrorCode } from '../../kernel/errors.ts'
 import { didYouMean } from '../settings/suggest.ts'
 import { foreignResponseError, rejectForeignResponse } from './foreign-response.ts'
+import type { Responses } from './old-servers/responses.ts'
+import { readResponse, splitRoute, type Route } from './routes.ts'
 import type { ServerList } from './server-list.ts'
 import { displayUrl, routeOn, routeUrl, serverOf } from './server-url.ts'
 import { REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
@@ -18,6 +19,7 @@ import {
   type RemoteRequest,
   type RemoteResponse,
 } from './http-client.ts'
+import type { ApiBodies } from '../../api/routes.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -87,15 +89,9 @@ export class ConfigApi {
     return dataOf(await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`))
   }
 
-  /** Sends a GET request to a route under `/cairn/v1/config`, or to that route if `path` is ''. */
-  async getCairn<Shape>(path: string, params: Form): Promise<Unvalidated<Shape>> {
-    const route = path === '' ? 'config' : `config/${path}`
-    return asObject<Shape>(await getCairnApi(this.#url, route, { ...this.#scope, ...params }))
-  }
-
-  /** Sends a write request to a route under `/cairn/v1/config`. */
-  async postCairn(path: string, params: Form, method: 'POST' | 'PUT' = 'POST'): Promise<void> {
-    await callCairnApi(this.#url, method, `config/${path}`, { ...this.#scope, ...params })
+  /** Calls a route of `/cairn/v1` for this namespace and group. */
+  call<Name extends Route>(route: Name, params: Form): Promise<Responses[Name]> {
+    return callRoute(this.#url, route, { ...this.#scope, ...params })
   }
 
   async delete(path: string, params: Form): Promise<void> {
@@ -326,23 +322,8 @@ export type ResponseErrorMapper = (
 export async function fetchVisibleNamespaces(
   url: string,
   signal: AbortSignal | null = null,
-): Promise<
-  readonly Pick<
-    VisibleNamespace,
-    'id' | 'name' | 'services' | 'configs' | 'dnsAlias' | 'dnsLabel'
-  >[]
-> {
-  const me = asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, signal))
-  return asObjects<VisibleNamespace>(me.namespaces).map(
-    ({ id, name, services, configs, dnsAlias, dnsLabel }) => ({
-      id: asString(id),
-      name: asString(name),
-      services: Number(services),
-      configs: Number(configs),
-      dnsAlias: asString(dnsAlias) || undefined,
-      dnsLabel: asString(dnsLabel) || undefined,
-    }),
-  )
+): Promise<readonly VisibleNamespace[]> {
+  return (await callRoute(url, 'GET /me', {}, signal)).namespaces
 }
 
 /**
@@ -424,7 +405,7 @@ async function fetchAccountName(url: URL): Promise<string> {
   try {
     const signal = AbortSignal.timeout(ACCOUNT_LOOKUP_MS)
     const response = await fetchWithKey(routeUrl(serverOf(url), '/cairn/v1/me'), { signal })
-    return asString(asObject<Me>(parseJson(await response.text())).name)
+    return (await readResponse('GET /me', response)).name ?? ''
   } catch {
     return ''
   }
@@ -500,32 +481,34 @@ function emptyIfNotFound(error: unknown): JsonObject {
 export type Form = Readonly<Record<string, string>>
 
 /**
- * Sends a GET request to Cairn's own API and returns the parsed JSON. `path` is relative to
- * `/cairn/v1/`.
+ * Calls a route of `/cairn/v1`. The form goes in the body for POST and PUT, and in the query string
+ * otherwise.
  */
-export function getCairnApi(url: string, path: string, query: Form = {}): Promise<unknown> {
-  return callCairnApi(url, 'GET', path, query)
-}
-
-/**
- * Sends a request to `/cairn/v1/` and returns the parsed JSON. The form goes in the body for POST
- * and PUT, and in the query string otherwise.
- */
-export async function callCairnApi(
+export async function callRoute<Name extends Route>(
   url: string,
-  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
-  path: string,
+  route: Name,
   form: Form = {},
   signal: AbortSignal | null = null,
-): Promise<unknown> {
-  const target = routeUrl(url, `/cairn/v1/${path}`)
+): Promise<Responses[Name]> {
+  const { method, path } = splitRoute(route)
+  const target = routeUrl(url, path)
   const body = new URLSearchParams(form)
   const hasBody = method === 'POST' || method === 'PUT'
   if (!hasBody) target.search = body.toString()
   const response = await requestOrThrow(target, { method, signal, ...(hasBody ? { body } : {}) })
-  const json = parseJson(await response.text())
-  if (json !== undefined) return json
-  throw foreignResponseError(response.status, target)
+  return readResponse(route, response)
+}
+
+/** Calls a route of `/cairn/v1` that reads JSON instead of a form. */
+export async function sendJson<Name extends Route & keyof ApiBodies>(
+  url: string,
+  route: Name,
+  body: ApiBodies[Name],
+): Promise<Responses[Name]> {
+  const { method, path } = splitRoute(route)
+  const headers = { 'content-type': 'application/json' }
+  const init = { method, headers, body: JSON.stringify(body) }
+  return readResponse(route, await requestOrThrow(routeUrl(url, path), init))
 }
 
 /** Sends a request to a route under `/nacos/v3/`, and returns the response's `data` field. */

@@ -25,10 +25,17 @@ export class MissingRouteError extends CairnError {
   }
 }
 
-/** Returns the error for a response that came from a proxy or another site instead of Cairn. */
-export function foreignResponseError(status: number, url: string | URL): CairnError {
-  const advice = ADVICE_BY_STATUS[status] ?? CHECK_URL
+/** Describes a response that came from a proxy or another site instead of Cairn. */
+export function describeForeignResponse(
+  status: number,
+  url: string | URL,
+): Readonly<Record<'message' | 'advice', string>> {
   const message = `the response from ${displayUrl(url)} (HTTP ${status}) is not from Cairn`
+  return { message, advice: ADVICE_BY_STATUS[status] ?? CHECK_URL }
+}
+
+export function foreignResponseError(status: number, url: string | URL): CairnError {
+  const { message, advice } = describeForeignResponse(status, url)
   return new CairnError(status === 413 ? 'too_large' : 'unavailable', `${message}. ${advice}`)
 }
 

@@ -36,6 +36,9 @@ import type {
 } from './nacos-responses.ts'
 import type { Me } from '../../api/administration.ts'
 import type { RemoteRequest, RemoteResponse } from './http-client.ts'
+import { isResponseOf, splitRoute, type Route } from './routes.ts'
+import type { Responses } from './old-servers/responses.ts'
+import { foreignResponseError } from './foreign-response.ts'
 
 /**
  * Page size for listing configs. It is small because the v1 API includes each config's content, up
@@ -177,15 +180,14 @@ export class NacosHttpSession implements NacosHttpReader {
     return this.#request(this.url + path, { method, body: new URLSearchParams(form) })
   }
 
-  /** Sends a POST request to a `/cairn/v1` route, which only Cairn has. */
-  async postCairn(path: string, form: Form): Promise<void> {
-    const init = { method: 'POST', body: new URLSearchParams(form) }
-    await this.#request(routeUrl(this.url, `/cairn/v1/${path}`), init)
-  }
-
-  /** Sends a GET request to a `/cairn/v1` route, which only Cairn has. */
-  async readOwn(path: string): Promise<unknown> {
-    return parse(await this.#request(routeUrl(this.url, `/cairn/v1/${path}`), {}))
+  /** Calls a route of `/cairn/v1`, which only Cairn has. The form goes in the body. */
+  async call<Name extends Route>(route: Name, form?: Form): Promise<Responses[Name]> {
+    const { method, path } = splitRoute(route)
+    const url = routeUrl(this.url, path)
+    const init = form ? { method, body: new URLSearchParams(form) } : {}
+    const json = parse(await this.#request(url, init))
+    if (isResponseOf(route, json)) return json
+    throw foreignResponseError(200, url)
   }
 
   async #request(

@@ -14,7 +14,7 @@ test.each([
     const [path = ''] = url.split('?')
     const isKnown = path !== '/cairn/v1/service/checks'
     response.writeHead(isKnown ? 200 : 404, { 'content-type': 'application/json' })
-    response.end(JSON.stringify(isKnown ? {} : { path }))
+    response.end(JSON.stringify(isKnown ? { namespaces: [], instances: [] } : { path }))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo

@@ -6,7 +6,15 @@ const REPORT: StatusReport = {
   status: 'error',
   verdict: 'Healthy: tolerates the loss of 1 member',
   services: { total: 700, down: 600, degraded: 0, stopped: 0 },
-  problems: [{ severity: 'error', message: 'A word. '.repeat(15), advice: 'Run', command: 'df' }],
+  problems: [
+    {
+      code: 'disk_full',
+      severity: 'error',
+      message: 'A word. '.repeat(15),
+      advice: 'Run',
+      command: 'df',
+    },
+  ],
   names: Array.from({ length: 500 }, (_, n) => ({
     name: n === 0 ? 'a;b' : `\u001B[2Jproviders:${'long.'.repeat(30)}`,
     group: 'DEFAULT_GROUP',

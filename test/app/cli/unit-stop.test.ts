@@ -36,7 +36,7 @@ async function stop(peers: readonly object[], activeState = 'active', own = OWN)
     const peer = isListing ? peers[Math.min(listings++, peers.length - 1)] : undefined
     const instances = peer === undefined ? [own] : [own, peer]
     response.setHeader('connection', 'close')
-    response.end(JSON.stringify({ instances, checker: 'TCP', clearInMs: 0 }))
+    response.end(JSON.stringify({ instances, checker: 'TCP', drain: 'draining', clearInMs: 0 }))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   let output = ''

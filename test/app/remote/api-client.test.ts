@@ -3,12 +3,7 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import {
-  ConfigApi,
-  getCairnApi,
-  fetchVisibleNamespaces,
-  callCairnApi,
-} from '../../../src/app/remote/api-client.ts'
+import { ConfigApi, callRoute, fetchVisibleNamespaces } from '../../../src/app/remote/api-client.ts'
 import { stalledRequestError } from '../../../src/engine/time/stall-detector.ts'
 
 /** Starts an HTTP server that is not Cairn and returns its URL. */
@@ -27,7 +22,7 @@ const reset: RequestListener = ({ socket }) => void socket.resetAndDestroy()
 test('a connection reset after a small body is reported as an unavailable server', async () => {
   const url = await serve(reset)
   for (const form of [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]) {
-    await expect(callCairnApi(url, 'POST', 'instance/drain', form)).rejects.toMatchObject({
+    await expect(callRoute(url, 'POST /instance/drain', form)).rejects.toMatchObject({
       code: 'unavailable',
       message: expect.stringContaining(`cannot connect to ${url}: `) as unknown,
     })
@@ -49,7 +44,7 @@ test.each([
   ['upstream request timeout', 'A proxy timed out waiting for Cairn'],
 ])('status 504 with the body %s is reported as "%s"', async (body, message) => {
   const url = await serve((_, response) => void response.writeHead(504).end(body))
-  await expect(callCairnApi(url, 'POST', 'instance/drain')).rejects.toThrow(message)
+  await expect(callRoute(url, 'POST /instance/drain')).rejects.toThrow(message)
 })
 
 test.each([
@@ -59,17 +54,19 @@ test.each([
 ])('a write that is refused %s', async (_, message, refusals, sent, status) => {
   const bodies: Promise<string>[] = []
   const url = await serve((request, response) => {
-    if (bodies.push(text(request)) > refusals) response.end('{}')
+    if (bodies.push(text(request)) > refusals) response.end('{"changes":[]}')
     else response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
   })
-  const writing = callCairnApi(url, 'PUT', 'service/definition', { serviceName: 'db' })
+  const writing = callRoute(url, 'PUT /service/definition', { serviceName: 'db' })
   expect(await Promise.allSettled([writing])).toMatchObject([{ status }])
   expect(await Promise.all(bodies)).toEqual(Array(sent).fill('serviceName=db'))
 })
 
 test('an https URL for a plain HTTP port suggests http', async () => {
   const url = (await serve((_, response) => void response.end())).replace('http:', 'https:')
-  await expect(getCairnApi(url, 'cluster')).rejects.toThrow(`${url} does not use TLS; try http://`)
+  await expect(callRoute(url, 'GET /cluster')).rejects.toThrow(
+    `${url} does not use TLS; try http://`,
+  )
 })
 
 test.each([
@@ -81,7 +78,7 @@ test.each([
   ['operator:key@', 'token invalid!', 'the server rejected the operator key'],
 ])('with the credentials %j, the denial %j is explained instead', async (user, denial, text) => {
   const url = await serve((_, response) => void response.writeHead(403).end(denial))
-  const request = getCairnApi(url.replace('//', `//${user}`), 'users')
+  const request = callRoute(url.replace('//', `//${user}`), 'GET /users')
   await expect(request).rejects.toThrow(text)
   await expect(request).rejects.toMatchObject({
     code: 'permission_denied',
@@ -98,9 +95,9 @@ test('a denial names the namespace of the request, unless an administrator is re
   await expect(new ConfigApi(withKey, 'dev').post('config', {})).rejects.toThrow(
     'in namespace dev.',
   )
-  await expect(
-    callCairnApi(withKey, 'POST', 'access/open', { namespaceId: 'dev' }),
-  ).rejects.toThrow('permission denied for the user of CAIRN_KEY. ')
+  await expect(callRoute(withKey, 'POST /access/open', { namespaceId: 'dev' })).rejects.toThrow(
+    'permission denied for the user of CAIRN_KEY. ',
+  )
 })
 
 test("Nacos' text for an oversized config is replaced", async () => {
@@ -111,24 +108,27 @@ test("Nacos' text for an oversized config is replaced", async () => {
   )
 })
 
-test('an HTML response instead of JSON is reported as not being a Cairn server', async () => {
-  const url = await serve((_, response) => void response.end('<html>Please sign in</html>'))
-  const withKey = url.replace('//', '//:secret@')
-  const calls = [
-    () => getCairnApi(withKey, 'cluster'),
-    () => callCairnApi(withKey, 'POST', 'instance/drain'),
-    () => fetchVisibleNamespaces(withKey),
-    () => new ConfigApi(withKey, '').getCairn('versions', { dataId: 'a' }),
-  ]
-  for (const call of calls) {
-    await expect(call()).rejects.toMatchObject({
-      code: 'unavailable',
-      message: expect.stringMatching(
-        `^the response from ${url}/\\S+ .* is not from Cairn`,
-      ) as unknown,
-    })
-  }
-})
+test.each(['<html>Please sign in</html>', '{}', '[]', 'null', '{"message":"ok"}'])(
+  'the response %s is reported as not being from Cairn',
+  async (body) => {
+    const url = await serve((_, response) => void response.end(body))
+    const withKey = url.replace('//', '//:secret@')
+    const calls = [
+      () => callRoute(withKey, 'GET /cluster'),
+      () => callRoute(withKey, 'POST /instance/drain'),
+      () => fetchVisibleNamespaces(withKey),
+      () => new ConfigApi(withKey, '').call('GET /config/versions', { dataId: 'a' }),
+    ]
+    for (const call of calls) {
+      await expect(call()).rejects.toMatchObject({
+        code: 'unavailable',
+        message: expect.stringMatching(
+          `^the response from ${url}/\\S+ .* is not from Cairn`,
+        ) as unknown,
+      })
+    }
+  },
+)
 
 const echo: RequestListener = (request, response) => {
   const { authorization = '' } = request.headers
@@ -151,7 +151,11 @@ test.each([
       else response.writeHead(status, { location }).end()
     })
     const send = (): Promise<unknown> =>
-      callCairnApi(url.replace('//', '//:key@'), method, 'users', { a: '1' })
+      callRoute(
+        url.replace('//', '//:key@'),
+        method === 'PUT' ? 'PUT /users/password' : 'POST /users',
+        { a: '1' },
+      )
     expect(await send()).toEqual([...sent, 'Bearer key'])
     location = await serve(echo)
     expect(await send()).toEqual([...sent, ''])

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
-import { callCairnApi } from '../../../src/app/remote/api-client.ts'
+import { callRoute } from '../../../src/app/remote/api-client.ts'
 
 const FAILURES = {
   'a closed connection': (response) => response.destroy(),
@@ -24,6 +24,6 @@ test.for([
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
-  await callCairnApi(`http://127.0.0.1:${port}`, 'PUT', route).catch(() => undefined)
+  await callRoute(`http://127.0.0.1:${port}`, `PUT /${route}`).catch(() => undefined)
   expect(count).toBe(times)
 })

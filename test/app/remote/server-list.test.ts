@@ -3,9 +3,10 @@ import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import { connect as connectTcp, type AddressInfo } from 'node:net'
 import { afterEach, expect, onTestFinished, test } from 'vitest'
-import { callCairnApi, withFailover } from '../../../src/app/remote/api-client.ts'
+import { requestOrThrow, withFailover } from '../../../src/app/remote/api-client.ts'
 import { ServerList } from '../../../src/app/remote/server-list.ts'
 import { parseServerList } from '../../../src/app/settings/urls.ts'
+import { routeUrl } from '../../../src/app/remote/server-url.ts'
 
 type State = 'ready' | 'frozen' | 'no quorum' | 'stopping' | 'foreign'
 
@@ -56,7 +57,10 @@ function connect(members: readonly Member[], timing = {}) {
   const list = new ServerList(urls, addKey, { ...TIMING, ...timing })
   const { url } = list
   return (method: 'GET' | 'POST', path: string, server = url) =>
-    withFailover(list, () => callCairnApi(server, method, path, { a: '1' }))
+    withFailover(list, async (): Promise<unknown> => {
+      const target = routeUrl(server, `/cairn/v1/${path}${method === 'GET' ? '?a=1' : ''}`)
+      return JSON.parse(await (await requestOrThrow(target, { method })).text())
+    })
 }
 
 test.each<State>(['frozen', 'no quorum', 'stopping', 'foreign'])(

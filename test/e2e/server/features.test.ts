@@ -271,4 +271,6 @@ test('a stored record is served, and why names it', async () => {
   await expectAnswer('printer', '10.9.0.5')
   const { stdout } = await runCairn(['why', 'printer', `--server=${server().url}`])
   expect(stdout).toContain('Source: the stored record printer.')
+  const { stderr } = await runCairn(['history', 'printer', `--server=${server().url}`])
+  expect(stderr).toContain('run cairn record history printer')
 })

@@ -5,7 +5,7 @@ import { parseCommandLine } from '../../../src/app/cli/argv.ts'
 import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import type { CommandContext } from '../../../src/app/cli/command-types.ts'
 import { describeCommandFailure } from '../../../src/app/cli/exit-codes.ts'
-import { callCairnApi, callNacosApi } from '../../../src/app/remote/api-client.ts'
+import { callRoute, callNacosApi } from '../../../src/app/remote/api-client.ts'
 import { runCairn, eventually, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { checkName, probeName } from '../../../src/app/cli/doctor/direct-checks.ts'
 
@@ -366,7 +366,7 @@ test('history --follow prints each change once', async () => {
 
 test('a failed forward names its upstream server and is not taken for a typo', async () => {
   expect((await run('why a.nacs')).stdout).toContain('SERVFAIL, forwarded to 127.0.0.1:9')
-  expect(await callCairnApi(admin, 'GET', 'dns/explain', { name: 'a.nacs' })).not.toHaveProperty(
+  expect(await callRoute(admin, 'GET /dns/explain', { name: 'a.nacs' })).not.toHaveProperty(
     'suggestion',
   )
   const probe = await probeName({ host: '127.0.0.1', port: server.dns }, 'a.nacs')
@@ -385,7 +385,7 @@ test('an added instance is pending only on request', async () => {
   expect((await send('instance add fresh 127.0.9.2:8 --check tcp')).stderr).toContain('pending')
   for (const ip of ['127.0.9.2', '127.0.9.3']) {
     const form = { serviceName: 'fresh', ip, port: '9', pendingIfChecked: 'true' }
-    await callCairnApi(checking.url, 'PUT', 'instance', form)
+    await callRoute(checking.url, 'PUT /instance', form)
   }
   const { stdout } = await send('instance list --unhealthy')
   expect(stdout).toMatch(/fresh +127.0.9.2:9 +pending/)

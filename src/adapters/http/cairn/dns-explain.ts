@@ -182,7 +182,7 @@ function explanationToJson(
     client: question.client,
     rcode,
     hint,
-    source: explanation.source,
+    ...(explanation.source && sourceFields(explanation.source)),
     hidden,
     meant,
     meantNamespace: meant && explanation.otherNamespace,
@@ -340,4 +340,11 @@ function encodeInstance(
     since: new Date(since).toISOString(),
     ...details,
   }
+}
+
+function sourceFields({
+  text,
+  ...sourceDetails
+}: NonNullable<Explanation['source']>): Pick<DnsExplainResponse, 'source' | 'sourceDetails'> {
+  return { source: text, sourceDetails }
 }

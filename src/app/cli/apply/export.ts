@@ -1,18 +1,17 @@
-import type { DefinitionResponse } from '../../../api/definitions.ts'
 import { exportDefinition } from '../../../core/definitions/export-definition.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { asObject, asStrings, type JsonObject } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { type JsonObject } from '../../../kernel/json.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { readSavedServices } from '../backup/contents.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchByDnsName, fetchServices, selectServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
 import { CONCURRENCY } from './run.ts'
 import type { ExportArgs } from './usage.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject
@@ -50,14 +49,15 @@ async function fetchDefinitions(
   await forEachConcurrent(rows, CONCURRENCY, async (row) => {
     const { namespace, group, service, dns } = row
     const query = { namespaceId: namespace, groupName: group, serviceName: service, owner }
-    const response = await getCairnApi(url, 'service/definition', query).catch((error: unknown) => {
-      // The service was removed after it was listed.
-      if (error instanceof CairnError && error.reason === 'no_service') return {}
-      throw error
-    })
-    const { definition, omitted } = asObject<DefinitionResponse>(response)
-    const fields = { definition: asObject(definition), omitted: asStrings(omitted) }
-    exported.set(row, { namespace, group, service, dns, ...fields })
+    const response = await callRoute(url, 'GET /service/definition', query).catch(
+      (error: unknown) => {
+        // The service was removed after it was listed.
+        if (error instanceof CairnError && error.reason === 'no_service') return undefined
+        throw error
+      },
+    )
+    const { definition = {}, omitted = [] } = response ?? {}
+    exported.set(row, { namespace, group, service, dns, definition, omitted })
   })
   return rows.flatMap((row) => exported.get(row) ?? [])
 }

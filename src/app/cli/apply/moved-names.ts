@@ -1,8 +1,6 @@
-import type { DifferenceJson } from '../../../api/definitions.ts'
 import { extraNameRef, preferredCaseVariant } from '../../../core/dns/compile/name-claims.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
-import { asObjects, asString, asStrings } from '../../../kernel/json.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import type { FileService } from './read-files.ts'
 import type { ServiceResult } from './report.ts'
@@ -25,7 +23,7 @@ export function findTakenNames(
     }
   }
   return services.flatMap((service) =>
-    asStrings(planOf(service)?.movedNames).flatMap((name) => {
+    (planOf(service)?.movedNames ?? []).flatMap((name) => {
       const holder = listers.get(nameId(service.ref, name))?.find((other) => other !== service)
       if (holder === undefined) return []
       const problem = `the DNS name ${name} belongs to the service ${holder.ref.name}`
@@ -37,8 +35,8 @@ export function findTakenNames(
 
 /** Returns true if a plan removes an extra name, which another service may be about to get. */
 export function removesName(plan: ServiceResult | undefined): boolean {
-  return asObjects<DifferenceJson>(plan?.changes).some(
-    ({ action, name }) => action === 'remove' && asString(name).startsWith('names.'),
+  return (plan?.changes ?? []).some(
+    ({ action, name }) => action === 'remove' && name.startsWith('names.'),
   )
 }
 

@@ -1,17 +1,11 @@
 import type { ApplyResponse, DifferenceJson } from '../../../api/definitions.ts'
 import { isTable } from '../../../core/definitions/parse-definition.ts'
-import {
-  asObjects,
-  asString,
-  asStrings,
-  type JsonObject,
-  type Unvalidated,
-} from '../../../kernel/json.ts'
+import { type JsonObject } from '../../../kernel/json.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
 import { formatPair, formatValue } from './format-toml.ts'
 import type { ApplyArgs } from './usage.ts'
 
-export type ServiceResult = Unvalidated<ApplyResponse>
+export type ServiceResult = ApplyResponse
 
 const SIGNS: Readonly<Record<string, string>> = { add: '+', change: '~', remove: '-' }
 /** Long enough for a check, but not for its CA certificates. */
@@ -22,16 +16,16 @@ export function formatReport(
   results: readonly ServiceResult[],
   { output, isDryRun }: Pick<ApplyArgs, 'output' | 'isDryRun'>,
 ): string {
-  const count = results.reduce((sum, { changes }) => sum + asObjects(changes).length, 0)
+  const count = results.reduce((sum, { changes }) => sum + changes.length, 0)
   if (output === 'json') {
     return formatJson({ changed: count > 0, dryRun: isDryRun, count, services: results })
   }
   const lines = results.flatMap(({ dns, changes, notes }) => {
     const items = [
-      ...asObjects<DifferenceJson>(changes).map(formatDifference).map(shorten),
-      ...asStrings(notes).map((note) => `! ${note}`),
+      ...changes.map(formatDifference).map(shorten),
+      ...notes.map((note) => `! ${note}`),
     ]
-    return items.length === 0 ? [] : [asString(dns), ...items.map((item) => `  ${item}`)]
+    return items.length === 0 ? [] : [dns, ...items.map((item) => `  ${item}`)]
   })
   const summary = count === 0 ? 'no changes' : `${count} ${isDryRun ? 'to change' : 'changed'}`
   return [...lines, summary].map((line) => `${sanitizeForTerminal(line)}\n`).join('')
@@ -41,9 +35,9 @@ function shorten(line: string): string {
   return line.length <= LINE_MAX ? line : `${line.slice(0, LINE_MAX)}...`
 }
 
-function formatDifference(difference: Unvalidated<DifferenceJson>): string {
+function formatDifference(difference: DifferenceJson): string {
   const { action, kind, name, from, to, passwordChanged } = difference
-  const subject = `${SIGNS[asString(action)]} ${kind === 'owner' ? 'owner ' : ''}${asString(name)}`
+  const subject = `${SIGNS[action]} ${kind === 'owner' ? 'owner ' : ''}${name}`
   const password = passwordChanged === true ? ['new password'] : []
   const value = to ?? from
   if (value === undefined || (kind === 'instance' && action === 'remove')) return subject

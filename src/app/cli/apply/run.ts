@@ -1,14 +1,11 @@
-import type { ApplyResponse } from '../../../api/definitions.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { isStandby, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors.ts'
-import { asObject } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
 import type { Progress } from '../progress.ts'
 import { addressWarning } from '../services/address-warning.ts'
@@ -20,6 +17,7 @@ import { readServiceFiles, type FileService } from './read-files.ts'
 import { formatReport, type ServiceResult } from './report.ts'
 import type { ApplyArgs } from './usage.ts'
 import { waitUntilUp } from './wait.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /** Concurrent requests let the server commit several services with one disk write. */
 export const CONCURRENCY = 16
@@ -179,9 +177,7 @@ async function send({ ref, json }: Target, args: ApplyArgs, url: string): Promis
     json === undefined
       ? (['DELETE', form] as const)
       : (['PUT', { ...form, ...options, definition: JSON.stringify(json) }] as const)
-  return asObject<ApplyResponse>(
-    await callCairnApi(url, method, 'service/definition', fields, signal),
-  )
+  return callRoute(url, `${method} /service/definition`, fields, signal)
 }
 
 function explainFailure(error: unknown, { namespace, name }: ServiceRef): unknown {

@@ -1,15 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { InvalidMetadataJson, NameStatusJson, ServiceResponse } from '../../../api/services.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
 import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { describeStatus } from '../services/status-text.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 const POLL_MS = 250
 const CONCURRENCY = 8
@@ -45,20 +43,18 @@ export async function waitUntilUp(
 /** Returns a line for each name of a service that is not up. */
 async function fetchProblems(url: string, ref: ServiceRef): Promise<readonly string[]> {
   const query = { namespaceId: ref.namespace, serviceName: groupedName(ref), limit: '1' }
-  const service = asObject<ServiceResponse>(await getCairnApi(url, 'service', query))
+  const service = await callRoute(url, 'GET /service', query)
   if (service.status === undefined) {
     const message = 'the files are applied, but --wait needs a server of version 0.4.0 or later'
     throw new CairnError('invalid_argument', message)
   }
-  const invalid = asObjects<InvalidMetadataJson>(service.invalidMetadata).filter(
-    ({ isWarning }) => isWarning !== true,
-  )
-  return asObjects<NameStatusJson>(service.statuses ?? [service.status]).flatMap((name) => {
-    const label = asString(name.extraName)
-    const subject = `${label === '' ? '' : `${label} of `}${asString(service.dns)}`
+  const invalid = (service.invalidMetadata ?? []).filter(({ isWarning }) => isWarning !== true)
+  return (service.statuses ?? [service.status]).flatMap((name) => {
+    const label = name.extraName ?? ''
+    const subject = `${label === '' ? '' : `${label} of `}${service.dns}`
     // An extra name that another service holds does not return this service's instances.
     const error = invalid.find(({ key }) => key === NAME_PREFIX + label)
-    if (error !== undefined) return `${subject}: ${asString(error.message)}`
+    if (error !== undefined) return `${subject}: ${error.message}`
     const isUp = name.status === 'ok' || name.status === 'degraded'
     return isUp ? [] : `${subject} is ${describeStatus(name)}`
   })

@@ -1,7 +1,5 @@
-import type { Me, User, AccessResponse, AccessRecordJson } from '../../../api/administration.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
-import { checkNamespace, getCairnApi, callCairnApi } from '../../remote/api-client.ts'
+import type { AccessResponse, AccessRecordJson } from '../../../api/administration.ts'
+import { checkNamespace, callRoute } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
@@ -14,9 +12,6 @@ import { displayUrl } from '../../remote/server-url.ts'
 import { describeLeftoverGrants } from './leftover-grants.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { isOn } from '../flags.ts'
-
-type RawAccess = Unvalidated<AccessResponse>
-type RawRecord = Unvalidated<AccessRecordJson>
 
 export interface AccessCommandContext extends ClientCommandContext {
   /** The settings of the server on the local host. */
@@ -38,7 +33,7 @@ export async function showAccess(
   if (output === 'json') return write(formatJson(access))
   if (output === 'table')
     write(`${describeAuthMode(access, url)}\n${describeLeftoverGrants(access)}`)
-  const anonymous = asObjects(access.onlyByAnonymous)
+  const anonymous = access.onlyByAnonymous
   writeStderr(unreachableWarning(access))
   if (anonymous.length > 0)
     writeStderr('\nClients that relied on anonymous access, newest first:\n')
@@ -52,11 +47,11 @@ export async function showAccess(
 }
 
 /** Also lists earlier clients, because an application that uses gRPC logs in only once an hour. */
-export function describePlainClients(access: RawAccess): string {
+export function describePlainClients(access: AccessResponse): string {
   const recent = recentRecords(access, 'withoutTls')
   // The records are sorted newest first.
-  const earlier = asObjects<AccessRecordJson>(access.withoutTls).slice(recent.length)
-  const silent = asStrings(access.silentOnTls).join(', ')
+  const earlier = (access.withoutTls ?? []).slice(recent.length)
+  const silent = (access.silentOnTls ?? []).join(', ')
   return [
     plainTable(
       'Clients without TLS in the last 10 minutes, which required TLS would refuse',
@@ -67,7 +62,7 @@ export function describePlainClients(access: RawAccess): string {
   ].join('')
 }
 
-function plainTable(title: string, records: readonly RawRecord[]): string {
+function plainTable(title: string, records: readonly AccessRecordJson[]): string {
   if (records.length === 0) return ''
   return `\n${title}:\n${formatRows(records.map(plainRow), 'table', HEADINGS)}`
 }
@@ -77,28 +72,27 @@ const HEADINGS = { program: 'client', does: 'operation', last: 'last seen', why:
 const WHY: Readonly<Record<string, string>> = DENIAL_REASONS
 
 /** Returns a warning that names the cluster members that did not respond, or '' if all did. */
-function unreachableWarning({ silentMembers }: RawAccess): string {
-  const unreachable = asStrings(silentMembers).join(', ')
+function unreachableWarning({ silentMembers }: AccessResponse): string {
+  const unreachable = silentMembers.join(', ')
   return unreachable === ''
     ? ''
     : `Unreachable members: ${unreachable}. Their clients may be missing from the list.\n`
 }
 
-function describeAuthMode(access: RawAccess, url: string): string {
+function describeAuthMode(access: AccessResponse, url: string): string {
   const { open, locked, closedNamespaces, anonymousRoles, gaps } = access
-  if (open === true) {
+  if (open) {
     const server = isLocalServerUrl(url) ? '' : displayUrl(url)
     const advice = `To enable it: ${formatCommand('auth enable', [], { server })}`
     return `Authentication is disabled: all clients have full access. ${advice}`
   }
-  const roles = asStrings(anonymousRoles).filter((role) => role !== 'metrics')
+  const roles = anonymousRoles.filter((role) => role !== 'metrics')
   const rolesNote =
     roles.length === 0 ? '' : `; anonymous clients have the roles ${roles.join(', ')}`
-  const lockedHint =
-    locked === true ? '\nNo user exists yet. Create one: cairn user add NAME --admin' : ''
-  if (!Array.isArray(closedNamespaces)) return `Authentication is enabled${rolesNote}.${lockedHint}`
-  const closed = asStrings(closedNamespaces).join(' ')
-  const notes = `${asObjects(gaps).map(describeGap).join('')}${lockedHint}`
+  const lockedHint = locked ? '\nNo user exists yet. Create one: cairn user add NAME --admin' : ''
+  if (closedNamespaces === null) return `Authentication is enabled${rolesNote}.${lockedHint}`
+  const closed = closedNamespaces.join(' ')
+  const notes = `${gaps.map(describeGap).join('')}${lockedHint}`
   if (closed === '') return `${SERVER_ONLY_MESSAGE}${notes}`
   const scope = `in ${closed} and for server administration`
   return `Authentication is enabled ${scope}, and disabled in all other namespaces.${notes}`
@@ -107,11 +101,10 @@ function describeAuthMode(access: RawAccess, url: string): string {
 const SERVER_ONLY_MESSAGE =
   'Authentication is enabled only for server administration. To disable it: cairn auth disable'
 
-function describeGap({ role, namespaces }: Unvalidated<AccessResponse['gaps'][number]>): string {
-  const where = asStrings(namespaces).join(' ')
-  const name = asString(role)
-  const fix = formatCommand('role revoke', ['anonymous', name])
-  return `\nThe role ${name} still allows anonymous access to ${where}. To remove it: ${fix}`
+function describeGap({ role, namespaces }: AccessResponse['gaps'][number]): string {
+  const where = namespaces.join(' ')
+  const fix = formatCommand('role revoke', ['anonymous', role])
+  return `\nThe role ${role} still allows anonymous access to ${where}. To remove it: ${fix}`
 }
 
 /**
@@ -158,10 +151,10 @@ ${missing}`)
   }
   await checkNamespace(namespaceId, url)
   // Without credentials this command is locked out too, so fetch the administrators first.
-  const administrators = access.open === true ? await describeAdministrators(url) : ''
-  await callCairnApi(url, 'POST', 'access/close', { namespaceId })
-  const { isAdmin } = asObject<Me>(await getCairnApi(url, 'me'))
-  const state = isAdmin === true ? await fetchAccess(url) : undefined
+  const administrators = access.open ? await describeAdministrators(url) : ''
+  await callRoute(url, 'POST /access/close', { namespaceId })
+  const { isAdmin } = await callRoute(url, 'GET /me')
+  const state = isAdmin ? await fetchAccess(url) : undefined
   if (state !== undefined && isSameMode(access, state)) context.writeStderr(UNCHANGED)
   if (output !== 'table') return 0
   write(
@@ -174,7 +167,7 @@ ${missing}`)
 
 const UNCHANGED = 'nothing changed\n'
 
-function isSameMode(a: RawAccess, b: RawAccess): boolean {
+function isSameMode(a: AccessResponse, b: AccessResponse): boolean {
   const [first, second] = [a, b].map(({ open, closedNamespaces, anonymousRoles }) =>
     JSON.stringify([open, closedNamespaces, anonymousRoles]),
   )
@@ -199,12 +192,12 @@ cairn user add NAME --admin
  * authentication is enabled, because until then anyone could have created an administrator.
  */
 async function describeAdministrators(url: string): Promise<string> {
-  const users = asObjects<User>(await getCairnApi(url, 'users'))
+  const users = await callRoute(url, 'GET /users')
   const admins = users.filter(({ name, roles }) => {
-    return name !== ANONYMOUS && asStrings(roles).includes('admin')
+    return name !== ANONYMOUS && roles.includes('admin')
   })
   if (admins.length === 0) return ''
-  const names = admins.map(({ name }) => asString(name)).join(', ')
+  const names = admins.map(({ name }) => name).join(', ')
   const advice = 'Until now anyone could create users, so review them: cairn user list'
   return `Administrators: ${names}. ${advice}\n`
 }
@@ -216,9 +209,9 @@ export async function openAccess(
   const before = await fetchAccess(url)
   // A namespace that requires authentication may be empty by now, so skip the existence check for
   // it.
-  const closed = asStrings(before.closedNamespaces)
+  const closed = before.closedNamespaces ?? []
   if (!closed.includes(namespaceId)) await checkNamespace(namespaceId, url)
-  await callCairnApi(url, 'POST', 'access/open', { namespaceId })
+  await callRoute(url, 'POST /access/open', { namespaceId })
   const after = await fetchAccess(url)
   if (isSameMode(before, after)) writeStderr(UNCHANGED)
   if (output === 'table') write(`${describeAuthMode(after, url)}\n`)
@@ -229,22 +222,23 @@ export async function openAccess(
  * according to the server's clock.
  */
 function recentRecords(
-  access: RawAccess,
+  access: AccessResponse,
   list: 'onlyByAnonymous' | 'refused' | 'withoutTls',
-): readonly RawRecord[] {
-  const now = Date.parse(asString(access.now))
-  return asObjects<AccessRecordJson>(access[list]).filter(
-    ({ last }) => now - Date.parse(asString(last)) < ACTIVE_WINDOW_MS,
-  )
+): readonly AccessRecordJson[] {
+  const now = Date.parse(access.now)
+  return (access[list] ?? []).filter(({ last }) => now - Date.parse(last) < ACTIVE_WINDOW_MS)
 }
 
-function activeAnonymousClients(access: RawAccess, namespace: string): readonly RawRecord[] {
+function activeAnonymousClients(
+  access: AccessResponse,
+  namespace: string,
+): readonly AccessRecordJson[] {
   return recentRecords(access, 'onlyByAnonymous').filter((record) => {
     // Server-wide operations require authentication as soon as any namespace does.
     const isAffected =
       namespace === '' ||
       record.namespace === namespace ||
-      (access.open === true && record.namespace === null)
+      (access.open && record.namespace === null)
     // Ignore inspection with the CLI, including this command. Every server-wide request is recorded
     // as a write.
     const isInspection =
@@ -253,34 +247,41 @@ function activeAnonymousClients(access: RawAccess, namespace: string): readonly 
   })
 }
 
-function accessRow({ address, program, account, namespace, does, last }: RawRecord): OutputRow {
+function accessRow({
+  address,
+  program,
+  account,
+  namespace,
+  does,
+  last,
+}: AccessRecordJson): OutputRow {
   return {
-    address: asString(address),
-    program: asString(program),
-    user: asString(account),
-    namespace: asString(namespace) || '(server)',
-    does: asString(does),
-    last: asString(last),
+    address,
+    program,
+    user: account,
+    namespace: namespace || '(server)',
+    does,
+    last,
   }
 }
 
-function plainRow({ address, program, protocol, last }: RawRecord): OutputRow {
+function plainRow({ address, program, protocol, last }: AccessRecordJson): OutputRow {
   return {
-    address: asString(address),
-    program: asString(program),
-    protocol: asString(protocol),
-    last: asString(last),
+    address,
+    program,
+    protocol: protocol ?? '',
+    last,
   }
 }
 
-function deniedRow(record: RawRecord): OutputRow {
+function deniedRow(record: AccessRecordJson): OutputRow {
   return {
     ...accessRow(record),
-    why: WHY[asString(record.why)] ?? '',
-    resource: asString(record.resource ?? record.protocol),
+    why: WHY[record.why ?? ''] ?? '',
+    resource: record.resource ?? record.protocol ?? '',
   }
 }
 
-async function fetchAccess(url: string): Promise<RawAccess> {
-  return asObject(await getCairnApi(url, 'access'))
+async function fetchAccess(url: string): Promise<AccessResponse> {
+  return callRoute(url, 'GET /access')
 }

@@ -1,8 +1,6 @@
-import type { Me, User, AuditResponse, AuditRecordJson } from '../../../api/administration.ts'
+import type { User, AuditRecordJson } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
-import { getCairnApi, callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { randomPassword, readOldPassword, readPassword } from './password.ts'
@@ -64,7 +62,7 @@ const REVOCATIONS: ReadonlySet<string> = new Set([
 const HANDLERS: Readonly<Record<string, VerbHandler>> = {
   'user add': addUser,
   async 'user remove'({ positionals: [username = ''] }, { url }) {
-    await callCairnApi(url, 'DELETE', 'users', { username })
+    await callRoute(url, 'DELETE /users', { username })
     return `removed user ${username}`
   },
   'user delete': deleteUser,
@@ -99,7 +97,7 @@ async function addUser(
   const { password, isMade } = isPasswordless ? NO_PASSWORD : await passwordFor(args)
   const role = flags.get('role') ?? ''
   const admin = String(isOn(flags, 'admin'))
-  await callCairnApi(url, 'POST', 'users', { username, password, role, admin })
+  await callRoute(url, 'POST /users', { username, password, role, admin })
   printCredentials({ username, password: isMade ? password : '' }, write, output)
   writeStderr(await emptyRoleWarnings(url, role.split(',').filter(Boolean)))
   return `added user ${username}`
@@ -108,17 +106,17 @@ async function addUser(
 async function setPassword(args: AccessArgs, context: ClientCommandContext): Promise<string> {
   const { url, write } = context
   const [username = ''] = args.positionals
-  const { name, isAdmin } = asObject<Me>(await getCairnApi(url, 'me'))
+  const { name, isAdmin } = await callRoute(url, 'GET /me')
   // Users may change their own password but must supply the old one, because an API key may have
   // leaked through a log.
-  const isOwn = isAdmin !== true && name === username
+  const isOwn = !isAdmin && name === username
   const oldPassword = isOwn ? await readOldPassword(username) : ''
   const { password, isMade } = await passwordFor(args)
-  const readVersion = async (): Promise<unknown> =>
-    asObjects<User>(await getCairnApi(url, 'users', { username }).catch(ignore))[0]?.passwordVersion
-  const version = isAdmin === true ? await readVersion() : undefined
+  const readVersion = async (): Promise<string | undefined> =>
+    (await callRoute(url, 'GET /users', { username }).catch(ignore))?.[0]?.passwordVersion
+  const version = isAdmin ? await readVersion() : undefined
   const clients = version === undefined ? [] : await fetchClients(context, username)
-  await callCairnApi(url, 'PUT', 'users/password', { username, newPassword: password, oldPassword })
+  await callRoute(url, 'PUT /users/password', { username, newPassword: password, oldPassword })
   printCredentials({ username, password: isMade ? password : '' }, write, args.output)
   if (username === ANONYMOUS)
     warn(context, 'anonymous represents unauthenticated clients, so it cannot log in')
@@ -165,7 +163,7 @@ async function manageKey(args: AccessArgs, context: ClientCommandContext): Promi
   const id = args.flags.get('remove-key')
   if (id === undefined) return addKey(args, context)
   warnOfClients(context, await fetchClients(context, username), id)
-  await callCairnApi(context.url, 'DELETE', 'users/keys', { username, id })
+  await callRoute(context.url, 'DELETE /users/keys', { username, id })
   return `removed API key ${id} of ${username}`
 }
 
@@ -173,14 +171,12 @@ async function deleteUser(args: AccessArgs, context: ClientCommandContext): Prom
   const [username = ''] = args.positionals
   // The server explains why the built-in user cannot be deleted.
   const [user] =
-    username === ANONYMOUS
-      ? []
-      : asObjects<User>(await getCairnApi(context.url, 'users', { username }))
-  const { length } = asObjects(user?.keys)
+    username === ANONYMOUS ? [] : await callRoute(context.url, 'GET /users', { username })
+  const { length } = user?.keys ?? []
   const subject = `the user ${username}${length > 0 ? ` and ${countOf(length, 'API key')}` : ''}`
   warnOfClients(context, await fetchClients(context, username))
   await confirm(args, context, `Delete ${subject}?`)
-  await callCairnApi(context.url, 'DELETE', 'users', { username })
+  await callRoute(context.url, 'DELETE /users', { username })
   new ChangeReport(args, context).add(`deleted ${subject}`).finish()
 }
 
@@ -189,13 +185,13 @@ async function showUsers(
   context: ClientCommandContext,
 ): Promise<void> {
   const { url, write, writeStderr } = context
-  const users = asObjects<User>(await getCairnApi(url, 'users', { username }))
+  const users = await callRoute(url, 'GET /users', { username })
   const clients = username === '' ? [] : await fetchClients(context, username)
   if (output === 'json')
     return write(formatJson(username === '' ? users : { ...users[0], clients }))
   if (users.length === 0) writeStderr('no users exist. Create one: cairn user add NAME\n')
   write(formatRows(users.map(userRow), output))
-  const keys = username === '' ? [] : asObjects(users[0]?.keys).map(keyRow)
+  const keys = username === '' ? [] : (users[0]?.keys ?? []).map(keyRow)
   if (keys.length > 0 && output === 'table')
     write(`\n${formatRows(keys, output, { key: 'key id', ends: 'expires' })}`)
   const uses = clients.map(({ key, address, program, last }) => {
@@ -204,24 +200,24 @@ async function showUsers(
   if (uses.length > 0 && output === 'table') write(`\n${formatRows(uses, output)}`)
 }
 
-function userRow({ name, roles, password, keys }: Unvalidated<User>): OutputRow {
+function userRow({ name, roles, password, keys }: User): OutputRow {
   return {
-    name: asString(name),
-    roles: asStrings(roles).join(' '),
-    password: password === true ? 'yes' : 'no',
-    keys: asObjects(keys).length,
+    name,
+    roles: roles.join(' '),
+    password: password ? 'yes' : 'no',
+    keys: keys.length,
   }
 }
 
-function keyRow({ id, ends, note }: Unvalidated<User['keys'][number]>): OutputRow {
-  return { key: asString(id), ends: asString(ends) || 'never', note: asString(note) }
+function keyRow({ id, ends, note }: User['keys'][number]): OutputRow {
+  return { key: id, ends: ends || 'never', note }
 }
 
 async function revokeAllTokens(
   { output }: AccessArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
-  await callCairnApi(url, 'POST', 'access/renew-keys')
+  await callRoute(url, 'POST /access/renew-keys')
   const print = output === 'table' ? write : writeStderr
   print(
     'All login tokens are revoked. Console users must sign in again. Applications log in again\n' +
@@ -256,10 +252,10 @@ async function showChanges(
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
   const query = { limit: flags.get('limit') ?? '' }
-  const response = asObject<AuditResponse>(await getCairnApi(url, 'access/changes', query))
-  const changes = asObjects<AuditRecordJson>(response.changes)
+  const response = await callRoute(url, 'GET /access/changes', query)
+  const { changes } = response
   const rows = changes.map((change) => {
-    const label = output === 'table' ? AUDIT_LABELS.get(asString(change.what)) : undefined
+    const label = output === 'table' ? AUDIT_LABELS.get(change.what) : undefined
     return label === undefined ? changeRow(change) : { ...changeRow(change), what: label }
   })
   if (output === 'json') write(formatJson(changes))
@@ -267,18 +263,12 @@ async function showChanges(
   if (changes.length === 0) writeStderr('the audit log is empty\n')
 }
 
-function changeRow({
-  at,
-  account,
-  address,
-  what,
-  subject,
-}: Unvalidated<AuditRecordJson>): OutputRow {
+function changeRow({ at, account, address, what, subject }: AuditRecordJson): OutputRow {
   return {
-    at: asString(at),
-    user: asString(account),
-    address: asString(address) || '(server)',
-    what: asString(what).replaceAll('_', ' '),
-    of: asString(subject),
+    at,
+    user: account,
+    address: address || '(server)',
+    what: what.replaceAll('_', ' '),
+    of: subject,
   }
 }

@@ -1,9 +1,5 @@
-import type {
-  CredentialClientJson,
-  CredentialClientsResponse,
-} from '../../../api/administration.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import type { CredentialClientJson } from '../../../api/administration.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -16,20 +12,13 @@ export async function fetchClients(
   context: ClientCommandContext,
   username: string,
 ): Promise<readonly CredentialClientJson[]> {
-  const { clients, silentMembers } = asObject<CredentialClientsResponse>(
-    await getCairnApi(context.url, 'users/clients', { username }).catch((error: unknown) => {
-      warn(context, `the clients are unknown: ${errorMessage(error)}`)
-    }),
+  const response = await callRoute(context.url, 'GET /users/clients', { username }).catch(
+    (error: unknown) => warn(context, `the clients are unknown: ${errorMessage(error)}`),
   )
-  const silent = asStrings(silentMembers).join(', ')
+  if (response === undefined) return []
+  const silent = response.silentMembers.join(', ')
   if (silent !== '') warn(context, `the clients of these members are unknown: ${silent}`)
-  return asObjects<CredentialClientJson>(clients).map((json) => ({
-    account: asString(json.account),
-    key: asString(json.key),
-    address: asString(json.address),
-    program: asString(json.program),
-    last: asString(json.last),
-  }))
+  return response.clients
 }
 
 /** Names the clients of a credential that ends. `key` is a key's ID, or '' for the password. */

@@ -1,7 +1,5 @@
-import type { NewKeyResponse, User } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows } from '../format-output.ts'
@@ -32,8 +30,8 @@ export async function addKey(
 ): Promise<string> {
   const { url, write } = context
   const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
-  const created = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
-  const row = { key: asString(created.key), ends: asString(created.ends) }
+  const created = await callRoute(url, 'POST /users/keys', form)
+  const row = { key: created.key, ends: created.ends ?? '' }
   // Print the key on a line of its own so that scripts can capture it.
   write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
   if (username === ANONYMOUS)
@@ -48,21 +46,19 @@ export async function deleteKey(args: AccessArgs, context: ClientCommandContext)
   if (key === undefined) throw notFoundError('key', id)
   warnOfClients(context, await fetchClients(context, key.user), id)
   await confirm(args, context, `Delete the key ${id} of ${key.user}?`)
-  await callCairnApi(context.url, 'DELETE', 'users/keys', { username: key.user, id })
+  await callRoute(context.url, 'DELETE /users/keys', { username: key.user, id })
   new ChangeReport(args, context).add(`deleted the key ${id} of ${key.user}`).finish()
 }
 
 async function fetchKeys(url: string, username: string): Promise<readonly KeyRow[]> {
-  return asObjects<User>(await getCairnApi(url, 'users', { username })).flatMap(
-    ({ name, keys }) => {
-      return asObjects<User['keys'][number]>(keys).map(({ id, ends, note }) => {
-        return {
-          id: asString(id),
-          user: asString(name),
-          ends: asString(ends),
-          note: asString(note),
-        }
-      })
-    },
-  )
+  return (await callRoute(url, 'GET /users', { username })).flatMap(({ name, keys }) => {
+    return keys.map(({ id, ends, note }) => {
+      return {
+        id,
+        user: name,
+        ends: ends ?? '',
+        note,
+      }
+    })
+  })
 }

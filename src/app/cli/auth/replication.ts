@@ -1,9 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString } from '../../../kernel/json.ts'
+import type { MemberJson } from '../../remote/old-servers/responses.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
+import { requestOrThrow, callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
@@ -25,7 +23,7 @@ export async function warnIfNotReplicated({
   try {
     const pending = await findPendingMembers(url)
     for (const member of pending) {
-      const name = asString(member.name) || asString(member.address)
+      const name = member.name || member.address
       writeStderr(`warning: member ${name} has not confirmed this change: ${explain(member)}\n`)
     }
     if (pending.length === 0) return
@@ -39,13 +37,13 @@ export async function warnIfNotReplicated({
   }
 }
 
-async function findPendingMembers(url: string): Promise<readonly Unvalidated<MemberJson>[]> {
-  let status = asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
+async function findPendingMembers(url: string): Promise<readonly MemberJson[]> {
+  let status = await callRoute(url, 'GET /cluster')
   // The member that accepted the change has applied it. Older versions report no revision.
-  const target = Number(status.revision ?? 0)
+  const target = status.revision ?? 0
   for (let check = 1; ; check++) {
     // A witness has no server.
-    const servers = asObjects<MemberJson>(status.members).filter(({ server }) => server !== null)
+    const servers = status.members.filter(({ server }) => server !== null)
     if (servers.length < 2) return []
     const pending = servers.filter(
       ({ revision }) => typeof revision !== 'number' || revision < target,
@@ -54,13 +52,13 @@ async function findPendingMembers(url: string): Promise<readonly Unvalidated<Mem
       return pending
     }
     await sleep(CHECK_INTERVAL_MS)
-    status = asObject(await getCairnApi(url, 'cluster'))
+    status = await callRoute(url, 'GET /cluster')
   }
 }
 
-function explain({ revision, startedAt }: Unvalidated<MemberJson>): string {
+function explain({ revision, startedAt }: MemberJson): string {
   if (typeof revision === 'number') return 'its replica is lagging'
-  return asString(startedAt) === ''
+  return (startedAt ?? '') === ''
     ? 'it is unreachable'
     : 'its version does not report replication progress'
 }

@@ -1,15 +1,9 @@
-import type {
-  PermissionJson,
-  RoleChangeResponse,
-  RoleJson,
-  User,
-} from '../../../api/administration.ts'
+import type { PermissionJson, RoleChangeResponse, RoleJson } from '../../../api/administration.ts'
 import { parseRoleName } from '../../../core/auth/ids.ts'
 import { actionOf, resourceOf } from '../../../core/auth/permissions.ts'
 import { ADMIN_ROLE, builtInPermissions, STILL_OPEN_ROLE } from '../../../core/auth/roles.ts'
 import { errorMessage, invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, callNacosApi, checkNamespace, getCairnApi } from '../../remote/api-client.ts'
+import { callRoute, callNacosApi, checkNamespace } from '../../remote/api-client.ts'
 import { didYouMean } from '../../settings/suggest.ts'
 import { ChangeReport, confirm, notFoundError } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -19,7 +13,7 @@ import { formatCommand } from '../../../kernel/command-line.ts'
 
 export async function grantRole(args: AccessArgs, context: ClientCommandContext): Promise<string> {
   const [username = '', role = ''] = args.positionals
-  const response = await callCairnApi(context.url, 'POST', 'roles/users', { username, role })
+  const response = await callRoute(context.url, 'POST /roles/users', { username, role })
   context.writeStderr(await emptyRoleWarnings(context.url, [role]))
   const effect =
     username === 'anonymous' && role === ADMIN_ROLE ? ', which disables authentication' : ''
@@ -31,7 +25,7 @@ export async function grantRole(args: AccessArgs, context: ClientCommandContext)
 
 export async function revokeRole(args: AccessArgs, context: ClientCommandContext): Promise<string> {
   const [username = '', role = ''] = args.positionals
-  const response = await callCairnApi(context.url, 'DELETE', 'roles/users', { username, role })
+  const response = await callRoute(context.url, 'DELETE /roles/users', { username, role })
   const effect =
     username === 'anonymous' && role === ADMIN_ROLE ? ', which enables authentication' : ''
   return (
@@ -43,7 +37,7 @@ export async function revokeRole(args: AccessArgs, context: ClientCommandContext
 export async function allow(args: AccessArgs, context: ClientCommandContext): Promise<string> {
   const [role = '', resource = '', action = ''] = args.positionals
   const isNew = (await findRole(context.url, role)) === undefined
-  const response = await callCairnApi(context.url, 'POST', 'roles/rights', {
+  const response = await callRoute(context.url, 'POST /roles/rights', {
     role,
     resource,
     action,
@@ -63,7 +57,7 @@ export async function disallow(
   context: ClientCommandContext,
 ): Promise<string | undefined> {
   const [role = '', resource = '', action = ''] = args.positionals
-  const response = await callCairnApi(context.url, 'DELETE', 'roles/rights', {
+  const response = await callRoute(context.url, 'DELETE /roles/rights', {
     role,
     resource,
     action,
@@ -80,10 +74,10 @@ export async function disallow(
 function report(
   args: AccessArgs,
   context: ClientCommandContext,
-  response: unknown,
+  response: RoleChangeResponse,
   change: string,
 ): string | undefined {
-  const made = asObject<RoleChangeResponse>(response).changed === false ? undefined : change
+  const made = response.changed === false ? undefined : change
   if (args.output !== 'table') new ChangeReport(args, context).add(made).finish()
   return made
 }
@@ -97,7 +91,7 @@ export async function showRole(
   const implied = { admin: 'all', metrics: 'read /metrics' }
   const permissions = [
     name === 'admin' || name === 'metrics' ? implied[name] : '',
-    ...asObjects(role.rights).map(formatPermission),
+    ...role.rights.map(formatPermission),
   ]
   write(
     formatObject(
@@ -114,7 +108,7 @@ export async function deleteRole(args: AccessArgs, context: ClientCommandContext
   if (role === ADMIN_ROLE || role === STILL_OPEN_ROLE || builtInPermissions(role) !== undefined) {
     throw invalid(`the role ${role} is built in and cannot be deleted; see cairn role revoke`)
   }
-  const users = asStrings(found.users)
+  const { users } = found
   await confirm(args, context, `Delete the role ${role} of ${users.join(', ') || 'no user'}?`)
   await callNacosApi(context.url, 'DELETE', 'auth/role', { role })
   new ChangeReport(args, context)
@@ -123,16 +117,12 @@ export async function deleteRole(args: AccessArgs, context: ClientCommandContext
 }
 
 /** Finds a role. The server lists neither `admin` nor the built-in roles that nobody has. */
-async function findRole(url: string, name: string): Promise<Unvalidated<RoleJson> | undefined> {
+async function findRole(url: string, name: string): Promise<RoleJson | undefined> {
   if (name === ADMIN_ROLE) {
-    const admins = asObjects<User>(await getCairnApi(url, 'users')).filter(({ roles }) =>
-      asStrings(roles).includes(name),
-    )
+    const admins = (await callRoute(url, 'GET /users')).filter(({ roles }) => roles.includes(name))
     return { role: name, rights: [], users: admins.map((user) => user.name) }
   }
-  const listed = asObjects<RoleJson>(await getCairnApi(url, 'roles')).find(
-    ({ role }) => role === name,
-  )
+  const listed = (await callRoute(url, 'GET /roles')).find(({ role }) => role === name)
   const rights = builtInPermissions(parseRoleName(name))?.map((right) => ({
     resource: resourceOf(right),
     action: actionOf(right),
@@ -147,9 +137,9 @@ async function findRole(url: string, name: string): Promise<Unvalidated<RoleJson
 export async function emptyRoleWarnings(url: string, names: readonly string[]): Promise<string> {
   const toCheck = names.filter((name) => !['admin', 'metrics'].includes(name))
   if (toCheck.length === 0) return ''
-  const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
+  const roles = await callRoute(url, 'GET /roles')
   const warnings = toCheck.map(async (name) => {
-    const permissions = asObjects(roles.find(({ role }) => role === name)?.rights)
+    const permissions = roles.find(({ role }) => role === name)?.rights ?? []
     if (permissions.length === 0) return emptyRoleWarning(name, roles)
     const [, namespace = ''] = /^(?:client|reader|writer)@(.*)$/.exec(name) ?? []
     return checkNamespace(namespace, url).then(
@@ -160,15 +150,13 @@ export async function emptyRoleWarnings(url: string, names: readonly string[]): 
   return (await Promise.all(warnings)).join('')
 }
 
-function emptyRoleWarning(name: string, roles: readonly Unvalidated<RoleJson>[]): string {
+function emptyRoleWarning(name: string, roles: readonly RoleJson[]): string {
   const [, namespace] = name.split('@')
   const builtIn =
     namespace === undefined
       ? ['admin', 'metrics']
       : ['client', 'reader', 'writer'].map((kind) => `${kind}@${namespace}`)
-  const defined = roles
-    .filter(({ rights }) => asObjects(rights).length > 0)
-    .map(({ role }) => asString(role))
+  const defined = roles.filter(({ rights }) => rights.length > 0).map(({ role }) => role)
   const suggestion = didYouMean(name, [...new Set([...builtIn, ...defined])])
   const advice =
     suggestion || `. To add one: ${formatCommand('role allow', [name, 'NAMESPACE:*:*', 'r'])}`
@@ -179,18 +167,18 @@ export async function listRoles(
   { output }: AccessArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
-  const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
+  const roles = await callRoute(url, 'GET /roles')
   if (output === 'json') return write(formatJson(roles))
   if (roles.length === 0) writeStderr('no user has a role yet; see cairn help role\n')
   const rows = roles.map(({ role, rights, users }) => {
-    const permissions = asObjects(rights).map(formatPermission).join(', ')
-    return { role: asString(role), users: asStrings(users).join(' '), rights: permissions }
+    const permissions = rights.map(formatPermission).join(', ')
+    return { role, users: users.join(' '), rights: permissions }
   })
   write(formatRows(rows, output, { rights: 'permissions' }))
 }
 
-function formatPermission({ resource, action, except }: Unvalidated<PermissionJson>): string {
-  const all = `${asString(resource)} ${asString(action)}`
-  const closed = asStrings(except).join(' ')
+function formatPermission({ resource, action, except }: PermissionJson): string {
+  const all = `${resource} ${action}`
+  const closed = (except ?? []).join(' ')
   return closed === '' ? all : `${all} except in ${closed}`
 }

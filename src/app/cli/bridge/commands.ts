@@ -1,7 +1,6 @@
-import type { BridgeJson, BridgeSubscribersJson, SubscriberJson } from '../../../api/bridges.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import type { BridgeJson, SubscriberJson } from '../../../api/bridges.ts'
+import { asString } from '../../../kernel/json.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { CommandContext } from '../command-types.ts'
 import { checkBridge } from './check.ts'
@@ -20,7 +19,7 @@ async function showStatus(
   { output }: Extract<BridgeArgs, { readonly verb: 'status' }>,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
-  const bridges = asObjects<BridgeJson>(await getCairnApi(url, 'bridges', { queryHolders: 'true' }))
+  const bridges = await callRoute(url, 'GET /bridges', { queryHolders: 'true' })
   if (output === 'table') {
     if (bridges.length === 0) writeStderr('no [bridge.NAME] is configured on the server\n')
     write(formatRows(bridges.map(statusRow), output, { given: 'exported' }))
@@ -44,37 +43,31 @@ const UNSEEN_CALLERS =
  * migrated yet.
  */
 async function describeSubscribers(url: string): Promise<string> {
-  return asObjects<BridgeSubscribersJson>(await getCairnApi(url, 'bridges/subscribers'))
+  return (await callRoute(url, 'GET /bridges/subscribers'))
     .map(({ name, fault, count, subscribers }) => {
-      const error = asString(fault)
+      const error = fault ?? ''
       if (error !== '')
-        return `\n${asString(name)}: cannot list the subscribers of the remote registry: ${error}\n`
+        return `\n${name}: cannot list the subscribers of the remote registry: ${error}\n`
       if (count === 0)
-        return `\n${asString(name)}: the remote registry has no subscribers left\n${UNSEEN_CALLERS}`
-      const shown = asObjects(subscribers).slice(0, SUBSCRIBERS_SHOWN_MAX)
+        return `\n${name}: the remote registry has no subscribers left\n${UNSEEN_CALLERS}`
+      const shown = subscribers.slice(0, SUBSCRIBERS_SHOWN_MAX)
       const more = Number(count) - shown.length
       const rest = more > 0 ? `${more} more clients\n` : ''
       const table = formatRows(shown.map(subscriberRow), 'table')
-      const heading = `${asString(name)}: remaining subscribers of the remote registry`
+      const heading = `${name}: remaining subscribers of the remote registry`
       return `\n${heading}\n${table}${rest}${UNSEEN_CALLERS}`
     })
     .join('')
 }
 
-function subscriberRow({
-  address,
-  agent,
-  namespace,
-  count,
-  services,
-}: Unvalidated<SubscriberJson>): OutputRow {
-  const names = asStrings(services).slice(0, 5).map(shortName)
-  const more = Number(count) - names.length
+function subscriberRow({ address, agent, namespace, count, services }: SubscriberJson): OutputRow {
+  const names = services.slice(0, 5).map(shortName)
+  const more = count - names.length
   const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ')
   return {
-    address: asString(address),
-    client: asString(agent),
-    namespace: asString(namespace),
+    address,
+    client: agent,
+    namespace,
     'subscribes to': all,
   }
 }
@@ -83,57 +76,53 @@ function shortName(grouped: string): string {
   return grouped.replace(/^DEFAULT_GROUP@@/, '')
 }
 
-function statusRow(bridge: Unvalidated<BridgeJson>): OutputRow {
+function statusRow(bridge: BridgeJson): OutputRow {
   const { name, services, instances, given, configs } = bridge
   return {
-    bridge: asString(name),
+    bridge: name,
     state: stateOf(bridge),
-    services: Number(services),
-    instances: Number(instances),
-    given: Number(given),
-    configs: Number(configs),
+    services,
+    instances,
+    given,
+    configs,
   }
 }
 
-function stateOf(bridge: Unvalidated<BridgeJson>): string {
-  const holder = asString(bridge.holder)
+function stateOf(bridge: BridgeJson): string {
+  const holder = bridge.holder ?? ''
   if (holder !== '') return `runs on ${holder}`
-  const connections = asObjects<BridgeJson['connections'][number]>(bridge.connections)
-  const isDisconnected = connections.every(({ isOpen }) => isOpen !== true)
-  if (asString(bridge.cutSince) !== '' && isDisconnected)
-    return `disconnected since ${asString(bridge.cutSince)}`
+  const { connections } = bridge
+  const isDisconnected = connections.every(({ isOpen }) => !isOpen)
+  if ((bridge.cutSince ?? '') !== '' && isDisconnected)
+    return `disconnected since ${bridge.cutSince ?? ''}`
   return problemsOf(bridge).length === 0 ? 'connected' : 'incomplete'
 }
 
-function problemsOf(bridge: Unvalidated<BridgeJson>): readonly string[] {
-  const { connections, namesFault, faults, configFaults, leftOut } = bridge
-  const name = asString(bridge.name)
-  const closed = asObjects<BridgeJson['connections'][number]>(connections).filter(
-    ({ isOpen }) => isOpen !== true,
+function problemsOf(bridge: BridgeJson): readonly string[] {
+  const { connections, namesFault, faults, configFaults, leftOut, name } = bridge
+  const closed = connections.filter(({ isOpen }) => !isOpen)
+  const disconnected = closed.map(
+    ({ namespace, reason }) => `${namespace}: ${reason || 'no response yet'}`,
   )
-  const disconnected = closed.map(({ namespace, reason }) => {
-    return `${asString(namespace)}: ${asString(reason) || 'no response yet'}`
-  })
-  const names = asString(namesFault)
-  const missing = asObjects<BridgeJson['faults'][number]>(faults).map(
-    ({ namespace, service, reason }) => {
-      return `${asString(service)} in ${asString(namespace)}: ${asString(reason)}`
-    },
+  const names = namesFault ?? ''
+  const missing = faults.map(
+    ({ namespace, service, reason }) => `${service} in ${namespace}: ${reason}`,
   )
-  const more = Number(leftOut)
   return [
-    ...(bridge.holderFault === undefined ? [] : [asString(bridge.holderFault)]),
+    ...(bridge.holderFault === undefined ? [] : [bridge.holderFault]),
     ...(names === '' ? [] : [`cannot list services: ${names}`]),
     ...disconnected,
     ...missing,
-    ...asStrings(configFaults).map((fault) => `configs of ${fault}`),
-    ...(more > 0 ? [`${more} services were not imported because services_max is reached`] : []),
+    ...configFaults.map((fault) => `configs of ${fault}`),
+    ...(leftOut > 0
+      ? [`${leftOut} services were not imported because services_max is reached`]
+      : []),
   ].map((line) => `${name}: ${line}`)
 }
 
-function rawRow(bridge: JsonObject): OutputRow {
+function rawRow(bridge: BridgeJson): OutputRow {
   const entries = Object.entries(bridge).map(([name, value]): [string, OutputRow[string]] => {
-    if (Array.isArray(value)) return [name, asObjects(value)]
+    if (Array.isArray(value)) return [name, value]
     return [name, typeof value === 'number' ? value : asString(value)]
   })
   return Object.fromEntries(entries)

@@ -1,7 +1,5 @@
-import type { CacheFlushResponse, ForwardingResponse, ForwardRouteJson } from '../../../api/dns.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows } from '../format-output.ts'
@@ -18,17 +16,13 @@ export async function flushCache(
   if (await isForwardingDown(url, name)) {
     warn(context, 'forwarding is down: without their stale answers, names fail until it works')
   }
-  const response = asObject<CacheFlushResponse>(
-    await callCairnApi(url, 'DELETE', 'dns/cache', { name }),
-  )
-  const missed = asStrings(response.missedMembers)
-  const flushed = asObjects<CacheFlushResponse['members'][number]>(response.members).map(
-    (each) => ({
-      member: asString(each.name),
-      result: 'flushed',
-      dropped: Number(each.dropped),
-    }),
-  )
+  const response = await callRoute(url, 'DELETE /dns/cache', { name })
+  const missed = response.missedMembers
+  const flushed = response.members.map((each) => ({
+    member: each.name,
+    result: 'flushed',
+    dropped: each.dropped,
+  }))
   const rows = [...flushed, ...missed.map((member) => ({ member, result: 'missed', dropped: 0 }))]
   write(formatRows(rows, output, { dropped: 'dropped answers' }))
   if (missed.length === 0) return 0
@@ -42,11 +36,11 @@ export async function flushCache(
 /** Returns true if the domain `name`, or one below it, has no working upstream server. */
 async function isForwardingDown(url: string, name: string): Promise<boolean> {
   // The flush itself reports a server that is unreachable or refuses the caller.
-  const response = await getCairnApi(url, 'dns/forwarding').catch(() => undefined)
-  const routes = asObjects<ForwardRouteJson>(asObject<ForwardingResponse>(response).routes)
+  const response = await callRoute(url, 'GET /dns/forwarding').catch(() => undefined)
+  const routes = (response?.routes ?? [])
     .map(({ suffix, servers, down }) => ({
-      suffix: toSuffix(asString(suffix)),
-      isDown: asObjects(down).length >= Math.max(1, asStrings(servers).length),
+      suffix: toSuffix(suffix),
+      isDown: (down ?? []).length >= Math.max(1, servers.length),
     }))
     .toSorted((a, b) => b.suffix.length - a.suffix.length)
   const flushed = toSuffix(name)

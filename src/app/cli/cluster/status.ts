@@ -3,21 +3,11 @@ import { SETTLE_MAX_MS } from '../../../core/health/reconnect-wave.ts'
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import type {
   ClusterHealthJson,
-  ClusterProblemJson,
   ClusterResponse,
-  FloatingAddressJson,
   MemberJson,
-} from '../../../api/cluster.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import {
-  asObjects,
-  asObject,
-  asString,
-  asStrings,
-  parseJson,
-  type JsonObject,
-} from '../../../kernel/json.ts'
-import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
+} from '../../remote/old-servers/responses.ts'
+import { asObjects, asObject, asString, parseJson, type JsonObject } from '../../../kernel/json.ts'
+import { requestOrThrow, callRoute } from '../../remote/api-client.ts'
 import { formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from '../services/instance-params.ts'
@@ -48,14 +38,12 @@ export async function showClusterStatus(
 ): Promise<number> {
   const { write, writeStderr } = context
   // Reads `url` each time, because a server that is starting writes a new operator key.
-  const read = async (): Promise<Unvalidated<ClusterResponse>> =>
-    asObject<ClusterResponse>(await getCairnApi(context.url, 'cluster'))
+  const read = async (): Promise<ClusterResponse> => callRoute(context.url, 'GET /cluster')
   const response = await (wait ? readWhenSettled(read, writeStderr) : read())
-  const members = asObjects<MemberJson>(response.members)
-  const health = asObject<ClusterHealthJson>(response.health)
+  const { members, health } = response
   const outage = outageOf(response)
-  const summary = response.health === undefined ? (outage ?? NO_VERDICT) : formatHealth(health)
-  const isFailure = outage !== undefined || (strict && health.status !== 'healthy')
+  const summary = health === undefined ? (outage ?? NO_VERDICT) : formatHealth(health)
+  const isFailure = outage !== undefined || (strict && health?.status !== 'healthy')
   if (output === 'table')
     write(`${[summary, ...formatHolders(response), ...formatStates(response)].join('\n\n')}\n\n`)
   else if (strict && isFailure) writeStderr(`${summary}\n`)
@@ -65,16 +53,16 @@ export async function showClusterStatus(
 
 /** Polls until every member has settled. The server may still be starting. */
 async function readWhenSettled(
-  read: () => Promise<Unvalidated<ClusterResponse>>,
+  read: () => Promise<ClusterResponse>,
   writeStderr: (text: string) => void,
-): Promise<Unvalidated<ClusterResponse>> {
+): Promise<ClusterResponse> {
   const deadline = performance.now() + SETTLE_MAX_MS
   let shown = ''
   for (;;) {
     let obstacle: string | undefined
     try {
       const response = await read()
-      obstacle = findUnsettled(asObjects<MemberJson>(response.members)) ?? findUnstable(response)
+      obstacle = findUnsettled(response.members) ?? findUnstable(response)
       if (obstacle === undefined) return response
     } catch (error) {
       if (!(error instanceof CairnError && ['unavailable', 'timeout'].includes(error.code)))
@@ -91,9 +79,9 @@ async function readWhenSettled(
 }
 
 /** Returns why the cluster has not settled. A server before 0.4.0 only knows who is up. */
-function findUnsettled(members: readonly Unvalidated<MemberJson>[]): string | undefined {
+function findUnsettled(members: readonly MemberJson[]): string | undefined {
   const names = (found: typeof members): string =>
-    found.map(({ name, address }) => asString(name) || asString(address)).join(', ')
+    found.map(({ name, address }) => name || address).join(', ')
   const down = members.filter(({ server }) => server !== null && server !== 'UP')
   if (down.length > 0) return `not up: ${names(down)}`
   const unsettled = members.filter(({ isSettled }) => isSettled === false)
@@ -103,50 +91,44 @@ function findUnsettled(members: readonly Unvalidated<MemberJson>[]): string | un
 }
 
 /** Names the members that the others may still take for dead. */
-function findUnstable({ states }: Unvalidated<ClusterResponse>): string | undefined {
-  const names = asObjects<ClusterResponse['states'][number]>(states)
+function findUnstable({ states }: ClusterResponse): string | undefined {
+  const names = (states ?? [])
     .filter(({ state }) => state === 'minority' || state === 'regaining')
-    .map(({ member }) => sanitizeForTerminal(asString(member)))
+    .map(({ member }) => sanitizeForTerminal(member))
   return names.length === 0 ? undefined : `no stable majority yet on ${names.sort().join(', ')}`
 }
 
-function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): string {
-  const paragraphs = asObjects<ClusterProblemJson>(problems).map((problem) => {
-    const { message, effect, advice } = problem
-    const lines = [
-      `- ${asString(message)}`,
-      asString(effect),
-      `${asString(advice)}:`,
-      `  ${suggestionOf(problem)}`,
-    ]
+function formatHealth({ verdict, problems }: ClusterHealthJson): string {
+  const paragraphs = problems.map((problem) => {
+    const { message, effect = '', advice } = problem
+    const lines = [`- ${message}`, effect, `${advice}:`, `  ${suggestionOf(problem)}`]
     return lines
       .filter((line) => line !== '')
       .map(sanitizeForTerminal)
       .join('\n  ')
   })
-  return [asString(verdict), ...paragraphs].join('\n\n')
+  return [verdict, ...paragraphs].join('\n\n')
 }
 
-function formatHolders({ floatingAddresses }: Unvalidated<ClusterResponse>): readonly string[] {
-  return asObjects<FloatingAddressJson>(floatingAddresses).map(({ address, holders }) => {
-    const names = asStrings(holders).join(', ') || 'no reachable member'
-    return `Floating address ${asString(address)}: held by ${names}`
+function formatHolders({ floatingAddresses }: ClusterResponse): readonly string[] {
+  return (floatingAddresses ?? []).map(({ address, holders }) => {
+    const names = holders.join(', ') || 'no reachable member'
+    return `Floating address ${address}: held by ${names}`
   })
 }
 
-function formatStates({ states }: Unvalidated<ClusterResponse>): readonly string[] {
-  const lines = asObjects<ClusterResponse['states'][number]>(states).map(({ member, state }) => {
-    const name = asString(state)
-    return sanitizeForTerminal(`State of ${asString(member)}: ${name} ${STATE_TEXT[name] ?? ''}`)
+function formatStates({ states }: ClusterResponse): readonly string[] {
+  const lines = (states ?? []).map(({ member, state }) => {
+    return sanitizeForTerminal(`State of ${member}: ${state} ${STATE_TEXT[state] ?? ''}`)
   })
   return lines.length === 0 ? [] : [lines.join('\n')]
 }
 
-function outageOf(response: Unvalidated<ClusterResponse>): string | undefined {
-  if (asString(response.leader) === '') {
+function outageOf(response: ClusterResponse): string | undefined {
+  if (!response.leader) {
     return 'The cluster has no leader. Writes fail until a majority of the members is reachable.'
   }
-  if (response.isFull !== true) return undefined
+  if (!response.isFull) return undefined
   return 'etcd has reached its quota and rejects writes. See docs/operations/cluster-recovery.md.'
 }
 
@@ -173,21 +155,19 @@ export async function showOwner(
   )
   const address = asString(response.responsibleServer)
   if (output === 'table') write(`${address}\n`)
-  const { httpAddresses } = asObject<ClusterResponse>(
-    await getCairnApi(url, 'cluster').catch(() => undefined),
-  )
-  const [owner] = Object.entries(asObject(httpAddresses)).find(([, at]) => at === address) ?? []
+  const { httpAddresses = {} } = (await callRoute(url, 'GET /cluster').catch(() => undefined)) ?? {}
+  const [owner] = Object.entries(httpAddresses).find(([, at]) => at === address) ?? []
   if (output !== 'table') write(formatRows([{ address, member: owner ?? '' }], output))
   else if (owner !== undefined) writeStderr(`member ${sanitizeForTerminal(owner)}\n`)
   return 0
 }
 
-function statusRow(member: Unvalidated<MemberJson>): OutputRow {
+function statusRow(member: MemberJson): OutputRow {
   const { name, address, server, version, role, term, index, lag, etcd, diskBytes } = member
   return {
     name: formatCell(name),
     address: formatCell(address),
-    server: [asString(server) || '-', asString(version)].join(' ').trim(),
+    server: [server || '-', version ?? ''].join(' ').trim(),
     commit: formatCell(member.commit),
     raft: formatCell(role),
     term: formatCell(term),
@@ -208,6 +188,6 @@ function rawValue(value: unknown): OutputRow[string] {
   return typeof value === 'number' ? value : asString(value)
 }
 
-function formatCell(value: unknown): string {
-  return typeof value === 'number' ? String(value) : asString(value) || '-'
+function formatCell(value: string | number | null | undefined): string {
+  return String(value ?? '') || '-'
 }

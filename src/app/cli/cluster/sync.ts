@@ -1,7 +1,5 @@
-import type { SharedSettingsResponse } from '../../../api/cluster.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asString } from '../../../kernel/json.ts'
-import { getCairnApi, withFailover } from '../../remote/api-client.ts'
+import { callRoute, withFailover } from '../../remote/api-client.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import { unpackBundle } from '../../settings/shared-bundle.ts'
 import type { CommandContext } from '../command-types.ts'
@@ -16,11 +14,11 @@ export async function syncSharedSettings(member: string, context: CommandContext
   }
   // Only the local server accepts the operator key, even if it is not the best of a list.
   const response = await withFailover(undefined, () => {
-    return getCairnApi(url, 'cluster/shared-settings', { name: member })
+    return callRoute(url, 'GET /cluster/shared-settings', { name: member })
   })
-  const { packed } = asObject<SharedSettingsResponse>(response)
+  const { packed } = response
   // A member that makes no backups may have no space for them.
-  const changes = installBundle({ ...unpackBundle(asString(packed)), schedule: undefined }, local)
+  const changes = installBundle({ ...unpackBundle(packed), schedule: undefined }, local)
   const heading =
     changes.length === 0 ? `The files already match ${member}.` : `Copied from ${member}:`
   const lines = [heading, ...changes.map((change) => `  ${change}`)]

@@ -1,13 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
-import type {
-  ConfigVersions,
-  ConfigVersion,
-  ConfigVersionResponse,
-  ConfigText,
-} from '../../../api/configs.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
+import type { ConfigVersion } from '../../../api/configs.ts'
+import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { ContentChecker } from '../../../adapters/config-syntax/content-checker.ts'
@@ -138,14 +132,13 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
     const versions = await versionsOf(api, dataId)
     // A Nacos history ID refers to the content before that change.
     const isId = versions.has(version)
-    const old: Unvalidated<ConfigVersionResponse> = isId
-      ? asObject(await api.get('history', { dataId, nid: version }))
-      : await api.getCairn<ConfigVersionResponse>('version', { dataId, number: version })
+    const numbered = isId
+      ? undefined
+      : await api.call('GET /config/version', { dataId, number: version })
+    const old: RawConfig = numbered ?? asObject(await api.get('history', { dataId, nid: version }))
+    const target = numbered ?? findReplaced(versions, version, old)
     const overrides = {
-      ...restoredAttributes(
-        [...versions.values()],
-        isId ? findReplaced(versions, version, old) : old,
-      ),
+      ...restoredAttributes([...versions.values()], target),
       type: asString(old.type),
       encryptedDataKey: asString(old.encryptedDataKey),
       changeMessage: isId ? '' : `rolled back to version ${version}`,
@@ -183,7 +176,7 @@ async function diff(
 ): Promise<number> {
   const { api, write, writeStderr } = context
   const fetchVersion = async (number: string): Promise<string> =>
-    asString((await api.getCairn<ConfigVersionResponse>('version', { dataId, number })).content)
+    (await api.call('GET /config/version', { dataId, number })).content
   const [before, after] =
     to === ''
       ? [asString((await requireConfig(api, dataId)).content), readUtf8File(from)]
@@ -251,10 +244,10 @@ function saveExport(
 
 /** Returns the version whose content Nacos' history shows as `entry` under this ID. */
 function findReplaced(
-  versions: ReadonlyMap<string, Unvalidated<ConfigVersion>>,
+  versions: ReadonlyMap<string, ConfigVersion>,
   id: string,
-  entry: Unvalidated<ConfigVersion>,
-): Unvalidated<ConfigVersion> | undefined {
+  entry: RawConfig,
+): ConfigVersion | undefined {
   const change = versions.get(id)
   const previous = versions
     .values()
@@ -267,16 +260,16 @@ function findReplaced(
  * replaced has none, but the config's deletion may have.
  */
 function restoredAttributes(
-  versions: readonly Unvalidated<ConfigVersion>[],
-  target: Unvalidated<ConfigVersion> | undefined,
+  versions: readonly ConfigVersion[],
+  target: ConfigVersion | undefined,
 ): Form {
   const about = target?.about ?? versions.find(({ of }) => of === 'all')?.about
   if (about === undefined) return {}
-  const { description, app, labels } = asObject<ConfigVersion['about']>(about)
+  const { description, app, labels } = about
   return {
-    desc: asString(description),
-    appName: asString(app),
-    configTags: asStrings(labels).join(),
+    desc: description,
+    appName: app,
+    configTags: labels.join(),
   }
 }
 
@@ -335,7 +328,7 @@ async function publish(
   const change = casMd5 === '' ? `created ${dataId}` : `updated ${dataId}`
   const outcome = isSame ? `the content of ${dataId} is unchanged` : change
   const details = await fetchConfig(api, dataId)
-  const version = Number(asObject<ConfigText>(details.published).number)
+  const version = Number(details.published?.number)
   if (args.output === 'table') writeStderr(`${outcome} (version ${version})\n`)
   warnOfGrayReleases(context, dataId, details.gray)
   if (form.encryptedDataKey === '') warnOfPlainText({ writeStderr }, dataId, formerKey)
@@ -382,10 +375,10 @@ function history(api: ConfigApi, dataId: string): Promise<readonly RawConfigChan
 async function versionsOf(
   api: ConfigApi,
   dataId: string,
-): Promise<ReadonlyMap<string, Unvalidated<ConfigVersion>>> {
-  const response = await api.getCairn<ConfigVersions>('versions', { dataId })
-  const versions = asObjects<ConfigVersion>(response.versions)
-  return new Map(versions.map((version) => [asString(version.id), version]))
+): Promise<ReadonlyMap<string, ConfigVersion>> {
+  const response = await api.call('GET /config/versions', { dataId })
+  const { versions } = response
+  return new Map(versions.map((version) => [version.id, version]))
 }
 
 /** Reads the FILE of `config set`, in whose place users of other tools type the content. */
@@ -497,26 +490,26 @@ function rowOf(config: RawConfig): OutputRow {
 
 const OPERATIONS: Readonly<Record<string, string>> = { I: 'created', U: 'changed', D: 'deleted' }
 
-function historyRow(entry: RawConfigChange, version: Unvalidated<ConfigVersion> = {}): OutputRow {
+function historyRow(entry: RawConfigChange, version?: ConfigVersion): OutputRow {
   const { id, opType, publishType, srcUser, srcIp, modifyTime } = entry
   return {
-    version: Number(version.number ?? 0),
+    version: version?.number ?? 0,
     id: asString(id),
     changed: timeOf(modifyTime),
     what: OPERATIONS[asString(opType).trim()] ?? asString(opType),
     release: asString(publishType),
     user: asString(srcUser),
     address: asString(srcIp),
-    why: asString(version.message),
+    why: version?.message ?? '',
   }
 }
 
 /** Formats a version that has outlived its entry in Nacos' history, and so has no ID there. */
-function replacedVersionRow(version: Unvalidated<ConfigVersion>): OutputRow {
+function replacedVersionRow(version: ConfigVersion): OutputRow {
   const { at, of, by: srcUser } = version
   const publishType = of === 'all' ? 'formal' : 'gray'
   const opType = version.number === 1 ? 'I' : 'U'
-  return historyRow({ opType, publishType, srcUser, modifyTime: Date.parse(asString(at)) }, version)
+  return historyRow({ opType, publishType, srcUser, modifyTime: Date.parse(at) }, version)
 }
 
 function timeOf(value: unknown): string {

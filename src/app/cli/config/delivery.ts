@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ConfigClientsResponse } from '../../../api/configs.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { md5 as md5Of } from '../../../kernel/hash.ts'
-import { asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import type { ConfigApi } from '../../remote/api-client.ts'
 import { countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -15,10 +14,10 @@ const ABSENCE_MAX_MS = 10_000
 const RECONNECT_MS = 2_000
 const NAMED_MAX = 50
 
-type Listener = Unvalidated<ConfigClientsResponse['clients'][number]>
+type Listener = ConfigClientsResponse['clients'][number]
 
 interface DeliveryContext extends Pick<ClientCommandContext, 'writeStderr'> {
-  readonly api: Pick<ConfigApi, 'getCairn'>
+  readonly api: Pick<ConfigApi, 'call'>
 }
 
 interface DeliveryClock {
@@ -61,9 +60,9 @@ export class DeliveryWait {
 
   async #survey(): Promise<Survey> {
     const query = { dataId: this.#dataId }
-    const response = await this.#context.api.getCairn<ConfigClientsResponse>('clients', query)
-    const listeners = asObjects<Listener>(response.clients)
-    const present = Map.groupBy(listeners, ({ address }) => asString(address))
+    const response = await this.#context.api.call('GET /config/clients', query)
+    const listeners = response.clients
+    const present = Map.groupBy(listeners, ({ address }) => address)
     for (const [address, { length: count }] of present) {
       if (!this.#expected.has(address)) this.#expected.set(address, { count })
     }
@@ -71,7 +70,7 @@ export class DeliveryWait {
       const isAbsent = (present.get(address)?.length ?? 0) < entry.count
       entry.absentAt = isAbsent ? (entry.absentAt ?? this.#clock.now()) : undefined
     }
-    return { md5: asString(response.md5), isWhole: response.isWhole === true, listeners }
+    return { md5: response.md5, isWhole: response.isWhole, listeners }
   }
 
   /** Throws `conflict` unless all listeners have the published content in time. */
@@ -131,11 +130,11 @@ function hasGrayRelease({ release }: Listener): boolean {
 
 /** A member that lacks the publish calls the old version current, so the MD5 decides. */
 function isUpToDate(listener: Listener, md5: string): boolean {
-  return hasGrayRelease(listener) ? listener.isCurrent === true : listener.md5 === md5
+  return hasGrayRelease(listener) ? listener.isCurrent : listener.md5 === md5
 }
 
 function describeListener({ address, program }: Listener): string {
-  return asString(address) + (program ? ` (${asString(program)})` : '')
+  return address + (program ? ` (${program})` : '')
 }
 
 function describeObstacles(behind: readonly string[], isWhole: boolean): string {

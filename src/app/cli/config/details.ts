@@ -1,5 +1,4 @@
-import type { ConfigClientsResponse, ConfigResponse, ConfigText } from '../../../api/configs.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
+import type { ConfigText } from '../../../api/configs.ts'
 import type { ConfigApi } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, countOf, describeChanges, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -20,15 +19,7 @@ export async function showConfig(
   dataId: string,
 ): Promise<number> {
   const { group, published, attributes, gray } = await fetchConfig(api, dataId)
-  const {
-    type,
-    bytes,
-    md5,
-    number: version,
-    at: changed,
-    by,
-    message,
-  } = asObject<ConfigText>(published)
+  const { type, bytes, md5, number: version, at: changed, by, message } = published ?? {}
   const listeners = (await fetchListeners(api, dataId)).length
   const fields = { name: dataId, group, type, bytes, md5, version, changed, by, message }
   write(formatObject({ ...fields, ...attributes, gray, listeners }, args.output))
@@ -96,38 +87,31 @@ export async function updateAttributes(
   if (Object.keys(args.attributes).length === 0) return []
   const { attributes: before } = await fetchConfig(api, dataId)
   const { description: desc, app: appName, labels: configTags } = { ...before, ...args.attributes }
-  await api.postCairn('details', { dataId, desc, appName, configTags }, 'PUT')
+  await api.call('PUT /config/details', { dataId, desc, appName, configTags })
   return describeChanges(before, (await fetchConfig(api, dataId)).attributes)
 }
 
 async function fetchListeners(api: ConfigApi, dataId: string): Promise<readonly unknown[]> {
-  return asObjects((await api.getCairn<ConfigClientsResponse>('clients', { dataId })).clients)
+  return (await api.call('GET /config/clients', { dataId })).clients
 }
 
 interface ConfigDetails {
   readonly group: string
-  readonly published: unknown
+  readonly published: ConfigText | null
   readonly attributes: Attributes
   readonly gray: readonly string[]
 }
 
 export async function fetchConfig(api: ConfigApi, dataId: string): Promise<ConfigDetails> {
-  const { group, about, published, trial, tagged } = await api.getCairn<ConfigResponse>('', {
+  const { group, about, published, trial, tagged } = await api.call('GET /config', {
     dataId,
   })
-  const gray = [
-    ...(trial ? ['beta'] : []),
-    ...asObjects<ConfigResponse['tagged'][number]>(tagged).map(({ tag }) => `tag:${asString(tag)}`),
-  ]
+  const gray = [...(trial ? ['beta'] : []), ...(tagged ?? []).map(({ tag }) => `tag:${tag}`)]
   if (!published && gray.length === 0) {
     await api.checkNamespace()
     throw notFoundError('config', dataId, ` in ${api.scopeLabel}`)
   }
-  const { description, app, labels } = asObject<ConfigResponse['about']>(about)
-  const attributes = {
-    description: asString(description),
-    app: asString(app),
-    labels: asStrings(labels).join(),
-  }
-  return { group: asString(group), published, attributes, gray }
+  const { description = '', app = '', labels = [] } = about ?? {}
+  const attributes = { description, app, labels: labels.join() }
+  return { group, published, attributes, gray }
 }

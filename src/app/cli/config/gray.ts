@@ -1,18 +1,12 @@
-import type {
-  ConfigClientsResponse,
-  ConfigResponse,
-  ConfigText,
-  PromotionPreviewResponse,
-  ReleaseInfo,
-} from '../../../api/configs.ts'
+import type { ReleaseInfo } from '../../../api/configs.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
 import type { ConfigApi, Form } from '../../remote/api-client.ts'
 import type { OutputRow } from '../format-output.ts'
 import { readUtf8File } from './files.ts'
 import type { GrayArgs, GraySelector } from './gray-usage.ts'
 import type { ConfigArgs } from './usage.ts'
 import { warnOfPlainText } from './plain-text-warning.ts'
+import type { ConfigResponse } from '../../remote/old-servers/responses.ts'
 
 export interface GrayContext {
   readonly api: ConfigApi
@@ -24,14 +18,12 @@ export interface GrayContext {
   readonly warnOfSyntax: (type: string, content: string) => Promise<void>
 }
 
-type Listener = ConfigClientsResponse['clients'][number]
-
 /** A beta or tagged release as the server lists it. */
 interface GrayRelease {
   /** The tag, or undefined for the beta release. */
   readonly tag: string | undefined
   readonly addresses: readonly string[]
-  readonly info: Unvalidated<ReleaseInfo>
+  readonly info: ReleaseInfo
 }
 
 /** Runs `cairn config gray`. */
@@ -58,10 +50,9 @@ export async function runGray(context: GrayContext, gray: GrayArgs): Promise<voi
     return report('stopped')
   }
   const beta = String(selector.tag === undefined)
-  const published = asObject<ConfigText>(config.published)
+  const { published } = config
   if (!gray.isForced && (await isOvertaken(api, { ...params, beta }, existing.info, published))) {
-    const change =
-      config.published === null ? 'was deleted' : `got version ${Number(published.number)}`
+    const change = published === null ? 'was deleted' : `got version ${Number(published.number)}`
     throw new CairnError(
       'conflict',
       `${dataId} ${change} after ${labelOf(selector)} began, and promoting would revert that: ` +
@@ -69,10 +60,10 @@ export async function runGray(context: GrayContext, gray: GrayArgs): Promise<voi
     )
   }
   const force = String(gray.isForced)
-  await api.postCairn('promote', { ...params, beta, force, md5: asString(existing.info.md5) })
-  const promoted = asObject<ConfigText>((await fetchConfig(api, dataId)).published)
-  if (promoted.encryptedDataKey === '')
-    warnOfPlainText({ writeStderr }, dataId, published.encryptedDataKey)
+  await api.call('POST /config/promote', { ...params, beta, force, md5: existing.info.md5 })
+  const promoted = (await fetchConfig(api, dataId)).published
+  if (promoted?.encryptedDataKey === '')
+    warnOfPlainText({ writeStderr }, dataId, published?.encryptedDataKey)
   return report('promoted')
 }
 
@@ -80,33 +71,32 @@ export async function runGray(context: GrayContext, gray: GrayArgs): Promise<voi
 async function isOvertaken(
   api: ConfigApi,
   params: Form,
-  gray: Unvalidated<ReleaseInfo>,
-  published: Unvalidated<ReleaseInfo>,
+  gray: ReleaseInfo,
+  published: ReleaseInfo | null,
 ): Promise<boolean> {
   try {
-    return (await api.getCairn<PromotionPreviewResponse>('promotion', params)).isOvertaken === true
+    return (await api.call('GET /config/promotion', params)).isOvertaken
   } catch (error) {
     if (!(error instanceof CairnError) || error.code !== 'not_found') throw error
     // Before 0.4.0, a server has no such route and promotes without any check.
-    return Number(published.number) > Number(gray.number) && published.md5 !== gray.md5
+    return Number(published?.number) > Number(gray.number) && published?.md5 !== gray.md5
   }
 }
 
-async function fetchConfig(api: ConfigApi, dataId: string): Promise<Unvalidated<ConfigResponse>> {
-  const config = await api.getCairn<ConfigResponse>('', { dataId })
+async function fetchConfig(api: ConfigApi, dataId: string): Promise<ConfigResponse> {
+  const config = await api.call('GET /config', { dataId })
   if (config.about !== null) return config
   await api.checkNamespace()
   throw new CairnError('not_found', `config ${dataId} not found in ${api.scopeLabel}`)
 }
 
 /** Returns a config's gray releases in order of priority. */
-function releasesOf({ trial, tagged }: Unvalidated<ConfigResponse>): readonly GrayRelease[] {
-  const releases = asObjects<ConfigResponse['tagged'][number]>(tagged).map((info) => {
-    return { tag: asString(info.tag), addresses: [], info }
+function releasesOf({ trial, tagged = [] }: ConfigResponse): readonly GrayRelease[] {
+  const releases = tagged.map((info) => {
+    return { tag: info.tag, addresses: [], info }
   })
   if (trial === null) return releases
-  const info = asObject<NonNullable<ConfigResponse['trial']>>(trial)
-  return [{ tag: undefined, addresses: asStrings(info.addresses), info }, ...releases]
+  return [{ tag: undefined, addresses: trial.addresses, info: trial }, ...releases]
 }
 
 function labelOf({ tag }: GraySelector): string {
@@ -117,26 +107,26 @@ async function start(
   { api, args, print, warnOfSyntax, writeStderr }: GrayContext,
   { dataId, file }: GrayArgs,
   { tag, addresses }: GraySelector,
-  config: Unvalidated<ConfigResponse>,
+  config: ConfigResponse,
 ): Promise<void> {
   const content = readUtf8File(file)
   if (content.trim() === '') throw invalid('a config cannot be empty')
   const previous = releasesOf(config).find((release) => release.tag === tag)?.info
-  const type = args.type ?? asString((previous ?? asObject<ConfigText>(config.published)).type)
+  const type = args.type ?? (previous ?? config.published)?.type ?? ''
   const form = { dataId, content, type }
   if (tag === undefined) await api.post('config', form, { betaIps: addresses.join(',') })
   else await api.post('config', { ...form, tag })
   const releases = releasesOf(await fetchConfig(api, dataId))
   const started = releases.filter((release) => release.tag === tag)
   print(await rowsOf(api, dataId, started))
-  warnOfPlainText({ writeStderr }, dataId, asObject<ConfigText>(config.published).encryptedDataKey)
+  warnOfPlainText({ writeStderr }, dataId, config.published?.encryptedDataKey)
   await warnOfSyntax(type, content)
 }
 
 async function list(
   { api, args, print, writeStderr }: GrayContext,
   dataId: string,
-  config: Unvalidated<ConfigResponse>,
+  config: ConfigResponse,
 ): Promise<void> {
   const rows = await rowsOf(api, dataId, releasesOf(config))
   if (rows.length === 0 && args.output === 'table') writeStderr(`${dataId} has no gray release\n`)
@@ -147,16 +137,13 @@ async function showContent(
   { api, args, print, write }: GrayContext,
   dataId: string,
   release: GrayRelease,
-  { trial }: Unvalidated<ConfigResponse>,
+  { trial }: ConfigResponse,
 ): Promise<void> {
   const { tag } = release
-  const text =
-    tag === undefined
-      ? asObject<ConfigText>(trial)
-      : await api.getCairn<ConfigText>('tagged', { dataId, tag })
-  const content = asString(text.content)
+  const text = tag === undefined ? trial : await api.call('GET /config/tagged', { dataId, tag })
+  const content = text?.content ?? ''
   if (args.output === 'table') return write(content)
-  const [row] = await rowsOf(api, dataId, [{ ...release, info: text }])
+  const [row] = await rowsOf(api, dataId, [{ ...release, info: text ?? release.info }])
   return print([{ ...row, content }])
 }
 
@@ -166,17 +153,16 @@ async function rowsOf(
   dataId: string,
   releases: readonly GrayRelease[],
 ): Promise<readonly OutputRow[]> {
-  const { clients } = await api.getCairn<ConfigClientsResponse>('clients', { dataId })
-  const listeners = asObjects<Listener>(clients)
+  const { clients } = await api.call('GET /config/clients', { dataId })
   return releases.map(({ tag, addresses, info }) => {
     const name = tag === undefined ? 'trial' : `tag:${tag}`
     return {
       rule: tag === undefined ? 'beta' : 'tag',
       match: tag === undefined ? addresses : [tag],
-      listeners: listeners.filter(({ release }) => release === name).length,
+      listeners: clients.filter(({ release }) => release === name).length,
       version: Number(info.number),
-      md5: asString(info.md5),
-      changed: asString(info.at),
+      md5: info.md5,
+      changed: info.at,
     }
   })
 }

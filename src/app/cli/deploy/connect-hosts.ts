@@ -4,10 +4,10 @@ import { KeyFiles } from '../../../adapters/ssh/key-files.ts'
 import { connectOpenSsh } from '../../../adapters/ssh/openssh-remote.ts'
 import type { RemoteHost } from '../../../adapters/ssh/remote-host.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { DeployHost } from './host.ts'
 import type { Prompter } from './prompts.ts'
 import { SudoPasswords } from './sudo.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /**
  * Maximum number of concurrent SSH logins. By default, sshd starts rejecting connections when more
@@ -81,7 +81,7 @@ async function connectSsh(
   } catch (error) {
     if (!(error instanceof NeedsOpenSsh)) throw error
   }
-  return await prompter.withTerminal(() => connectOpenSsh(name, undefined, prompter.isInteractive))
+  return prompter.withTerminal(() => connectOpenSsh(name, undefined, prompter.isInteractive))
 }
 
 async function confirmKeys(

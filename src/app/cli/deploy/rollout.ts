@@ -2,10 +2,10 @@ import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SETTLE_MAX_MS } from '../../../core/health/reconnect-wave.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import type { DeployHost } from './host.ts'
 import { leaderLast, downPeers, isSettled } from './members.ts'
 import type { DeployOutcome, HostPlan } from './report.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /** Maximum number of new servers that are started concurrently. */
 const INSTALL_CONCURRENCY = 3

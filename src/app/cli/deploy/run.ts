@@ -6,7 +6,6 @@ import { resolveSettings } from '../../settings/read.ts'
 import { formatSettingsErrors } from '../../settings/show.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
 import { describeLostRecords } from './lost-records.ts'
 import { installEtcd, makeCluster, replaceCa } from './cluster.ts'
@@ -32,6 +31,7 @@ import {
 } from './report.ts'
 import type { DeployArgs } from './usage.ts'
 import { upgradeObstacle } from './members.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /** Maximum number of concurrent uploads. */
 const UPLOAD_CONCURRENCY = 3

@@ -1,8 +1,5 @@
 import { lookup } from 'node:dns/promises'
-import type { Me, VisibleNamespace } from '../../../api/administration.ts'
-import type { DnsExplainResponse } from '../../../api/dns.ts'
-import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import type { Me } from '../../../api/administration.ts'
 import { localServerUrl } from '../local-server-url.ts'
 import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
@@ -19,6 +16,7 @@ import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolv
 import { checkServer, checkStatus, getJson } from './server-checks.ts'
 import { checkUpstreams } from './upstream-checks.ts'
 import type { DoctorArgs } from './usage.ts'
+import { ignore } from '../../../kernel/errors.ts'
 
 /** The number of namespaces that are searched for a service to test the resolvers with. */
 const NAMESPACES_MAX = 5
@@ -63,9 +61,9 @@ async function checkDns(
   args: DoctorArgs,
   context: CommandContext,
   url: string,
-  me: Unvalidated<Me> | undefined,
+  me: Me | undefined,
 ): Promise<readonly Finding[]> {
-  const zone = (asString(me?.zone) || context.zone).replace(/\.$/, '').toLowerCase()
+  const zone = (me?.zone || context.zone).replace(/\.$/, '').toLowerCase()
   const hostName = args.dnsServer?.host ?? httpAddressOf(url).host
   const host = await lookup(hostName, { order: 'ipv4first' }).catch(() => undefined)
   if (host === undefined) {
@@ -112,22 +110,16 @@ async function checkDns(
 /** Returns the upstream servers of a name without records, if `dns.forward_zones` covers it. */
 async function findUpstreams(url: string, { query, response }: Probe): Promise<readonly string[]> {
   if (hasRecords(response)) return []
-  const route = `/cairn/v1/dns/explain?name=${encodeURIComponent(query.name)}&type=${query.type}`
-  const explanation = await getJson<DnsExplainResponse>(url, route).catch(() => undefined)
-  const { suffix, servers } = asObject<DnsExplainResponse['forwarded']>(explanation?.forwarded)
-  return suffix === '.' ? [] : asStrings(servers)
+  const form = { name: query.name, type: query.type }
+  const explanation = await getJson(url, 'GET /dns/explain', form).catch(ignore)
+  const { suffix, servers = [] } = explanation?.forwarded ?? {}
+  return suffix === '.' ? [] : servers
 }
 
 /** Returns the DNS port that the server reports, or else the most likely one. */
-function dnsPortOf(
-  args: DoctorArgs,
-  context: CommandContext,
-  url: string,
-  me?: Unvalidated<Me>,
-): number {
+function dnsPortOf(args: DoctorArgs, context: CommandContext, url: string, me?: Me): number {
   if (args.dnsServer !== undefined) return 53
-  const { port } = asObject<Me['dns']>(me?.dns)
-  if (typeof port === 'number') return port
+  if (me !== undefined) return me.dns.port
   const { settings } = context.local
   const isLocal = new URL(url).host === new URL(localServerUrl(settings)).host
   return isLocal ? settings.dns.port : 53
@@ -136,23 +128,18 @@ function dnsPortOf(
 /** Queries a service with as many healthy instances as possible, because those reveal a cache. */
 async function probeService(
   url: string,
-  me: Unvalidated<Me> | undefined,
+  me: Me | undefined,
   server: DnsAddress,
 ): Promise<Probe | undefined> {
-  const namespaces = asObjects<VisibleNamespace>(me?.namespaces).filter(
-    ({ services }) => Number(services) > 0,
-  )
+  const namespaces = (me?.namespaces ?? []).filter(({ services }) => services > 0)
   const lists = await Promise.all(
     namespaces.slice(0, NAMESPACES_MAX).map(async ({ id }) => {
-      const query = new URLSearchParams({ namespaceId: asString(id), limit: '200' }).toString()
-      const list = await getJson<ServiceListResponse>(url, `/cairn/v1/services?${query}`).catch(
-        () => undefined,
-      )
-      return asObjects<ServiceSummaryJson>(list?.services)
+      const query = { namespaceId: id, limit: '200' }
+      return (await getJson(url, 'GET /services', query).catch(ignore))?.services ?? []
     }),
   )
-  const [best] = lists.flat().toSorted((a, b) => Number(b.well) - Number(a.well))
-  return best === undefined ? undefined : probeName(server, asString(best.dns).replace(/\.$/, ''))
+  const [best] = lists.flat().toSorted((a, b) => b.well - a.well)
+  return best === undefined ? undefined : probeName(server, best.dns.replace(/\.$/, ''))
 }
 
 export function formatReport(findings: readonly Finding[]): string {

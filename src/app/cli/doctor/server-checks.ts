@@ -1,12 +1,10 @@
 /** Checks of the server's HTTP API, and of what the API reports. */
 import type { Me } from '../../../api/administration.ts'
-import type { ClusterResponse } from '../../../api/cluster.ts'
-import type { DnsExplainResponse } from '../../../api/dns.ts'
-import type { NameStatusJson } from '../../../api/services.ts'
-import { errorMessage } from '../../../kernel/errors.ts'
-import { asObject, parseJson, type Unvalidated } from '../../../kernel/json.ts'
-import { fetchWithKey } from '../../remote/api-client.ts'
-import { foreignResponseError } from '../../remote/foreign-response.ts'
+import type { Responses } from '../../remote/old-servers/responses.ts'
+import { ignore } from '../../../kernel/errors.ts'
+import { parseJson } from '../../../kernel/json.ts'
+import { type Form, fetchWithKey } from '../../remote/api-client.ts'
+import { describeForeignResponse } from '../../remote/foreign-response.ts'
 import { REQUIRES_TLS } from '../../remote/server-list.ts'
 import { displayUrl, routeUrl } from '../../remote/server-url.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
@@ -17,6 +15,7 @@ import { checkCluster, SEE_STATUS } from './member-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RemoteRequest } from '../../remote/http-client.ts'
+import { isResponseOf, splitRoute, type Route } from '../../remote/routes.ts'
 
 /** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
 const SKEW_WARN_SECONDS = 5
@@ -27,7 +26,7 @@ const LOGIN_TIMEOUT_MS = 20_000
 export interface ServerReport {
   readonly findings: readonly Finding[]
   /** The server's description of itself, or undefined if it did not respond as Cairn. */
-  readonly me: Unvalidated<Me> | undefined
+  readonly me: Me | undefined
   /** True if the server has refused the request for lack of TLS. */
   readonly needsTls?: boolean
 }
@@ -41,7 +40,7 @@ interface Reply {
 
 /** Checks the HTTP port, readiness, the clock, the credentials and the cluster members. */
 export async function checkServer(url: string, login: DoctorArgs['login']): Promise<ServerReport> {
-  let me: Unvalidated<Me> | undefined
+  let me: Me | undefined
   const findings: Finding[] = []
   try {
     // The first request has no key, so that the key is sent only to a Cairn server.
@@ -55,11 +54,11 @@ export async function checkServer(url: string, login: DoctorArgs['login']): Prom
         needsTls: true,
       }
     }
-    const json = asObject<Me>(parseJson(reply.text))
-    if (typeof json.zone !== 'string') return { findings: [notCairn(reply.status, url)], me }
+    const json = parseJson(reply.text)
+    if (!isResponseOf('GET /me', json)) return { findings: [notCairn(reply.status, url)], me }
     const hasKey = new URL(url).password !== ''
-    const own = hasKey ? await getJson<Me>(url, '/cairn/v1/me') : json
-    me = { ...json, ...own }
+    const own = hasKey ? await getJson(url, 'GET /me') : json
+    me = own ?? json
     const version = typeof me.version === 'string' ? ` ${me.version}` : ''
     findings.push(ok('http', `${anonymous} is Cairn${version}`), checkClock(reply.skewSeconds))
     findings.push(checkReadiness(await request(anonymous, '/readyz?verbose')))
@@ -74,21 +73,25 @@ export async function checkServer(url: string, login: DoctorArgs['login']): Prom
 
 /** Reports the status of a service's name. Returns nothing if the server does not reveal one. */
 export async function checkStatus(url: string, name: string): Promise<readonly Finding[]> {
-  const query = new URLSearchParams({ name, forward: 'false', limit: '1' }).toString()
-  const route = `/cairn/v1/dns/explain?${query}`
-  const explanation = await getJson<DnsExplainResponse>(url, route).catch(() => undefined)
-  if (explanation?.status === undefined) return []
-  const status = asObject<NameStatusJson>(explanation.status)
+  const query = { name, forward: 'false', limit: '1' }
+  const status = (await getJson(url, 'GET /dns/explain', query).catch(ignore))?.status
+  if (status === undefined) return []
   const message = `${name} is ${describeStatus(status)}`
   if (status.status === 'ok') return [ok('status', message)]
   const report = status.status === 'down' ? fail : warn
   return [report('status', message, `For the instances, run: ${formatCommand('why', [name])}`)]
 }
 
-/** Returns the JSON body of a route, or an empty object if the request is denied. */
-export async function getJson<Shape>(url: string, route: string): Promise<Unvalidated<Shape>> {
-  const { status, text } = await request(url, route)
-  return asObject<Shape>(status === 200 ? parseJson(text) : undefined)
+/** Returns the response of a route, or undefined if the request is denied. */
+export async function getJson<Name extends Route & `GET ${string}`>(
+  url: string,
+  route: Name,
+  query?: Form,
+): Promise<Responses[Name] | undefined> {
+  const search = query ? `?${new URLSearchParams(query).toString()}` : ''
+  const { status, text } = await request(url, splitRoute(route).path + search)
+  const json = parseJson(text)
+  return status === 200 && isResponseOf(route, json) ? json : undefined
 }
 
 async function request(url: string, route: string, init: RemoteRequest = {}): Promise<Reply> {
@@ -100,7 +103,7 @@ async function request(url: string, route: string, init: RemoteRequest = {}): Pr
 }
 
 function notCairn(status: number, url: string): Finding {
-  const [message = '', advice = ''] = errorMessage(foreignResponseError(status, url)).split('. ')
+  const { message, advice } = describeForeignResponse(status, url)
   return fail('http', message, `${advice}.`)
 }
 
@@ -146,8 +149,8 @@ function checkReadiness({ status, text }: Reply): Finding {
   return problems === '' ? ok('ready', 'the server is ready') : warn('ready', problems, advice)
 }
 
-function checkKey(url: string, { name, isOpen }: Unvalidated<Me>): Finding {
-  if (isOpen === true) return ok('credentials', 'authentication is disabled')
+function checkKey(url: string, { name, isOpen }: Me): Finding {
+  if (isOpen) return ok('credentials', 'authentication is disabled')
   if (typeof name === 'string') return ok('credentials', `authenticated as ${name}`)
   if (new URL(url).password === '') {
     const advice = 'Clients need credentials. To check some, set CAIRN_KEY or use --username.'
@@ -178,12 +181,13 @@ async function checkLogin(url: string, login: NonNullable<DoctorArgs['login']>):
   return fail('credentials', `${login.username} cannot log in (HTTP ${status})`, advice)
 }
 
-async function checkMembers(url: string, me: Unvalidated<Me>): Promise<readonly Finding[]> {
-  const findings =
-    me.isAdmin === true
-      ? checkCluster(await getJson<ClusterResponse>(url, '/cairn/v1/cluster'))
-      : [skip('members', 'only an administrator can see the members')]
-  if (me.canSave !== false || findings.some(({ status }) => status === 'fail')) return findings
+async function checkMembers(url: string, me: Me): Promise<readonly Finding[]> {
+  const cluster = me.isAdmin ? await getJson(url, 'GET /cluster') : undefined
+  const cause = me.isAdmin
+    ? 'the server did not list the members'
+    : 'only an administrator can see the members'
+  const findings = cluster ? checkCluster(cluster) : [skip('members', cause)]
+  if (me.canSave || findings.some(({ status }) => status === 'fail')) return findings
   const cannotWrite = fail(
     'members',
     'the cluster has no quorum, or etcd rejects writes',

@@ -1,6 +1,4 @@
-import type { ForwardingResponse, ForwardRouteJson } from '../../../api/dns.ts'
 import { findMixedListWarning } from '../../../core/dns/forward/mixed-list.ts'
-import { asObjects, asStrings } from '../../../kernel/json.ts'
 import { warn, type Finding } from './finding.ts'
 import { getJson } from './server-checks.ts'
 
@@ -10,11 +8,9 @@ const ORDER_ADVICE =
 
 /** Warns of upstream servers that are not equivalent. Only administrators can see them. */
 export async function checkUpstreams(url: string): Promise<readonly Finding[]> {
-  const status = await getJson<ForwardingResponse>(url, '/cairn/v1/dns/forwarding').catch(
-    () => undefined,
-  )
-  return asObjects<ForwardRouteJson>(status?.routes).flatMap(({ preferred }) => {
-    const mixed = findMixedListWarning(asStrings(preferred))
+  const status = await getJson(url, 'GET /dns/forwarding').catch(() => undefined)
+  return (status?.routes ?? []).flatMap(({ preferred }) => {
+    const mixed = findMixedListWarning(preferred ?? [])
     return mixed === undefined ? [] : [warn('upstream', mixed, ORDER_ADVICE)]
   })
 }

@@ -1,14 +1,15 @@
-import type { HostListResponse } from '../../../api/hosts.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { fetchNamespaceLabels } from '../namespace-lookup.ts'
 import { describeState } from '../services/instance-state.ts'
 import type { HostArgs } from './usage.ts'
-import { fetchHost, LIMIT, namesAtRiskOf, type Host } from './host-state.ts'
+import { fetchHost, LIMIT } from './host-state.ts'
 import { drainHost, undrainHost } from './drain.ts'
+import type { Host } from '../../remote/host-instances.ts'
+import { namesAtRiskOf } from '../../remote/old-servers/fallbacks.ts'
+import type { HostAddressJson, HostInstanceJson } from '../../../api/hosts.ts'
 
 /** Runs `cairn host`, and returns the exit code. */
 export function runHost(args: HostArgs, context: ClientCommandContext): Promise<number> {
@@ -19,26 +20,24 @@ async function list(
   { positionals: [search = ''], output }: HostArgs,
   context: ClientCommandContext,
 ): Promise<number> {
-  const { count, hosts } = asObject<HostListResponse>(
-    await getCairnApi(context.url, 'hosts', { search, limit: LIMIT }),
-  )
+  const { count, hosts } = await callRoute(context.url, 'GET /hosts', { search, limit: LIMIT })
   const { compare } = new Intl.Collator('en', { numeric: true })
-  const rows = asObjects<HostListResponse['hosts'][number]>(hosts).map((host) => {
-    const healthy = Number(host.well)
-    const unhealthy = Number(host.unhealthy)
+  const rows = hosts.map((host) => {
+    const healthy = host.well
+    const { unhealthy } = host
     // JSON and YAML keep their released meaning, in which a host's drain counts as disabled.
-    const offDrained = output === 'table' ? Number(host.offDrained ?? 0) : 0
-    const drained = Number(host.draining) + offDrained
+    const offDrained = output === 'table' ? (host.offDrained ?? 0) : 0
+    const drained = host.draining + offDrained
     const idle = output === 'table' && (drained > 0 || host.isKept === true) ? 'drained' : 'stopped'
     const [ifUp, ifOut] = unhealthy > 0 ? ['degraded', 'down'] : ['ok', idle]
     const status = healthy > 0 ? ifUp : ifOut
     return {
-      host: asString(host.ip),
+      host: host.ip,
       status,
       healthy,
       unhealthy,
       drained,
-      disabled: Number(host.off) - offDrained,
+      disabled: host.off - offDrained,
     }
   })
   context.write(
@@ -49,8 +48,8 @@ async function list(
   )
   if (rows.length === 0 && output === 'table')
     context.writeStderr('no hosts found; for DNS names, see cairn record list\n')
-  if (rows.length < Number(count))
-    warn(context, `showing ${rows.length} of ${Number(count)} hosts; add part of an address`)
+  if (rows.length < count)
+    warn(context, `showing ${rows.length} of ${count} hosts; add part of an address`)
   return 0
 }
 
@@ -60,15 +59,15 @@ async function show(
 ): Promise<number> {
   const { instances, kept, rules } = await fetchHost(args, url)
   const labelOf = await fetchNamespaceLabels(url)
-  const rows = [...instances, ...kept].map((instance) => ({
-    service: asString(instance.name),
-    status: kept.includes(instance) ? 'drained, not registered' : describeState(instance),
-    port: Number(instance.port),
-    role: asString(instance.role),
-    cluster: asString(instance.cluster),
-    group: asString(instance.group),
-    namespace: labelOf(asString(instance.namespace)),
-    note: namesAtRiskOf(instance).length > 0 ? 'only healthy host' : '',
+  const rows = [...instances, ...kept].map((instance: HostInstanceJson | HostAddressJson) => ({
+    service: instance.name,
+    status: 'state' in instance ? describeState(instance) : 'drained, not registered',
+    port: instance.port,
+    role: ('state' in instance && instance.role) || '',
+    cluster: instance.cluster,
+    group: instance.group,
+    namespace: labelOf(instance.namespace),
+    note: 'state' in instance && namesAtRiskOf(instance).length > 0 ? 'only healthy host' : '',
   }))
   write(
     args.output === 'table'
@@ -80,11 +79,7 @@ async function show(
 }
 
 function describeRule({ by, until, services }: Host['rules'][number]): string {
-  const patterns = asObjects(services).map(({ namespace, group, name }) =>
-    [namespace, group, name].map(asString).join(':'),
-  )
+  const patterns = services.map(({ namespace, group, name }) => [namespace, group, name].join(':'))
   const scope = patterns.includes('*:*:*') ? '' : ` of ${patterns.join(', ')}`
-  return sanitizeForTerminal(
-    `new instances${scope} are drained until ${asString(until)} (--keep, by ${asString(by)})`,
-  )
+  return sanitizeForTerminal(`new instances${scope} are drained until ${until} (--keep, by ${by})`)
 }

@@ -1,31 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { WholeHostDrainResponse, HostDrainResultJson } from '../../../api/hosts.ts'
+import type { HostInstanceJson, HostAddressJson, HostDrainResultJson } from '../../../api/hosts.ts'
 import { CairnError, errorMessage, invalid, ERROR_CODES } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
-import { getCairnApi, callCairnApi, type Form } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { ChangeReport, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { describeCommandFailure } from '../exit-codes.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
-import { nameOf, type HostInstance } from '../services/host-instance.ts'
+import { nameOf } from '../services/host-instance.ts'
 import { confirmOutages, describeImpact } from '../services/impact.ts'
 import type { HostArgs } from './usage.ts'
-import type { Me, VisibleNamespace } from '../../../api/administration.ts'
 import { isOn } from '../flags.ts'
-import {
-  fetchHost,
-  hasOtherDrain,
-  idOf,
-  isHostDrained,
-  isOnline,
-  namesAtRiskOf,
-  type Host,
-  type HostOutcome,
-} from './host-state.ts'
-import { drainEach, undrainEach } from './old-servers.ts'
+import { fetchHost } from './host-state.ts'
 import { reportMissedInstances } from './other-names.ts'
 import { confirmDrain, confirmRoutedDrain, describeExpiry } from '../services/confirm-drain.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
+import { drainEach, undrainEach } from '../../remote/old-servers/host-drain.ts'
+import {
+  type HostOutcome,
+  type Host,
+  hasOtherDrain,
+  isHostDrained,
+  isOnline,
+  idOf,
+} from '../../remote/host-instances.ts'
+import { namesAtRiskOf } from '../../remote/old-servers/fallbacks.ts'
 
 const MIXED_WARNING =
   'a server may run a version before 0.7.0, where other writes can undo a drain, and --keep ' +
@@ -55,7 +53,7 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
   })
   const isKept = outcome.isRuleChanged === true
   const drained = outcome.instances.filter(
-    (one) => one.changed === true || (isKept && one.isEphemeral === true && !one.error),
+    (one) => one.changed || (isKept && one.isEphemeral && !one.error),
   )
   reportChanges(args, context, host, {
     instances: drained,
@@ -75,7 +73,7 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
   const subject = isWhole ? 'the host' : 'that part of the host'
   if (exitCode !== 0) return exitCode
   if (missed[0] !== undefined && isOn(args.flags, 'wait')) throw notDrainedError(missed[0])
-  const clearInMs = Number(outcome.clearInMs ?? 0)
+  const clearInMs = outcome.clearInMs ?? 0
   if (host.instances.length === 0) {
     warn(
       context,
@@ -89,13 +87,13 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
   return 0
 }
 
-function notDrainedError(instance: HostInstance): CairnError {
+function notDrainedError(instance: HostInstanceJson): CairnError {
   const detail =
     instance.drain === null ? '; DNS may return it' : ' with its host; clients may still get it'
   return new CairnError('conflict', `${nameOf(instance)} is not drained${detail}`)
 }
 
-function importsOf({ instances }: Host): readonly HostInstance[] {
+function importsOf({ instances }: Host): readonly HostInstanceJson[] {
   return instances.filter(({ copiedFrom }) => copiedFrom !== undefined)
 }
 
@@ -112,7 +110,7 @@ async function waitForDrain(
     coversNacos: true,
     includes: (row) => ids.has(idOf(row)),
   })
-  await sleep(Number(clearInMs ?? 0))
+  await sleep(clearInMs ?? 0)
   const host = await fetchHost(args, context.url, true)
   const back = host.instances.find((instance) => instance.drain === null && isOnline(instance))
   if (back !== undefined) throw notDrainedError(back)
@@ -135,10 +133,10 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   const listed = new Set([...outcome.instances, ...kept].map(idOf))
   const released = before.kept.filter((one) => !listed.has(idOf(one)))
   reportChanges(args, context, before, {
-    instances: [...outcome.instances.filter(({ changed }) => changed === true), ...released],
+    instances: [...outcome.instances.filter(({ changed }) => changed), ...released],
     describe: (one) =>
       `${ids.has(idOf(one)) ? 'ended the host drain of' : 'undrained'} ${nameOf(one)}`,
-    rule: outcome.isRuleChanged === true ? `ended --keep for ${ip}` : undefined,
+    rule: outcome.isRuleChanged ? `ended --keep for ${ip}` : undefined,
   })
   for (const instance of stillOut.filter((one) => !isHostDrained(one))) {
     const reason =
@@ -148,23 +146,20 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
     warn(context, `${nameOf(instance)} ${reason}`)
   }
   // Without a quorum, the list itself may lack an address.
-  if (outcome.mayBeKept === true || asObject<Me>(await getCairnApi(url, 'me')).canSave === false) {
+  if (outcome.mayBeKept === true || !(await callRoute(url, 'GET /me')).canSave) {
     const risk = 'a drain with --keep may remain, because the server cannot reach a quorum'
     warn(context, `${risk}; repeat this command when the quorum is back`)
   } else {
     for (const { by } of rules)
-      warn(
-        context,
-        `the --keep of ${asString(by)} stays, because it covers more than you may write`,
-      )
+      warn(context, `the --keep of ${by} stays, because it covers more than you may write`)
   }
   await checkCoverage(context)
   return reportFailures(outcome, context)
 }
 
 interface HostChanges {
-  readonly instances: readonly HostInstance[]
-  readonly describe: (instance: HostInstance) => string
+  readonly instances: readonly HostAddressJson[]
+  readonly describe: (instance: HostAddressJson) => string
   readonly rule: string | undefined
 }
 
@@ -196,12 +191,10 @@ async function send(
   onOldServer: () => Promise<HostOutcome>,
 ): Promise<HostOutcome> {
   try {
-    const response = asObject<WholeHostDrainResponse>(
-      await callCairnApi(url, method, 'hosts/drain', form),
-    )
+    const response = await callRoute(url, `${method} /hosts/drain`, form)
     return {
       ...response,
-      instances: asObjects<HostDrainResultJson>(response.instances).map(readResult),
+      instances: response.instances.map(readResult),
     }
   } catch (error) {
     if (error instanceof MissingRouteError) return onOldServer()
@@ -209,11 +202,11 @@ async function send(
   }
 }
 
-function readResult(row: Unvalidated<HostDrainResultJson>): Unvalidated<HostDrainResultJson> {
+function readResult(row: HostDrainResultJson): HostDrainResultJson {
   if (row.error === undefined) return row
-  const { code, message } = asObject<HostDrainResultJson['error']>(row.error)
+  const { code, message } = row.error
   const known = ERROR_CODES.find((one) => one === code) ?? 'internal'
-  return { ...row, error: new CairnError(known, asString(message)) }
+  return { ...row, error: new CairnError(known, message) }
 }
 
 /** Prints the instances that could not be changed. Returns the exit code of the first, or 0. */
@@ -226,9 +219,9 @@ function reportFailures({ instances }: HostOutcome, { writeStderr }: ClientComma
 
 /** Returns true if the caller sees every instance. Otherwise, warns of what it does see. */
 async function checkCoverage(context: ClientCommandContext): Promise<boolean> {
-  const { isAdmin, namespaces } = asObject<Me>(await getCairnApi(context.url, 'me'))
-  if (isAdmin === true) return true
-  const ids = asObjects<VisibleNamespace>(namespaces).map(({ id }) => asString(id) || 'public')
+  const { isAdmin, namespaces } = await callRoute(context.url, 'GET /me')
+  if (isAdmin) return true
+  const ids = namespaces.map(({ id }) => id || 'public')
   warn(context, `this covers only what you may read in ${ids.join(', ')}; the host may have more`)
   return false
 }

@@ -2,22 +2,21 @@
 import { isIP } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { HostResolver } from '../../../adapters/resolver/host-resolver.ts'
-import type { AnswerRecordJson } from '../../../api/dns.ts'
-import type { HostListResponse } from '../../../api/hosts.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
-import { nameOf, type HostInstance } from '../services/host-instance.ts'
+import { nameOf } from '../services/host-instance.ts'
 import { requestExplanation } from '../services/lookups.ts'
-import { fetchHost, isHostDrained, isOnline, LIMIT } from './host-state.ts'
+import { fetchHost, LIMIT } from './host-state.ts'
 import type { HostArgs } from './usage.ts'
+import { isHostDrained, isOnline } from '../../remote/host-instances.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+import type { HostInstanceJson } from '../../../api/hosts.ts'
 
 const LOOKUPS_MAX = 100
 /** The most unresolved names that a message lists. */
@@ -30,13 +29,13 @@ const NAMES_MAX = 5
 export async function reportMissedInstances(
   args: HostArgs,
   context: ClientCommandContext,
-): Promise<readonly HostInstance[]> {
+): Promise<readonly HostInstanceJson[]> {
   const host = canonicalHost(args.positionals[0] ?? '')
   const flags = {
     keep: isOn(args.flags, 'keep') || undefined,
     wait: isOn(args.flags, 'wait') || undefined,
   }
-  const missed: HostInstance[] = []
+  const missed: HostInstanceJson[] = []
   for (const other of await findOtherNames(host, context)) {
     const { instances } = await fetchHost({ ...args, positionals: [other] }, context.url, true)
     const inTraffic = instances.filter((one) => isOnline(one) && !isHostDrained(one))
@@ -54,9 +53,9 @@ async function findOtherNames(
   host: string,
   { url, writeStderr }: ClientCommandContext,
 ): Promise<readonly string[]> {
-  const list = asObject<HostListResponse>(await getCairnApi(url, 'hosts', { limit: LIMIT }))
-  const hosts = asObjects<HostListResponse['hosts'][number]>(list.hosts)
-  const others = hosts.map(({ ip }) => asString(ip)).filter((other) => other !== host)
+  const list = await callRoute(url, 'GET /hosts', { limit: LIMIT })
+  const { hosts } = list
+  const others = hosts.map(({ ip }) => ip).filter((other) => other !== host)
   if (others.length === 0) return []
   const addresses = await resolveAll([host, ...others], url)
   const unknown = [...addresses].flatMap(([name, found]) => (found.length === 0 ? [name] : []))
@@ -65,7 +64,7 @@ async function findOtherNames(
     const names = sanitizeForTerminal(unknown.slice(0, NAMES_MAX).join(', ')) + more
     writeStderr(`cannot resolve ${names}; drain every name and address that this host has\n`)
   }
-  if (hosts.length < Number(list.count))
+  if (hosts.length < list.count)
     writeStderr(`only ${hosts.length} hosts were searched for other names of this host\n`)
   const own = new Set(addresses.get(host))
   return others.filter((other) => addresses.get(other)?.some((address) => own.has(address)))
@@ -108,7 +107,7 @@ async function askServer(name: string, url: string): Promise<readonly string[]> 
     ),
   )
   return explanations
-    .flatMap((explanation) => asObjects<AnswerRecordJson>(explanation?.answer))
-    .map(({ data }) => canonicalHost(asString(data)))
+    .flatMap((explanation) => explanation?.answer ?? [])
+    .map(({ data }) => canonicalHost(data))
     .filter((data) => isIP(data) !== 0)
 }

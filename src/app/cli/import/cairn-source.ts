@@ -1,11 +1,13 @@
-import type { VisibleNamespace, Me } from '../../../api/administration.ts'
-import type { ServiceChecksResponse, InstanceJson, ServiceResponse } from '../../../api/services.ts'
+import type { ServiceChecksResponse } from '../../../api/services.ts'
+import type { Responses } from '../../remote/old-servers/responses.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject } from '../../../kernel/json.ts'
 import type { RemoteServiceName } from '../../remote/nacos-forms.ts'
 import { undefinedIfNotFound, type NacosHttpReader } from '../../remote/nacos-http.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawCheck } from '../services/check-spec.ts'
+import { isResponseOf, splitRoute, type Route } from '../../remote/routes.ts'
+import type { Form } from '../../remote/api-client.ts'
 
 /** The check options that Nacos' API carries, by check type. */
 const NACOS_OPTIONS: ReadonlyMap<unknown, readonly string[]> = new Map([
@@ -25,15 +27,11 @@ export async function checkCopyable(
   source: NacosHttpReader,
   name: RemoteServiceName,
 ): Promise<void> {
-  const read = (path: string): Promise<unknown> =>
-    source.read(`/cairn/v1/${path}`, { ...name }).catch(undefinedIfNotFound)
-  const checks = asObject<ServiceChecksResponse>(await read('service/checks'))
-  if ((checks.check ?? null) !== null) throw cannotCopy("the service's health check")
-  if (!asObjects(checks.clusters).every(isNacosCheck)) throw cannotCopy("a cluster's health check")
-  const { instances } = asObject<ServiceResponse>(await read('service'))
-  const stored = asObjects<InstanceJson>(instances).filter(
-    ({ isEphemeral }) => isEphemeral === false,
-  )
+  const checks = await readRoute(source, 'GET /service/checks', { ...name })
+  if (checks?.check) throw cannotCopy("the service's health check")
+  if (checks && !checks.clusters.every(isNacosCheck)) throw cannotCopy("a cluster's health check")
+  const service = await readRoute(source, 'GET /service', { ...name })
+  const stored = service?.instances.filter(({ isEphemeral }) => !isEphemeral) ?? []
   if (stored.some(({ state }) => state === 'draining')) throw cannotCopy('the drain of an instance')
   if (stored.some(({ reason }) => reason === 'pending')) throw cannotCopy('a pending instance')
 }
@@ -43,11 +41,9 @@ export async function findAliasWarnings(
   source: NacosHttpReader,
   ids: readonly string[],
 ): Promise<readonly string[]> {
-  const { namespaces } = asObject<Me>(
-    await source.read('/cairn/v1/me', {}).catch(undefinedIfNotFound),
-  )
-  return asObjects<VisibleNamespace>(namespaces)
-    .map(({ id, dnsLabel }) => [asString(id), asString(dnsLabel)] as const)
+  const me = await readRoute(source, 'GET /me', {})
+  return (me?.namespaces ?? [])
+    .map(({ id, dnsLabel }) => [id, dnsLabel ?? ''] as const)
     .filter(([id, alias]) => alias !== '' && ids.includes(id))
     .map(
       ([id, alias]) =>
@@ -55,13 +51,20 @@ export async function findAliasWarnings(
     )
 }
 
-function isNacosCheck({
-  check,
-  hasPassword,
-}: Unvalidated<ServiceChecksResponse['clusters'][number]>): boolean {
+/** Returns undefined if the source lacks the route or its subject. */
+async function readRoute<Name extends Route>(
+  source: NacosHttpReader,
+  route: Name,
+  query: Form,
+): Promise<Responses[Name] | undefined> {
+  const json = await source.read(splitRoute(route).path, query).catch(undefinedIfNotFound)
+  return isResponseOf(route, json) ? json : undefined
+}
+
+function isNacosCheck({ check, hasPassword }: ServiceChecksResponse['clusters'][number]): boolean {
   const { type, ...options } = asObject<RawCheck>(check)
   const known = NACOS_OPTIONS.get(type)
-  if (known === undefined || hasPassword === true) return false
+  if (known === undefined || hasPassword) return false
   const { status = 200 } = options
   return typeof status === 'number' && Object.keys(options).every((key) => known.includes(key))
 }

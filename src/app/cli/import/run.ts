@@ -7,7 +7,6 @@ import { CairnError, invalid, errorMessage } from '../../../kernel/errors.ts'
 import { errorWithAdvice, userName, type Form } from '../../remote/api-client.ts'
 import { readBytes } from '../config/files.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { failFast, isCipherId, type QueryContent } from '../../remote/encrypted-configs.ts'
 import {
   withoutPassword,
@@ -42,6 +41,7 @@ import {
   warnOfServiceSurplus,
 } from './surplus.ts'
 import { checkCopyable, findAliasWarnings } from './cairn-source.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /** The number of items that are compared and written concurrently. */
 const CONCURRENCY = 8

@@ -1,5 +1,5 @@
 import { verifyPassword } from '../../../adapters/passwords/hashes.ts'
-import { asObjects, asObject, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject, asString } from '../../../kernel/json.ts'
 import type { User } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { actionOf, parseRight, resourceOf } from '../../../core/auth/permissions.ts'
@@ -59,7 +59,7 @@ export async function copyUsers(
     lists.set(kind, listed)
   }
   const copier = new AccountCopier(to, report, {
-    users: asObjects<User>(await to.readOwn('users')),
+    users: await to.call('GET /users'),
     permissions: await listAll(to, 'permissions'),
     sourceUsers: new Set(lists.get('users')?.map(({ username }) => asString(username))),
     sourceRoles: new Set([...lists.values()].flat().map(({ role }) => asString(role))),
@@ -82,7 +82,7 @@ export async function copyUsers(
 
 interface InitialState {
   /** The users and permissions of Cairn before the import. */
-  readonly users: readonly Unvalidated<User>[]
+  readonly users: readonly User[]
   readonly permissions: readonly RawAuthRecord[]
   /** The names of all users and roles in Nacos. */
   readonly sourceUsers: ReadonlySet<string>
@@ -94,7 +94,7 @@ class AccountCopier {
   readonly #to: NacosHttpSession
   readonly #report: ImportReport
   readonly #initial: InitialState
-  readonly #users: ReadonlyMap<string, Unvalidated<User>>
+  readonly #users: ReadonlyMap<string, User>
   readonly #permissions: ReadonlySet<string>
   /** The roles and permissions found in Nacos so far, as Cairn names them. */
   readonly #seenRoles = new Set<string>()
@@ -106,7 +106,7 @@ class AccountCopier {
     this.#to = to
     this.#report = report
     this.#initial = initial
-    this.#users = new Map(initial.users.map((user) => [asString(user.name), user]))
+    this.#users = new Map(initial.users.map((user) => [user.name, user]))
     this.#permissions = new Set(initial.permissions.map((item) => nameOf('permissions', item)))
     warnOfLdapPasswords(initial.users, report)
   }
@@ -135,7 +135,7 @@ class AccountCopier {
       return 'skipped'
     }
     const existing = this.#users.get(username)
-    const held = asStrings(existing?.roles)
+    const held = existing?.roles ?? []
     const shownRole = role === NACOS_ADMIN_ROLE ? ADMIN_ROLE : role
     this.#seenAssignments.add(`${shownRole} ${username}`)
     if (held.includes(shownRole)) return 'same'
@@ -161,7 +161,7 @@ class AccountCopier {
     const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
     // Cairn's own API also accepts a permission for a role that currently has no users.
     if (!exists) {
-      await this.#to.postCairn('roles/rights', form)
+      await this.#to.call('POST /roles/rights', form)
       this.#warnOfOtherHolders(role, `${form.resource} ${form.action}`)
     }
     this.#seenPermissions.add(name)
@@ -176,7 +176,7 @@ class AccountCopier {
         this.#report.warnOfSurplus(`imported user ${name}`, formatCommand('user delete', [name]))
         continue
       }
-      for (const role of asStrings(roles)) {
+      for (const role of roles) {
         if (this.#seenAssignments.has(`${role} ${name}`)) continue
         const command = formatCommand('role revoke', [name, role])
         this.#report.warnOfSurplus(`role ${role} of user ${name}`, command)
@@ -187,7 +187,7 @@ class AccountCopier {
   /** Warns about each permission that only Cairn has, in a role of Nacos or of an imported user. */
   warnOfExtraPermissions(): void {
     const imported = this.#initial.users.filter((user) => user.imported === true)
-    const roles = this.#seenRoles.union(new Set(imported.flatMap((user) => asStrings(user.roles))))
+    const roles = this.#seenRoles.union(new Set(imported.flatMap((user) => user.roles)))
     for (const item of this.#initial.permissions) {
       const role = asString(item.role)
       const name = nameOf('permissions', item)
@@ -200,7 +200,7 @@ class AccountCopier {
   /** Warns if a new permission of `role` reaches users that have the role only in Cairn. */
   #warnOfOtherHolders(role: string, permission: string): void {
     const holders = [...this.#users].flatMap(([name, user]) => {
-      if (!asStrings(user.roles).includes(role)) return []
+      if (!user.roles.includes(role)) return []
       return isNative(user) || !this.#seenAssignments.has(`${role} ${name}`) ? [name] : []
     })
     if (holders.length === 0) return
@@ -230,8 +230,8 @@ function checkUserName(name: string): string {
 }
 
 /** Returns true for a user with credentials that did not come from an import. */
-function isNative({ imported, password, keys }: Unvalidated<User>): boolean {
-  return imported !== true && (password === true || asObjects(keys).length > 0)
+function isNative({ imported, password, keys }: User): boolean {
+  return imported !== true && (password || keys.length > 0)
 }
 
 async function createUser(
@@ -242,7 +242,7 @@ async function createUser(
 ): Promise<void> {
   const isLdap = username.startsWith(LDAP_PREFIX)
   const hash = isLdap ? '' : sourceHash
-  await to.postCairn('users', { username, hash, imported: 'true' })
+  await to.call('POST /users', { username, hash, imported: 'true' })
   const command = formatCommand('user set', [username], { password: true })
   if (hash === '') {
     const why = isLdap ? 'Cairn does not support LDAP' : 'Nacos did not return its hash'
@@ -253,10 +253,10 @@ async function createUser(
 }
 
 /** Warns if an imported user's password may have been changed in Nacos since its import. */
-function warnOfNewPassword(user: Unvalidated<User>, hash: string, report: ImportReport): void {
+function warnOfNewPassword(user: User, hash: string, report: ImportReport): void {
   const salt = bcryptSaltOf(hash)
   if (salt === undefined || salt === user.importedSalt) return
-  const name = asString(user.name)
+  const { name } = user
   const command = formatCommand('user set', [name], { password: true })
   const change = user.importedSalt === undefined ? 'may have' : 'has'
   report.warn(
@@ -269,10 +269,10 @@ function warnOfNewPassword(user: Unvalidated<User>, hash: string, report: Import
  * Warns about each LDAP user that already has a password in Cairn. That password may be Nacos'
  * default, because earlier Cairn releases imported it.
  */
-function warnOfLdapPasswords(users: readonly Unvalidated<User>[], report: ImportReport): void {
+function warnOfLdapPasswords(users: readonly User[], report: ImportReport): void {
   for (const user of users) {
-    const name = asString(user.name)
-    if (!name.startsWith(LDAP_PREFIX) || user.password !== true) continue
+    const { name } = user
+    if (!name.startsWith(LDAP_PREFIX) || !user.password) continue
     report.warn(
       `user ${name} may have the default password of Nacos from an earlier import. ` +
         `Unless you have changed it, do so: ` +

@@ -1,12 +1,7 @@
-import type { Me, NamespaceAliasResponse, VisibleNamespace } from '../../../api/administration.ts'
+import type { NamespaceAliasResponse } from '../../../api/administration.ts'
 import { CairnError, invalid, hasCode } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import {
-  callCairnApi,
-  callNacosApi,
-  fetchVisibleNamespaces,
-  getCairnApi,
-} from '../../remote/api-client.ts'
+import { asObject, asString } from '../../../kernel/json.ts'
+import { callRoute, callNacosApi, fetchVisibleNamespaces } from '../../remote/api-client.ts'
 import {
   ChangeReport,
   confirm,
@@ -142,7 +137,7 @@ async function update(
     )
   }
   if (strict !== undefined) {
-    await callCairnApi(url, 'PUT', 'namespace/strict', { namespaceId, value: strict })
+    await callRoute(url, 'PUT /namespace/strict', { namespaceId, value: strict })
     report.add(describeChange('strict', String(before.strict), strict))
   }
   return report.finish()
@@ -153,10 +148,8 @@ async function putAlias(
   namespaceId: string,
   alias: string,
 ): Promise<Omit<NamespaceAliasResponse, 'namespace'>> {
-  const response = asObject<NamespaceAliasResponse>(
-    await callCairnApi(url, 'PUT', 'namespace/alias', { namespaceId, alias }),
-  )
-  return { alias: asString(response.alias), changed: response.changed === true }
+  const response = await callRoute(url, 'PUT /namespace/alias', { namespaceId, alias })
+  return { alias: response.alias, changed: response.changed }
 }
 
 async function requireNamespace(
@@ -166,13 +159,13 @@ async function requireNamespace(
   const found = await findNamespace(url, await resolveNamespace({ url, writeStderr }, name))
   if (found !== undefined) return found
   // The server denies this request unless the caller sees all namespaces.
-  await getCairnApi(url, 'namespaces')
+  await callRoute(url, 'GET /namespaces')
   throw notFoundError('namespace', name)
 }
 
 async function findNamespace(url: string, id: string): Promise<NamespaceInfo | undefined> {
-  const { namespaces } = asObject<Me>(await getCairnApi(url, 'me'))
-  const found = asObjects<VisibleNamespace>(namespaces).find((other) => other.id === id)
+  const { namespaces } = await callRoute(url, 'GET /me')
+  const found = namespaces.find((other) => other.id === id)
   if (found === undefined) return undefined
   const stored = await callNacosApi(url, 'GET', ROUTE, { namespaceId: id }).catch(
     (error: unknown) => {
@@ -180,13 +173,13 @@ async function findNamespace(url: string, id: string): Promise<NamespaceInfo | u
     },
   )
   return {
-    name: asString(found.name),
+    name: found.name,
     id,
     description: asString(asObject<RawNamespace>(stored).namespaceDesc),
-    alias: asString(found.dnsAlias),
-    strict: found.isStrict === true,
-    services: Number(found.services),
-    configs: Number(found.configs),
+    alias: found.dnsAlias ?? '',
+    strict: found.isStrict,
+    services: found.services,
+    configs: found.configs,
     isDeclared: stored !== undefined,
   }
 }

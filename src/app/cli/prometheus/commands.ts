@@ -1,9 +1,6 @@
-import type { NewKeyResponse, User } from '../../../api/administration.ts'
-import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
 import { METRICS_ROLE } from '../../../core/auth/roles.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { renderRules } from './rules.ts'
@@ -39,12 +36,10 @@ function quote(text: string): string {
 
 /** Returns the lines of a scrape job that say where the metrics are. */
 async function describeTargets({ url, writeStderr }: Context): Promise<readonly string[]> {
-  const { httpAddresses, members, requiresTls } = asObject<ClusterResponse>(
-    await getCairnApi(url, 'cluster'),
-  )
+  const { httpAddresses, members, requiresTls } = await callRoute(url, 'GET /cluster')
   if (httpAddresses === undefined)
     throw new CairnError('unavailable', 'the server must run Cairn 0.4.0 or later')
-  const servers = Object.entries(asObject(httpAddresses)).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  const servers = Object.entries(httpAddresses).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const { protocol, host, pathname } = routeUrl(url, '/metrics')
   // This command's own connection may be exempt from required TLS, like a target on loopback.
   const isLocal = servers.length === 0 && /^(?:127\.|\[::1\]|localhost\b)/.test(host)
@@ -53,11 +48,11 @@ async function describeTargets({ url, writeStderr }: Context): Promise<readonly 
     const path = `metrics_path: ${quote(pathname)}`
     return [scheme, path, 'static_configs:', `  - targets: [${quote(host)}]`]
   }
-  if (asObjects<MemberJson>(members).some(({ server }) => server === 'DOWN'))
+  if (members.some(({ server }) => server === 'DOWN'))
     writeStderr('warning: a member is unreachable, so its port in the job may be wrong\n')
   // With its name as the instance, a member is called the same in all alerts and panels.
   const configs = servers.flatMap(([name, address]) => [
-    `  - targets: [${quote(asString(address))}]`,
+    `  - targets: [${quote(address)}]`,
     `    labels: { instance: ${quote(name)} }`,
   ])
   return [scheme, 'static_configs:', ...configs]
@@ -66,17 +61,17 @@ async function describeTargets({ url, writeStderr }: Context): Promise<readonly 
 /** Creates an API key that may read only metrics, and its user if necessary. */
 async function createKey(username: string, job: string, context: Context): Promise<string> {
   const { url, writeStderr } = context
-  const users = asObjects<User>(await getCairnApi(url, 'users'))
+  const users = await callRoute(url, 'GET /users')
   const user = users.find(({ name }) => name === username)
   if (user === undefined) {
-    await callCairnApi(url, 'POST', 'users', { username, password: '', role: METRICS_ROLE })
-  } else if (asStrings(user.roles).join() !== METRICS_ROLE) {
+    await callRoute(url, 'POST /users', { username, password: '', role: METRICS_ROLE })
+  } else if (user.roles.join() !== METRICS_ROLE) {
     const advice = 'Choose another user with --user NAME'
     throw new CairnError('conflict', `user ${username} must have only the role metrics. ${advice}`)
   }
   const form = { username, desc: `Prometheus job ${job}` }
-  const { key } = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
-  const older = asObjects(user?.keys).length > 0 ? '. Its older keys stay valid' : ''
+  const { key } = await callRoute(url, 'POST /users/keys', form)
+  const older = (user?.keys ?? []).length > 0 ? '. Its older keys stay valid' : ''
   writeStderr(`created an API key for ${username}, which may read only metrics${older}\n`)
-  return asString(key)
+  return key
 }

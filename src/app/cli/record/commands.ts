@@ -1,17 +1,10 @@
 import { isIP } from 'node:net'
-import type {
-  PastRecordChangeJson,
-  RecordExportResponse,
-  RecordHistoryResponse,
-  RecordListResponse,
-  RecordSetJson,
-} from '../../../api/records.ts'
+import type { RecordSetJson } from '../../../api/records.ts'
 import { typeNumber } from '../../../core/dns/rdata/type-names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
@@ -19,14 +12,12 @@ import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { printHints } from './hints.ts'
 import { formatHostsFile } from './hosts-file.ts'
 import { importFile } from './import.ts'
-import { listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { reportOutcome, sendChange } from './report.ts'
 import { askUpstream, warnOfUnknownTarget } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 
-type RawSet = Unvalidated<RecordSetJson>
-
 /** The types that a new record outside zones is most likely to hide. */
-const COMMON_TYPES = ['A', 'AAAA', 'MX', 'TXT']
+const COMMON_TYPES = ['A /AAAA', 'MX', 'TXT'] as const
 const SOURCE_NOTES: Readonly<Record<string, string>> = {
   file: 'zone file, read-only',
   derived: 'generated',
@@ -38,48 +29,48 @@ export function runRecord(args: RecordArgs, context: ClientCommandContext): Prom
   return { list, show, history, export: exportRecords, ...changes }[args.verb](args, context)
 }
 
-async function fetchSets(url: string, filter: Form): Promise<readonly RawSet[]> {
-  let all: readonly RawSet[] = []
+async function fetchSets(url: string, filter: Form): Promise<readonly RecordSetJson[]> {
+  let all: readonly RecordSetJson[] = []
   for (let after = ''; ;) {
     const query = { ...filter, after, limit: '10000' }
-    const { records, next } = asObject<RecordListResponse>(await getCairnApi(url, 'records', query))
-    all = all.concat(asObjects<RecordSetJson>(records))
-    after = asString(next)
+    const { records, next } = await callRoute(url, 'GET /records', query)
+    all = all.concat(records)
+    after = next ?? ''
     if (after === '') return all
   }
 }
 
-function formatSets(sets: readonly RawSet[], { output }: RecordArgs): string {
+function formatSets(sets: readonly RecordSetJson[], { output }: RecordArgs): string {
   const rows = sets.flatMap((set) =>
-    asStrings(set.values).map((value) => toRow(set, value, output === 'table')),
+    set.values.map((value) => toRow(set, value, output === 'table')),
   )
   return formatRows(rows, output)
 }
 
-function toRow(set: RawSet, value: string, isTable: boolean): OutputRow {
+function toRow(set: RecordSetJson, value: string, isTable: boolean): OutputRow {
   const { name, type, ttl, source, isServed } = set
-  const record = { name: asString(name), type: asString(type), ttl: Number(ttl), value }
-  const reverse = asStrings(set.reverse).includes(value)
-  const owner = asString(set.owner)
-  const comment = asString(set.note)
+  const record = { name, type, ttl, value }
+  const reverse = set.reverse.includes(value)
+  const owner = set.owner ?? ''
+  const comment = set.note ?? ''
   if (!isTable) {
-    const place = { source: asString(source), zone: asString(set.zone) }
+    const place = { source, zone: set.zone ?? '' }
     return {
       ...record,
       reverse,
-      short: set.short === true,
+      short: set.short,
       owner,
       note: comment,
       ...place,
-      served: isServed === true,
+      served: isServed,
     }
   }
   const notes = [
     reverse && 'reverse',
-    set.short === true && 'short name',
+    set.short && 'short name',
     owner && `owner ${owner}`,
-    set.follows ? `follows ${asString(set.follows)}` : SOURCE_NOTES[asString(source)],
-    isServed === false && 'not served',
+    set.follows ? `follows ${set.follows}` : SOURCE_NOTES[source],
+    !isServed && 'not served',
     comment && `# ${comment}`,
   ]
   return { ...record, note: notes.filter(Boolean).join(', ') }
@@ -137,17 +128,16 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
     short: flags.get('short') ?? '',
     ...(flags.has('note') && { note: flags.get('note') ?? '' }),
   }
-  const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'record', form]
+  const request = [verb === 'add' ? 'POST /record' : 'PUT /record', form] as const
   // The dry run keeps a refused name from being sent to the upstream servers.
-  const [planned] = listChanges(await sendChange(args, context, request, true))
+  const [planned] = (await sendChange(args, context, request, true)).changes
   const upstream = planned ? await listUpstreamTypes(context.url, planned.name) : []
   const outcome = await sendChange(args, context, request)
   const code = reportOutcome(args, context, outcome)
-  if (verb === 'add' && outcome.changed !== true)
-    warn(context, `${record.name} already has that value`)
-  const own = new Set(listChanges(outcome).map(({ type }) => type))
+  if (verb === 'add' && !outcome.changed) warn(context, `${record.name} already has that value`)
+  const own = new Set(outcome.changes.map(({ type }) => type))
   const values = record.values.split('\n')
-  const alias = listChanges(outcome).find(({ type, to }) => type === 'CNAME' && to !== '')
+  const alias = outcome.changes.find(({ type, to }) => type === 'CNAME' && to !== '')
   printHints(context, outcome, verb, values)
   if (alias !== undefined) await warnOfUnknownTarget(context, values[0] ?? '')
   if (upstream.length === 0 || own.size === 0) return code
@@ -176,8 +166,8 @@ async function listUpstreamTypes(url: string, name: string): Promise<readonly st
 
 async function move(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const [address = '', to = ''] = args.positionals
-  const outcome = await sendChange(args, context, ['PUT', 'records/address', { address, to }])
-  if (outcome.changed !== true) warn(context, `found no name with the address ${address} to change`)
+  const outcome = await sendChange(args, context, ['PUT /records/address', { address, to }])
+  if (!outcome.changed) warn(context, `found no name with the address ${address} to change`)
   else if (isIP(to) === 0) await warnOfUnknownTarget(context, to)
   return reportOutcome(args, context, outcome)
 }
@@ -185,18 +175,18 @@ async function move(args: RecordArgs, context: ClientCommandContext): Promise<nu
 async function remove(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const record = parseRecord(args)
   const isAddress = args.positionals.length === 1 && isIP(record.name) !== 0
-  const request: ChangeRequest = isAddress
-    ? ['DELETE', 'records/address', { address: record.name }]
-    : ['DELETE', 'record', record]
+  const request = isAddress
+    ? (['DELETE /records/address', { address: record.name }] as const)
+    : (['DELETE /record', record] as const)
   if (args.mayAsk && context.ask !== undefined && !isOn(args.flags, 'dry-run')) {
-    const changes = listChanges(await sendChange(args, context, request, true))
+    const changes = (await sendChange(args, context, request, true)).changes
     const { length } = changes
     const names = listNames([...new Set(changes.map(({ name }) => name))])
     const what = record.values.replaceAll('\n', ', ') || countOf(length, 'record set')
     if (length > 0) await confirm(args, context, `Delete ${what} of ${names}?`)
   }
   const outcome = await sendChange(args, context, request)
-  if (outcome.changed === true) {
+  if (outcome.changed) {
     const code = reportOutcome(args, context, outcome)
     printHints(context, outcome, 'delete', [])
     return code
@@ -207,9 +197,9 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
   if (fixed !== undefined && others.every(({ source }) => source !== 'stored')) {
     const origin =
       fixed.source === 'file'
-        ? `is in the zone file of ${asString(fixed.zone)}: edit that file`
-        : `follows ${asString(fixed.follows) || 'its zone'}: change that instead`
-    throw new CairnError('conflict', `${record.name} ${asString(fixed.type)} ${origin}`)
+        ? `is in the zone file of ${fixed.zone ?? ''}: edit that file`
+        : `follows ${fixed.follows || 'its zone'}: change that instead`
+    throw new CairnError('conflict', `${record.name} ${fixed.type} ${origin}`)
   }
   throw notFoundError('record', args.positionals.join(' '))
 }
@@ -223,34 +213,33 @@ async function exportRecords(
   const filter = { zone: zone ?? '' }
   const content = isOn(args.flags, 'hosts')
     ? formatHostsFile(await fetchSets(url, filter))
-    : asString(
-        asObject<RecordExportResponse>(await getCairnApi(url, 'records/export', filter)).content,
-      )
+    : (await callRoute(url, 'GET /records/export', filter)).content
   write(args.output === 'table' ? content : formatObject({ content }, args.output))
   return 0
 }
 
 async function history(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const query = { name: args.positionals[0] ?? '', limit: args.flags.get('limit') ?? '' }
-  const { changes, silentMembers, restoredAt } = asObject<RecordHistoryResponse>(
-    await getCairnApi(context.url, 'records/history', query),
+  const { changes, silentMembers, restoredAt } = await callRoute(
+    context.url,
+    'GET /records/history',
+    query,
   )
   const columns = ['at', 'name', 'type', 'from', 'to', 'by'] as const
-  const rows = asObjects<PastRecordChangeJson>(changes).map((change) =>
-    Object.fromEntries(columns.map((column) => [column, asString(change[column])])),
+  const rows = changes.map((change) =>
+    Object.fromEntries(columns.map((column) => [column, change[column] ?? ''])),
   )
   context.write(formatRows(rows, args.output, { at: 'time' }))
   if (rows.length === 0 && args.output === 'table') context.writeStderr('no changes found\n')
-  if (rows.some(({ at = '' }) => at < asString(restoredAt))) {
-    warn(context, `a restore at ${asString(restoredAt)} may have undone the changes before it`)
+  if (rows.some(({ at = '' }) => at < (restoredAt ?? ''))) {
+    warn(context, `a restore at ${restoredAt ?? ''} may have undone the changes before it`)
   }
-  const silent = asStrings(silentMembers)
-  if (silent.length > 0) warn(context, `no response from ${silent.join(', ')}`)
+  if (silentMembers.length > 0) warn(context, `no response from ${silentMembers.join(', ')}`)
   return 0
 }
 
 async function unlock(args: RecordArgs, context: ClientCommandContext): Promise<number> {
-  const { changed } = asObject(await callCairnApi(context.url, 'DELETE', 'records/lock'))
+  const { changed } = await callRoute(context.url, 'DELETE /records/lock')
   const change = 'unlocked the DNS records for administrators and roles with a permission for them'
-  return new ChangeReport(args, context).add(changed === true ? change : undefined).finish()
+  return new ChangeReport(args, context).add(changed ? change : undefined).finish()
 }

@@ -1,27 +1,29 @@
 /** Points out what a valid change has done, where the user may have meant something else. */
 import { isIP } from 'node:net'
-import type { RecordEditResponse, SharedAddressJson } from '../../../api/records.ts'
+import type {
+  RecordChangeResponse,
+  RecordEditResponse,
+  SharedAddressJson,
+} from '../../../api/records.ts'
 import { parentOf } from '../../../core/dns/stored/names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { listChanges, type RawOutcome } from './report.ts'
 
 const PARTS: Readonly<Record<string, string>> = { reverse: 'PTR record', short: 'short name' }
 
 /** `values` are those of `add` or `set`, as typed. */
 export function printHints(
   context: ClientCommandContext,
-  outcome: RawOutcome,
+  hints: RecordChangeResponse | RecordEditResponse,
   verb: string,
   values: readonly string[],
 ): void {
-  const hints = asObject<RecordEditResponse>(outcome)
-  const changes = listChanges(outcome)
+  if (!('leftBehind' in hints)) return
+  const { changes } = hints
   const name = changes[0]?.name ?? ''
-  for (const { address, names } of readShared(hints.leftBehind)) {
+  for (const { address, names } of formatShared(hints.leftBehind)) {
     const to = values.find((value) => isIP(value) === isIP(address)) ?? name
     const command = formatCommand(
       'record',
@@ -32,28 +34,30 @@ export function printHints(
       `${address} is still the address of ${names}; if it should not be, run: ${command}`,
     )
   }
-  const aliases = asStrings(hints.brokenAliases)
+  const aliases = hints.brokenAliases
   if (aliases.length > 0) warn(context, `these aliases still point to it: ${listNames(aliases)}`)
   const address = changes.find(({ type, to }) => (type === 'A' || type === 'AAAA') && to !== '')
-  const isNew = hints.isNewName === true
+  const isNew = hints.isNewName
   const notes = [
-    ...readShared(hints.sharedWith).map((it) => `${it.address} is also the address of ${it.names}`),
+    ...formatShared(hints.sharedWith).map(
+      (it) => `${it.address} is also the address of ${it.names}`,
+    ),
     isNew && verb === 'set' && `${name} did not exist, so it was added`,
-    hints.isNewDomain === true && `this is the first record in ${parentOf(name)}`,
+    hints.isNewDomain && `this is the first record in ${parentOf(name)}`,
     isNew && address && !parentOf(name) && `${name} has no domain; for a host, add its full name`,
     verb === 'add' &&
       address?.from &&
       'the name keeps its other addresses; cairn record set replaces them',
-    ...asStrings(hints.lacks).map(
-      (flag) => `it has no ${PARTS[flag]}; --${flag} adds one, or says why not`,
-    ),
+    ...hints.lacks.map((flag) => `it has no ${PARTS[flag]}; --${flag} adds one, or says why not`),
   ]
   for (const note of notes) if (note) context.writeStderr(`note: ${note}\n`)
 }
 
-function readShared(json: unknown): readonly Record<'address' | 'names', string>[] {
-  return asObjects<SharedAddressJson>(json).map(({ address, names }) => ({
-    address: asString(address),
-    names: listNames(asStrings(names).map((name) => name.slice(0, -1))),
+function formatShared(
+  shared: readonly SharedAddressJson[],
+): readonly Record<'address' | 'names', string>[] {
+  return shared.map(({ address, names }) => ({
+    address,
+    names: listNames(names.map((name) => name.slice(0, -1))),
   }))
 }

@@ -1,13 +1,11 @@
 import { basename } from 'node:path'
-import type { RecordImportResponse } from '../../../api/records.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { CairnError, hasCode, invalid } from '../../../kernel/errors.ts'
-import { asObject, asStrings } from '../../../kernel/json.ts'
 import { confirm, countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { readText } from '../read-text.ts'
-import { countsOf, listChanges, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 
@@ -39,7 +37,7 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
     prune: String(isOn(flags, 'prune')),
     force: String(isOn(flags, 'force')),
   }
-  const request: ChangeRequest = ['POST', 'records/import', form]
+  const request = ['POST /records/import', form] as const
   const locate = (message: string): string =>
     path === '-' ? message : message.replaceAll(/^line (?=\d+:)/gm, () => `${path}:`)
   try {
@@ -53,16 +51,15 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
       await confirmDeletions(args, context, request)
     }
     const outcome = await sendChange(args, context, request)
-    const { notes, skippedLines, format } = asObject<RecordImportResponse>(outcome)
-    const skipped = Number(skippedLines)
-    const code = reportOutcome(args, context, outcome, { skippedLines: skipped })
-    warn(context, ...asStrings(notes).map(locate))
-    if (skipped > 0 && args.output === 'table') {
+    const { notes, skippedLines, format } = outcome
+    const code = reportOutcome(args, context, outcome, { skippedLines })
+    warn(context, ...notes.map(locate))
+    if (skippedLines > 0 && args.output === 'table') {
       const what =
         format === 'dnsmasq'
           ? 'settings; see "Coming from dnsmasq" in the manual'
           : 'a loopback, link-local, multicast or unspecified address'
-      context.write(`Skipped ${countOf(skipped, 'line')} with ${what}\n`)
+      context.write(`Skipped ${countOf(skippedLines, 'line')} with ${what}\n`)
     }
     return code
   } catch (error) {
@@ -76,9 +73,9 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
 async function confirmZones(
   args: RecordArgs,
   context: ClientCommandContext,
-  request: ChangeRequest,
+  request: ChangeRequest<'POST /records/import'>,
 ): Promise<void> {
-  const changes = listChanges(await sendChange(args, context, request, true))
+  const changes = (await sendChange(args, context, request, true)).changes
   const added = changes.filter(({ type, from }) => type === 'zone' && from === '')
   const mayAsk = !isOn(args.flags, 'dry-run')
   for (const { name } of added.slice(0, CHECKED_ZONES_MAX)) {
@@ -90,11 +87,11 @@ async function confirmZones(
 async function confirmDeletions(
   args: RecordArgs,
   context: ClientCommandContext,
-  request: ChangeRequest,
+  request: ChangeRequest<'POST /records/import'>,
 ): Promise<void> {
   const preview = await sendChange(args, context, request, true)
-  const { removed } = countsOf(preview)
-  const names = listChanges(preview).flatMap(({ name, to }) => (to === '' ? name : []))
+  const { removed } = preview.counts
+  const names = preview.changes.flatMap(({ name, to }) => (to === '' ? name : []))
   if (removed === 0) return
   await confirm(args, context, `Delete ${countOf(removed, 'record set')}: ${listNames(names)}?`)
 }

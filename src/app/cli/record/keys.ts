@@ -1,14 +1,8 @@
 /** The subcommands of `cairn zone key`. Each returns the exit code. */
-import type {
-  NewZoneKeyResponse,
-  ZoneKeyJson,
-  ZoneKeyListResponse,
-  ZoneKeyRemovalResponse,
-} from '../../../api/records.ts'
+import type { ZoneKeyJson } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { parseKeyName } from '../../../core/dns/stored/zone-keys.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
@@ -17,14 +11,14 @@ import { reportMissedMembers } from './report.ts'
 import type { ZoneArgs } from './usage.ts'
 
 export async function fetchKeys(url: string): Promise<readonly ZoneKeyJson[]> {
-  const { keys } = asObject<ZoneKeyListResponse>(await getCairnApi(url, 'zone/keys'))
-  return asObjects<ZoneKeyJson>(keys).map((key) => ({
-    name: asString(key.name),
-    zones: asStrings(key.zones),
-    names: asStrings(key.names),
-    types: asStrings(key.types),
-    mayTransfer: key.mayTransfer === true,
-    isHidden: key.isHidden === true,
+  const { keys } = await callRoute(url, 'GET /zone/keys')
+  return keys.map((key) => ({
+    name: key.name,
+    zones: key.zones,
+    names: key.names,
+    types: key.types,
+    mayTransfer: key.mayTransfer,
+    isHidden: key.isHidden,
   }))
 }
 
@@ -51,11 +45,9 @@ export async function addKey(args: ZoneArgs, context: ClientCommandContext): Pro
   const limits = { names: flags.get('names') ?? '', types: flags.get('types') ?? '' }
   const switches = { transfer: String(isOn(flags, 'transfer')), wait: String(isOn(flags, 'wait')) }
   const form = { zones, name, ...limits, ...switches }
-  const key = asObject<NewZoneKeyResponse>(
-    await callCairnApi(context.url, 'POST', 'zone/key', form),
-  )
-  context.write(output === 'table' ? asString(key.file) : formatObject(key, output))
-  return reportMissedMembers(context, asStrings(key.missedMembers))
+  const key = await callRoute(context.url, 'POST /zone/key', form)
+  context.write(output === 'table' ? key.file : formatObject(key, output))
+  return reportMissedMembers(context, key.missedMembers)
 }
 
 export async function deleteKey(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
@@ -64,8 +56,8 @@ export async function deleteKey(args: ZoneArgs, context: ClientCommandContext): 
   if (key === undefined) throw notFoundError('zone key', name)
   await confirm(args, context, `Delete the key ${name}? Its clients can then update nothing.`)
   const form = { name, wait: String(isOn(args.flags, 'wait')) }
-  const response = await callCairnApi(context.url, 'DELETE', 'zone/key', form)
-  const missedMembers = asStrings(asObject<ZoneKeyRemovalResponse>(response).missedMembers)
+  const response = await callRoute(context.url, 'DELETE /zone/key', form)
+  const { missedMembers } = response
   new ChangeReport(args, context).add(`deleted the key ${name}`).finish({ missedMembers })
   return reportMissedMembers(context, missedMembers)
 }

@@ -1,7 +1,6 @@
 /** Sends changes of records and zones, and reports them. */
 import type { RecordChangeJson, RecordChangeResponse } from '../../../api/records.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, type Form } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { ChangeReport } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { CommandArgs } from '../define-command.ts'
@@ -9,32 +8,21 @@ import { EXIT } from '../exit-codes.ts'
 import { isOn } from '../flags.ts'
 import type { OutputRow } from '../format-output.ts'
 import type { WriteFlag } from './usage.ts'
+import type { Route } from '../../remote/routes.ts'
+import type { Responses } from '../../remote/old-servers/responses.ts'
 
 export type WriteArgs = CommandArgs<string, WriteFlag>
-export type RawOutcome = Unvalidated<RecordChangeResponse>
 
-export type ChangeRequest = readonly [method: 'POST' | 'PUT' | 'DELETE', path: string, form: Form]
+export type ChangeRequest<Name extends Route> = readonly [route: Name, form: Form]
 
-export async function sendChange(
+export function sendChange<Name extends Route>(
   { flags }: WriteArgs,
   { url }: ClientCommandContext,
-  [method, path, form]: ChangeRequest,
+  [route, form]: ChangeRequest<Name>,
   isDryRun: boolean = isOn(flags, 'dry-run'),
-): Promise<RawOutcome> {
+): Promise<Responses[Name]> {
   const options = { dryRun: String(isDryRun), wait: String(isOn(flags, 'wait')) }
-  return asObject(await callCairnApi(url, method, path, { ...form, ...options }))
-}
-
-export function listChanges({ changes }: RawOutcome): readonly RecordChangeJson[] {
-  return asObjects<RecordChangeJson>(changes).map(({ name, type, from, to }) => {
-    return { name: asString(name), type: asString(type), from: asString(from), to: asString(to) }
-  })
-}
-
-/** Returns the numbers of added, changed and removed record sets. */
-export function countsOf({ counts }: RawOutcome): RecordChangeResponse['counts'] {
-  const { added, changed, removed } = asObject<RecordChangeResponse['counts']>(counts)
-  return { added: Number(added), changed: Number(changed), removed: Number(removed) }
+  return callRoute(url, route, { ...form, ...options })
 }
 
 function describeRecordChange({ name, type, from, to }: RecordChangeJson): string {
@@ -48,12 +36,9 @@ function describeRecordChange({ name, type, from, to }: RecordChangeJson): strin
 export function reportOutcome(
   args: WriteArgs,
   context: ClientCommandContext,
-  outcome: RawOutcome,
+  { changes, counts, missedMembers }: RecordChangeResponse,
   fields: OutputRow = {},
 ): number {
-  const changes = listChanges(outcome)
-  const counts = countsOf(outcome)
-  const missedMembers = asStrings(outcome.missedMembers)
   const dryRun = isOn(args.flags, 'dry-run')
   new ChangeReport(args, context).add(...changes.map(describeRecordChange)).finish({
     ...counts,

@@ -1,11 +1,11 @@
 /** Asks what a name resolves to, before a record or a zone hides it, or an alias points to it. */
-import type { AnswerRecordJson, DnsExplainResponse } from '../../../api/dns.ts'
+import type { DnsExplainResponse } from '../../remote/old-servers/responses.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { confirm, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { readAnswerSource } from '../../remote/old-servers/fallbacks.ts'
 
 /** A dead upstream server must not hold up the record that works around it. */
 const TIMEOUT_MS = 2_000
@@ -20,9 +20,9 @@ export interface UpstreamAnswer {
 }
 
 /** Returns undefined if the server cannot tell in time. */
-function explain(url: string, name: string, type: string): Promise<unknown> {
+function explain(url: string, name: string, type: string): Promise<DnsExplainResponse | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS)
-  return callCairnApi(url, 'GET', 'dns/explain', { name, type }, signal).catch(() => undefined)
+  return callRoute(url, 'GET /dns/explain', { name, type }, signal).catch(() => undefined)
 }
 
 /** Warns of an alias whose target does not exist, which is usually a typing error. */
@@ -32,8 +32,7 @@ export async function warnOfUnknownTarget(
 ): Promise<void> {
   // Without the final dot, a single label would mean a service.
   const name = target.endsWith('.') ? target : `${target}.`
-  const { rcode } = asObject<DnsExplainResponse>(await explain(context.url, name, 'A'))
-  if (rcode !== 'NXDOMAIN') return
+  if ((await explain(context.url, name, 'A'))?.rcode !== 'NXDOMAIN') return
   warn(
     context,
     `${target} does not exist, so the alias does not resolve; see ${formatCommand('why', [name])}`,
@@ -46,18 +45,16 @@ export async function askUpstream(
   type: string,
 ): Promise<UpstreamAnswer> {
   const response = await explain(url, name, type)
-  const explanation = asObject<DnsExplainResponse>(response)
-  const { rcode, answer, place, forwarded, name: asked } = explanation
-  const { kind } = asObject<DnsExplainResponse['place']>(place)
-  const records = asObjects<AnswerRecordJson>(answer)
-  if (response === undefined || (kind === 'elsewhere' && rcode === 'SERVFAIL' && forwarded)) {
+  if (response === undefined) return { state: 'unknown', types: [] }
+  const { rcode, answer, place, forwarded, name: asked } = response
+  if (place.kind === 'elsewhere' && rcode === 'SERVFAIL' && forwarded)
     return { state: 'unknown', types: [] }
-  }
   if (rcode !== 'NOERROR') return { state: 'denied', types: [] }
-  const [, file] = /^the zone file of ([^,]+)/.exec(asString(explanation.source)) ?? []
+  const source = readAnswerSource(response)
+  const file = source?.kind === 'file' ? source.zone : undefined
   if (forwarded === undefined) return { state: 'denied', types: [], file }
-  const own = records.filter((record) => record.name === asked)
-  return { state: 'exists', types: own.map((record) => asString(record.type)) }
+  const own = answer.filter((record) => record.name === asked)
+  return { state: 'exists', types: own.map((record) => record.type) }
 }
 
 /** Warns and asks if a new zone would stop names that an upstream server or a zone file has. */

@@ -1,13 +1,12 @@
-import type { ZoneJson, ZoneListResponse } from '../../../api/records.ts'
+import type { ZoneJson } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { confirm, countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows } from '../format-output.ts'
 import { addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
-import { countsOf, reportOutcome, sendChange, type ChangeRequest } from './report.ts'
+import { reportOutcome, sendChange } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
 
@@ -17,17 +16,17 @@ export function runZone(args: ZoneArgs, context: ClientCommandContext): Promise<
   return { list, show, add: put, set: put, delete: remove, ...keyVerbs }[args.verb](args, context)
 }
 
-async function fetchZones(url: string): Promise<readonly Unvalidated<ZoneJson>[]> {
-  return asObjects<ZoneJson>(asObject<ZoneListResponse>(await getCairnApi(url, 'zones')).zones)
+async function fetchZones(url: string): Promise<readonly ZoneJson[]> {
+  return (await callRoute(url, 'GET /zones')).zones
 }
 
 async function list({ output }: ZoneArgs, context: ClientCommandContext): Promise<number> {
   const rows = (await fetchZones(context.url)).map(({ zone, source, state, records, serial }) => {
     return {
-      zone: asString(zone),
-      source: asString(source),
-      state: asString(state),
-      records: Number(records),
+      zone,
+      source,
+      state,
+      records,
       serial: Number(serial),
     }
   })
@@ -42,7 +41,7 @@ async function show(args: ZoneArgs, { url, write }: ClientCommandContext): Promi
   const found = all.find(({ source }) => source === 'stored') ?? all[0]
   if (found === undefined) throw notFoundError('zone', name)
   const { zone, source, state, records, serial, soa, nameServers } = found
-  const table = { zone, source, state, records, serial, SOA: soa, NS: asStrings(nameServers) }
+  const table = { zone, source, state, records, serial, SOA: soa, NS: nameServers }
   write(formatObject(args.output === 'table' ? table : found, args.output))
   return 0
 }
@@ -55,8 +54,8 @@ async function put(args: ZoneArgs, context: ClientCommandContext): Promise<numbe
   } = args
   const fields = (['ns', 'soa', 'serial'] as const).map((flag) => [flag, flags.get(flag) ?? ''])
   const form = { name, ...Object.fromEntries(fields) }
-  const request: ChangeRequest = [verb === 'add' ? 'POST' : 'PUT', 'zone', form]
-  if (verb === 'add' && (await sendChange(args, context, request, true)).changed === true) {
+  const request = [verb === 'add' ? 'POST /zone' : 'PUT /zone', form] as const
+  if (verb === 'add' && (await sendChange(args, context, request, true)).changed) {
     await confirmNewZone({ mayAsk: args.mayAsk && !isOn(flags, 'dry-run') }, context, name)
   }
   return reportOutcome(args, context, await sendChange(args, context, request))
@@ -68,14 +67,14 @@ async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<nu
     flags,
   } = args
   const keepRecords = String(isOn(flags, 'keep-records'))
-  const request: ChangeRequest = ['DELETE', 'zone', { name, keepRecords }]
+  const request = ['DELETE /zone', { name, keepRecords }] as const
   const apex = parseZoneName(name)
   const keys = (await fetchKeys(context.url)).flatMap((key) =>
     key.zones.includes(apex) ? key.name : [],
   )
   if (keys.length > 0) warn(context, `these keys lose the zone for good: ${keys.join(', ')}`)
   if (args.mayAsk && context.ask !== undefined && !isOn(flags, 'dry-run')) {
-    const { removed } = countsOf(await sendChange(args, context, request, true))
+    const { removed } = (await sendChange(args, context, request, true)).counts
     const question = `Delete the zone ${name} with ${countOf(removed, 'record set')}?`
     const effect = removed > 0 ? ' Those names will stop resolving.' : ''
     if (removed + keys.length > 0) await confirm(args, context, question + effect)

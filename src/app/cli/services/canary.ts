@@ -1,6 +1,4 @@
-import type { CanaryResponse } from '../../../api/services.ts'
-import { asObject, asString, asStrings } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import type { CanaryArgs } from './canary-usage.ts'
@@ -17,13 +15,8 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   warnOfOutages(context, risks)
   const params = serviceParams(service)
   const form = { ...params, decision: action, selector }
-  const response = asObject<CanaryResponse>(
-    await callCairnApi(context.url, 'PUT', 'service/canary', form),
-  )
-  const split = asString(response.split)
-  const previous = asString(response.previous)
-  const changed = response.changed === true
-  const owners = asStrings(response.owners)
+  const response = await callRoute(context.url, 'PUT /service/canary', form)
+  const { split, previous, changed, owners } = response
   const change = split === '' ? 'removed the split' : `set split to ${split}`
   const line = changed ? `${change} (was ${previous})` : `the split is ${split}; nothing changed`
   if (output === 'table') context.write(`${sanitizeForTerminal(line)}\n`)

@@ -1,21 +1,13 @@
 import { formatAddress } from '../../../kernel/address.ts'
 import type {
-  ChecksResponse,
-  CheckUpdateResponse,
+  CheckResultJson,
+  CheckSettingJson,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
 import { passwordWarning } from '../../../core/registry/checkers/check-warnings.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
-import {
-  asObject,
-  asObjects,
-  asString,
-  asStrings,
-  isObject,
-  type JsonObject,
-  type Unvalidated,
-} from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import { type JsonObject } from '../../../kernel/json.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import { formatCheck } from './check-spec.ts'
@@ -24,20 +16,16 @@ import type { ServiceArgs } from './usage.ts'
 import { humanize } from '../terminal.ts'
 import { warnOfOwnedKeys } from './impact.ts'
 import { findService } from './resolve-service.ts'
+import { ignore } from '../../../kernel/errors.ts'
 
-type RawSetting = Pick<RawChecks, 'check' | 'hasPassword'>
-type RawChecks = Unvalidated<ServiceChecksResponse>
-type RawInstance = Unvalidated<ServiceChecksResponse['instances'][number]>
-type RawResult = Unvalidated<ChecksResponse['results'][number]>
+type CheckedInstance = ServiceChecksResponse['instances'][number]
 
 /** Runs `cairn checks`, which shows a service's check settings, latest results and roles. */
 export async function showChecks(
   args: ServiceArgs,
   { url, write }: ClientCommandContext,
 ): Promise<number> {
-  const response = asObject<ServiceChecksResponse>(
-    await getCairnApi(url, 'service/checks', serviceParams(args)),
-  )
+  const response = await callRoute(url, 'GET /service/checks', serviceParams(args))
   if (args.output === 'json') write(formatJson(response))
   else {
     const rows = checkRows(response, args.output === 'table')
@@ -65,11 +53,9 @@ export async function updateCheck(
     ...(check && { check: JSON.stringify(check) }),
   }
   const before = await fetchCheck(args, url, clusterName)
-  const response = asObject<CheckUpdateResponse>(
-    await callCairnApi(url, check === undefined ? 'DELETE' : 'PUT', 'service/check', form),
-  )
+  const response = await callRoute(url, `${check ? 'PUT' : 'DELETE'} /service/check`, form)
   for (const warning of warningsOf([response])) writeStderr(`${warning}\n`)
-  if (response.changed !== true) return undefined
+  if (!response.changed) return undefined
   if (before !== undefined) {
     const key = clusterName === '' ? 'check' : `clusters.${clusterName}.check`
     warnOfOwnedKeys(context, await findService(url, { ...serviceParams(args), limit: '1' }), [key])
@@ -77,8 +63,8 @@ export async function updateCheck(
   const subject = `the check of ${clusterName === '' ? args.name : `cluster ${clusterName}`}`
   const previous = before === undefined ? '' : ` (was ${before})`
   if (check === undefined) return `removed ${subject}${previous}`
-  const password = response.passwordChanged === true ? ' (password changed)' : ''
-  return `set ${subject} to ${formatCheck(asObject(response.check))}${password}${previous}`
+  const password = response.passwordChanged ? ' (password changed)' : ''
+  return `set ${subject} to ${formatCheck(response.check ?? {})}${password}${previous}`
 }
 
 /**
@@ -86,23 +72,20 @@ export async function updateCheck(
  * instances, and the causes that keep checks from running.
  */
 export async function describeChecking(url: string, service: Form): Promise<readonly string[]> {
-  const { instances, owner } = asObject<ServiceChecksResponse>(
-    await getCairnApi(url, 'service/checks', service).catch(() => undefined),
-  )
-  const checked = asObjects<RawInstance>(instances).filter(({ checks }) => {
-    return asObjects(asObject<ChecksResponse>(checks).results).length > 0
-  })
+  const { instances = [], owner } =
+    (await callRoute(url, 'GET /service/checks', service).catch(ignore)) ?? {}
+  const checked = instances.filter(({ checks }) => checks.results.length > 0)
   const hasOwner = typeof owner === 'string' && checked.length > 0
   const lines = [...(hasOwner ? [`Checked by member ${owner}`] : []), ...findingLines(checked)]
   return lines.map((line) => sanitizeForTerminal(line))
 }
 
-function findingLines(instances: readonly RawInstance[]): readonly string[] {
+function findingLines(instances: readonly CheckedInstance[]): readonly string[] {
   const findings = instances.flatMap(({ ip, checks }) => {
-    const [last] = asObjects<RawResult>(asObject<ChecksResponse>(checks).results)
+    const [last] = checks.results
     const isUntried = last?.result === 'untried'
     const cause = isUntried ? describeResult(last) : describeMembers(last ?? {})
-    return cause === '' ? [] : [{ host: asString(ip), cause }]
+    return cause === '' ? [] : [{ host: ip, cause }]
   })
   return Array.from(
     Map.groupBy(findings, ({ cause }) => cause),
@@ -120,66 +103,57 @@ async function fetchCheck(
   cluster: string,
 ): Promise<string | undefined> {
   const query = { ...serviceParams(args), limit: '1' }
-  const response = asObject<ServiceChecksResponse>(
-    await getCairnApi(url, 'service/checks', query).catch(() => undefined),
-  )
-  const setting: RawSetting | undefined =
-    cluster === ''
-      ? response
-      : asObjects<ServiceChecksResponse['clusters'][number]>(response.clusters).find(
-          (each) => each.cluster === cluster,
-        )
-  return setting !== undefined && isObject(setting.check) ? describeCheck(setting) : undefined
+  const response = await callRoute(url, 'GET /service/checks', query).catch(ignore)
+  const setting =
+    cluster === '' ? response : response?.clusters.find((each) => each.cluster === cluster)
+  return setting?.check ? describeCheck(setting) : undefined
 }
 
 /** Returns the check of the service and the checks of single clusters, by display name. */
-export function checkSettingsOf(response: RawChecks): readonly (readonly [string, string])[] {
-  const clusters = asObjects<ServiceChecksResponse['clusters'][number]>(response.clusters).map(
-    (cluster) => {
-      return [`check of cluster ${asString(cluster.cluster)}`, describeCheck(cluster)] as const
-    },
-  )
+export function checkSettingsOf(
+  response: ServiceChecksResponse,
+): readonly (readonly [string, string])[] {
+  const clusters = response.clusters.map((cluster) => {
+    return [`check of cluster ${cluster.cluster}`, describeCheck(cluster)] as const
+  })
   return response.check === null ? clusters : [['check', describeCheck(response)], ...clusters]
 }
 
-function warningsOf(settings: readonly RawSetting[]): readonly string[] {
+function warningsOf(settings: readonly CheckSettingJson[]): readonly string[] {
   const warnings = settings.flatMap(({ check, hasPassword }) => {
-    return passwordWarning(asObject(check), hasPassword === true) ?? []
+    return passwordWarning(check ?? {}, hasPassword) ?? []
   })
   return [...new Set(warnings)].map((warning) => `warning: ${warning}`)
 }
 
-function describeCheck({ check, hasPassword }: RawSetting): string {
-  return formatCheck(asObject(check)) + (hasPassword === true ? ',password=(set)' : '')
+function describeCheck({ check, hasPassword }: CheckSettingJson): string {
+  return formatCheck(check ?? {}) + (hasPassword ? ',password=(set)' : '')
 }
 
-function summaryLines(response: RawChecks, shown: number): readonly string[] {
+function summaryLines(response: ServiceChecksResponse, shown: number): readonly string[] {
   const { service, namespace, check, total } = response
   const lines = [
-    `service ${asString(service)} in ${asString(namespace)}`,
+    `service ${service} in ${namespace}`,
     check === null && 'check: tcp (default)',
     ...checkSettingsOf(response).map(([name, text]) => `${name}: ${text}`),
     ...checkingLines(response),
     shown === 0 && 'the service has no instances',
-    shown < Number(total) && `showing ${shown} of ${Number(total)} instances, unhealthy first`,
+    shown < total && `showing ${shown} of ${total} instances, unhealthy first`,
   ]
   return lines.filter((line) => line !== false)
 }
 
 /** Says which member checks a service, and what it knows about database roles. */
-export function checkingLines(response: RawChecks): readonly string[] {
+export function checkingLines(response: ServiceChecksResponse): readonly string[] {
   const { owner, isCurrent, recordedPrimary } = response
-  const superseded = asStrings(response.superseded).join(', ')
+  const superseded = response.superseded.join(', ')
   const lines = [
-    ...warningsOf([
-      response,
-      ...asObjects<ServiceChecksResponse['clusters'][number]>(response.clusters),
-    ]),
+    ...warningsOf([response, ...response.clusters]),
     typeof owner === 'string' && `checked by member ${owner}`,
-    isCurrent === false && 'that member did not respond, so results are missing or old',
+    !isCurrent && 'that member did not respond, so results are missing or old',
     typeof recordedPrimary === 'string' && `recorded primary: ${recordedPrimary}`,
     typeof recordedPrimary === 'string' &&
-      response.rolesKnown === false &&
+      !response.rolesKnown &&
       'this member does not know which instances are currently primary or replica',
     superseded !== '' && `superseded: ${superseded} (see cairn primary)`,
   ]
@@ -187,54 +161,59 @@ export function checkingLines(response: RawChecks): readonly string[] {
 }
 
 /** Returns a row per instance. Only tables say `unchecked`, because YAML keeps released values. */
-export function checkRows({ instances }: RawChecks, isTable: boolean): readonly OutputRow[] {
-  return asObjects<RawInstance>(instances).map((instance) => instanceRow(instance, isTable))
+export function checkRows(
+  { instances }: ServiceChecksResponse,
+  isTable: boolean,
+): readonly OutputRow[] {
+  return instances.map((instance) => instanceRow(instance, isTable))
 }
 
-function instanceRow(instance: RawInstance, isTable: boolean): OutputRow {
-  const { checker, results } = asObject<ChecksResponse>(instance.checks)
-  const recent = asObjects<RawResult>(results)
+function instanceRow(instance: CheckedInstance, isTable: boolean): OutputRow {
+  const { checker, results: recent } = instance.checks
   const [last] = recent
   const passed = recent.filter(({ result }) => result === 'passed').length
   const missing = checker === 'NONE' ? 'not checked' : 'no result yet'
   return {
-    address: formatAddress(asString(instance.ip), Number(instance.port)),
-    cluster: asString(instance.cluster),
+    address: formatAddress(instance.ip, instance.port),
+    cluster: instance.cluster,
     health: healthOf(instance, isTable),
-    role: asString(instance.role) || asString(last?.role),
+    role: instance.role || (last?.role ?? ''),
     passed: last === undefined ? '' : `${passed}/${recent.length}`,
     last: last === undefined ? missing : describeResult(last),
-    at: asString(last?.at),
+    at: last?.at ?? '',
   }
 }
 
 function healthOf(
-  { healthy, pending, downBy, isUnchecked }: RawInstance,
+  { healthy, pending, downBy, isUnchecked }: CheckedInstance,
   isTable: boolean,
 ): string {
   if (pending === true) return 'pending'
-  if (healthy === true) return isTable && isUnchecked === true ? 'unchecked' : 'healthy'
+  if (healthy) return isTable && isUnchecked === true ? 'unchecked' : 'healthy'
   return downBy === 'operator' ? 'marked unhealthy' : 'unhealthy'
 }
 
 /** Returns a text such as `got no response on a, passed on b`, or '' if no peer was asked. */
-function describeMembers({ members }: Partial<RawResult>): string {
-  const byResult = Map.groupBy(
-    asObjects<NonNullable<ChecksResponse['results'][number]['members']>[number]>(members),
-    ({ result }) => asString(result),
-  )
+function describeMembers({ members }: Partial<CheckResultJson>): string {
+  const byResult = Map.groupBy(members ?? [], ({ result }) => result)
   return Array.from(byResult, ([result, all]) => {
-    const names = all.map(({ member }) => asString(member)).toSorted()
+    const names = all.map(({ member }) => member).toSorted()
     const list = [names.slice(0, -1).join(', '), names.at(-1)].filter(Boolean).join(' and ')
     return `${result === 'silent' ? 'got no response' : result} on ${list}`
   }).join(', ')
 }
 
-function describeResult({ result, error, ms, members, certificateExpiresAt }: RawResult): string {
+function describeResult({
+  result,
+  error,
+  ms,
+  members,
+  certificateExpiresAt,
+}: CheckResultJson): string {
   if (result === 'passed' && members !== undefined) return describeMembers({ members })
-  const expiry = asString(certificateExpiresAt).slice(0, 10)
+  const expiry = (certificateExpiresAt ?? '').slice(0, 10)
   const certificate = expiry === '' ? '' : `; certificate expires ${expiry}`
-  if (result === 'passed') return `passed in ${Number(ms)} ms${certificate}`
-  const cause = describeFailure(asString(error)) ?? asString(error)
+  if (result === 'passed') return `passed in ${ms} ms${certificate}`
+  const cause = describeFailure(error) ?? error
   return `${result === 'untried' ? 'not run' : 'failed'}: ${cause}${certificate}`
 }

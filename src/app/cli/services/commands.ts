@@ -1,6 +1,4 @@
-import type { ReinstateResponse } from '../../../api/services.ts'
-import { asObject, asString } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { showChecks } from './checks.ts'
@@ -95,17 +93,14 @@ function resolving(handler: VerbHandler): VerbHandler {
 
 /** Clears the superseded mark of a former primary. */
 async function reinstate(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
-  const response = asObject<ReinstateResponse>(
-    await callCairnApi(context.url, 'DELETE', 'service/superseded', instanceParams(args)),
-  )
-  const instance = `${humanize(asString(response.service))} ${asString(response.address)}`
-  const state =
-    response.changed === true ? 'no longer superseded' : 'not superseded; nothing changed'
+  const response = await callRoute(context.url, 'DELETE /service/superseded', instanceParams(args))
+  const instance = `${humanize(response.service)} ${response.address}`
+  const state = response.changed ? 'no longer superseded' : 'not superseded; nothing changed'
   const isTable = args.output === 'table'
   context.write(
     isTable ? `${instance} is ${state}\n` : formatRows([stringifyFields(response)], args.output),
   )
-  if (isTable && response.changed !== true) {
+  if (isTable && !response.changed) {
     context.writeStderr('To decide a contest between primaries, use cairn primary.\n')
   }
   return 0

@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HostTrafficJson, HostTrafficResponse } from '../../../api/hosts.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { nameOf, type HostInstance } from './host-instance.ts'
+import { nameOf } from './host-instance.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 
 const POLL_MS = 250
@@ -15,7 +14,7 @@ const WAIT_MAX_MS = 10_000
 interface DrainedInstances {
   readonly ip: string
   readonly coversNacos: boolean
-  readonly includes: (row: HostInstance) => boolean
+  readonly includes: (row: HostTrafficJson) => boolean
   /** Returns true if somebody has ended the drain, so that waiting is pointless. */
   readonly isEnded?: () => Promise<boolean>
 }
@@ -36,20 +35,18 @@ export async function confirmDrain(
       warn(context, 'the server is too old to confirm the drain on other members')
       return true
     }
-    const rows = asObjects<HostTrafficJson>(response.instances).filter(includes)
-    const served = rows.filter(
-      (row) => row.isInDns === true || (coversNacos && row.isInNacos === true),
-    )
+    const rows = response.instances.filter(includes)
+    const served = rows.filter((row) => row.isInDns || (coversNacos && row.isInNacos))
     if (served.length > 0 && (await isEnded?.()) === true) return false
     const slow = subscribersOf(coversNacos ? rows : [])
     if (served.length + slow.size > 0 && performance.now() < deadline) continue
-    const missed = asStrings(response.missedMembers)
+    const missed = response.missedMembers
     for (const name of missed)
       warn(context, `member ${name} did not confirm the drain; it is unreachable or older`)
     warnOfUnconfirmed(context, slow)
     if (served.length === 0) return missed.length === 0
     const byMember = Map.groupBy(served, ({ member }) =>
-      member === '' ? 'the server' : `member ${asString(member)}`,
+      member === '' ? 'the server' : `member ${member}`,
     )
     const faults = Array.from(
       byMember,
@@ -69,13 +66,13 @@ export async function confirmRoutedDrain(
 ): Promise<void> {
   for (const deadline = performance.now() + WAIT_MAX_MS; ; await sleep(POLL_MS)) {
     const response = await fetchTraffic(context.url, ip)
-    const slow = subscribersOf(asObjects<HostTrafficJson>(response?.instances).filter(includes))
+    const slow = subscribersOf((response?.instances ?? []).filter(includes))
     if (slow.size === 0 || performance.now() >= deadline) return warnOfUnconfirmed(context, slow)
   }
 }
 
-function subscribersOf(rows: readonly Unvalidated<HostTrafficJson>[]): ReadonlySet<string> {
-  return new Set(rows.flatMap((row) => asStrings(row.subscribers)))
+function subscribersOf(rows: readonly HostTrafficJson[]): ReadonlySet<string> {
+  return new Set(rows.flatMap((row) => row.subscribers))
 }
 
 function warnOfUnconfirmed(context: ClientCommandContext, slow: ReadonlySet<string>): void {
@@ -89,12 +86,9 @@ export function describeExpiry(isConfirmed: boolean): string {
   return `has expired from DNS caches${doubt}`
 }
 
-async function fetchTraffic(
-  url: string,
-  ip: string,
-): Promise<Unvalidated<HostTrafficResponse> | undefined> {
+async function fetchTraffic(url: string, ip: string): Promise<HostTrafficResponse | undefined> {
   try {
-    return asObject<HostTrafficResponse>(await getCairnApi(url, 'host/traffic', { ip }))
+    return await callRoute(url, 'GET /host/traffic', { ip })
   } catch (error) {
     if (error instanceof MissingRouteError) return undefined
     throw error

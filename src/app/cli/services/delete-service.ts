@@ -1,16 +1,14 @@
-import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, hasCode } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
 import { callNacosApi } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, countOf } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { fetchImpact, warnOfOutages, warnOfOwners } from './impact.ts'
 import { serviceParams } from './instance-params.ts'
-import type { RawInstance } from './instance-state.ts'
 import { fetchServices } from './list.ts'
 import { requireService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 
 /** Runs `cairn service delete`. */
 export async function deleteService(
@@ -22,7 +20,7 @@ export async function deleteService(
     if (!hasCode(error, 'not_found') || !(await isListed(args, url))) throw error
     return undefined
   })
-  const instances = asObjects<InstanceJson>(service?.instances)
+  const instances = service?.instances ?? []
   const live = instances.filter(isLive).length
   if (live > 0) {
     const problem = `service ${args.name} has ${countOf(live, 'instance')} of clients or bridges`
@@ -31,7 +29,7 @@ export async function deleteService(
   warnOfOwners(
     context,
     'the service',
-    asObjects<ServiceResponse['owners'][number]>(service?.owners).map(({ name }) => asString(name)),
+    (service?.owners ?? []).map(({ name }) => name),
   )
   warnOfOutages(context, await fetchImpact(args, url, { all: 'true' }))
   const content = instances.length === 0 ? '' : ` and ${countOf(instances.length, 'instance')}`
@@ -39,9 +37,9 @@ export async function deleteService(
   const report = new ChangeReport(args, context)
   for (const { ip, port, cluster, isEphemeral } of instances) {
     const instance = {
-      ip: asString(ip),
+      ip,
       port: String(port),
-      clusterName: asString(cluster),
+      clusterName: cluster,
       ephemeral: String(isEphemeral),
     }
     await callNacosApi(url, 'DELETE', 'admin/ns/instance', { ...serviceParams(args), ...instance })
@@ -51,11 +49,8 @@ export async function deleteService(
   return report.add(`deleted the service ${args.name}`).finish()
 }
 
-function isLive({ isEphemeral, copiedFrom, client }: RawInstance): boolean {
-  return (
-    copiedFrom !== undefined ||
-    (isEphemeral === true && asObject<InstanceJson['client']>(client).isConnected !== false)
-  )
+function isLive({ isEphemeral, copiedFrom, client }: InstanceJson): boolean {
+  return copiedFrom !== undefined || (isEphemeral && client?.isConnected !== false)
 }
 
 /** A service that has left the registry is listed while it is down. Deleting it ends the outage. */

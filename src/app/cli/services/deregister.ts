@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { DEFAULT_CLUSTER, type InstanceKind } from '../../../core/registry/ids.ts'
 import { isSameHost, formatAddress } from '../../../kernel/address.ts'
-import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { getCairnApi, requestData, type Form } from '../../remote/api-client.ts'
+import { callRoute, requestData, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { instanceParams } from './instance-params.ts'
 import { mayReadService } from './lookups.ts'
@@ -192,18 +190,15 @@ async function findRegistrations(
   form: Form,
 ): Promise<readonly Registration[] | undefined> {
   try {
-    const { instances } = asObject<ServiceResponse>(await getCairnApi(url, 'service', form))
-    return asObjects<InstanceJson>(instances)
-      .filter(
-        ({ ip, port }) =>
-          port === Number(form['port']) && isSameHost(asString(ip), form['ip'] ?? ''),
-      )
+    const { instances } = await callRoute(url, 'GET /service', form)
+    return instances
+      .filter(({ ip, port }) => port === Number(form['port']) && isSameHost(ip, form['ip'] ?? ''))
       .map(({ isEphemeral, cluster, ip, client, metadata }) => ({
         owner: ownerOf({ isEphemeral, metadata }),
-        ip: asString(ip),
-        kind: isEphemeral === true ? 'ephemeral' : 'persistent',
-        cluster: asString(cluster),
-        isHeld: asObject<InstanceJson['client']>(client).isConnected === true,
+        ip,
+        kind: isEphemeral ? 'ephemeral' : 'persistent',
+        cluster,
+        isHeld: client?.isConnected === true,
       }))
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return []

@@ -3,7 +3,6 @@ import { errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { PastChangeJson } from '../../../api/history.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
 
 const POLL_MS = 1_000
 /** The changes to read in one poll, and in a second request if all of those are new. */
@@ -14,8 +13,8 @@ interface HistoryFeed {
   /** The number of past changes to print first. */
   readonly backlog: number
   /** Returns the latest changes, newest first. */
-  readonly read: (limit: number) => Promise<readonly Unvalidated<PastChangeJson>[]>
-  readonly format: (change: Unvalidated<PastChangeJson>) => string
+  readonly read: (limit: number) => Promise<readonly PastChangeJson[]>
+  readonly format: (change: PastChangeJson) => string
 }
 
 /**
@@ -26,12 +25,12 @@ export async function followHistory(
   { backlog, read, format }: HistoryFeed,
   context: ClientCommandContext,
 ): Promise<number> {
-  const print = (changes: readonly Unvalidated<PastChangeJson>[]): void =>
+  const print = (changes: readonly PastChangeJson[]): void =>
     context.write(changes.toReversed().map(format).join(''))
   const first = await read(Math.max(backlog, POLLED))
   print(first.slice(0, backlog))
   let seen = new Set(first.map(keyOf))
-  const isSeen = (change: Unvalidated<PastChangeJson>): boolean => seen.has(keyOf(change))
+  const isSeen = (change: PastChangeJson): boolean => seen.has(keyOf(change))
   let isReachable = true
   const stop = new AbortController()
   void context.waitForSignal().then(() => stop.abort())
@@ -53,6 +52,6 @@ export async function followHistory(
   return 0
 }
 
-function keyOf({ at, subject, what, group, name, instance }: Unvalidated<PastChangeJson>): string {
+function keyOf({ at, subject, what, group, name, instance }: PastChangeJson): string {
   return JSON.stringify([at, subject, what, group, name, instance])
 }

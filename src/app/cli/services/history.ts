@@ -1,17 +1,15 @@
-import type { DnsExplainResponse } from '../../../api/dns.ts'
+import type { DnsExplainResponse } from '../../remote/old-servers/responses.ts'
 import type {
-  ServiceHistoryResponse,
   HistoryResponse,
+  ServiceHistoryResponse,
   PastChangeJson,
-  PastInstanceJson,
 } from '../../../api/history.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
+import { asString } from '../../../kernel/json.ts'
 import type { FieldEdit, ChangeType } from '../../../core/history/change-types.ts'
 import { ROLE_FIELD } from '../../../core/history/routing-fields.ts'
 import { groupedName } from '../../../core/registry/state.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeFlag } from './flag-validation.ts'
@@ -26,6 +24,7 @@ import { resolveService } from './resolve-service.ts'
 import { isOn, type Format } from '../flags.ts'
 import { findTerminal, wrapText } from '../terminal.ts'
 import { warn } from '../changes.ts'
+import { readAnswerSource } from '../../remote/old-servers/fallbacks.ts'
 
 const DEFAULT_LIMIT = '50'
 const DEFAULT_LIMIT_WITH_SINCE = '10000'
@@ -80,12 +79,12 @@ function follow(args: ServiceArgs, context: ClientCommandContext): Promise<numbe
   process.stdout.once('error', () => process.exit())
   const since = sinceOf(args)
   const backlog = args.flags.has('since') ? DEFAULT_LIMIT_WITH_SINCE : FOLLOW_BACKLOG
-  const read = async (limit: number): Promise<readonly Unvalidated<PastChangeJson>[]> =>
+  const read = async (limit: number): Promise<readonly PastChangeJson[]> =>
     changesSince(
       await fetchHistory(args, context.url, { limit: String(limit), at: '', since }),
       since,
     )
-  const format = (change: Unvalidated<PastChangeJson>): string => {
+  const format = (change: PastChangeJson): string => {
     if (args.output === 'json') return `${JSON.stringify(change)}\n`
     if (args.output === 'yaml') return formatRows([fullRowOf(change)], 'yaml')
     return formatLogLine(fullRowOf(rewordEvent(change)))
@@ -101,16 +100,13 @@ function sinceOf({ flags }: ServiceArgs): number {
   return parseTimeFlag(flags.get('since'), Temporal.Now.instant())?.epochMilliseconds ?? 0
 }
 
-function changesSince(
-  { changes }: RawHistory,
-  since: number,
-): readonly Unvalidated<PastChangeJson>[] {
-  return asObjects<PastChangeJson>(changes).filter(({ at }) => Date.parse(asString(at)) >= since)
+function changesSince({ changes }: History, since: number): readonly PastChangeJson[] {
+  return changes.filter(({ at }) => Date.parse(at) >= since)
 }
 
 /** A terminal gets log lines, because the columns would not fit. */
 function formatChanges(
-  changes: readonly Unvalidated<PastChangeJson>[],
+  changes: readonly PastChangeJson[],
   toRow: typeof rowOf,
   output: Format,
 ): string {
@@ -120,7 +116,7 @@ function formatChanges(
 }
 
 /** Gives an event the words that lists use for an instance's status. JSON and YAML keep theirs. */
-function rewordEvent(change: Unvalidated<PastChangeJson>): Unvalidated<PastChangeJson> {
+function rewordEvent(change: PastChangeJson): ShownChange {
   const { what, cause, text } = change
   const word = EVENT_WORDS.get(what)
   if (word === undefined) return change
@@ -143,7 +139,10 @@ function formatLogLine(row: OutputRow): string {
   return `${lines.join('\n    ')}\n`
 }
 
-type RawHistory = Unvalidated<ServiceHistoryResponse>
+/** Only the history of a service at a given time has all fields. */
+type History = HistoryResponse & Partial<ServiceHistoryResponse>
+/** A change whose event may have been reworded. */
+type ShownChange = Omit<PastChangeJson, 'what'> & { readonly what: string }
 type Bounds = Readonly<Record<'limit' | 'at', string> & { since: number; extraName?: string }>
 
 /**
@@ -154,53 +153,53 @@ async function findHistory(
   args: ServiceArgs,
   context: ClientCommandContext,
   bounds: Bounds,
-): Promise<{ readonly found: RawHistory; readonly hint: string }> {
+): Promise<{ readonly found: History; readonly hint: string }> {
   // A caller who may not read a service of this name can only mean a DNS name.
   const mayBeDnsName =
     args.name.includes('.') && !args.flags.has('namespace') && !args.flags.has('group')
   const isDnsName = mayBeDnsName && !(await mayReadService(context.url, serviceParams(args)))
-  const found = isDnsName ? {} : await fetchHistory(args, context.url, bounds)
-  if (args.name === '' || hasHistory(found)) return { found, hint: '' }
-  const { service, hint, place, route, source } = await explainName(args, context)
-  const zone = asString(asObject<DnsExplainResponse['place']>(place).zone) || context.zone
-  const { name, namespace } = asObject<DnsExplainResponse['service']>(
-    service ?? (await removedService(args, context.url, zone)),
-  )
-  if (name === undefined) {
+  const found = isDnsName ? undefined : await fetchHistory(args, context.url, bounds)
+  if (found && (args.name === '' || hasHistory(found))) return { found, hint: '' }
+  const explanation = await explainName(args, context)
+  const { hint, place, route } = explanation
+  const service =
+    explanation.service ?? (await removedService(args, context.url, place.zone || context.zone))
+  if (service === undefined) {
     // Send the skipped request, so that the command reports the missing permission.
-    const empty = isDnsName ? await fetchHistory(args, context.url, bounds) : found
-    const isRecord = asString(source).includes('stored')
-    const advice = isRecord
-      ? `it is not a service; run ${formatCommand('record history', [args.name])}`
-      : asString(hint)
-    return { found: empty, hint: advice === '' ? '' : `: ${advice}` }
+    const empty = found ?? (await fetchHistory(args, context.url, bounds))
+    const source = readAnswerSource(explanation)
+    const advice =
+      source?.kind === 'stored' || source?.hidesRecord
+        ? `it is not a service; run ${formatCommand('record history', [args.name])}`
+        : hint
+    return { found: empty, hint: advice ? `: ${advice}` : '' }
   }
   const resolved = {
     ...args,
-    name: asString(name),
-    flags: new Map([['namespace', asString(namespace)]]),
+    name: service.name,
+    flags: new Map([['namespace', service.namespace]]),
   }
-  const extraName = asString(asObject<DnsExplainResponse['route']>(route).name)
+  const extraName = route?.name ?? ''
   return { found: await fetchHistory(resolved, context.url, { ...bounds, extraName }), hint: '' }
 }
 
 /**
- * Searches the change history for a removed service that had the DNS name `name`. Returns an empty
- * object if there is none. Also returns an empty object if `--namespace` or `--group` is given,
+ * Searches the change history for a removed service that had the DNS name `name`. Returns
+ * undefined if there is none. Also returns undefined if `--namespace` or `--group` is given,
  * because `name` is then a service name instead of a DNS name.
  */
 async function removedService(
   { name, flags }: ServiceArgs,
   url: string,
   zone: string,
-): Promise<Unvalidated<DnsExplainResponse['service']>> {
-  if (flags.has('namespace') || flags.has('group')) return {}
+): Promise<DnsExplainResponse['service']> {
+  if (flags.has('namespace') || flags.has('group')) return undefined
   const ref = await findRemovedService(url, name, zone)
-  return ref === undefined ? {} : { name: groupedName(ref), namespace: ref.namespace }
+  return ref && { name: groupedName(ref), namespace: ref.namespace }
 }
 
-function hasHistory({ instances, changes }: RawHistory): boolean {
-  return asObjects(instances).length + asObjects(changes).length > 0
+function hasHistory({ instances = [], changes }: History): boolean {
+  return instances.length + changes.length > 0
 }
 
 /**
@@ -213,17 +212,11 @@ const EMPTY_REASONS: Readonly<Record<string, string>> = {
   too_old: 'the history does not go back that far',
 }
 
-function formatPointInTime(
-  { name }: ServiceArgs,
-  at: Temporal.Instant,
-  result: RawHistory,
-): string {
-  const instances = asObjects<PastInstanceJson>(result.instances)
-  const count = instances.filter((instance) => instance.in === true).length
-  const summary =
-    EMPTY_REASONS[asString(result.state)] ??
-    `DNS returned ${count} of ${instances.length} instances`
-  const before = asObjects(result.changes)
+function formatPointInTime({ name }: ServiceArgs, at: Temporal.Instant, result: History): string {
+  const { instances = [], state = '' } = result
+  const count = instances.filter((instance) => instance.in).length
+  const summary = EMPTY_REASONS[state] ?? `DNS returned ${count} of ${instances.length} instances`
+  const before = result.changes
   return [
     `${name} at ${at.toString({ smallestUnit: 'second' })}: ${summary}\n`,
     ...routeLines(result.route).map((line) => `${line}\n`),
@@ -232,60 +225,54 @@ function formatPointInTime(
   ].join('')
 }
 
-function answerRows({ instances }: RawHistory): readonly OutputRow[] {
-  const all = asObjects<PastInstanceJson>(instances)
+function answerRows({ instances: all = [] }: History): readonly OutputRow[] {
   const rows = instanceRows(all)
-  if (all.every(({ members }) => asStrings(members).length === 0)) return rows
+  if (all.every(({ members }) => members.length === 0)) return rows
   // The members disagreed, so each row names the members that it applies to.
   return Array.from(all, ({ members }, i) => ({
     ...rows[i],
-    at: asStrings(members).join() || 'all members',
+    at: members.join() || 'all members',
   }))
 }
 
 /** Formats one change as a table row, without the columns that identify the service. */
-function rowOf(change: Unvalidated<PastChangeJson>): OutputRow {
+function rowOf(change: ShownChange): OutputRow {
   const { at, instance, text, by } = change
   return {
-    time: asString(at),
-    instance: asString(instance),
+    time: at,
+    instance: instance ?? '',
     what: describeEvent(change),
-    why: asString(text),
-    by: asString(by),
+    why: text ?? '',
+    by: by ?? '',
   }
 }
 
 /** Returns the changed fields of an update, such as `weight 2 to 5`, or else the event's type. */
-function describeEvent({ what, weight, weightBefore, edits }: Unvalidated<PastChangeJson>): string {
+function describeEvent({ what, weight, weightBefore, edits }: ShownChange): string {
   const isWeight = typeof weightBefore === 'number'
-  if (!isWeight && what !== 'changed') return asString(what)
+  if (!isWeight && what !== 'changed') return what
   // Older servers report only the weight. The reason column shows the role.
-  const others = asObjects<FieldEdit>(edits).filter(
-    ({ field }) => field !== 'weight' && field !== ROLE_FIELD,
-  )
+  const others = (edits ?? []).filter(({ field }) => field !== 'weight' && field !== ROLE_FIELD)
   const all = isWeight
     ? [{ field: 'weight', from: `${weightBefore}`, to: `${Number(weight)}` }, ...others]
     : others
   // A merge between members can bring a drain together with a weight.
-  const drain = asString(what).includes('drain') ? [asString(what)] : []
+  const drain = what.includes('drain') ? [what] : []
   return [...all.map(describeEdit), ...drain].join(', ') || 'changed'
 }
 
-function describeEdit(edit: Unvalidated<FieldEdit>): string {
-  const field = asString(edit.field)
-  const from = asString(edit.from)
-  const to = asString(edit.to)
+function describeEdit({ field, from, to }: FieldEdit): string {
   if (field === 'more') return `${to} more`
   if (field === 'drain') return `still drained: ${to}`
   if (from === '') return to === '' ? `${field} changed` : `${field} set to ${to}`
   return to === '' ? `${field} removed (was ${from})` : `${field} ${from} to ${to}`
 }
 
-function fullRowOf(change: Unvalidated<PastChangeJson>): OutputRow {
+function fullRowOf(change: ShownChange): OutputRow {
   const { time = '', ...rest } = rowOf(change)
   const { subject, group, name } = change
-  const kind = asString(subject) === 'instance' ? 'service' : asString(subject)
-  return { time, kind, group: asString(group), name: asString(name), ...rest }
+  const kind = subject === 'instance' ? 'service' : subject
+  return { time, kind, group, name, ...rest }
 }
 
 /** Fetches history pages, each older than the last, until the limit is reached. */
@@ -293,21 +280,21 @@ async function fetchHistory(
   { name, flags }: ServiceArgs,
   url: string,
   { limit, at, since, extraName = '' }: Bounds,
-): Promise<RawHistory> {
-  const path = name === '' ? 'history' : 'service/history'
+): Promise<History> {
+  const route = name === '' ? 'GET /history' : 'GET /service/history'
   const scope = { namespaceId: flags.get('namespace') ?? '', groupName: flags.get('group') ?? '' }
-  const changes: unknown[] = []
-  let first: RawHistory | undefined
+  const changes: PastChangeJson[] = []
+  let first: History | undefined
   let before = ''
   for (let page = 0; page < PAGES_MAX; page++) {
     const remaining = String(Math.min(PAGE_SIZE, Number(limit) - changes.length))
     const query = { serviceName: name, ...scope, at, extraName, before, limit: remaining }
-    const response = asObject<HistoryResponse>(await getCairnApi(url, path, query))
+    const response = await callRoute(url, route, query)
     first ??= response
-    changes.push(...asObjects(response.changes))
-    const isPastStart = changesSince(response, since).length < asObjects(response.changes).length
-    before = isPastStart ? '' : asString(response.next)
+    changes.push(...response.changes)
+    const isPastStart = changesSince(response, since).length < response.changes.length
+    before = isPastStart ? '' : (response.next ?? '')
     if (before === '' || changes.length >= Number(limit)) break
   }
-  return { ...first, changes, next: before || null }
+  return { ...first, changes, next: before || null, silentMembers: first?.silentMembers ?? [] }
 }

@@ -1,12 +1,7 @@
-import type {
-  ImpactResponse,
-  InstanceEditJson,
-  ServiceResponse,
-  SiteRiskJson,
-} from '../../../api/services.ts'
+import type { ImpactResponse, InstanceEditJson } from '../../../api/services.ts'
+import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { hasCode } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, type Form } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { confirm, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
@@ -31,8 +26,8 @@ export async function fetchImpact(
   const params = serviceParams(args)
   if (!(await mayReadService(url, params))) return []
   try {
-    const response = await callCairnApi(url, 'POST', 'service/impact', { ...params, ...change })
-    return describeImpact(asObject<ImpactResponse>(response))
+    const response = await callRoute(url, 'POST /service/impact', { ...params, ...change })
+    return describeImpact(response)
   } catch (error) {
     if (
       hasCode(
@@ -54,18 +49,18 @@ export function describeImpact({
   namesAtRisk,
   namesOnZeroShare,
   sitesAtRisk,
-}: Unvalidated<ImpactResponse>): readonly Risk[] {
+}: ImpactResponse): readonly Risk[] {
   const nameWarnings = [
-    ...asStrings(namesAtRisk).map((name) => `${name} would have no healthy instance`),
-    ...asStrings(namesOnZeroShare).map(
+    ...namesAtRisk.map((name) => `${name} would have no healthy instance`),
+    ...(namesOnZeroShare ?? []).map(
       (name) => `all lookups of ${name} would go to a version that the split gives 0%`,
     ),
   ]
   return [
     ...nameWarnings.map((warning) => ({ warning, needsConfirmation: true })),
-    ...asObjects<SiteRiskJson>(sitesAtRisk).map(({ name, site, reason }) => {
+    ...(sitesAtRisk ?? []).map(({ name, site, reason }) => {
       const answer = reason === 'site_on_canary' ? 'only the canary' : 'no healthy instance'
-      const warning = `clients in ${asString(site)} would get ${answer} for ${asString(name)}`
+      const warning = `clients in ${site} would get ${answer} for ${name}`
       return { warning, needsConfirmation: false }
     }),
   ]
@@ -111,17 +106,15 @@ export function warnOfOwners(
 /** Warns of each changed policy key that a service file declares. */
 export function warnOfOwnedKeys(
   context: ClientCommandContext,
-  service: Unvalidated<ServiceResponse> | undefined,
+  service: ServiceResponse | undefined,
   changed: readonly string[],
 ): void {
   for (const key of changed) {
-    const owners = asObjects<ServiceResponse['owners'][number]>(service?.owners).filter(
-      ({ keys }) => asStrings(keys).includes(key),
-    )
+    const owners = (service?.owners ?? []).filter(({ keys }) => keys.includes(key))
     warnOfOwners(
       context,
       key,
-      owners.map(({ name }) => asString(name)),
+      owners.map(({ name }) => name),
     )
   }
 }

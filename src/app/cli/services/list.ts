@@ -1,17 +1,9 @@
-import type { Me, NamespaceJson, VisibleNamespace } from '../../../api/administration.ts'
-import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
-import type {
-  NameStatusJson,
-  ServiceListResponse,
-  ServiceSummaryJson,
-  CanaryPartJson,
-} from '../../../api/services.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
+import type { ServiceSummaryJson } from '../../remote/old-servers/responses.ts'
+import type { NameStatusJson } from '../../../api/services.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { matchesGlob, parseGlob } from '../../../kernel/glob.ts'
-import { fetchVisibleNamespaces, getCairnApi } from '../../remote/api-client.ts'
+import { fetchVisibleNamespaces, callRoute } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { describeScope, resolveService } from './resolve-service.ts'
@@ -207,15 +199,14 @@ export async function fetchServices(
 async function namespacesOf(url: string, owner: string): Promise<readonly string[]> {
   try {
     // Only administrators may list all namespaces, and the server would count the denied attempt.
-    const { isAdmin, name, namespaces } = asObject<Me>(await getCairnApi(url, 'me'))
-    const visible = asObjects<VisibleNamespace>(namespaces)
+    const { isAdmin, name, namespaces } = await callRoute(url, 'GET /me')
     // An owner's first run may precede the first service of its namespace.
-    const hasAccess = visible.length > 0 || (owner !== '' && typeof name === 'string')
-    if (isAdmin !== true && hasAccess) {
-      return visible.filter(({ services }) => Number(services) > 0).map(({ id }) => asString(id))
+    const hasAccess = namespaces.length > 0 || (owner !== '' && typeof name === 'string')
+    if (!isAdmin && hasAccess) {
+      return namespaces.filter(({ services }) => services > 0).map(({ id }) => id)
     }
-    const all = asObjects<NamespaceJson>(await getCairnApi(url, 'namespaces'))
-    return all.map(({ namespace }) => asString(namespace))
+    const all = await callRoute(url, 'GET /namespaces')
+    return all.map(({ namespace }) => namespace)
   } catch (error) {
     // The server still runs an older version that lacks these routes.
     if (error instanceof CairnError && error.code === 'not_found') return ['']
@@ -229,10 +220,10 @@ async function namespacesOf(url: string, owner: string): Promise<readonly string
  */
 async function fetchVanishedNamespaces(url: string): Promise<readonly string[]> {
   try {
-    const { needs } = asObject<OverviewResponse>(await getCairnApi(url, 'overview'))
-    return asObjects<ProblemJson>(needs)
+    const { needs } = await callRoute(url, 'GET /overview')
+    return needs
       .filter(({ code }) => code === 'no_instance')
-      .map(({ namespace }) => asString(namespace))
+      .map(({ namespace }) => namespace ?? '')
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return []
     throw error
@@ -255,9 +246,9 @@ async function fetchInNamespace(
       skip: String(skip),
       limit: String(PAGE_SIZE),
     }
-    const page = asObject<ServiceListResponse>(await getCairnApi(url, 'services', query))
-    count = Number(page.count)
-    rows.push(...asObjects(page.services).map((row) => toRow(row, namespace)))
+    const page = await callRoute(url, 'GET /services', query)
+    count = page.count
+    rows.push(...page.services.map((row) => toRow(row, namespace)))
   }
   return selectServices(rows, { name, flags })
 }
@@ -293,46 +284,35 @@ function matches(name: string, pattern: string): boolean {
 }
 
 function toRow(
-  {
-    name,
-    group,
-    dns,
-    copiedFrom,
-    status,
-    statuses,
-    canary,
-    ...counts
-  }: Unvalidated<ServiceSummaryJson>,
+  { name, group, dns, copiedFrom, status, statuses, canary, ...counts }: ServiceSummaryJson,
   namespace: string,
 ): ServiceRow {
   const states = [counts.well, counts.unhealthy, counts.draining, counts.off].map(Number)
   return {
-    service: asString(name),
-    group: asString(group),
-    healthy: Number(counts.well) - Number(counts.wellSuperseded ?? 0),
+    service: name,
+    group,
+    healthy: counts.well - (counts.wellSuperseded ?? 0),
     instances: states.reduce((sum, count) => sum + count, 0),
-    dns: `${asString(dns)}.`,
+    dns: `${dns}.`,
     namespace,
     // Older servers omit this field.
-    overridden: Number(counts.overridden ?? 0),
-    drained: Number(counts.draining) + Number(counts.offDrained ?? 0),
-    offDrained: Number(counts.offDrained ?? 0),
-    pending: Number(counts.pending ?? 0),
-    from: asStrings(copiedFrom),
-    status: asString(asObject<NameStatusJson>(status).status),
-    reasons: reasonsOf(asObjects(statuses ?? [status])),
-    canary: asObjects<CanaryPartJson>(canary).map(
-      ({ selector, percent }) => `${asString(selector)}:${Number(percent)}`,
-    ),
+    overridden: counts.overridden ?? 0,
+    drained: counts.draining + (counts.offDrained ?? 0),
+    offDrained: counts.offDrained ?? 0,
+    pending: counts.pending ?? 0,
+    from: copiedFrom ?? [],
+    status: status?.status ?? '',
+    reasons: reasonsOf(statuses ?? (status ? [status] : [])),
+    canary: (canary ?? []).map(({ selector, percent }) => `${selector}:${percent}`),
   }
 }
 
-function reasonsOf([own, ...extra]: readonly Unvalidated<NameStatusJson>[]): readonly string[] {
-  const common = asStrings(own?.reasons)
+function reasonsOf([own, ...extra]: readonly NameStatusJson[]): readonly string[] {
+  const common = own?.reasons ?? []
   const others = extra.flatMap(({ extraName, reasons }) =>
-    asStrings(reasons)
+    reasons
       .filter((reason) => !common.includes(reason))
-      .map((reason) => `${asString(extraName)}:${reason}`),
+      .map((reason) => `${extraName ?? ''}:${reason}`),
   )
   return [...common, ...others]
 }

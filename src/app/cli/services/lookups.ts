@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Me } from '../../../api/administration.ts'
-import type { DnsExplainResponse } from '../../../api/dns.ts'
-import { CairnError, hasCode } from '../../../kernel/errors.ts'
-import { asObject, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import type { DnsExplainResponse } from '../../remote/old-servers/responses.ts'
+import { ignore, CairnError, hasCode } from '../../../kernel/errors.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
+import type { ClientCommandContext } from '../command-types.ts'
 
 /** The server resets the rate limit of `dns/explain` every second. */
 const EXPLAIN_RETRY_MS = 250
@@ -21,7 +20,7 @@ export async function mayReadService(
   signal: AbortSignal | null = null,
 ): Promise<boolean> {
   try {
-    const me = asObject<Me>(await callCairnApi(url, 'GET', 'me', params, signal))
+    const me = await callRoute(url, 'GET /me', params, signal)
     return me.mayReadService !== false
   } catch (error) {
     if (hasCode(error, 'not_found', 'permission_denied')) return true
@@ -35,24 +34,29 @@ export async function mayReadService(
  */
 export async function rejectOldServer(url: string, params: Form): Promise<void> {
   if (!(await mayReadService(url, params))) return
-  await getCairnApi(url, 'service/checks', { ...params, limit: '1' }).catch((error: unknown) => {
+  await callRoute(url, 'GET /service/checks', { ...params, limit: '1' }).catch((error: unknown) => {
     if (error instanceof MissingRouteError || !hasCode(error, 'not_found', 'permission_denied'))
       throw error
   })
 }
 
 /** Fetches the explanation of a DNS answer. Retries for about three seconds if rate-limited. */
-export async function requestExplanation(
-  url: string,
-  query: Form,
-): Promise<Unvalidated<DnsExplainResponse>> {
+export async function requestExplanation(url: string, query: Form): Promise<DnsExplainResponse> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return asObject(await getCairnApi(url, 'dns/explain', query))
+      return await callRoute(url, 'GET /dns/explain', query)
     } catch (error) {
       const isLimited = error instanceof CairnError && error.reason === 'explain_limit'
       if (!isLimited || attempt === EXPLAIN_ATTEMPTS_MAX) throw error
     }
     await sleep(EXPLAIN_RETRY_MS)
   }
+}
+
+/** Returns the server's service zone. The local settings count only if the server does not tell. */
+export async function fetchZone({
+  url,
+  zone,
+}: Pick<ClientCommandContext, 'url' | 'zone'>): Promise<string> {
+  return (await callRoute(url, 'GET /me').catch(ignore))?.zone ?? zone
 }

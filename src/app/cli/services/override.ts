@@ -1,12 +1,10 @@
 import type {
-  OverrideJson,
+  InstanceJson,
   InstanceEditJson,
   InstanceIdentityJson,
   OverrideResponse,
 } from '../../../api/services.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
-import { callCairnApi, type Form } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
@@ -18,18 +16,12 @@ import { invalid } from '../../../kernel/errors.ts'
 import { ChangeReport, describeChanges, warn } from '../changes.ts'
 import { humanize } from '../terminal.ts'
 import { confirmOutages, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
-import {
-  ownerOf,
-  removeMetadata,
-  valuesOf,
-  type RawInstance,
-  describeRemainingDrain,
-  instancesAt,
-} from './instance-state.ts'
+import { ownerOf, valuesOf, describeRemainingDrain, instancesAt } from './instance-state.ts'
 import { findInstances, requireInstances, findService } from './resolve-service.ts'
 import { booleanFlag, isOn, flagsToObject } from '../flags.ts'
 import { mayReadService } from './lookups.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
+import { removeMetadata } from '../../remote/instance-metadata.ts'
 
 type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
 
@@ -52,8 +44,8 @@ export async function setInstance(
   const response = await sendEdit(args, url, { ...edit, metadata })
   if (removed.length > 0) {
     const target = {
-      ip: asString(response.ip),
-      clusterName: asString(response.cluster),
+      ip: response.ip,
+      clusterName: response.cluster,
       ephemeral: String(before?.isEphemeral !== false),
     }
     await removeMetadata(url, { ...instanceParams(args), ...target }, removed)
@@ -108,7 +100,7 @@ async function noteRemainingDrain(
   const { enabled, reset } = editOf(args.flags)
   if ((enabled ?? reset) !== true || !(await mayReadService(url, serviceParams(args)))) return
   const service = await findService(url, serviceParams(args)).catch(() => undefined)
-  const note = describeRemainingDrain(instancesAt(service, args)[0], asString(service?.dns))
+  const note = describeRemainingDrain(instancesAt(service, args)[0], service?.dns ?? '')
   if (note !== '') writeStderr(note)
 }
 
@@ -126,23 +118,20 @@ function editOf(flags: ServiceArgs['flags']): Edit {
 async function confirmEdit(
   args: ServiceArgs,
   context: ClientCommandContext,
-  instance: RawInstance | undefined,
+  instance: InstanceJson | undefined,
   edit: Edit,
 ): Promise<void> {
   if (instance === undefined) return
   if (!edit.reset) {
     warnOfOwners(context, 'the instance', [ownerOf(instance)])
-    if (
-      asObject<OverrideJson>(instance.override).scope === 'address' &&
-      !isOn(args.flags, 'address')
-    ) {
+    if (instance.override?.scope === 'address' && !isOn(args.flags, 'address')) {
       warn(context, 'without --address, later instances at this address do not get the new values')
     }
   }
   const change = instanceEdit(args, {
     ...edit,
-    cluster: asString(instance.cluster),
-    isEphemeral: instance.isEphemeral === true,
+    cluster: instance.cluster,
+    isEphemeral: instance.isEphemeral,
   })
   await confirmOutages(args, context, await fetchImpact(args, context.url, change))
 }
@@ -151,32 +140,32 @@ async function sendEdit(
   args: ServiceArgs,
   url: string,
   { reset, ...values }: Edit,
-): Promise<Unvalidated<OverrideResponse>> {
+): Promise<OverrideResponse> {
   const params = instanceParams(args)
-  if (reset) return asObject(await callCairnApi(url, 'DELETE', 'instance/override', params))
+  if (reset) return await callRoute(url, 'DELETE /instance/override', params)
   const fields = Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, JSON.stringify(value)] as const],
   )
   const scope = isOn(args.flags, 'address') ? 'address' : 'instance'
   const form = { ...params, ...Object.fromEntries(fields), scope, for: args.flags.get('for') ?? '' }
-  return asObject(await callCairnApi(url, 'POST', 'instance/override', form))
+  return callRoute(url, 'POST /instance/override', form)
 }
 
-export function stringifyFields(target: JsonObject): Form {
+export function stringifyFields(target: object): Form {
   return Object.fromEntries(Object.entries(target).map(([name, value]) => [name, String(value)]))
 }
 
 function describeResult(
-  { service, ip, port }: Unvalidated<InstanceIdentityJson>,
-  result: unknown,
+  { service, ip, port }: InstanceIdentityJson,
+  result: OverrideResponse['override'],
   flags: ServiceArgs['flags'],
 ): string {
-  const instance = `${asString(service)} ${formatAddress(asString(ip), Number(port))}`
+  const instance = `${service} ${formatAddress(ip, port)}`
   if (result === 'ended') return `${instance}: override removed`
   if (result === null || typeof result === 'string') return `${instance} has no override`
-  const { ends, scope } = asObject<OverrideJson>(result)
+  const { ends, scope } = result
   // All fields set by one command expire at the same time.
-  const until = Object.entries(asObject(ends)).find(
+  const until = Object.entries(ends).find(
     ([field]) =>
       (field.split('.')[0] ?? '') in flagsToObject(flags) ||
       (flags.has('standby') && field.endsWith(STANDBY_KEY)),

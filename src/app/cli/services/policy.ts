@@ -1,15 +1,8 @@
 import { hasCode } from '../../../kernel/errors.ts'
-import type { RouteJson, ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
+import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { isRoutingKey } from '../../../core/registry/routing.ts'
-import {
-  asObject,
-  asObjects,
-  asString,
-  type JsonObject,
-  type Unvalidated,
-} from '../../../kernel/json.ts'
-import { callCairnApi, callNacosApi, getCairnApi, requestData } from '../../remote/api-client.ts'
+import { sendJson, type Form, callRoute, callNacosApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { readCheckSpec } from './check-spec.ts'
@@ -19,7 +12,6 @@ import { metadataKeyOf, THRESHOLD_KEY } from './policy-settings.ts'
 import { findService, rejectShadowing, requireService } from './resolve-service.ts'
 import { invalidMetadataLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
-import { routeUrl } from '../../remote/server-url.ts'
 import { rejectOldServer } from './lookups.ts'
 import { ChangeReport, describeChange, existsError } from '../changes.ts'
 import { isNamespaceMissing, rejectMissingNamespace } from '../namespace-lookup.ts'
@@ -28,8 +20,6 @@ import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 
 /** The keys that every release applies. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['ttl', 'answers', 'locality'])
-
-type RawService = Unvalidated<ServiceResponse>
 
 /** Runs `cairn service add`. */
 export async function addService(
@@ -65,7 +55,7 @@ export async function runPolicy(args: ServiceArgs, context: ClientCommandContext
 async function changePolicy(
   args: ServiceArgs,
   context: ClientCommandContext,
-  service: RawService | undefined,
+  service: ServiceResponse | undefined,
 ): Promise<number> {
   const { url } = context
   const report = new ChangeReport(args, context)
@@ -74,7 +64,7 @@ async function changePolicy(
   if (args.policy.entries().some(([key, value]) => value !== '' && !OLD_KEYS.has(key))) {
     await rejectOldServer(url, serviceParams(args))
   }
-  const from = asObject(service?.metadata)
+  const from = service?.metadata ?? {}
   const { to, changes } = planMetadata(args, from)
   if (service === undefined) report.add(await createService(args, context))
   else if (changes.size > 0) {
@@ -87,14 +77,11 @@ async function changePolicy(
   // The check goes first, because a role route returns nothing until checks report roles.
   if (spec !== undefined) report.add(await updateCheck(args, context, check))
   if (changes.size > 0) {
-    await requestData(routeUrl(url, '/cairn/v1/service/metadata'), {
-      method: 'PUT',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ ...serviceParams(args), from, to }),
-    })
+    const body = { ...serviceParams(args), serviceName: args.name, from, to }
+    await sendJson(url, 'PUT /service/metadata', body)
   }
   report.add(...changes.values())
-  const threshold = await updateThreshold(args, url, Number(service?.protectThreshold ?? 0))
+  const threshold = await updateThreshold(args, url, service?.protectThreshold ?? 0)
   report.add(threshold).finish()
   warnOfOwnedKeys(context, service, [...changes.keys(), ...(threshold ? [THRESHOLD_KEY] : [])])
   if (
@@ -118,7 +105,7 @@ async function warnOfSelectors(
     writeStderr(`${sanitizeForTerminal(line)}\n`)
   }
   if (!args.policy.get('split')) return
-  const parts = asObjects<RouteJson['split'][number]>(asObject<RouteJson>(service?.route).split)
+  const parts = service?.route?.split ?? []
   for (const { selector, percent, current } of parts) {
     if (typeof selector !== 'string' || percent === 0 || current !== 0) continue
     const warning = `no instance in DNS matches ${selector}, so the other instances get its share`
@@ -131,21 +118,19 @@ async function showPolicy(
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
   const { metadata } = await fetchService(args, url)
-  const settings = Object.entries(asObject(metadata)).flatMap(([name, value]) => {
+  const settings = Object.entries(metadata).flatMap(([name, value]) => {
     const path = pathOfMetadata(name)
-    return path[0] === 'metadata' ? [] : [[path.join('.'), asString(value)] as const]
+    return path[0] === 'metadata' ? [] : [[path.join('.'), value] as const]
   })
-  const checks = asObject<ServiceChecksResponse>(
-    await getCairnApi(url, 'service/checks', { ...serviceParams(args), limit: '1' }),
-  )
+  const checks = await callRoute(url, 'GET /service/checks', { ...serviceParams(args), limit: '1' })
   const rows = [...settings, ...checkSettingsOf(checks)].map(([key, value]) => ({ key, value }))
   if (rows.length === 0 && args.output === 'table') writeStderr(`${args.name} uses the defaults\n`)
   write(formatRows(rows, args.output))
   return 0
 }
 
-async function fetchService(args: ServiceArgs, url: string): Promise<RawService> {
-  return asObject(await getCairnApi(url, 'service', { ...serviceParams(args), limit: '1' }))
+async function fetchService(args: ServiceArgs, url: string): Promise<ServiceResponse> {
+  return callRoute(url, 'GET /service', { ...serviceParams(args), limit: '1' })
 }
 
 async function createService(
@@ -163,13 +148,13 @@ async function createService(
 /** Returns the new metadata, and a line for each policy key that changes. */
 function planMetadata(
   { policy }: ServiceArgs,
-  from: JsonObject,
-): { readonly to: JsonObject; readonly changes: ReadonlyMap<string, string> } {
+  from: Form,
+): { readonly to: Form; readonly changes: ReadonlyMap<string, string> } {
   const to = new Map(Object.entries(from))
   const changes = new Map<string, string>()
   for (const [key, value] of policy) {
     const name = metadataKeyOf(key)
-    const before = asString(from[name])
+    const before = from[name] ?? ''
     if (
       key === 'check' ||
       key === THRESHOLD_KEY ||
@@ -191,7 +176,7 @@ async function updateThreshold(
   const protectThreshold = String(Number(args.policy.get(THRESHOLD_KEY) ?? before))
   const change = describeChange(THRESHOLD_KEY, String(before), protectThreshold)
   if (change !== undefined)
-    await callCairnApi(url, 'PUT', 'service/threshold', {
+    await callRoute(url, 'PUT /service/threshold', {
       ...serviceParams(args),
       protectThreshold,
     })

@@ -1,11 +1,6 @@
-import type {
-  NamePrimaryResponse,
-  PrimaryResponse,
-  PrimaryServerJson,
-} from '../../../api/primary.ts'
+import type { PrimaryResponse, PrimaryServerJson } from '../../../api/primary.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import { humanize } from '../terminal.ts'
@@ -13,6 +8,7 @@ import { instanceParams, serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
 import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { ignore } from '../../../kernel/errors.ts'
 
 const HEADINGS = { order: 'was primary', last: 'last check', systemId: 'id', evidenceAt: 'as of' }
 
@@ -22,16 +18,14 @@ export async function runPrimary(
   context: ClientCommandContext,
 ): Promise<number> {
   if (args.address !== undefined) return namePrimary(args, context)
-  const response = asObject<PrimaryResponse>(
-    await getCairnApi(context.url, 'service/primary', serviceParams(args)),
-  )
-  const rows = asObjects<PrimaryServerJson>(response.servers).map(serverRow)
+  const response = await callRoute(context.url, 'GET /service/primary', serviceParams(args))
+  const rows = response.servers.map(serverRow)
   if (args.output === 'json') context.write(formatJson(response))
   else if (args.output === 'yaml') context.write(formatRows(rows, 'yaml'))
   else {
     const [summary = '', ...advice] = describeState(response, commandFor(args))
-    advice.push(...asObjects<PrimaryServerJson>(response.servers).flatMap(describeOmission))
-    const isSilent = response.isCurrent === false
+    advice.push(...response.servers.flatMap(describeOmission))
+    const isSilent = !response.isCurrent
     const notes = isSilent ? ['the checking member did not respond, so results are missing'] : []
     const table = formatRows(rows, 'table', HEADINGS)
     context.write(formatLines([summary, ...notes]) + table + formatLines(advice))
@@ -44,20 +38,15 @@ async function namePrimary(
   { url, write }: ClientCommandContext,
 ): Promise<number> {
   const form = { ...instanceParams(args), force: String(isOn(args.flags, 'force')) }
-  const response = asObject<NamePrimaryResponse>(
-    await callCairnApi(url, 'PUT', 'service/primary', form),
-  )
-  const service = asString(response.service)
-  const primary = asString(response.primary)
-  const changed = response.changed === true
-  const superseded = asStrings(response.superseded)
+  const response = await callRoute(url, 'PUT /service/primary', form)
+  const { service, primary, changed, superseded } = response
   if (args.output === 'json') write(formatJson(response))
   else if (args.output === 'yaml')
     write(formatRows([{ service, primary, changed, superseded }], 'yaml'))
   else {
     const outcome = `${primary} is ${changed ? 'now' : 'already'} the primary of ${service}`
-    const state = await getCairnApi(url, 'service/primary', serviceParams(args)).catch(() => {})
-    const servers = asObjects<PrimaryServerJson>(asObject<PrimaryResponse>(state).servers)
+    const state = await callRoute(url, 'GET /service/primary', serviceParams(args)).catch(ignore)
+    const servers = state?.servers ?? []
     write(formatLines([outcome, ...describeNaming(primary, superseded, servers)]))
   }
   return 0
@@ -67,7 +56,7 @@ async function namePrimary(
 function describeNaming(
   primary: string,
   superseded: readonly string[],
-  servers: readonly Unvalidated<PrimaryServerJson>[],
+  servers: readonly PrimaryServerJson[],
 ): readonly string[] {
   const winner = servers.find(({ address }) => address === primary)
   // An address that is no longer registered may be a former one of the primary itself.
@@ -86,8 +75,8 @@ function describeNaming(
 }
 
 /** Explains why DNS omits a server that looks usable. */
-function describeOmission(server: Unvalidated<PrimaryServerJson>): readonly string[] {
-  const address = asString(server.address)
+function describeOmission(server: PrimaryServerJson): readonly string[] {
+  const { address } = server
   if (server.role === 'primary' && server.isDrained === true) {
     return [`${address} is drained or disabled, so DNS omits it. See cairn instance undrain.`]
   }
@@ -101,13 +90,8 @@ function describeOmission(server: Unvalidated<PrimaryServerJson>): readonly stri
   return [`${address} stays superseded until it replicates from the primary, or cairn reinstate.`]
 }
 
-function describeMissingPrimary({
-  servers,
-  recordedPrimary,
-}: Unvalidated<PrimaryResponse>): string {
-  const last = asObjects<PrimaryServerJson>(servers).find(
-    (each) => each.address === recordedPrimary,
-  )
+function describeMissingPrimary({ servers, recordedPrimary }: PrimaryResponse): string {
+  const last = servers.find((each) => each.address === recordedPrimary)
   return last?.patroniPort === undefined
     ? 'Start the primary, repair its check, or promote a replica. Cairn does not promote.'
     : 'The check asks Patroni, so PostgreSQL may still run. Start Patroni, and see patronictl list.'
@@ -120,12 +104,12 @@ function commandFor({ name, flags }: ServiceArgs): string {
 }
 
 /** Returns a summary of the state, followed by the lines that tell the operator what to do. */
-function describeState(response: Unvalidated<PrimaryResponse>, command: string): readonly string[] {
-  const service = asString(response.service)
-  const primary = asString(response.recordedPrimary)
+function describeState(response: PrimaryResponse, command: string): readonly string[] {
+  const { service } = response
+  const primary = response.recordedPrimary ?? ''
   const since = typeof response.since === 'string' ? ` since ${response.since}` : ''
   const named = typeof response.namedBy === 'string' ? `, named by ${response.namedBy}` : ''
-  const hasSuperseded = asObjects<PrimaryServerJson>(response.servers).some(
+  const hasSuperseded = response.servers.some(
     ({ role, reports }) => role === 'superseded' && reports === 'primary',
   )
   // Only a forced request replaces an operator's decision.
@@ -170,24 +154,24 @@ function describeState(response: Unvalidated<PrimaryResponse>, command: string):
   }
 }
 
-function lastCheckOf({ reports, error, patroniPort }: Unvalidated<PrimaryServerJson>): string {
+function lastCheckOf({ reports, error, patroniPort }: PrimaryServerJson): string {
   const claim = typeof reports === 'string' ? `reports ${reports}` : ''
-  const failure = describeFailure(asString(error)) ?? asString(error)
+  const failure = describeFailure(error ?? '') ?? error ?? ''
   const port = failure !== '' && typeof patroniPort === 'number' ? ` (port ${patroniPort})` : ''
   return [claim, failure + port].filter((text) => text !== '').join('; ') || 'no role'
 }
 
-function serverRow(server: Unvalidated<PrimaryServerJson>): OutputRow {
+function serverRow(server: PrimaryServerJson): OutputRow {
   const { order, isRegistered } = server
   return {
-    address: asString(server.address),
-    role: asString(server.role),
+    address: server.address,
+    role: server.role ?? '',
     order: typeof order === 'number' ? (order === 1 ? 'first' : 'later') : '',
-    last: isRegistered === false ? 'not registered' : lastCheckOf(server),
-    timeline: asString(server.timeline),
-    position: asString(server.position),
-    systemId: asString(server.systemId),
-    evidenceAt: asString(server.evidenceAt),
+    last: !isRegistered ? 'not registered' : lastCheckOf(server),
+    timeline: server.timeline ?? '',
+    position: server.position ?? '',
+    systemId: server.systemId ?? '',
+    evidenceAt: server.evidenceAt ?? '',
   }
 }
 

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { RegisterResponse } from '../../../api/services.ts'
 import { NACOS_ERROR_CODES } from '../../../adapters/bridge/error-mapping.ts'
 import type { TokenProvider } from '../../../client/token-provider.ts'
 import { NacosError } from '../../../client/errors.ts'
@@ -15,7 +14,7 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
 import {
-  callCairnApi,
+  callRoute,
   explainDenial,
   requestData,
   requestOrThrow,
@@ -23,7 +22,7 @@ import {
 } from '../../remote/api-client.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { asObject, asString } from '../../../kernel/json.ts'
+import { asObject } from '../../../kernel/json.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { readCheckSpec } from './check-spec.ts'
 import { updateCheck } from './checks.ts'
@@ -43,17 +42,13 @@ import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { describeChanges, existsError, warn } from '../changes.ts'
 import { rejectMissingNamespace } from '../namespace-lookup.ts'
 import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
-import {
-  instancesAt,
-  ownerOf,
-  valuesOf,
-  type RawInstance,
-  describeRemainingDrain,
-} from './instance-state.ts'
+import { instancesAt, ownerOf, valuesOf, describeRemainingDrain } from './instance-state.ts'
 import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawServerState } from '../../remote/nacos-responses.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
+import { fetchZone } from './lookups.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 
 const RESPONSE_MS = 5_000
 const LOOKUP_MS = 1_000
@@ -66,14 +61,14 @@ export async function addInstance(
   await rejectMissingNamespace(context.url, args.flags.get('namespace'))
   const existing = inCluster(await findInstances(args, context.url), args)
   if (existing !== undefined)
-    throw existsError('instance', formatAddress(asString(existing.ip), Number(existing.port)))
+    throw existsError('instance', formatAddress(existing.ip, existing.port))
   return runRegister({ ...args, flags: new Map([...args.flags, ['persistent', 'true']]) }, context)
 }
 
 function inCluster(
-  instances: readonly RawInstance[],
+  instances: readonly InstanceJson[],
   { flags }: ServiceArgs,
-): RawInstance | undefined {
+): InstanceJson | undefined {
   return instances.find(({ cluster }) => cluster === (flags.get('cluster') ?? 'DEFAULT'))
 }
 
@@ -144,8 +139,8 @@ async function registerPersistent(url: string, form: Form, isPending: boolean): 
   const signal = AbortSignal.timeout(RESPONSE_MS)
   try {
     const fields = { ...form, pending: String(isPending) }
-    const response = await callCairnApi(url, 'PUT', 'instance', fields, signal)
-    return asString(asObject<RegisterResponse>(response).outcome)
+    const response = await callRoute(url, 'PUT /instance', fields, signal)
+    return response.outcome
   } catch (error) {
     if (isPending || !(error instanceof MissingRouteError)) throw error
   }
@@ -160,14 +155,17 @@ async function printResult(
   context: ClientCommandContext,
   outcome: string,
   isCheckChanged: boolean,
-  before: RawInstance | undefined,
+  before: InstanceJson | undefined,
 ): Promise<void> {
-  const { url, zone, write, writeStderr } = context
+  const { url, write, writeStderr } = context
   const { ip = '', port = '' } = args.address ?? {}
   const address = formatAddress(ip, port)
   // The registration has succeeded, so a failure of this lookup is not an error.
   const service = await findService(url, serviceParams(args)).catch(() => undefined)
-  const dns = (asString(service?.dns) || `${relativeDnsName(args)}.${zone}`).replace(/\.$/, '')
+  const dns = (service?.dns || `${relativeDnsName(args)}.${await fetchZone(context)}`).replace(
+    /\.$/,
+    '',
+  )
   if (args.output !== 'table') {
     const changed = isCheckChanged || outcome !== 'unchanged'
     write(formatRows([{ changed, outcome, address, dns }], args.output))
@@ -194,7 +192,7 @@ async function printResult(
     )
   }
   if (/^[\w-]+\.[\w-]+$/.test(args.name) && !args.flags.has('group')) {
-    const example = `${args.name}.${zone.replace(/\.$/, '')}`
+    const example = `${args.name}.${(await fetchZone(context)).replace(/\.$/, '')}`
     writeStderr(
       `the dot is part of the service name; to select a group, use --group or ${example}\n`,
     )

@@ -1,5 +1,4 @@
-import type { HistoryResponse, ChangeJson } from '../../../api/history.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
+import type { ChangeJson } from '../../../api/history.ts'
 import { parseNameInput } from '../../../core/dns/explain/user-input-name.ts'
 import {
   canonicalLabels,
@@ -15,11 +14,10 @@ import {
   parseNamespaceId,
   parseServiceName,
 } from '../../../core/registry/ids.ts'
-import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
-import { getCairnApi, fetchVisibleNamespaces } from '../../remote/api-client.ts'
+import { callRoute, fetchVisibleNamespaces } from '../../remote/api-client.ts'
 import { mayReadService } from './lookups.ts'
 
 /** Maximum number of history pages, of 1,000 changes each, that are searched per namespace. */
@@ -95,24 +93,28 @@ async function serviceLabels(
 }
 
 function decodeService(labels: readonly string[]): ServiceRef | undefined {
-  const [namespace, group, ...parts] = labels.map(decodeLabel).toReversed()
+  const [namespace = '', group = '', ...parts] = labels.map(decodeLabel).toReversed()
   const isDefaultGroup = group === DEFAULT_GROUP.toLowerCase()
   const name = parts.toReversed().join('.')
   return parseService({ namespace, group: isDefaultGroup ? DEFAULT_GROUP : group, name })
 }
 
-function parseService({ namespace, group, name }: Unvalidated<ChangeJson>): ServiceRef | undefined {
+function parseService({
+  namespace,
+  group,
+  name,
+}: Pick<ChangeJson, 'namespace' | 'group' | 'name'>): ServiceRef | undefined {
   return tryParse(() => ({
-    namespace: parseNamespaceId(asString(namespace)),
-    group: parseGroupName(asString(group)),
-    name: parseServiceName(asString(name)),
+    namespace: parseNamespaceId(namespace),
+    group: parseGroupName(group),
+    name: parseServiceName(name),
   }))
 }
 
 async function hasHistory(url: string, { namespace, group, name }: ServiceRef): Promise<boolean> {
   const query = { namespaceId: namespace, groupName: group, serviceName: name, limit: '1' }
   if (!(await mayReadService(url, query))) return false
-  for await (const _change of readChanges(url, 'service/history', query)) return true
+  for await (const _change of readChanges(url, 'GET /service/history', query)) return true
   return false
 }
 
@@ -121,7 +123,7 @@ async function searchChanges(
   namespaceId: string,
   dnsName: string,
 ): Promise<ServiceRef | undefined> {
-  for await (const change of readChanges(url, 'history', { namespaceId, limit: '1000' })) {
+  for await (const change of readChanges(url, 'GET /history', { namespaceId, limit: '1000' })) {
     const isService = change.subject === 'instance' || change.subject === 'service'
     const ref = isService ? parseService(change) : undefined
     if (ref === undefined) continue
@@ -137,17 +139,15 @@ async function searchChanges(
  */
 async function* readChanges(
   url: string,
-  path: string,
+  route: 'GET /history' | 'GET /service/history',
   query: Readonly<Record<string, string>>,
-): AsyncGenerator<Unvalidated<ChangeJson>> {
+): AsyncGenerator<ChangeJson> {
   let before = ''
   try {
     for (let page = 0; page < PAGES_MAX; page++) {
-      const { changes, next } = asObject<HistoryResponse>(
-        await getCairnApi(url, path, { ...query, before }),
-      )
-      yield* asObjects(changes)
-      before = asString(next)
+      const { changes, next } = await callRoute(url, route, { ...query, before })
+      yield* changes
+      before = next ?? ''
       if (before === '') return
     }
   } catch (error) {

@@ -1,10 +1,8 @@
-import type { DnsExplainResponse } from '../../../api/dns.ts'
-import type { ServiceResponse, ServiceSearchResponse } from '../../../api/services.ts'
+import type { DnsExplainResponse, ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
-import { invalid, hasCode } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import { ignore, invalid, hasCode } from '../../../kernel/errors.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
 import { mayReadService, requestExplanation } from './lookups.ts'
@@ -14,8 +12,9 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import { notFoundError } from '../changes.ts'
 import { isNamespaceMissing, rejectMissingNamespace } from '../namespace-lookup.ts'
-import { instancesAt, type RawInstance } from './instance-state.ts'
+import { instancesAt } from './instance-state.ts'
 import { formatCommand, quoteWord } from '../../../kernel/command-line.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 
 const LOOKUP_MS = 2_000
 
@@ -34,19 +33,19 @@ export async function resolveService<Args extends ServiceName>(
   if (!/^[^@]+\.[^@]*$/.test(name) || flags.has('namespace') || flags.has('group')) return args
   const params = { ...serviceParams(args), limit: '1' }
   if ((await findService(url, params)) !== undefined) return args
-  const { service, route, place } = await explain(url, name)
-  const owner = asObject<DnsExplainResponse['service']>(service)
+  const { service, route, place } = (await explain(url, name)) ?? {}
+
   const withScope = (namespace: string, group: string, serviceName: string): Args => {
     const scope = [['namespace', namespace] as const, ['group', group] as const]
     return { ...args, name: serviceName, flags: new Map([...flags, ...scope]) }
   }
-  if (owner.name !== undefined) {
-    const [group = '', serviceName = ''] = asString(owner.name).split('@@')
-    const isExtraName = asObject<DnsExplainResponse['route']>(route).name !== undefined
+  if (service !== undefined) {
+    const [group = '', serviceName = ''] = service.name.split('@@')
+    const isExtraName = route?.name !== undefined
     if (isExtraName) rejectExtraName(args, serviceName)
-    return withScope(asString(owner.namespace), group, serviceName)
+    return withScope(service.namespace, group, serviceName)
   }
-  const serverZone = asString(asObject<DnsExplainResponse['place']>(place).zone) || zone
+  const serverZone = place?.zone || zone
   const ref = await decodeServiceName(url, name, serverZone)
   return ref === undefined ? args : withScope(ref.namespace, ref.group, ref.name)
 }
@@ -74,22 +73,24 @@ function rejectExtraName({ name, verb, policy, address }: ServiceName, service: 
  */
 export async function rejectShadowing(args: ServiceArgs, url: string): Promise<void> {
   const signal = AbortSignal.timeout(LOOKUP_MS)
-  const get = (path: string, query: Form): Promise<unknown> =>
-    callCairnApi(url, 'GET', path, { ...query, limit: '1' }, signal)
   if (!(await mayReadService(url, serviceParams(args), signal).catch(() => false))) return
   // An explanation is rate-limited, so it is requested only for a new service.
-  const isNew = await get('service', serviceParams(args)).then(
+  const isNew = await callRoute(
+    url,
+    'GET /service',
+    { ...serviceParams(args), limit: '1' },
+    signal,
+  ).then(
     () => false,
     (error: unknown) => hasCode(error, 'not_found'),
   )
   if (!isNew) return
   const query = { name: relativeDnsName(args), typed: 'true', type: 'SRV', forward: 'false' }
-  const { service, route } = asObject<DnsExplainResponse>(
-    await get('dns/explain', query).catch(() => undefined),
+  const found = await callRoute(url, 'GET /dns/explain', { ...query, limit: '1' }, signal).catch(
+    ignore,
   )
-  if (asObject<DnsExplainResponse['route']>(route).name === undefined) return
-  const owner = asString(asObject<DnsExplainResponse['service']>(service).name)
-  rejectExtraName(args, owner.replace(/^.*?@@/, ''))
+  if (found?.route?.name === undefined) return
+  rejectExtraName(args, found.service?.name.replace(/^.*?@@/, '') ?? '')
 }
 
 /** Returns a service's DNS name without the zone, unless another service claims the same name. */
@@ -100,13 +101,10 @@ export function relativeDnsName({ name, flags }: ServiceName): string {
 }
 
 /** Fetches a service. Returns undefined if it does not exist or the caller may not read it. */
-export async function findService(
-  url: string,
-  params: Form,
-): Promise<Unvalidated<ServiceResponse> | undefined> {
+export async function findService(url: string, params: Form): Promise<ServiceResponse | undefined> {
   if (!(await mayReadService(url, params))) return undefined
   try {
-    return asObject<ServiceResponse>(await getCairnApi(url, 'service', params))
+    return await callRoute(url, 'GET /service', params)
   } catch (error) {
     if (hasCode(error, 'not_found', 'permission_denied')) return undefined
     throw error
@@ -114,27 +112,21 @@ export async function findService(
 }
 
 /** Fetches a service. Throws if it does not exist, and names a namesake in another scope. */
-export async function requireService(
-  args: ServiceArgs,
-  url: string,
-): Promise<Unvalidated<ServiceResponse>> {
+export async function requireService(args: ServiceArgs, url: string): Promise<ServiceResponse> {
   try {
-    return asObject(await getCairnApi(url, 'service', serviceParams(args)))
+    return await callRoute(url, 'GET /service', serviceParams(args))
   } catch (error) {
     if (!hasCode(error, 'not_found') || error instanceof MissingRouteError) throw error
   }
   await rejectMissingNamespace(url, args.flags.get('namespace'))
-  const found = await getCairnApi(url, 'services/search', {
+  const found = await callRoute(url, 'GET /services/search', {
     search: args.name,
     limit: '100',
   }).catch(() => undefined)
-  const other = asObjects<ServiceSearchResponse['services'][number]>(
-    asObject<ServiceSearchResponse>(found).services,
-  ).find(({ name }) => name === args.name)
-  const [namespace, group] = [other?.namespace, other?.group].map(asString).map(quoteWord)
-  const scope = `--namespace ${namespace} --group ${group}`
-  const place = other === undefined ? describeScope(args) : ` here, but with ${scope}`
-  throw notFoundError('service', args.name, place)
+  const other = (found?.services ?? []).find(({ name }) => name === args.name)
+  if (other === undefined) throw notFoundError('service', args.name, describeScope(args))
+  const scope = `--namespace ${quoteWord(other.namespace)} --group ${quoteWord(other.group)}`
+  throw notFoundError('service', args.name, ` here, but with ${scope}`)
 }
 
 export function describeScope({ flags }: ServiceName): string {
@@ -149,7 +141,7 @@ export function describeScope({ flags }: ServiceName): string {
 export async function requireInstances(
   args: ServiceArgs,
   url: string,
-): Promise<readonly RawInstance[]> {
+): Promise<readonly InstanceJson[]> {
   if (!(await mayReadService(url, serviceParams(args)))) return []
   const instances = instancesAt(await requireService(args, url), args)
   if (instances.length > 0) return instances
@@ -162,7 +154,7 @@ export async function requireInstances(
 export async function findInstances(
   args: ServiceArgs,
   url: string,
-): Promise<readonly RawInstance[]> {
+): Promise<readonly InstanceJson[]> {
   return instancesAt(await findService(url, serviceParams(args)), args)
 }
 
@@ -181,12 +173,12 @@ export async function describeCreations(
   ]
 }
 
-async function explain(url: string, name: string): Promise<Unvalidated<DnsExplainResponse>> {
+async function explain(url: string, name: string): Promise<DnsExplainResponse | undefined> {
   try {
     return await requestExplanation(url, { name, type: 'SRV', forward: 'false' })
   } catch (error) {
     // A service name need not be a valid DNS name.
-    if (hasCode(error, 'invalid_argument', 'permission_denied')) return {}
+    if (hasCode(error, 'invalid_argument', 'permission_denied')) return undefined
     throw error
   }
 }

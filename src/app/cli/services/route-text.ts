@@ -1,31 +1,30 @@
 import type { InvalidMetadataJson, RouteJson } from '../../../api/services.ts'
-import { asObject, asObjects, asString, asStrings } from '../../../kernel/json.ts'
 
 /** Formats the `route` of a response as lines for `cairn why` and `cairn history --at`. */
-export function routeLines(value: unknown): readonly string[] {
-  if (value === undefined) return []
-  const { name, steps, step, isByRole, split } = asObject<RouteJson>(value)
-  const list = asStrings(steps)
+export function routeLines(route: RouteJson | undefined): readonly string[] {
+  if (route === undefined) return []
+  const { name, steps, step, isByRole, split } = route
   const state =
-    list.length === 0
+    steps.length === 0
       ? 'invalid, so no instance is returned'
-      : `${list.join('; ')} (${
+      : `${steps.join('; ')} (${
           typeof step === 'number' ? `step ${step + 1} answers` : 'no step has a healthy instance'
         })`
-  const title = name === undefined ? 'Route' : `Route of ${asString(name)}`
-  const note =
-    isByRole === true ? '; selects by database role, so the TTL is 0 and fail-open is off' : ''
-  const parts = asObjects<RouteJson['split'][number]>(split).map((part) => {
-    const now = part.current === part.percent ? '' : ` (now ${Number(part.current)}%)`
-    return `${asString(part.selector) || 'other instances'} ${Number(part.percent)}%${now}`
+  const title = name === undefined ? 'Route' : `Route of ${name}`
+  const note = isByRole ? '; selects by database role, so the TTL is 0 and fail-open is off' : ''
+  const parts = split.map((part) => {
+    const now = part.current === part.percent ? '' : ` (now ${part.current}%)`
+    return `${part.selector || 'other instances'} ${part.percent}%${now}`
   })
   return [`${title}: ${state}${note}`, ...(parts.length > 0 ? [`Split: ${parts.join('; ')}`] : [])]
 }
 
-export function invalidMetadataLines(value: unknown): readonly string[] {
-  return asObjects<InvalidMetadataJson>(value).map(({ key, message, instance, isWarning }) => {
-    const owner = instance === undefined ? '' : ` of ${asString(instance)}`
+export function invalidMetadataLines(
+  entries: readonly InvalidMetadataJson[] = [],
+): readonly string[] {
+  return entries.map(({ key, message, instance, isWarning }) => {
+    const owner = instance === undefined ? '' : ` of ${instance}`
     const title = isWarning === true ? 'Warning about' : 'Invalid metadata'
-    return `${title} ${JSON.stringify(key)}${owner}: ${asString(message)}`
+    return `${title} ${JSON.stringify(key)}${owner}: ${message}`
   })
 }

@@ -1,27 +1,20 @@
 import type {
   InstanceJson,
-  NameStatusJson,
   ServiceChecksResponse,
-  ServiceResponse,
   AddressOverrideJson,
 } from '../../../api/services.ts'
+import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import {
-  asObject,
-  asObjects,
-  asString,
-  type JsonObject,
-  type Unvalidated,
-} from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { type JsonObject } from '../../../kernel/json.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { checkingLines, checkRows, checkSettingsOf } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
-import { describeState, valuesOf, type RawInstance } from './instance-state.ts'
+import { describeState, valuesOf } from './instance-state.ts'
 import { requireService, findService } from './resolve-service.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import { describeStatus } from './status-text.ts'
@@ -32,8 +25,6 @@ import { fetchServices } from './list.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { isOn } from '../flags.ts'
 
-type RawService = Unvalidated<ServiceResponse>
-
 /** Keeps `cairn service show` near one screen. Instances with problems come first. */
 const SHOWN_MAX = 30
 
@@ -43,27 +34,21 @@ export async function showService(
   { url, write }: ClientCommandContext,
 ): Promise<number> {
   const service = await requireService(args, url)
-  const checks = asObject<ServiceChecksResponse>(
-    await getCairnApi(url, 'service/checks', serviceParams(args)),
-  )
+  const checks = await callRoute(url, 'GET /service/checks', serviceParams(args))
   if (args.output !== 'table') {
     write(formatObject({ namespace: checks.namespace, ...service, checks }, args.output))
     return 0
   }
   const results = new Map(checkRows(checks, true).map((row) => [keyOf(row), row]))
-  const rows = Array.from(
-    asObjects<InstanceJson>(service.instances).slice(0, SHOWN_MAX),
-    (instance) => {
-      const { note = '', ...row } = instanceRow({ ...instance, error: null })
-      const { last = '', role = '' } = results.get(keyOf(row)) ?? {}
-      return { ...row, role, 'last check': last === 'not checked' ? '' : last, note }
-    },
-  )
+  const rows = Array.from(service.instances.slice(0, SHOWN_MAX), (instance) => {
+    const { note = '', ...row } = instanceRow({ ...instance, error: null })
+    const { last = '', role = '' } = results.get(keyOf(row)) ?? {}
+    return { ...row, role, 'last check': last === 'not checked' ? '' : last, note }
+  })
   write(formatObject(summarize(service, checks), 'table'))
   if (rows.length > 0) write(`\n${formatRows(rows, 'table')}`)
   const more = totalOf(service) - rows.length
-  if (more > 0)
-    write(`For ${more} more: ${formatCommand('instance list', [asString(service.dns)])}\n`)
+  if (more > 0) write(`For ${more} more: ${formatCommand('instance list', [service.dns])}\n`)
   return 0
 }
 
@@ -71,29 +56,25 @@ function keyOf({ address, cluster }: OutputRow): string {
   return JSON.stringify([address, cluster])
 }
 
-function totalOf({ well, unhealthy, draining, off }: RawService): number {
-  return Number(well) + Number(unhealthy) + Number(draining) + Number(off)
+function totalOf({ well, unhealthy, draining, off }: ServiceResponse): number {
+  return well + unhealthy + draining + off
 }
 
-function summarize(service: RawService, checks: Unvalidated<ServiceChecksResponse>): JsonObject {
-  const statuses = asObjects<NameStatusJson>(service.statuses ?? [service.status])
+function summarize(service: ServiceResponse, checks: ServiceChecksResponse): JsonObject {
+  const statuses = service.statuses ?? (service.status ? [service.status] : [])
   return {
     service: service.name,
     group: service.group === 'DEFAULT_GROUP' ? '' : service.group,
     namespace: checks.namespace === 'public' ? '' : checks.namespace,
     status: statuses.map((status) => {
-      return describeStatus(status) + (status.extraName ? ` (${asString(status.extraName)})` : '')
+      return describeStatus(status) + (status.extraName ? ` (${status.extraName})` : '')
     }),
-    names: [
-      ...new Set(
-        asObjects<ServiceResponse['names'][number]>(service.names).map(({ name }) => name),
-      ),
-    ],
+    names: [...new Set(service.names.map(({ name }) => name))],
     policy: [
-      ...Object.entries(asObject(service.metadata)).map(([key, value]) => {
-        return `${pathOfMetadata(key).join('.')}=${asString(value)}`
-      }),
-      service.protectThreshold ? `protect_threshold=${Number(service.protectThreshold)}` : '',
+      ...Object.entries(service.metadata).map(
+        ([key, value]) => `${pathOfMetadata(key).join('.')}=${value}`,
+      ),
+      service.protectThreshold ? `protect_threshold=${service.protectThreshold}` : '',
     ],
     routing: routeLines(service.route),
     check: [
@@ -103,20 +84,17 @@ function summarize(service: RawService, checks: Unvalidated<ServiceChecksRespons
       ),
       ...checkingLines(checks),
     ],
-    owners: asObjects<ServiceResponse['owners'][number]>(service.owners).map(({ name }) => name),
-    overrides: asObjects<AddressOverrideJson>(service.overrides).map(describeAddressOverride),
+    owners: (service.owners ?? []).map(({ name }) => name),
+    overrides: service.overrides.map(describeAddressOverride),
     warnings: invalidMetadataLines(service.invalidMetadata),
   }
 }
 
-function describeAddressOverride({ ip, port, ends }: Unvalidated<AddressOverrideJson>): string {
-  const times = asObject(ends)
+function describeAddressOverride({ ip, port, ends }: AddressOverrideJson): string {
   const effect =
-    `metadata.${HOST_MARK}` in times
-      ? 'are drained'
-      : `get another ${Object.keys(times).join(', ')}`
-  const until = Object.values(times).map(asString).toSorted().at(-1)
-  return `new instances at ${formatAddress(asString(ip), Number(port))} ${effect} until ${until}`
+    `metadata.${HOST_MARK}` in ends ? 'are drained' : `get another ${Object.keys(ends).join(', ')}`
+  const until = Object.values(ends).toSorted().at(-1)
+  return `new instances at ${formatAddress(ip, port)} ${effect} until ${until}`
 }
 
 /** Runs `cairn instance list`. */
@@ -126,14 +104,14 @@ export async function listInstances(
 ): Promise<number> {
   if (args.name === '') return listUnhealthy(args, context)
   const service = await requireService(args, context.url)
-  const all = asObjects<InstanceJson>(service.instances)
+  const all = service.instances
   const instances = selectInstances(service, args)
   const rows = Array.from(instances, (instance) => {
     // YAML keeps the released statuses `disabled` and `healthy`.
-    const released = { ...instance, isDrained: false, isUnchecked: false }
+    const released = { ...instance, isDrained: undefined, isUnchecked: undefined }
     return {
       ...instanceRow(args.output === 'yaml' ? released : instance),
-      kind: instance.isEphemeral === true ? 'ephemeral' : 'persistent',
+      kind: instance.isEphemeral ? 'ephemeral' : 'persistent',
       metadata: metadataOf(instance),
     }
   })
@@ -145,10 +123,10 @@ export async function listInstances(
 }
 
 function selectInstances(
-  { instances }: RawService,
+  { instances }: ServiceResponse,
   { flags }: ServiceArgs,
-): readonly RawInstance[] {
-  return asObjects<InstanceJson>(instances)
+): readonly InstanceJson[] {
+  return instances
     .filter(({ cluster }) => cluster === (flags.get('cluster') ?? cluster))
     .filter(({ state }) => !isOn(flags, 'unhealthy') || state === 'unhealthy')
 }
@@ -160,13 +138,14 @@ async function listUnhealthy(args: ServiceArgs, context: ClientCommandContext): 
   const services = (await fetchServices(args, url)).filter(
     (row) => row.healthy + row.drained < row.instances,
   )
-  const found: (RawInstance & Record<'service' | 'group' | 'namespace', string>)[] = []
+  const found: (InstanceJson & Record<'service' | 'group' | 'namespace', string>)[] = []
   for (const { service, group, namespace } of services) {
     const params = { serviceName: service, groupName: group, namespaceId: namespace }
-    const details = (await findService(url, params)) ?? {}
+    const details = await findService(url, params)
+    if (details === undefined) continue
     for (const instance of selectInstances(details, args))
       found.push({ service, group, namespace, ...instance })
-    if (asObjects(details.instances).length < Number(details.unhealthy))
+    if (details.instances.length < details.unhealthy)
       warn(context, `${service} has more unhealthy instances than the server lists`)
   }
   const labelOf = await fetchNamespaceLabels(url)
@@ -182,7 +161,7 @@ async function listUnhealthy(args: ServiceArgs, context: ClientCommandContext): 
 /** Dubbo registers dozens of keys, which would bury the table. */
 const METADATA_WIDTH = 60
 
-function metadataOf(instance: RawInstance): string {
+function metadataOf(instance: InstanceJson): string {
   const pairs = Object.entries(valuesOf(instance)).flatMap(([key, value]) => {
     return key.startsWith('metadata.') ? `${key.slice('metadata.'.length)}=${value}` : []
   })
@@ -190,7 +169,7 @@ function metadataOf(instance: RawInstance): string {
   return text.length > METADATA_WIDTH ? 'see -o json' : text
 }
 
-function instanceRow(instance: RawInstance): OutputRow {
+function instanceRow(instance: InstanceJson): OutputRow {
   const { reason, error, override, copiedFrom } = instance
   const notes = [
     reason === 'silent' && 'no heartbeat',
@@ -198,15 +177,15 @@ function instanceRow(instance: RawInstance): OutputRow {
     typeof error === 'string' && (describeFailure(error) ?? error),
     valuesOf(instance)['standby'] === 'true' && 'standby',
     Boolean(override) && instance.isDrained !== true && 'overridden',
-    copiedFrom !== undefined && `from ${asString(copiedFrom)}`,
+    copiedFrom !== undefined && `from ${copiedFrom}`,
   ]
   return {
-    address: formatAddress(asString(instance.ip), Number(instance.port)),
+    address: formatAddress(instance.ip, instance.port),
     status: describeState(instance),
-    role: asString(instance.role),
-    weight: Number(instance.weight),
-    share: `${Math.round(Number(instance.share) * 100)}%`,
-    cluster: asString(instance.cluster),
+    role: instance.role ?? '',
+    weight: instance.weight,
+    share: `${Math.round(instance.share * 100)}%`,
+    cluster: instance.cluster,
     note: notes.filter((note) => note !== false).join(', '),
   }
 }

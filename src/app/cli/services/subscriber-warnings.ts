@@ -1,10 +1,8 @@
 // The warnings are advice, so a failed lookup is no error.
-import type { ServiceClientsResponse } from '../../../api/services.ts'
 import { BRIDGE_APP_NAME } from '../../../core/bridge/remote-instance.ts'
 import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { ignore } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString } from '../../../kernel/json.ts'
-import { getCairnApi, type Form } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { findService } from './resolve-service.ts'
@@ -50,18 +48,16 @@ export async function isNacosRouted(url: string, params: Form): Promise<boolean>
   return hasRoutingKey(service?.metadata)
 }
 
-function hasRoutingKey(metadata: unknown): boolean {
-  return asObject(metadata)[POLICY_KEYS.nacos_routing.key] === 'true'
+function hasRoutingKey(metadata: Form = {}): boolean {
+  return metadata[POLICY_KEYS.nacos_routing.key] === 'true'
 }
 
 async function countUnrouted(url: string, params: Form): Promise<UnroutedSubscribers | undefined> {
   const service = await findService(url, { ...params, limit: '1' })
   if (service === undefined) return undefined
-  const response = await getCairnApi(url, 'service/clients', params)
-  const clients = asObjects<ServiceClientsResponse['clients'][number]>(
-    asObject<ServiceClientsResponse>(response).clients,
-  )
+  const response = await callRoute(url, 'GET /service/clients', params)
+  const { clients } = response
   const bridges = clients.filter(({ app }) => app === BRIDGE_APP_NAME).length
   const applications = hasRoutingKey(service.metadata) ? 0 : clients.length - bridges
-  return { dnsName: asString(service.dns), applications, bridges }
+  return { dnsName: service.dns, applications, bridges }
 }

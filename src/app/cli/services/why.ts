@@ -1,9 +1,8 @@
 import { isIPv6 } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DnsExplainResponse, AnswerRecordJson, ExplainedInstance } from '../../../api/dns.ts'
-import type { OverrideJson } from '../../../api/services.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
+import type { ExplainedInstance } from '../../../api/dns.ts'
+import type { DnsExplainResponse } from '../../remote/old-servers/responses.ts'
+import type { OverriddenFields, OverrideJson } from '../../../api/services.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { hashLabel } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
@@ -13,7 +12,7 @@ import { formatJson, formatRows, type Headings, type OutputRow } from '../format
 import type { ClientCommandContext } from '../command-types.ts'
 import { addressWarning } from './address-warning.ts'
 import { describeChecking } from './checks.ts'
-import { requestExplanation } from './lookups.ts'
+import { fetchZone, requestExplanation } from './lookups.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import { describeStatus } from './status-text.ts'
 import type { ServiceArgs } from './usage.ts'
@@ -22,10 +21,9 @@ import { humanize } from '../terminal.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { DRAIN_MARKS, HOST_MARK } from '../../../core/registry/drain-marks.ts'
 import { REASON_TEXT } from '../../../core/routing/reason-text.ts'
+import { readAnswerSource } from '../../remote/old-servers/fallbacks.ts'
 
 export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
-
-type RawExplanation = Unvalidated<DnsExplainResponse>
 
 /** Explaining a service with more instances uses up the server's rate limit for one second. */
 const LARGE_SERVICE = 3_000
@@ -52,7 +50,7 @@ export async function runWhy(
     const isTable = args.output === 'table'
     const rows = formatRows(rowsOf(explanation, address, isTable), args.output, INSTANCE_HEADINGS)
     const details = [
-      ...(explanation.source === undefined ? [] : [`Source: ${asString(explanation.source)}`]),
+      ...(explanation.source === undefined ? [] : [`Source: ${explanation.source}`]),
       ...(address === undefined ? [] : [addressLine(address)]),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
@@ -66,7 +64,7 @@ export async function runWhy(
     write(`${humanize(lines.join('\n'))}\n${rows}`)
   }
   const isKnown = explanation.service !== undefined || isHidden(explanation)
-  return isKnown || asObjects(explanation.answer).length > 0 ? 0 : 4
+  return isKnown || explanation.answer.length > 0 ? 0 : 4
 }
 
 /**
@@ -77,69 +75,78 @@ export async function runWhy(
 async function explainAddress(
   args: ServiceArgs,
   url: string,
-  srv: RawExplanation,
-): Promise<RawExplanation | undefined> {
-  const name = asString(srv.name)
+  srv: DnsExplainResponse,
+): Promise<DnsExplainResponse | undefined> {
+  const { name } = srv
   const isService = srv.type === 'SRV' && srv.service !== undefined
   if (!isService || args.flags.has('type') || /\._(?:tcp|udp)\./i.test(name)) return undefined
-  if (Number(srv.in) + Number(srv.out) > LARGE_SERVICE) await sleep(RATE_LIMIT_MS)
-  const hosts = asObjects<ExplainedInstance>(srv.instances).map(({ host }) => asString(host))
+  if (srv.in + srv.out > LARGE_SERVICE) await sleep(RATE_LIMIT_MS)
+  const hosts = srv.instances.map(({ host }) => host)
   const isIPv6Only = hosts.length > 0 && hosts.every((host) => isIPv6(canonicalHost(host)))
   return fetchExplanation(args, url, { name, type: isIPv6Only ? 'AAAA' : 'A' })
 }
 
 /** Says when each instance whose client seems to be gone is removed, and by which rule. */
-function expiryLines({ instances }: RawExplanation): readonly string[] {
-  return asObjects<ExplainedInstance>(instances).flatMap(({ host, port, expiry }) => {
+function expiryLines({ instances }: DnsExplainResponse): readonly string[] {
+  return instances.flatMap(({ host, port, expiry }) => {
     if (expiry === undefined) return []
-    const { removedAt, rule, text } = asObject<ExplainedInstance['expiry']>(expiry)
+    const { removedAt, rule, text } = expiry
     // An overload postpones the removal for as long as it lasts.
     const verb = rule === 'overloaded' ? 'will not be removed before' : 'will be removed at'
-    const fate = removedAt === null ? 'stays for now' : `${verb} ${asString(removedAt)}`
-    return `Expiry: ${formatAddress(asString(host), Number(port))} ${fate}: ${asString(text)}`
+    const fate = removedAt === null ? 'stays for now' : `${verb} ${removedAt}`
+    return `Expiry: ${formatAddress(host, port)} ${fate}: ${text}`
   })
 }
 
-function addressWarningLines({ instances }: RawExplanation): readonly string[] {
-  const hosts = new Set(asObjects<ExplainedInstance>(instances).map(({ host }) => asString(host)))
+function addressWarningLines({ instances }: DnsExplainResponse): readonly string[] {
+  const hosts = new Set(instances.map(({ host }) => host))
   return [...hosts].flatMap((host) => addressWarning(host) ?? []).map((text) => `Warning: ${text}`)
 }
 
 /** Says which members check the instances, and why some are not checked. */
-async function checkLines(url: string, explanation: RawExplanation): Promise<readonly string[]> {
-  const instances = asObjects<ExplainedInstance>(explanation.instances)
-  if (instances.length === 0) return []
-  const { name, namespace } = asObject<DnsExplainResponse['service']>(explanation.service)
-  return describeChecking(url, { namespaceId: asString(namespace), serviceName: asString(name) })
+async function checkLines(
+  url: string,
+  explanation: DnsExplainResponse,
+): Promise<readonly string[]> {
+  const { instances, service } = explanation
+  if (instances.length === 0 || service === undefined) return []
+  return describeChecking(url, { namespaceId: service.namespace, serviceName: service.name })
 }
 
-function statusLines({ status }: RawExplanation): readonly string[] {
-  return status === undefined ? [] : [`Status: ${describeStatus(asObject(status))}`]
+function statusLines({ status }: DnsExplainResponse): readonly string[] {
+  return status === undefined ? [] : [`Status: ${describeStatus(status)}`]
 }
 
 /** Formats an address answer on one line, with the reason if it holds only some addresses. */
-function addressLine({ name, type: asked, rcode, answer, decided, hint }: RawExplanation): string {
-  const records = asObjects<AnswerRecordJson>(answer).map(({ type, data }) => {
-    return type === asked ? canonicalHost(asString(data)) : `${asString(type)} ${asString(data)}`
+function addressLine({
+  name,
+  type: asked,
+  rcode,
+  answer,
+  decided,
+  hint,
+}: DnsExplainResponse): string {
+  const records = answer.map(({ type, data }) => {
+    return type === asked ? canonicalHost(data) : `${type} ${data}`
   })
-  const { candidates, because } = asObject<DnsExplainResponse['decided']>(decided)
-  const count = asObjects<AnswerRecordJson>(answer).filter(({ type }) => type === asked).length
-  const isSample = because !== 'cname' && count > 0 && count < Number(candidates)
+  const { candidates = 0, because } = decided ?? {}
+  const count = answer.filter(({ type }) => type === asked).length
+  const isSample = because !== 'cname' && count > 0 && count < candidates
   return [
-    `${asString(name)} ${asString(asked)}: ${asString(rcode)}, `,
+    `${name} ${asked}: ${rcode}, `,
     records.join(', ') || 'no records',
-    isSample ? ` (${count} of ${Number(candidates)} addresses, chosen by weight)` : '',
-    asString(hint) === '' || rcode === 'SERVFAIL' ? '' : `: ${asString(hint)}`,
+    isSample ? ` (${count} of ${candidates} addresses, chosen by weight)` : '',
+    !hint || rcode === 'SERVFAIL' ? '' : `: ${hint}`,
   ].join('')
 }
 
 /** Resolves the name argument and fetches the server's explanation of its DNS answer. */
-export function explainName(
+export async function explainName(
   args: ServiceArgs,
   { url, zone }: Pick<ClientCommandContext, 'url' | 'zone'>,
-): Promise<RawExplanation> {
+): Promise<DnsExplainResponse> {
   const isService = args.flags.has('namespace') || args.flags.has('group')
-  return isService ? explainService(args, url, zone) : explain(args, url)
+  return isService ? explainService(args, url, await fetchZone({ url, zone })) : explain(args, url)
 }
 
 /**
@@ -148,26 +155,25 @@ export function explainName(
  * expects it. The formats for programs keep the DNS label.
  */
 function rowsOf(
-  explanation: RawExplanation,
-  address: RawExplanation | undefined,
+  explanation: DnsExplainResponse,
+  address: DnsExplainResponse | undefined,
   isTable: boolean,
 ): readonly OutputRow[] {
   if (explanation.decided === undefined) {
-    return asObjects<AnswerRecordJson>(explanation.answer).map(({ name, ttl, type, data }) => {
-      return { name: asString(name), ttl: Number(ttl), type: asString(type), data: asString(data) }
+    return explanation.answer.map(({ name, ttl, type, data }) => {
+      return { name, ttl, type, data }
     })
   }
   const omitted = new Map(
-    asObjects<ExplainedInstance>(address?.instances)
+    (address?.instances ?? [])
       .filter(({ reason }) => ADDRESS_REASONS.has(reason))
-      .map((instance) => [instanceId(instance), asString(instance.text)]),
+      .map((instance) => [instanceId(instance), instance.text]),
   )
-  const instances = Array.from(asObjects<ExplainedInstance>(explanation.instances), (instance) => {
-    const note = instance.in === true ? omitted.get(instanceId(instance)) : undefined
+  const instances = Array.from(explanation.instances, (instance) => {
+    const note = instance.in ? omitted.get(instanceId(instance)) : undefined
     const isUnchecked = isTable && instance.isUnchecked === true && instance.reason === 'healthy'
-    const text = isUnchecked ? 'unchecked' : asString(instance.text)
-    const suffix =
-      note === undefined ? '' : `; in SRV but not in ${asString(address?.type)}: ${note}`
+    const text = isUnchecked ? 'unchecked' : instance.text
+    const suffix = note === undefined ? '' : `; in SRV but not in ${address?.type ?? ''}: ${note}`
     return { ...instance, text: text + suffix }
   })
   return instanceRows(
@@ -178,17 +184,17 @@ function rowsOf(
 }
 
 /** Describes a drain for Nacos clients as a drain, instead of as its override. */
-function rewordDrain(instance: Unvalidated<ExplainedInstance>): Unvalidated<ExplainedInstance> {
-  const override = asObject<OverrideJson>(instance.override)
-  const { enabled: _enabled, metadata, ...others } = asObject<OverrideJson['set']>(override.set)
-  const mark = DRAIN_MARKS.find((key) => typeof asObject(metadata)[key] === 'string')
+function rewordDrain(instance: ExplainedInstance): ExplainedInstance {
+  const { override } = instance
+  const { enabled: _enabled, metadata, ...others } = override?.set ?? {}
+  const mark = DRAIN_MARKS.find((key) => typeof metadata?.[key] === 'string')
   if (instance.reason !== 'disabled' || mark === undefined) return instance
   const set = { ...others, ...withoutMarks(metadata) }
-  const client = asObject<OverrideJson['client']>(override.client)
+  const client = override?.client ?? {}
   const undo = mark === HOST_MARK ? 'cairn host undrain' : 'cairn instance undrain'
   return {
     ...instance,
-    text: asString(instance.text).replace(
+    text: instance.text.replace(
       REASON_TEXT.disabled,
       `drained: not returned until you run ${undo}`,
     ),
@@ -199,71 +205,63 @@ function rewordDrain(instance: Unvalidated<ExplainedInstance>): Unvalidated<Expl
   }
 }
 
-function withoutMarks(metadata: unknown): { readonly metadata?: object } {
-  const pairs = Object.entries(asObject(metadata)).filter(([key]) => !DRAIN_MARKS.includes(key))
+function withoutMarks(metadata: OverriddenFields['metadata'] = {}): OverriddenFields {
+  const pairs = Object.entries(metadata).filter(([key]) => !DRAIN_MARKS.includes(key))
   return pairs.length === 0 ? {} : { metadata: Object.fromEntries(pairs) }
 }
 
-function instanceId({ host, port, cluster }: Unvalidated<ExplainedInstance>): string {
+function instanceId({ host, port, cluster }: ExplainedInstance): string {
   return JSON.stringify([host, port, cluster])
 }
 
-export function instanceRows(
-  instances: readonly Unvalidated<ExplainedInstance>[],
-): readonly OutputRow[] {
+export function instanceRows(instances: readonly ExplainedInstance[]): readonly OutputRow[] {
   const hasBridges = instances.some(({ copiedFrom }) => copiedFrom !== undefined)
   const hasRoles = instances.some(({ role }) => role !== undefined)
   return instances.map((instance) => rowOf(instance, hasBridges, hasRoles))
 }
 
-function rowOf(
-  instance: Unvalidated<ExplainedInstance>,
-  hasBridges: boolean,
-  hasRoles: boolean,
-): OutputRow {
+function rowOf(instance: ExplainedInstance, hasBridges: boolean, hasRoles: boolean): OutputRow {
   const { host, port, cluster, weight, text, since, override, copiedFrom } = instance
   return {
-    answered: instance.in === true ? 'yes' : 'no',
-    address: formatAddress(asString(host), Number(port)),
-    cluster: asString(cluster),
-    weight: Number(weight),
-    ...(hasRoles && { role: asString(instance.role) }),
-    why: asString(text) + overrideText(override),
-    since: asString(since),
-    ...(hasBridges && { from: asString(copiedFrom) }),
+    answered: instance.in ? 'yes' : 'no',
+    address: formatAddress(host, port),
+    cluster,
+    weight,
+    ...(hasRoles && { role: instance.role ?? '' }),
+    why: text + overrideText(override),
+    since,
+    ...(hasBridges && { from: copiedFrom ?? '' }),
   }
 }
 
 /** Describes an instance's override next to the values that its client registered. */
-function overrideText(override: unknown): string {
-  const { by, set, client, ends } = asObject<OverrideJson>(override)
+function overrideText({ by, set, client, ends = {} }: Partial<OverrideJson> = {}): string {
   if (set === undefined) return ''
-  const reported = asObject(client)
-  const fields = Object.entries(asObject(set)).map(([name, value]) => {
+  const reported: Readonly<Record<string, unknown>> = { ...client }
+  const fields = Object.entries(set).map(([name, value]) => {
     const end = earliestExpiry(name, ends)
     const until = end === undefined ? '' : ` until ${end}`
     return `${name} ${JSON.stringify(value)} instead of ${JSON.stringify(reported[name])}${until}`
   })
   // Only the last author is recorded. The history lists all of them.
   const who = fields.length > 1 ? 'overridden, last by' : 'overridden by'
-  return ` (${who} ${asString(by) || 'an operator'}: ${fields.join('; ')})`
+  return ` (${who} ${by || 'an operator'}: ${fields.join('; ')})`
 }
 
 /**
  * Returns the earliest expiry time of an overridden field. Each metadata key expires separately.
  */
-function earliestExpiry(name: string, ends: unknown): string | undefined {
-  const times = Object.entries(asObject(ends)).flatMap(([field, time]) => {
-    return field === name || field.startsWith(`${name}.`) ? [asString(time)] : []
+function earliestExpiry(name: string, ends: OverrideJson['ends']): string | undefined {
+  const times = Object.entries(ends).flatMap(([field, time]) => {
+    return field === name || field.startsWith(`${name}.`) ? [time] : []
   })
   return times.toSorted()[0]
 }
 
 /** Lists the records of an answer with a service's CNAME, which the instance table lacks. */
-function cnameText({ decided, answer }: RawExplanation): string {
-  if (asObject<DnsExplainResponse['decided']>(decided).because !== 'cname') return ''
-  const records = asObjects<AnswerRecordJson>(answer)
-  return records.map(({ type, data }) => `, ${asString(type)} ${asString(data)}`).join('')
+function cnameText({ decided, answer }: DnsExplainResponse): string {
+  if (decided?.because !== 'cname') return ''
+  return answer.map(({ type, data }) => `, ${type} ${data}`).join('')
 }
 
 /**
@@ -271,20 +269,20 @@ function cnameText({ decided, answer }: RawExplanation): string {
  * the service that owns the name. The service is shown because several services can map to one DNS
  * name.
  */
-function headline(explanation: RawExplanation): string {
+function headline(explanation: DnsExplainResponse): string {
   const { name, type, rcode, service, hint, decided, instances } = explanation
-  const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(service)
-  const { by, servers, isStale } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
-  const upstreams = asStrings(servers).join(' or ')
-  const isEmpty = decided !== undefined && asObjects(instances).length === 0
-  const command = formatCommand('history', [asString(name).replace(/\.$/, '')])
+
+  const { by, servers = [], isStale } = explanation.forwarded ?? {}
+  const upstreams = servers.join(' or ')
+  const isEmpty = decided !== undefined && instances.length === 0
+  const command = formatCommand('history', [name.replace(/\.$/, '')])
   return [
-    `${asString(name)} ${asString(type)}: ${asString(rcode)}`,
-    service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
+    `${name} ${type}: ${rcode}`,
+    service === undefined ? '' : `, service ${service.name} in ${service.namespace}`,
     cnameText(explanation),
-    by === undefined ? upstreams && `, forwarded to ${upstreams}` : `, from ${asString(by)}`,
+    by === undefined ? upstreams && `, forwarded to ${upstreams}` : `, from ${by}`,
     isStale === true ? ' (an expired answer from the cache)' : '',
-    asString(hint) === '' ? '' : `: ${asString(hint)}`,
+    hint ? `: ${hint}` : '',
     isEmpty ? `: the service has no instances. See ${command}` : '',
   ].join('')
 }
@@ -298,7 +296,7 @@ async function explainService(
   args: ServiceArgs,
   url: string,
   zone: string,
-): Promise<RawExplanation> {
+): Promise<DnsExplainResponse> {
   const { name, flags } = args
   const ref = {
     namespace: parseNamespaceId(flags.get('namespace') ?? ''),
@@ -306,17 +304,17 @@ async function explainService(
     name: parseServiceName(name),
   }
   const explanation = await fetchExplanation(args, url, { name: `${displayName(ref)}.${zone}` })
-  const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(explanation.service)
+  const { name: grouped, namespace } = explanation.service ?? {}
   const isOther =
     grouped !== undefined && (grouped !== groupedName(ref) || namespace !== ref.namespace)
   if (!isOther && !isHidden(explanation)) return explanation
   const byHash = await fetchExplanation(args, url, { name: `${hashLabel(ref)}.${zone}` })
-  const isExtraName = asObject<DnsExplainResponse['route']>(explanation.route).name !== undefined
+  const isExtraName = explanation.route?.name !== undefined
   return isExtraName && byHash.service === undefined ? explanation : byHash
 }
 
 /** Returns true if the name belongs to a service that the caller is not permitted to read. */
-function isHidden(explanation: RawExplanation): boolean {
+function isHidden(explanation: DnsExplainResponse): boolean {
   return explanation.hidden !== undefined
 }
 
@@ -324,13 +322,13 @@ function isHidden(explanation: RawExplanation): boolean {
  * Fetches the explanation of the DNS answer for the name as the user typed it. Without `--type`,
  * queries SRV first, and then A if the name does not belong to a service.
  */
-async function explain(args: ServiceArgs, url: string): Promise<RawExplanation> {
+async function explain(args: ServiceArgs, url: string): Promise<DnsExplainResponse> {
   const typed = { name: args.name, typed: 'true' }
   // Some upstream servers deny a name that lacks SRV records, and the cache would keep that denial.
   const forward = String(args.flags.has('type'))
   const explanation = await fetchExplanation(args, url, { ...typed, forward })
-  const { kind } = asObject<DnsExplainResponse['place']>(explanation.place)
-  const isUnknown = kind === 'none' && !asString(explanation.source).startsWith('the stored')
+  const { kind } = explanation.place
+  const isUnknown = kind === 'none' && readAnswerSource(explanation)?.kind !== 'stored'
   const isFinal = args.flags.has('type') || kind === 'service' || isUnknown
   return isFinal ? explanation : fetchExplanation(args, url, { type: 'A', ...typed })
 }
@@ -339,7 +337,7 @@ function fetchExplanation(
   { flags }: ServiceArgs,
   url: string,
   query: Form,
-): Promise<RawExplanation> {
+): Promise<DnsExplainResponse> {
   const defaults = { type: flags.get('type') ?? 'SRV', client: flags.get('client') ?? '' }
   return requestExplanation(url, { ...defaults, ...query })
 }

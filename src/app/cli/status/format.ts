@@ -1,11 +1,9 @@
-import type { ClusterProblemJson } from '../../../api/cluster.ts'
+import type { ClusterProblemJson } from '../../remote/old-servers/responses.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
-import { asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import type { StatusReport, TroubledName } from './report.ts'
 import { formatAge, paint, wrapText, type Screen } from '../terminal.ts'
-import type { ServiceRef } from '../../../core/registry/state.ts'
 import { formatScopedCommand } from '../../../kernel/command-line.ts'
 
 /** These limits keep the report on one screen. Further problems get one line each. */
@@ -54,26 +52,20 @@ function describeServices({ total, ...troubled }: StatusReport['services']): str
   return `${total} ${total === 1 ? 'service' : 'services'}: ${states}`
 }
 
-function formatMessage(
-  { severity, message }: Unvalidated<ClusterProblemJson>,
-  screen: Screen,
-): string {
+function formatMessage({ severity, message }: ClusterProblemJson, screen: Screen): string {
   const level = severity === 'error' ? 'error' : 'warning'
   return (
     paint(level, level.toUpperCase().padEnd(LABEL_WIDTH), screen) +
-    wrap(asString(message), LABEL_WIDTH, screen)
+    wrap(message, LABEL_WIDTH, screen)
   )
 }
 
-function explainProblem(
-  problem: Unvalidated<ClusterProblemJson>,
-  screen: Screen,
-): readonly string[] {
-  const names = asObjects<ServiceRef>(problem.services).map(({ name }) => asString(name))
+function explainProblem(problem: ClusterProblemJson, screen: Screen): readonly string[] {
+  const names = (problem.services ?? []).map(({ name }) => name)
   const affected = names.length === 0 ? '' : ` Affected: ${listNames(names)}.`
   return [
     formatMessage(problem, screen),
-    ...[asString(problem.effect) + affected, `${asString(problem.advice)}:`]
+    ...[(problem.effect ?? '') + affected, `${problem.advice}:`]
       .filter((text) => text !== '')
       .map((text) => INDENT + wrap(text, LABEL_WIDTH, screen)),
     // A command stays on one line, so that it can be copied.
@@ -128,12 +120,10 @@ function wrap(text: string, indent: number, { width }: Screen): string {
 }
 
 /** Returns a problem's command. A server of 0.5.0 lets a service's name pass for a flag. */
-export function suggestionOf({ command, services }: Unvalidated<ClusterProblemJson>): string {
-  const [, verb] = /^cairn (history|primary) '?-/.exec(asString(command)) ?? []
-  const ref = asObjects<ServiceRef>(services).find(({ name }) => asString(name).startsWith('-'))
-  if (verb === undefined || ref === undefined) return sanitizeForTerminal(asString(command))
-  const name = asString(ref.name)
-  const group = asString(ref.group)
-  const namespace = asString(ref.namespace)
+export function suggestionOf({ command, services }: ClusterProblemJson): string {
+  const [, verb] = /^cairn (history|primary) '?-/.exec(command) ?? []
+  const ref = (services ?? []).find(({ name }) => name.startsWith('-'))
+  if (verb === undefined || ref === undefined) return sanitizeForTerminal(command)
+  const { name, group, namespace } = ref
   return formatScopedCommand(verb, { name, group, namespace })
 }

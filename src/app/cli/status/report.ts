@@ -1,12 +1,12 @@
-import type { Me, VisibleNamespace } from '../../../api/administration.ts'
+import type { Me } from '../../../api/administration.ts'
 import type {
-  ClusterHealthJson,
   ClusterProblemJson,
   ClusterResponse,
-} from '../../../api/cluster.ts'
-import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
-import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+  OverviewResponse,
+} from '../../remote/old-servers/responses.ts'
+import type { ProblemJson } from '../../../api/overview.ts'
+import { callRoute } from '../../remote/api-client.ts'
+import { listUndescribedProblems } from '../../remote/old-servers/fallbacks.ts'
 
 /** A service whose worst name is not `ok`. */
 export interface TroubledName {
@@ -26,7 +26,7 @@ export interface StatusReport {
   /** The verdict on the server or the cluster. */
   readonly verdict: string
   readonly services: Readonly<Record<'total' | 'down' | 'degraded' | 'stopped', number>>
-  readonly problems: readonly Unvalidated<ClusterProblemJson>[]
+  readonly problems: readonly ClusterProblemJson[]
   /** Most severe first, up to `NAMES_MAX`. */
   readonly names: readonly TroubledName[]
   /** True if other hosts can use the server without authentication. */
@@ -37,62 +37,45 @@ const NAMES_MAX = '500'
 const HIDDEN = 'Only an administrator can see its problems'
 const CANNOT_WRITE = 'Failing: writes are rejected, and database names can fail'
 
-// A server of 0.4.0 counts these two problems in its overview, but does not describe them.
-const OLD_DISK_FULL: Unvalidated<ClusterProblemJson> = {
-  code: 'disk_full',
-  severity: 'error',
-  message: "The server's disk is full.",
-  advice: 'Free space on its host. For the usage',
-  command: 'df -h',
-}
-const OLD_ZONE_BROKEN: Unvalidated<ClusterProblemJson> = {
-  code: 'zone_broken',
-  severity: 'warning',
-  message: 'A zone file has errors.',
-  advice: "Find the errors on the server's host",
-  command: 'cairn server --check-config',
-}
-
 export async function fetchStatusReport(
   url: string,
   firstResponse: AbortSignal | null,
 ): Promise<StatusReport> {
-  const me = asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, firstResponse))
+  const me = await callRoute(url, 'GET /me', {}, firstResponse)
   const [overview, cluster] = await Promise.all([
-    getCairnApi(url, 'overview', { limit: NAMES_MAX }).then(asObject<OverviewResponse>),
-    me.isAdmin === true ? getCairnApi(url, 'cluster') : undefined,
+    callRoute(url, 'GET /overview', { limit: NAMES_MAX }),
+    me.isAdmin ? callRoute(url, 'GET /cluster') : undefined,
   ])
   return buildStatusReport(me, overview, cluster)
 }
 
 /** Combines the server's responses. `cluster` is undefined unless the user is an administrator. */
 export function buildStatusReport(
-  me: Unvalidated<Me>,
-  overview: Unvalidated<OverviewResponse>,
-  cluster: unknown,
+  me: Me,
+  overview: OverviewResponse,
+  cluster: ClusterResponse | undefined,
 ): StatusReport {
-  const health = asObject<ClusterHealthJson>(asObject<ClusterResponse>(cluster).health)
+  const health = cluster?.health
   const count = (...codes: readonly ProblemJson['code'][]): number =>
-    codes.reduce((sum, code) => sum + Number(asObject(overview.counts)[code] ?? 0), 0)
+    codes.reduce((sum, code) => sum + (overview.counts?.[code] ?? 0), 0)
   const isOld = overview.problems === undefined
-  const problems: StatusReport['problems'] = [
-    ...asObjects<ClusterProblemJson>(health.problems ?? overview.problems),
-    ...(isOld && count('disk_full') > 0 ? [OLD_DISK_FULL] : []),
-    ...(isOld && count('broken_zone') > 0 ? [OLD_ZONE_BROKEN] : []),
+  const problems = [
+    ...(health?.problems ?? overview.problems ?? []),
+    ...listUndescribedProblems(overview),
   ]
   const services = {
-    total: Number(overview.services) + Number(overview.removed ?? 0),
+    total: overview.services + (overview.removed ?? 0),
     down: count('no_instance', 'no_healthy'),
     degraded: count('degraded', 'unhealthy'),
     stopped: count('all_drained', 'starting'),
   }
-  const names = asObjects<ProblemJson>(overview.needs)
+  const names = overview.needs
     .filter(({ namespace }) => namespace !== null)
     .map((need) => readName(need, me))
-  const cannotWrite = me.canSave === false
+  const cannotWrite = !me.canSave
   const isError =
     cannotWrite || services.down > 0 || problems.some(({ severity }) => severity === 'error')
-  const verdict = asString(health.verdict) || (cannotWrite ? CANNOT_WRITE : HIDDEN)
+  const verdict = health?.verdict || (cannotWrite ? CANNOT_WRITE : HIDDEN)
   return {
     status: isError ? 'error' : problems.length + names.length > 0 ? 'warning' : 'ok',
     verdict: isOld ? `${verdict}. Servers before 0.5.0 report only some problems.` : verdict,
@@ -103,17 +86,17 @@ export function buildStatusReport(
   }
 }
 
-function readName(need: Unvalidated<ProblemJson>, me: Unvalidated<Me>): TroubledName {
-  const namespace = asString(need.namespace)
-  const declared = asObjects<VisibleNamespace>(me.namespaces).find(({ id }) => id === namespace)
+function readName(need: ProblemJson, me: Me): TroubledName {
+  const namespace = need.namespace ?? ''
+  const declared = me.namespaces.find(({ id }) => id === namespace)
   return {
-    name: asString(need.name),
-    group: asString(need.group),
+    name: need.name ?? '',
+    group: need.group ?? '',
     namespace,
-    namespaceName: asString(declared?.name) || namespace,
-    extraName: asString(need.extraName) || undefined,
-    status: asString(need.status),
-    reasons: asStrings(need.reasons),
-    since: asString(need.since) || null,
+    namespaceName: declared?.name || namespace,
+    extraName: need.extraName || undefined,
+    status: need.status ?? '',
+    reasons: need.reasons ?? [],
+    since: need.since || null,
   }
 }

@@ -2,14 +2,9 @@
  * Draining an instance that no other can replace only empties its name, for longer than a restart
  * takes. If the server does not tell, these functions return the result that leads to a drain.
  */
-import type {
-  InstanceChecksResponse,
-  InstanceJson,
-  ServiceResponse,
-} from '../../../api/services.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { UnitInstance } from './instances.ts'
 import { isSameHost } from '../../../kernel/address.ts'
 
@@ -27,8 +22,8 @@ export async function findReplacement(
 ): Promise<Replacement> {
   const { namespaceId, serviceName } = instance
   const query = { namespaceId, serviceName, limit: String(LISTED_MAX) }
-  const service = await getCairnApi(url, 'service', query).catch(ignoreRejection)
-  const listed = asObjects<InstanceJson>(asObject<ServiceResponse>(service).instances)
+  const service = await callRoute(url, 'GET /service', query).catch(ignoreRejection)
+  const listed = service?.instances ?? []
   const own = listed.find((other) => isSameAddress(other, instance))
   if (own === undefined || listed.length >= LISTED_MAX) return 'available'
   // A replica cannot stand in for the primary.
@@ -45,20 +40,19 @@ export async function findReplacement(
 }
 
 /** A unit's drain has an owner. After the drain, an instance is unhealthy until its next check. */
-function mayBeRestarting({ state, drain }: Unvalidated<InstanceJson>): boolean {
-  const { owner } = asObject<NonNullable<InstanceJson['drain']>>(drain)
-  return state === 'unhealthy' || (state === 'draining' && asString(owner) !== '')
+function mayBeRestarting({ state, drain }: InstanceJson): boolean {
+  return state === 'unhealthy' || (state === 'draining' && Boolean(drain?.owner))
 }
 
 /** Returns true if a health check will notice that the instance has stopped. */
 export async function isChecked(instance: UnitInstance, url: string): Promise<boolean> {
-  const response = await getCairnApi(url, 'instance/checks', instance).catch(ignoreRejection)
-  const { checker = 'NONE' } = asObject<InstanceChecksResponse>(response)
+  const response = await callRoute(url, 'GET /instance/checks', instance).catch(ignoreRejection)
+  const { checker = 'NONE' } = response ?? {}
   return checker !== 'NONE'
 }
 
-function isSameAddress({ ip, port }: Unvalidated<InstanceJson>, instance: UnitInstance): boolean {
-  return isSameHost(asString(ip), instance.ip) && String(port) === instance.port
+function isSameAddress({ ip, port }: InstanceJson, instance: UnitInstance): boolean {
+  return isSameHost(ip, instance.ip) && String(port) === instance.port
 }
 
 function ignoreRejection(error: unknown): undefined {

@@ -3,10 +3,9 @@ import { once } from 'node:events'
 import { statSync } from 'node:fs'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainResponse } from '../../../api/services.ts'
 import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors.ts'
 import { asObject } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles, type FileService } from '../apply/read-files.ts'
 import { runApply } from '../apply/run.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -137,8 +136,8 @@ async function endDrains(
 ): Promise<void> {
   for (const instance of instances) {
     const form = { ...instance, owner }
-    const response = await callCairnApi(url, 'DELETE', 'instance/drain', form).catch(ignoreNotFound)
-    const { drain } = asObject<DrainResponse>(response)
+    const response = await callRoute(url, 'DELETE /instance/drain', form).catch(ignoreNotFound)
+    const { drain } = response ?? {}
     const name = describeInstance(instance)
     if (drain === 'undrained') write(`${name} is no longer drained\n`)
     if (drain === 'kept') write(`${name} stays drained, because this unit did not drain it\n`)

@@ -1,9 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainResponse } from '../../../api/services.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import { asObject } from '../../../kernel/json.ts'
-import { callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles } from '../apply/read-files.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { localAddressFor } from '../services/local-address.ts'
@@ -97,11 +95,11 @@ async function drain(
       continue
     }
     const form = { ...instance, owner }
-    const response = await callCairnApi(url, 'POST', 'instance/drain', form).catch(ignoreNotFound)
+    const response = await callRoute(url, 'POST /instance/drain', form).catch(ignoreNotFound)
     if (response === undefined) continue
     write(`${describeInstance(instance)} is drained\n`)
     if (isLast) continue
-    longestMs = Math.max(longestMs, Number(asObject<DrainResponse>(response).clearInMs ?? 0))
+    longestMs = Math.max(longestMs, response.clearInMs ?? 0)
   }
   return longestMs
 }

@@ -1,10 +1,8 @@
-import type { WebhooksResponse, WebhookJson, WebhookTestResponse } from '../../../api/webhooks.ts'
 import { SystemClock } from '../../../adapters/clock/system-clock.ts'
 import { deliveryError } from '../../../core/notify/webhook-response.ts'
 import { sendSample } from '../../../engine/notify/webhook-admin.ts'
-import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
-import { getCairnApi, callCairnApi } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { Format } from '../flags.ts'
 import type { CommandContext } from '../command-types.ts'
@@ -38,16 +36,16 @@ async function showStatus(
   output: Format,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
-  const response = asObject<WebhooksResponse>(await getCairnApi(url, 'webhooks'))
-  const webhooks = asObjects<WebhookJson>(response.webhooks)
+  const response = await callRoute(url, 'GET /webhooks')
+  const { webhooks } = response
   if (output === 'table' && webhooks.length === 0)
     writeStderr('no webhooks are configured on the server\n')
   const rows = webhooks.map(({ name, server, waiting, lastSent, fault }) => ({
-    webhook: asString(name),
-    server: asString(server),
-    waiting: Number(waiting),
-    arrived: asString(lastSent),
-    fault: asString(asObject<WebhookJson['fault']>(fault).reason),
+    webhook: name,
+    server,
+    waiting,
+    arrived: lastSent ?? '',
+    fault: fault?.reason ?? '',
   }))
   write(
     formatRows(rows, output, {
@@ -77,10 +75,9 @@ async function testWebhook(args: TestArgs, context: CommandContext): Promise<num
 /** Returns false if the server does not tell, because a test needs no running server. */
 async function isDisabledOnServer(webhook: string, { url }: CommandContext): Promise<boolean> {
   const signal = AbortSignal.timeout(SERVER_TIMEOUT_MS)
-  const response = await callCairnApi(url, 'GET', 'webhooks', {}, signal).catch(() => undefined)
-  return asObjects<WebhookJson>(asObject<WebhooksResponse>(response).webhooks).some(
-    ({ name, fault }) =>
-      name === webhook && asObject<WebhookJson['fault']>(fault).reason === WEBHOOK_DISABLED_MESSAGE,
+  const response = await callRoute(url, 'GET /webhooks', {}, signal).catch(() => undefined)
+  return (response?.webhooks ?? []).some(
+    ({ name, fault }) => name === webhook && fault?.reason === WEBHOOK_DISABLED_MESSAGE,
   )
 }
 
@@ -103,10 +100,8 @@ async function testStoredWebhook(args: TestArgs, context: CommandContext): Promi
   const { local, url, writeStderr } = context
   const name = args.webhook
   try {
-    const { taken, fault } = asObject<WebhookTestResponse>(
-      await callCairnApi(url, 'POST', 'webhooks/test', { name }),
-    )
-    return reportDelivery(args, taken === true ? undefined : asString(fault), '', context)
+    const { taken, fault } = await callRoute(url, 'POST /webhooks/test', { name })
+    return reportDelivery(args, taken ? undefined : (fault ?? ''), '', context)
   } catch (error) {
     if (!args.isFormer) throw hasCode(error, 'not_found') ? notFoundError('webhook', name) : error
     const names = local.settings.notify.map((entry) => entry.name)

@@ -84,7 +84,7 @@ export function createExplainHandler(
     const own = isRecord && found.name !== name ? explain({ ...question, name }) : found
     const source = describeSource(deps.records, own)
     const isDangling =
-      source?.startsWith('the stored') && own.rcode === 'NXDOMAIN' && own.answers.length > 0
+      source?.kind === 'stored' && own.rcode === 'NXDOMAIN' && own.answers.length > 0
     const hint = own.hint ?? (isDangling ? "the alias's target does not exist" : undefined)
     const explanation = { ...own, source, hint }
     if (explanation.cnameTarget === undefined)

@@ -9,32 +9,41 @@ import type { RecordStore } from '../../../engine/records/record-store.ts'
  * Says which stored record, stored zone or zone file answers the queried name. Returns undefined
  * for a service and a forwarded name.
  */
-export function describeSource(store: RecordStore, explanation: Explanation): string | undefined {
+export function describeSource(
+  store: RecordStore,
+  explanation: Explanation,
+): Explanation['source'] {
   const name = toNameText(parseName(explanation.name))
-  const { kind, apex } = store.sourceOf(name)
-  const hidden = store.table?.isHidden(name) === true ? ', which hides the stored record' : ''
-  if (kind === 'file') return `the zone file of ${apex}${hidden}`
-  if (kind === 'generated') return hidden === '' ? undefined : `the service zone${hidden}`
+  const { kind, apex: zone } = store.sourceOf(name)
+  const hidesRecord = store.table?.isHidden(name) === true
+  const note = hidesRecord ? ', which hides the stored record' : ''
+  if (kind === 'file') return { kind, zone, hidesRecord, text: `the zone file of ${zone}${note}` }
+  if (kind === 'generated') {
+    const text = `the service zone${note}`
+    return hidesRecord ? { kind: 'service_zone', zone, hidesRecord, text } : undefined
+  }
   const isOwn = explanation.location.kind !== 'elsewhere' || explanation.answers.length > 0
   const record = isOwn ? describeRecord(store, name, kind === 'stored') : undefined
-  if (kind !== 'stored') return record
-  return record === undefined ? `the stored zone ${apex}` : `${record} in the zone ${apex}`
+  if (kind !== 'stored') return record && { ...record, hidesRecord }
+  const text = record ? `${record.text} in the zone ${zone}` : `the stored zone ${zone}`
+  return { kind: record?.kind ?? kind, zone, hidesRecord, text }
 }
 
 function describeRecord(
   { tree }: RecordStore,
   name: string,
   isInZone: boolean,
-): string | undefined {
+): { readonly kind: 'stored' | 'reverse'; readonly text: string } | undefined {
   for (const suffix of listSuffixes(name)) {
     const closest = tree.nodes.get(suffix)
     const node = suffix === name ? closest : tree.nodes.get(`*.${suffix}`)
     const sets = node === undefined ? [] : listServedSets(node)
     if (node !== undefined && sets.some(({ type }) => type !== TYPE.SOA && type !== TYPE.NS)) {
       const target = findClaimant(node)
-      if (target !== undefined)
-        return node.parent ? `the reverse record of ${target}` : `the stored record ${target}`
-      return `the stored ${isWildcard(node.name) ? 'wildcard' : 'record'} ${node.name}`
+      if (target !== undefined && node.parent)
+        return { kind: 'reverse', text: `the reverse record of ${target}` }
+      const noun = isWildcard(node.name) ? 'wildcard' : 'record'
+      return { kind: 'stored', text: `the stored ${noun} ${target ?? node.name}` }
     }
     // In a zone, only the closest encloser's wildcard applies (RFC 4592).
     if (isInZone && closest !== undefined) break

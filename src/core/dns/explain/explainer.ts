@@ -29,6 +29,7 @@ import {
   type InstanceRow,
   type InstanceRowReader,
 } from './instance-rows.ts'
+import type { AnswerSource } from './answer-source.ts'
 
 interface HintInput {
   readonly location: NameLocation
@@ -103,8 +104,8 @@ export interface Explanation {
   readonly answers: readonly FormattedRecord[]
   /** Human-readable reason why there is no answer, or a suggested name. */
   readonly hint?: string | undefined
-  /** The stored record, stored zone or zone file that has the queried name, in words. */
-  readonly source?: string | undefined
+  /** The stored record, stored zone or zone file that has the queried name. */
+  readonly source?: (AnswerSource & { readonly text: string }) | undefined
   /** A similar name that belongs to an existing service. */
   readonly suggestion?: string | undefined
   /** The display name of the suggestion's namespace, if the query named another namespace. */

@@ -309,9 +309,13 @@ test('the list of clients without TLS has hourly logins, and names members that 
     { address: '10.0.0.1', last: '2026-01-01T00:59:00Z' },
     { address: '10.0.0.2', last: '2026-01-01T00:05:00Z' },
   ]
-  const text = describePlainClients({ now: '2026-01-01T01:00:00Z', withoutTls, silentOnTls: ['c'] })
+  const text = describePlainClients({
+    now: '2026-01-01T01:00:00Z',
+    withoutTls,
+    silentOnTls: ['c'],
+  } as never)
   expect(text).toMatch(/would refuse.*10\.0\.0\.1.*Earlier.*10\.0\.0\.2.*lack TLS: c\n$/s)
-  expect(describePlainClients({})).toBe('')
+  expect(describePlainClients({} as never)).toBe('')
 })
 
 test('the commands that list or end a credential name its clients', async () => {

@@ -36,7 +36,9 @@ test.for<[string, (ms: number) => object, RegExp]>([
 ])('--wait tells if %s', async ([, respond, expected]) => {
   let ms = 0
   let output = ''
-  const api = { getCairn: async () => ({ md5: NEW.md5, isWhole: true, ...respond(ms) }) as never }
+  const api = {
+    call: async () => ({ md5: NEW.md5, isWhole: true, clients: [], ...respond(ms) }) as never,
+  }
   const clock = { now: () => ms, sleep: async (delay: number) => (ms += delay) }
   const wait = new DeliveryWait({ api, writeStderr: (text) => (output += text) }, 'app', clock)
   await wait.begin('new')

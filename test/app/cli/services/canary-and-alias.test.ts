@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { COMMAND_SPECS } from '../../../../src/app/cli/command-table.ts'
 import type { CommandContext } from '../../../../src/app/cli/command-types.ts'
-import { callCairnApi, requestData } from '../../../../src/app/remote/api-client.ts'
+import { callRoute, requestData } from '../../../../src/app/remote/api-client.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 
 const ID = '7f3c2a9e-0000-4000-8000-000000000001'
@@ -50,7 +50,7 @@ test('a rolled back canary stays so until its service file changes', async () =>
   await cairn('register web 10.0.0.2:80 --persistent --metadata=v=2')
   await apply(5)
   expect(await cairn('services')).toMatch(/CANARY\n.* v=2:5\n/)
-  expect(await callCairnApi(url, 'GET', 'overview')).toMatchObject({
+  expect(await callRoute(url, 'GET /overview')).toMatchObject({
     canaries: [{ name: 'web', canary: [{ selector: 'v=2', percent: 5 }] }],
   })
 
@@ -86,7 +86,7 @@ test('a changed service file starts the same canary again', async () => {
     expect(await cairn('policy web')).toContain('v=2:5')
   }
   const stale = { serviceName: 'web', decision: 'rollback', expected: '{"split":"v=2:1"}' }
-  await expect(callCairnApi(url, 'PUT', 'service/canary', stale)).rejects.toThrow('since you read')
+  await expect(callRoute(url, 'PUT /service/canary', stale)).rejects.toThrow('since you read')
 })
 
 test('an alias appears in names, survives a rename and keeps its label to itself', async () => {

@@ -97,7 +97,9 @@ test('deregister waits for an older server to remove the instance of a gRPC clie
     const instances = staleReads-- > 0 ? [{ ...listed, client: { ip: '10.0.0.5' } }] : []
     if (method === 'DELETE') staleReads = 1
     response.setHeader('content-type', 'application/json')
-    response.end(JSON.stringify(method === 'DELETE' ? { code: 0, data: 'ok' } : { instances }))
+    response.end(
+      JSON.stringify(method === 'DELETE' ? { code: 0, data: 'ok' } : { instances, namespaces: [] }),
+    )
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`

@@ -8,7 +8,7 @@ test.each([
   const ask = vi.fn(async () => 'y')
   const writeStderr = vi.fn()
   const context = { url: '', zone: '', write: vi.fn(), waitForSignal: vi.fn(), writeStderr, ask }
-  const sitesAtRisk = [{ name: 'api.nacos', site: 'west', reason: 'site_unserved' }]
+  const sitesAtRisk = [{ name: 'api.nacos', site: 'west', reason: 'site_unserved' }] as const
   await confirmOutages({ mayAsk: true }, context, describeImpact({ namesAtRisk, sitesAtRisk }))
   expect(writeStderr).toHaveBeenCalledWith(expect.stringContaining('clients in west'))
   expect(ask).toHaveBeenCalledTimes(questions)

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
-import { describeState, type RawInstance } from '../../../../src/app/cli/services/instance-state.ts'
+import { describeState } from '../../../../src/app/cli/services/instance-state.ts'
 import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
+import type { InstanceJson } from '../../../../src/api/services.ts'
 
 async function cairn(
   url: string,
@@ -47,7 +48,7 @@ test('tables call an instance unchecked, while JSON and YAML keep its health', a
   expect(await cairn(url, 'checks web', { output: 'yaml' })).not.toContain('unchecked')
   for (const path of ['service?serviceName=web', 'host?ip=lost.test']) {
     const response = await fetch(`${url}/cairn/v1/${path}`)
-    const { instances } = (await response.json()) as { instances: readonly RawInstance[] }
+    const { instances } = (await response.json()) as { instances: readonly InstanceJson[] }
     const unchecked = instances.filter((instance) => describeState(instance) === 'unchecked')
     expect(unchecked).toMatchObject([{ ip: 'lost.test', state: 'well', reason: null }])
   }

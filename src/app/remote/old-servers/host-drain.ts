@@ -1,24 +1,23 @@
 /** Servers before 0.7.0 need requests for each instance of a host. */
-import { callCairnApi, callNacosApi, type Form } from '../../remote/api-client.ts'
+import type { HostAddressJson, HostDrainResponse, HostInstanceJson } from '../../../api/hosts.ts'
 import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
-import type { DrainResponse } from '../../../api/services.ts'
-import type { HostDrainResponse } from '../../../api/hosts.ts'
-import { MissingRouteError } from '../../remote/foreign-response.ts'
-import { type Unvalidated, asObject, asString } from '../../../kernel/json.ts'
-import type { HostInstance } from '../services/host-instance.ts'
-import { removeMetadata } from '../services/instance-state.ts'
+import { callNacosApi, callRoute, type Form } from '../api-client.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
+import { MissingRouteError } from '../foreign-response.ts'
 import {
   hasOtherDrain,
   isHostDrained,
   isOnline,
   type Host,
   type HostOutcome,
-} from './host-state.ts'
+} from '../host-instances.ts'
+import { removeMetadata } from '../instance-metadata.ts'
 
 const CONCURRENCY = 4
 
-type Outcome = Unvalidated<HostDrainResponse>
+type Outcome = Partial<HostDrainResponse>
+/** An instance, or an address that is kept drained and has none. */
+type Target = HostAddressJson & Partial<HostInstanceJson>
 
 export function drainEach(url: string, { instances }: Host, keeps: boolean): Promise<HostOutcome> {
   const targets = instances.filter(
@@ -35,11 +34,11 @@ export function undrainEach(url: string, { instances, kept }: Host): Promise<Hos
 }
 
 /** Changes every instance, even if some fail. */
-async function changeEach(
-  targets: readonly HostInstance[],
-  change: (instance: HostInstance) => Promise<Outcome>,
+async function changeEach<Row extends Target>(
+  targets: readonly Row[],
+  change: (instance: Row) => Promise<Outcome>,
 ): Promise<HostOutcome> {
-  const instances: (HostInstance & Outcome & { readonly error?: unknown })[] = []
+  const instances: (Target & Outcome & { readonly error?: unknown })[] = []
   await forEachConcurrent(targets, CONCURRENCY, async (instance) => {
     instances.push({
       ...(await change(instance).catch((error: unknown) => ({ error }))),
@@ -48,29 +47,29 @@ async function changeEach(
   })
   return {
     instances,
-    clearInMs: Math.max(0, ...instances.map(({ clearInMs }) => Number(clearInMs ?? 0))),
-    mayBeKept: instances.some(({ mayBeKept }) => mayBeKept === true),
+    clearInMs: Math.max(0, ...instances.map(({ clearInMs }) => clearInMs ?? 0)),
+    mayBeKept: instances.some(({ mayBeKept }) => mayBeKept) || undefined,
     isMixed: true,
   }
 }
 
 async function sendHostDrain(
   url: string,
-  instance: HostInstance,
+  instance: HostInstanceJson,
   keeps: boolean,
 ): Promise<Outcome> {
   try {
     const form = { ...paramsOf(instance), keep: String(keeps) }
-    return asObject(await callCairnApi(url, 'POST', 'host/drain', form))
+    return await callRoute(url, 'POST /host/drain', form)
   } catch (error) {
     if (!(error instanceof MissingRouteError)) throw error
     return drainOnOldServer(url, instance, keeps)
   }
 }
 
-async function sendHostUndrain(url: string, instance: HostInstance): Promise<Outcome> {
+async function sendHostUndrain(url: string, instance: Target): Promise<Outcome> {
   try {
-    return asObject(await callCairnApi(url, 'DELETE', 'host/drain', paramsOf(instance)))
+    return await callRoute(url, 'DELETE /host/drain', paramsOf(instance))
   } catch (error) {
     if (!(error instanceof MissingRouteError)) throw error
     await undrainOnOldServer(url, instance)
@@ -81,26 +80,24 @@ async function sendHostUndrain(url: string, instance: HostInstance): Promise<Out
 /** A server of 0.5.0 needs a request for each step. */
 async function drainOnOldServer(
   url: string,
-  instance: HostInstance,
+  instance: HostInstanceJson,
   keeps: boolean,
 ): Promise<Outcome> {
   const params = paramsOf(instance)
   // The label comes first, so that an interrupted drain can be ended too.
-  const drain = asObject<DrainResponse>(
-    await callCairnApi(url, 'POST', 'instance/drain', { ...params, owner: HOST_MARK }),
-  )
-  const addsRule = keeps && instance.isEphemeral === true && !instance.isKeptOffline
+  const drain = await callRoute(url, 'POST /instance/drain', { ...params, owner: HOST_MARK })
+  const addsRule = keeps && instance.isEphemeral && !instance.isKeptOffline
   if (instance.copiedFrom !== undefined || !(addsRule || isOnline(instance))) return drain
   const mark = (addsRule || hasOtherDrain(instance)) && {
     metadata: JSON.stringify({ [HOST_MARK]: 'true' }),
   }
   const form = { ...params, ...mark, enabled: 'false' }
-  if (addsRule) await callCairnApi(url, 'POST', 'instance/override', { ...form, scope: 'address' })
+  if (addsRule) await callRoute(url, 'POST /instance/override', { ...form, scope: 'address' })
   else await callNacosApi(url, 'PUT', 'admin/ns/instance/partial', form)
   return { ...drain, changed: true }
 }
 
-async function undrainOnOldServer(url: string, instance: HostInstance): Promise<void> {
+async function undrainOnOldServer(url: string, instance: Target): Promise<void> {
   const params = paramsOf(instance)
   if (instance.copiedFrom === undefined) {
     // Only a different value removes the mark from the override of the address.
@@ -111,18 +108,18 @@ async function undrainOnOldServer(url: string, instance: HostInstance): Promise<
       enabled: 'true',
     })
   }
-  await callCairnApi(url, 'DELETE', 'instance/drain', { ...params, owner: HOST_MARK })
+  await callRoute(url, 'DELETE /instance/drain', { ...params, owner: HOST_MARK })
   if (instance.hasHostDrainKey === true) await removeMetadata(url, params, [HOST_MARK])
 }
 
-function paramsOf(instance: HostInstance): Form {
+function paramsOf(instance: Target): Form {
   return {
-    namespaceId: asString(instance.namespace),
-    groupName: asString(instance.group),
-    serviceName: asString(instance.name),
-    ip: asString(instance.ip),
+    namespaceId: instance.namespace,
+    groupName: instance.group,
+    serviceName: instance.name,
+    ip: instance.ip,
     port: String(instance.port),
-    clusterName: asString(instance.cluster),
+    clusterName: instance.cluster,
     ephemeral: String(instance.isEphemeral),
   }
 }

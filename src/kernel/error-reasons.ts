@@ -4,19 +4,8 @@ export const VALUES_HEADER = 'cairn-reason-values'
 /** Proxies reject a response whose headers exceed about 4 KB. */
 const VALUES_LENGTH_MAX = 1_000
 
-/** The failures that commands tell apart, each with the phrase that 0.5.0 sends instead. */
-const REASONS = [
-  ['late', 'nothing was changed, send it again'],
-  ['write_refused', 'the cluster cannot accept changes now'],
-  ['stale_write', 'since you read it'],
-  ['needs_force', 'to replace it, use --force'],
-  ['no_service', 'no such service'],
-  ['explain_limit', 'too many DNS explain'],
-] as const
-
-/** Only those in `REASONS` are stable. The console words the others. */
+/** Only those in `docs/reference/errors.md` are stable. The console words the others. */
 export type ErrorReason =
-  | (typeof REASONS)[number][0]
   | 'alias_in_use'
   | 'alias_reserved'
   | 'alias_taken'
@@ -30,6 +19,7 @@ export type ErrorReason =
   | 'cname_conflict'
   | 'contention'
   | 'damaged_file'
+  | 'explain_limit'
   | 'gray_overtaken'
   | 'history_full'
   | 'imported'
@@ -40,16 +30,19 @@ export type ErrorReason =
   | 'key_in_settings'
   | 'keys_locked'
   | 'last_admin'
+  | 'late'
   | 'limit'
   | 'mirrored'
   | 'name_denied'
   | 'name_taken'
+  | 'needs_force'
   | 'needs_password'
   | 'no_canary'
   | 'no_config'
   | 'no_gray_release'
   | 'no_namespace'
   | 'no_role_route'
+  | 'no_service'
   | 'no_user'
   | 'no_webhook'
   | 'not_applied'
@@ -64,7 +57,10 @@ export type ErrorReason =
   | 'setting_limit'
   | 'soa_denied'
   | 'stale_promotion'
+  | 'stale_write'
+  | 'tls_required'
   | 'user_exists'
+  | 'write_refused'
   | 'zone_denied'
 
 /** Returns the content of `VALUES_HEADER`, which is empty if the values are too long. */
@@ -75,11 +71,4 @@ export function encodeErrorValues(values: readonly (string | number)[]): string 
 
 export function decodeErrorValues(header: string | null): readonly string[] {
   return header ? header.split(',').map(decodeURIComponent) : []
-}
-
-/** Returns the stable reason of an error response. The message counts only without the header. */
-export function readErrorReason(header: string | null, message: string): ErrorReason | undefined {
-  return REASONS.find(([reason, phrase]) =>
-    header === null ? message.includes(phrase) : header === reason,
-  )?.[0]
 }

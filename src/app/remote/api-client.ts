@@ -10,7 +10,6 @@ import type { Responses } from './old-servers/responses.ts'
 import { readResponse, splitRoute, type Route } from './routes.ts'
 import type { ServerList } from './server-list.ts'
 import { displayUrl, routeOn, routeUrl, serverOf } from './server-url.ts'
-import { REASON_HEADER, readErrorReason } from '../../kernel/error-reasons.ts'
 import { formatCommand } from '../../kernel/command-line.ts'
 import type { RawEnvelope, RawPage, RawConfig, RawConfigDetails } from './nacos-responses.ts'
 import {
@@ -20,6 +19,7 @@ import {
   type RemoteResponse,
 } from './http-client.ts'
 import type { ApiBodies } from '../../api/routes.ts'
+import { readErrorReason } from './old-servers/error-phrases.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -361,7 +361,9 @@ export async function errorWithAdvice(
     const message = error.message.replace(NACOS_TOO_LARGE, 'the config exceeds the size limit of')
     return new CairnError(error.code, message)
   }
-  if (error.code !== 'permission_denied') return error
+  // The message of a lock has its own advice, and no API key lifts it.
+  const isLock = error.reason === 'records_locked' || error.reason === 'keys_locked'
+  if (error.code !== 'permission_denied' || isLock) return error
   return new CairnError(error.code, await explainDenial(error.message, new URL(url), init))
 }
 
@@ -373,8 +375,7 @@ export async function explainDenial(
 ): Promise<string> {
   const denial = NACOS_DENIAL.exec(message)?.[0]
   const hasKey = url.password !== ''
-  if (denial === undefined)
-    return hasKey || message.includes('sudo') ? message : `${message}. ${NO_KEY}`
+  if (denial === undefined) return hasKey ? message : `${message}. ${NO_KEY}`
   if (!hasKey) return `authentication required. ${NO_KEY}`
   // Only the key that the local server wrote to its data directory comes with a user name.
   if (url.username !== '') return STALE_OPERATOR_KEY
@@ -452,7 +453,7 @@ function toError({ status, headers }: RemoteResponse, text: string): CairnError 
   const body = asObject<RawEnvelope>(parseJson(text))
   const message = asString(body.data) || asString(body.message) || text.slice(0, 200)
   const code = CODE_BY_NACOS_CODE[Number(body.code)] ?? CODE_BY_STATUS[status] ?? 'internal'
-  const reason = readErrorReason(asString(headers[REASON_HEADER]) || null, message)
+  const reason = readErrorReason({ headers }, message)
   return new CairnError(code, message || `the server returned HTTP ${status}`, { reason })
 }
 

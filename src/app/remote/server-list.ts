@@ -7,7 +7,8 @@ import type { Me } from '../../api/administration.ts'
 import { CairnError, errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import { asObject, parseJson } from '../../kernel/json.ts'
 import { displayUrl, routeUrl } from './server-url.ts'
-import { CONNECT_TIMEOUT, sendHttp } from './http-client.ts'
+import { type RemoteResponse, CONNECT_TIMEOUT, sendHttp } from './http-client.ts'
+import { readErrorReason } from './old-servers/error-phrases.ts'
 
 /** The delays of failover. Tests shorten them. */
 export interface FailoverTiming {
@@ -54,18 +55,17 @@ export interface ServerProbe {
 
 /** Asks a server whether it can serve a command. Sends no credentials, and never rejects. */
 export async function probeServer(server: string, signal: AbortSignal): Promise<ServerProbe> {
-  const get = (route: string): Promise<string> =>
+  const get = (route: string): Promise<ProbeReply> =>
     getText(routeUrl(displayUrl(server), route), signal)
   try {
     const [me, readiness] = await Promise.all([get('/cairn/v1/me'), get('/readyz')])
-    const { zone, canSave } = asObject<Me>(parseJson(me))
-    // The refusal is plain text, because it precedes the routes and their formats.
-    if (me.startsWith(`this server ${REQUIRES_TLS}`))
+    const { zone, canSave } = asObject<Me>(parseJson(me.text))
+    if (zone === undefined && readErrorReason(me, me.text) === 'tls_required')
       return { server, state: 'unreachable', problem: REQUIRES_TLS }
     if (zone === undefined) return { server, state: 'unreachable', problem: 'is not Cairn' }
     if (canSave === false) return { server, state: 'degraded', problem: 'has no quorum' }
     // A proxy need not forward /readyz.
-    if (readiness.endsWith('not ready')) {
+    if (readiness.text.endsWith('not ready')) {
       return { server, state: 'degraded', problem: 'is not ready' }
     }
     return { server, state: 'ready', problem: '' }
@@ -78,14 +78,16 @@ export async function probeServer(server: string, signal: AbortSignal): Promise<
   }
 }
 
-async function getText(url: URL, signal: AbortSignal): Promise<string> {
+type ProbeReply = Pick<RemoteResponse, 'headers'> & { readonly text: string }
+
+async function getText(url: URL, signal: AbortSignal): Promise<ProbeReply> {
   const response = await sendHttp(url, { signal, redirect: 'manual', isProbe: true })
   let text = ''
   for await (const chunk of response.stream()) {
     text += chunk.toString('latin1')
     if (text.length > PROBE_BYTES_MAX) throw new CairnError('too_large', 'the response is too long')
   }
-  return text
+  return { headers: response.headers, text }
 }
 
 interface RunOptions {

@@ -1,11 +1,11 @@
 /** Joins the tables in `kinds`, which declare every problem that Cairn reports. */
 import { CLUSTER_PROBLEMS, type ClusterProblemFacts } from './kinds/cluster.ts'
 import type { ProblemTable } from './kinds/problem-kind.ts'
-import { SERVER_PROBLEMS, type ServerProblemCode } from './kinds/server.ts'
+import { type ServerProblemFacts, SERVER_PROBLEMS, type ServerProblemCode } from './kinds/server.ts'
 import { SERVICE_PROBLEMS, type ServiceProblemFacts } from './kinds/service.ts'
 
 export interface ProblemFacts
-  extends ClusterProblemFacts, Record<ServerProblemCode, unknown>, ServiceProblemFacts {}
+  extends ClusterProblemFacts, Record<ServerProblemCode, ServerProblemFacts>, ServiceProblemFacts {}
 export type ProblemCode = keyof ProblemFacts
 
 export const PROBLEM_KINDS: ProblemTable<ProblemFacts> = {

@@ -1,15 +1,15 @@
 /** Decides what is wrong with one server. Members send the result to each other. */
-import { asObjects, asString } from '../../kernel/json.ts'
+import { asStrings, asObjects, asString } from '../../kernel/json.ts'
 import { isServerProblemCode } from './problem-codes.ts'
 import {
+  type ServerProblemFacts,
   CRASH_WINDOW_MS,
-  FORWARDING_LOOP,
   NO_SERVER_IN_FILE,
   type ServerProblemCode,
 } from './kinds/server.ts'
 
 /** A problem of one server, without its wording. */
-export interface ServerFault {
+export interface ServerFault extends ServerProblemFacts {
   readonly code: ServerProblemCode
   /** The affected directory, address, zone, bridge or webhook, or ''. */
   readonly subject: string
@@ -45,7 +45,7 @@ const FAILURES: Readonly<Record<'silent' | 'unreachable' | 'refusing' | 'looping
   silent: 'no response',
   unreachable: 'unreachable',
   refusing: 'queries are refused or fail',
-  looping: FORWARDING_LOOP,
+  looping: 'forwarding loop',
 }
 const MIB = 2 ** 20
 /** Space is low below both limits. The first is over an hour of logs on a busy server. */
@@ -95,7 +95,9 @@ export function findUpstreamFaults({
     const domains = worst.map(({ suffix }) => suffix.slice(0, -1))
     const scope = domains.includes('') ? '' : ` for ${domains.join(', ')}`
     const detail = [...causes].join(', ') + scope
-    return serverFault(isGrave ? 'forwarding_down' : 'upstream_down', server, detail)
+    const fault = serverFault(isGrave ? 'forwarding_down' : 'upstream_down', server, detail)
+    const isLoop = scope !== '' && worst.some(({ failure }) => failure === 'looping')
+    return isLoop ? { ...fault, loopedDomains: domains } : fault
   })
   if (ownFailure !== undefined) faults.push(serverFault('forwarding_failing', '', ownFailure))
   if (emptyResolvConf === undefined) return faults
@@ -105,9 +107,9 @@ export function findUpstreamFaults({
 
 /** Parses another member's faults, and skips the codes of later releases. */
 export function parseServerFaults(value: unknown): readonly ServerFault[] {
-  return asObjects<ServerFault>(value).flatMap(({ code, subject, detail }) =>
-    typeof code === 'string' && isServerProblemCode(code)
-      ? [serverFault(code, asString(subject), asString(detail))]
-      : [],
-  )
+  return asObjects<ServerFault>(value).flatMap(({ code, subject, detail, loopedDomains }) => {
+    if (typeof code !== 'string' || !isServerProblemCode(code)) return []
+    const fault = serverFault(code, asString(subject), asString(detail))
+    return [loopedDomains ? { ...fault, loopedDomains: asStrings(loopedDomains) } : fault]
+  })
 }

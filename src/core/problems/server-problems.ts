@@ -15,6 +15,7 @@ export function findServerProblems(servers: readonly ServerFacts[]): readonly Pr
       members,
       subjects: fault.subject === '' ? [] : [fault.subject],
       detail: fault.detail || undefined,
+      loopedDomains: fault.loopedDomains,
     }),
   )
 }

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest'
 import {
+  parseServerFaults,
   findCrashFaults,
   findDiskFaults,
   findUpstreamFaults,
 } from '../../../src/core/problems/server-faults.ts'
+import { createProblem } from '../../../src/core/problems/problems.ts'
 
 const MIB = 2 ** 20
 
@@ -40,4 +42,12 @@ test('a resolv.conf that has never named a server is a fault', () => {
   expect(findUpstreamFaults({ routes: [], emptyResolvConf: '/run/resolv.conf' })).toMatchObject([
     { code: 'forwarding_down', subject: '/run/resolv.conf' },
   ])
+})
+
+test("the domains of a forwarding loop reach another member's advice as a field", () => {
+  const down = [{ server: 'x', failure: 'looping' }] as const
+  const sent = findUpstreamFaults({ routes: [{ suffix: 'corp.', servers: ['x'], down }] })
+  const [fault] = parseServerFaults(JSON.parse(JSON.stringify(sent)))
+  const { advice } = createProblem('forwarding_down', { ...fault, detail: 'reworded' })
+  expect(advice).toContain('local=/corp/')
 })

@@ -3,6 +3,7 @@ import { isLocalConnection } from '../../tls/required-tls.ts'
 import { textReply, type HttpReply } from './send.ts'
 import type { Engine } from '../../../engine/engine.ts'
 import type { IncomingMessage } from 'node:http'
+import { REASON_HEADER, type ErrorReason } from '../../../kernel/error-reasons.ts'
 
 /** The liveness and readiness routes. Load balancers probe them without credentials. */
 const PROBE_ROUTE = new RegExp(
@@ -10,7 +11,10 @@ const PROBE_ROUTE = new RegExp(
     '(?:actuator/health|v[123]/console/health|v3/admin/core/(?:state|ops))/(?:live|readi)ness)$',
 )
 
-const TLS_REQUIRED = textReply('this server requires TLS (access.require_tls): use https://\n', 400)
+const TLS_REQUIRED: HttpReply = {
+  ...textReply('this server requires TLS (access.require_tls): use https://\n', 400),
+  headers: { [REASON_HEADER]: 'tls_required' satisfies ErrorReason },
+}
 
 interface TlsCheckDeps extends Pick<Engine, 'plainClients'> {
   readonly requireTls?: boolean

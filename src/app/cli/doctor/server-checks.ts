@@ -14,8 +14,9 @@ import { isCertificateFailure, type Finding } from './finding.ts'
 import { checkCluster, SEE_STATUS } from './member-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import type { RemoteRequest } from '../../remote/http-client.ts'
+import type { RemoteResponse, RemoteRequest } from '../../remote/http-client.ts'
 import { isResponseOf, splitRoute, type Route } from '../../remote/routes.ts'
+import { readErrorReason } from '../../remote/old-servers/error-phrases.ts'
 
 /** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
 const SKEW_WARN_SECONDS = 5
@@ -31,8 +32,7 @@ export interface ServerReport {
   readonly needsTls?: boolean
 }
 
-interface Reply {
-  readonly status: number
+interface Reply extends Pick<RemoteResponse, 'status' | 'headers'> {
   readonly text: string
   /** This host's clock minus the server's, or NaN if the response has no date. */
   readonly skewSeconds: number
@@ -46,7 +46,7 @@ export async function checkServer(url: string, login: DoctorArgs['login']): Prom
     // The first request has no key, so that the key is sent only to a Cairn server.
     const anonymous = displayUrl(url)
     const reply = await request(anonymous, '/cairn/v1/me')
-    if (reply.text.startsWith(`this server ${REQUIRES_TLS}`)) {
+    if (reply.status !== 200 && readErrorReason(reply, reply.text) === 'tls_required') {
       const advice = 'Change the URL in --server, CAIRN_SERVER or /etc/cairn/register.env.'
       return {
         findings: [fail('http', `${anonymous} ${REQUIRES_TLS}`, advice)],
@@ -99,7 +99,12 @@ async function request(url: string, route: string, init: RemoteRequest = {}): Pr
   // A redirect would lead to a host that the user did not name.
   const response = await fetchWithKey(routeUrl(url, route), { ...init, signal, redirect: 'manual' })
   const skewSeconds = (Date.now() - Date.parse(response.headers.date ?? '')) / 1_000
-  return { status: response.status, text: await response.text(), skewSeconds }
+  return {
+    status: response.status,
+    headers: response.headers,
+    text: await response.text(),
+    skewSeconds,
+  }
 }
 
 function notCairn(status: number, url: string): Finding {

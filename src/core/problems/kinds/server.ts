@@ -9,7 +9,11 @@ import { WEBHOOK_PROBLEMS, type WebhookProblemCode } from './webhooks.ts'
 export const CRASH_WINDOW_MS = 900_000
 /** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
 export const NO_SERVER_IN_FILE = 'the file names no server'
-export const FORWARDING_LOOP = 'forwarding loop'
+
+export interface ServerProblemFacts {
+  /** The domains whose queries an upstream server sends back to Cairn. */
+  readonly loopedDomains?: readonly string[] | undefined
+}
 /** The detail of an overload that the host causes, rather than the number of requests. */
 export const SHORT_OF_CPU = 'short of CPU time'
 /** The detail of an overload in which connections wait because the server cannot accept them. */
@@ -52,7 +56,10 @@ export type ServerProblemCode =
   | WebhookProblemCode
   | EtcdYamlProblemCode
 
-export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, DashboardEntry> = {
+export const SERVER_PROBLEMS: ProblemTable<
+  Record<ServerProblemCode, ServerProblemFacts>,
+  DashboardEntry
+> = {
   disk_full: {
     label: 'The disk is full',
     severity: 'error',
@@ -391,9 +398,9 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       '`dns.resolv_conf` is the only source of default servers and names none.',
     effect: 'The affected names get stale answers from the cache, or SERVFAIL.',
     alert: 'CairnForwardingDown',
-    describe: ({ on, subject, detail }) => ({
+    describe: ({ on, subject, detail, loopedDomains }) => ({
       message: `${describeUpstream(on, subject, detail)}; no other server can take over.`,
-      advice: adviseOnUpstream(on, detail),
+      advice: adviseOnUpstream(on, loopedDomains),
       command: 'cairn settings | grep -E "forward|resolv"',
     }),
   },
@@ -412,9 +419,9 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
       severity: 'warning',
       summary: 'The upstream DNS server {subject} is down. The others still work.',
     },
-    describe: ({ on, subject, detail }) => ({
+    describe: ({ on, subject, detail, loopedDomains }) => ({
       message: `${describeUpstream(on, subject, detail)}.`,
-      advice: adviseOnUpstream(on, detail),
+      advice: adviseOnUpstream(on, loopedDomains),
       command: 'cairn settings | grep -E "forward|resolv"',
     }),
   },
@@ -558,8 +565,8 @@ export const SERVER_PROBLEMS: ProblemTable<Record<ServerProblemCode, unknown>, D
   ...ETCD_YAML_PROBLEMS,
 }
 
-function adviseOnUpstream(on: string, cause: string): string {
-  const domains = cause.split(`${FORWARDING_LOOP} for `)[1]?.replaceAll(', ', '/')
+function adviseOnUpstream(on: string, loopedDomains?: readonly string[]): string {
+  const domains = loopedDomains?.join('/')
   const cure =
     domains === undefined
       ? 'Repair it'

@@ -11,6 +11,7 @@ import {
 } from './storage-format.ts'
 import { ANONYMOUS_ACCOUNT } from './roles.ts'
 import type { Account } from './state.ts'
+import { planKeptLogins } from './restored-logins.ts'
 
 /**
  * The store's authentication entries (keys starting with `access/`), as a map from key to value.
@@ -23,13 +24,30 @@ export interface RestoredAccess {
   /** Whether the restored store requires authentication. */
   readonly requiresAuth: boolean
   /**
-   * Tells the operator how the restored access rules differ from the backup. Absent if they are the
-   * same.
+   * Tells the operator how the restored access rules differ from the backup, and which clients
+   * may need a restart.
    */
   readonly warning?: string
 }
 
 const ANONYMOUS_KEY = ACCOUNT_PREFIX + ANONYMOUS
+const NEW_HOST_WARNING =
+  'Tokens that were signed with a newer key than the backup has are invalid. Restart the older ' +
+  'Java, Python and Go clients that `cairn auth status` lists as denied, because they log in ' +
+  'again only after access.token_ttl.'
+
+/** Returns the extra writes of a restore, for current logins and for anonymous access. */
+export function planRestoredAccess(
+  current: AccessRecords,
+  backup: AccessRecords,
+  assumeClosed: boolean,
+): RestoredAccess {
+  const plan = planAnonymousAccess(current, backup, assumeClosed)
+  const logins = planKeptLogins(current, backup)
+  if (logins !== undefined) return { ...plan, changes: [...logins, ...plan.changes] }
+  if (requiresAuth(backup) !== true) return plan
+  return { ...plan, warning: [plan.warning, NEW_HOST_WARNING].filter(Boolean).join('\n') }
+}
 
 /**
  * Returns the extra writes needed so that restoring a backup grants no new permissions to
@@ -37,7 +55,7 @@ const ANONYMOUS_KEY = ACCOUNT_PREFIX + ANONYMOUS
  * administrator list, as after a lost database, `assumeClosed` specifies whether authentication was
  * required.
  */
-export function planRestoredAccess(
+function planAnonymousAccess(
   current: AccessRecords,
   backup: AccessRecords,
   assumeClosed: boolean,

@@ -65,3 +65,32 @@ test('a namespace that was closed after the backup stays closed', () => {
   const current = { ...base, 'role/still-open': openExcept('prod', 'test') }
   expect(restore(current, { ...base, 'role/still-open': openExcept('prod') })).toEqual(current)
 })
+
+const BEFORE_ROTATION = { ...CLOSED, 'signing/old': 1 }
+
+test.each<[string, Records]>([
+  ['the same users', {}],
+  ['a newer password', { 'account/ops': { ...account('3'), firstPasswordId: '2' } }],
+])('a store with %s keeps its signing keys, and gets no ended one back', (_, changes) => {
+  const current = { ...CLOSED, ...changes, 'signing/new': 2 }
+  expect(restore(current, BEFORE_ROTATION)).toEqual({ ...CLOSED, 'signing/new': 2 })
+  expect(planRestoredAccess(encode(current), encode(BEFORE_ROTATION), true).warning).toBeUndefined()
+})
+
+test.each<[string, Records]>([
+  ['without users', {}],
+  [
+    'with its own first administrator',
+    { ...CLOSED, 'account/ops': account('9'), 'signing/new': 2 },
+  ],
+])("a new host %s takes the backup's signing keys, and warns", (_, current) => {
+  expect(restore(current, BEFORE_ROTATION)).toEqual(BEFORE_ROTATION)
+  const { warning } = planRestoredAccess(encode(current), encode(BEFORE_ROTATION), true)
+  expect(warning).toContain('Restart the older Java')
+})
+
+test('a browser that has signed out since the backup stays signed out', () => {
+  const signedOut = { through: '', ids: ['a'] }
+  const current = { ...CLOSED, 'account/ops': { ...account('2', 'reader'), signedOut } }
+  expect(restore(current, CLOSED)['account/ops']).toEqual({ ...account('2'), signedOut })
+})

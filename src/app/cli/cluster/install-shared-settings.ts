@@ -26,6 +26,7 @@ import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts
 import { parseToml } from '../../settings/toml.ts'
 import type { LocalSettings } from '../command-types.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { listBrokenZones, reserveZone } from './broken-zones.ts'
 
 /** The drop-in for copied settings that no file sets yet. */
 const DROP_IN = 'shared.toml'
@@ -45,11 +46,16 @@ const LOOPBACK_UPSTREAM = /(?<=")(?:\w+:\/\/)?(?:127(?:\.\d+){3}|\[::1\]):\d+/g
 type IsKept = (subject: string) => boolean
 
 /**
- * Installs the result of `SharedSettingsSource.pack`, and returns one line for each change. Writes
- * nothing if the resulting settings would be invalid.
+ * Installs the result of `SharedSettingsSource.pack` on a new member, and returns one line for each
+ * change. Writes nothing if the resulting settings would be invalid.
  */
 export function installSharedSettings(packed: string, local: LocalSettings): readonly string[] {
-  return installBundle(unpackBundle(packed), local)
+  const bundle = unpackBundle(packed)
+  const lines = installBundle(bundle, local)
+  const directory = findZonesDir(local)
+  const files = listDirectory(directory).filter(isZoneFile)
+  const broken = listBrokenZones(bundle, local.settings.cluster.mayDiffer)
+  return [...lines, ...broken.flatMap((zone) => reserveZone(zone, directory, files))]
 }
 
 export function installBundle(bundle: SharedBundle, local: LocalSettings): readonly string[] {

@@ -4,6 +4,8 @@ import { isLocalServerUrl } from '../../server/operator-key.ts'
 import { unpackBundle } from '../../settings/shared-bundle.ts'
 import type { CommandContext } from '../command-types.ts'
 import { installBundle } from './install-shared-settings.ts'
+import { describeBrokenZone, listBrokenZones } from './broken-zones.ts'
+import { warn } from '../changes.ts'
 
 /** Runs `cairn cluster sync`, which fetches a member's shared settings through the local server. */
 export async function syncSharedSettings(member: string, context: CommandContext): Promise<number> {
@@ -16,13 +18,17 @@ export async function syncSharedSettings(member: string, context: CommandContext
   const response = await withFailover(undefined, () => {
     return callRoute(url, 'GET /cluster/shared-settings', { name: member })
   })
-  const { packed } = response
+  const bundle = unpackBundle(response.packed)
   // A member that makes no backups may have no space for them.
-  const changes = installBundle({ ...unpackBundle(packed), schedule: undefined }, local)
+  const changes = installBundle({ ...bundle, schedule: undefined }, local)
   const heading =
     changes.length === 0 ? `The files already match ${member}.` : `Copied from ${member}:`
   const lines = [heading, ...changes.map((change) => `  ${change}`)]
   lines.push('Zone files apply at once. To apply changed settings: systemctl restart cairn')
   write(`${lines.join('\n')}\n`)
+  warn(
+    context,
+    ...listBrokenZones(bundle, local.settings.cluster.mayDiffer).map(describeBrokenZone),
+  )
   return 0
 }

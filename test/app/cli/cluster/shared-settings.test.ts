@@ -16,8 +16,8 @@ import { SharedSettingsSource } from '../../../../src/app/server/shared-settings
 import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
 import { resolveSettings } from '../../../../src/app/settings/read.ts'
 import {
-  packBundle,
   unpackBundle,
+  packBundle,
   type SharedBundle,
 } from '../../../../src/app/settings/shared-bundle.ts'
 import { ZoneTable } from '../../../../src/core/dns/compile/zone-table.ts'
@@ -209,7 +209,18 @@ test('a broken zone and whatever either member lists in cluster.may_differ are n
     'zones/a.test.zone': ZONE,
     'zones/b.test.zone': ZONE,
   })
-  expect(await b.copyFrom(a)).toBe('')
+  expect(await b.copyFrom(a)).toMatch(/^Warning: a\.test\. was not copied.*$/)
+})
+
+test('a new member reserves a broken zone, until it gets the corrected file', async () => {
+  const settings = { 'cairn.toml': '[cluster]\nmay_differ = ["own.test."]\n' }
+  const b = new Host({})
+  const broken = new Host({ ...settings, 'zones/a.test.zone': 'nonsense' })
+  expect(await b.copyFrom(broken)).toContain('SERVFAIL')
+  expect(unpackBundle(await (await b.start()).pack()).omitted).toEqual(['a.test.'])
+  const corrected = new Host({ 'zones/a.test.zone': ZONE })
+  await b.copyFrom(corrected)
+  await expectMatch(corrected, b)
 })
 
 const zone = (path: string) => ({ zones: [{ zone: 'a.test.', files: { [path]: '' } }] })

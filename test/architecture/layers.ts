@@ -163,6 +163,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/history/change-types.ts',
       'src/core/health/expiry-rule.ts',
       'src/core/dns/forward/upstream-failure.ts',
+      'src/core/dns/explain/answer-source.ts',
       'src/core/registry/route-summary.ts',
     ],
   },

@@ -240,6 +240,10 @@ export class EtcdReplicator implements Disposable {
     this.#loggedFailure = failure
     if (failure === 'data') this.#telemetry.event('error', 'cluster_data_lost', { message })
     else this.#telemetry.event('warn', 'etcd_lost', { message })
+    if (this.#replica.position === undefined)
+      this.#telemetry.event('warn', 'replica_missing', {
+        message: 'this member answers nothing until it has copied the data from a quorum of etcd',
+      })
   }
 
   #onConnected(): void {

@@ -6,6 +6,7 @@ type UnwordedReason = 'late' | 'write_refused' | 'needs_force' | 'explain_limit'
 /** `$1` and `$2` stand for the error's values. */
 export const BY_REASON: Readonly<Record<string, string>> = {
   stale_write: '内容已被其他人修改或删除，未做任何更改。',
+  tls_required: '此服务器要求使用 TLS，请改用 https://。',
   stale_promotion: '配置已被其他人修改，未全量发布。',
   gray_overtaken: '灰度开始后正式版本已被修改，未全量发布。',
   contention: '与其他修改冲突，请重试。',

@@ -2,8 +2,9 @@
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { EntryChange } from '../store/write.ts'
 import { ANONYMOUS } from './ids.ts'
-import { passwordIdOf, type Account } from './state.ts'
+import type { Account } from './state.ts'
 import { accountEntry, readAuthEntry, SIGNING_KEY_PREFIX } from './storage-format.ts'
+import { firstPasswordIdOf } from './credential.ts'
 
 type Entries = ReadonlyMap<string, string>
 
@@ -18,7 +19,9 @@ export function planKeptLogins(
 ): readonly EntryChange[] | undefined {
   const users = [...backup.keys()].flatMap((key) => {
     const [now, restored] = [readUser(current, key), readUser(backup, key)]
-    return now && restored && identityOf(now) === identityOf(restored) ? [{ now, restored }] : []
+    if (now === undefined || restored === undefined) return []
+    // This ID outlives a change of the password, and tells a user from a namesake.
+    return firstPasswordIdOf(now) === firstPasswordIdOf(restored) ? [{ now, restored }] : []
   })
   if (users.length === 0) return undefined
   const signingKeys = [...new Set([...current.keys(), ...backup.keys()])]
@@ -33,9 +36,4 @@ export function planKeptLogins(
 function readUser(entries: Entries, key: string): Account | undefined {
   const entry = tryParse(() => readAuthEntry({ key, value: entries.get(key) }))
   return entry?.kind === 'account' && entry.name !== ANONYMOUS ? entry.account : undefined
-}
-
-/** Returns a value that outlives a change of the password, and that no namesake has. */
-function identityOf(account: Account): string {
-  return account.firstPasswordId ?? passwordIdOf(account)
 }

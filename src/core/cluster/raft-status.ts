@@ -58,6 +58,8 @@ export interface EtcdMemberStatus {
   readonly certificate?: CertificateValidity | undefined
   /** True if the etcd member is unreachable because its certificate has expired. */
   readonly isCertificateExpired?: boolean
+  /** True if its port is open while no etcd responds. A starting etcd first waits for a quorum. */
+  readonly isListening?: boolean
 }
 
 /** An etcd member's role. A `candidate` responds but has no leader. A `learner` cannot vote yet. */

@@ -236,6 +236,7 @@ function findEtcdMemberProblem(
     members: [name],
     host: member.host,
     responds: member.role === 'candidate',
+    isListening: member.isListening,
   })
 }
 

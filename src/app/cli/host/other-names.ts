@@ -17,7 +17,9 @@ import type { HostArgs } from './usage.ts'
 import { isHostDrained, isOnline } from '../../remote/host-instances.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 import type { HostInstanceJson } from '../../../api/hosts.ts'
+import { listNames } from '../../../core/problems/list-names.ts'
 
+const LOOPBACK = /^(127\.|::1$)/
 const LOOKUPS_MAX = 100
 /** The most unresolved names that a message lists. */
 const NAMES_MAX = 5
@@ -36,23 +38,33 @@ export async function reportMissedInstances(
     wait: isOn(args.flags, 'wait') || undefined,
   }
   const missed: HostInstanceJson[] = []
-  for (const other of await findOtherNames(host, context)) {
+  for (const { other, addresses } of await findOtherNames(host, context)) {
     const { instances } = await fetchHost({ ...args, positionals: [other] }, context.url, true)
     const inTraffic = instances.filter((one) => isOnline(one) && !isHostDrained(one))
     if (inTraffic.length === 0) continue
     missed.push(...inTraffic)
     const command = formatCommand('host drain', [other], flags)
     const names = inTraffic.map(nameOf).join(', ')
-    warn(context, `this host is also listed as ${other}; to drain ${names}, run: ${command}`)
+    if (isRoundRobin(addresses)) {
+      const fact = `${names} stands for ${listNames(addresses)}`
+      warn(context, `${fact}; take this host out of that name. To drain all of them: ${command}`)
+    } else warn(context, `this host is also listed as ${other}; to drain ${names}, run: ${command}`)
   }
   return missed
+}
+
+/** Returns true if several addresses of one family may belong to several hosts. */
+function isRoundRobin(addresses: readonly string[]): boolean {
+  // This host's own name has its loopback address, and those of its interfaces.
+  if (addresses.some((address) => LOOPBACK.test(address))) return false
+  return new Set(addresses.map((address) => isIP(address))).size < new Set(addresses).size
 }
 
 /** Returns the other registered addresses and host names that share an address with `host`. */
 async function findOtherNames(
   host: string,
   { url, writeStderr }: ClientCommandContext,
-): Promise<readonly string[]> {
+): Promise<readonly { readonly other: string; readonly addresses: readonly string[] }[]> {
   const list = await callRoute(url, 'GET /hosts', { limit: LIMIT })
   const { hosts } = list
   const others = hosts.map(({ ip }) => ip).filter((other) => other !== host)
@@ -67,7 +79,9 @@ async function findOtherNames(
   if (hosts.length < list.count)
     writeStderr(`only ${hosts.length} hosts were searched for other names of this host\n`)
   const own = new Set(addresses.get(host))
-  return others.filter((other) => addresses.get(other)?.some((address) => own.has(address)))
+  return others
+    .map((other) => ({ other, addresses: addresses.get(other) ?? [] }))
+    .filter((each) => each.addresses.some((address) => own.has(address)))
 }
 
 /** Resolves names on this host. Asks the server only for the rest, because it limits the rate. */
@@ -90,7 +104,7 @@ async function resolveAll(
 
 /** Returns true if `name` is this host's, and resolves only to loopback, as Debian sets it up. */
 function isOwnName(name: string, addresses: readonly string[]): boolean {
-  const isLoopback = addresses.every((address) => /^(127\.|::1$)/.test(address))
+  const isLoopback = addresses.every((address) => LOOPBACK.test(address))
   const isOwn = name.split('.')[0] === hostname().toLowerCase().split('.')[0]
   return isOwn && isIP(name) === 0 && addresses.length > 0 && isLoopback
 }

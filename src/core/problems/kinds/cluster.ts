@@ -24,7 +24,11 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly member_unfit: unknown
   readonly peer_lost: unknown
   readonly two_members: unknown
-  readonly etcd_down: { readonly host: string; readonly responds: boolean }
+  readonly etcd_down: {
+    readonly host: string
+    readonly responds: boolean
+    readonly isListening?: boolean | undefined
+  }
   readonly etcd_learner: unknown
   readonly etcd_versions_apart: { readonly versions: readonly string[] }
   readonly etcd_nearly_full: { readonly percent: number; readonly quotaMib: number }
@@ -230,16 +234,23 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
       'The etcd of a running member or a witness is unreachable, or gets no changes from a leader.',
     effect: 'The cluster tolerates fewer failures. Writes need a leader that reaches a majority.',
     alert: 'CairnEtcdDown',
-    describe: ({ on, host, responds }) => ({
-      message: responds
-        ? `etcd on ${on} cannot reach the leader.`
-        : `etcd on ${on} is unreachable at ${host}.`,
-      advice:
-        'Check that the members can connect to its ports, usually 2379 and 2380. ' +
-        `If its data is lost or restored from a snapshot, remove ${on} and join it again. ` +
-        `Otherwise, on ${on}`,
-      command: 'systemctl restart cairn-etcd',
-    }),
+    describe: ({ on, host, responds, isListening }) =>
+      isListening
+        ? {
+            message: `etcd on ${on} runs, but does not respond. It may be waiting for a majority.`,
+            advice: `Start etcd on the other members and the witness. If they run, see on ${on}`,
+            command: 'journalctl -u cairn-etcd',
+          }
+        : {
+            message: responds
+              ? `etcd on ${on} cannot reach the leader.`
+              : `etcd on ${on} is unreachable at ${host}.`,
+            advice:
+              'Check that the members can connect to its ports, usually 2379 and 2380. ' +
+              `If its data is lost or restored from a snapshot, remove ${on} and join it again. ` +
+              `Otherwise, on ${on}`,
+            command: 'systemctl restart cairn-etcd',
+          },
   },
   etcd_learner: {
     label: 'etcd does not vote yet',

@@ -12,6 +12,7 @@ import { HttpFixture } from '../../../adapters/http/fixture.ts'
 const HOSTS: Readonly<Record<string, readonly string[]>> = {
   'web01.lan': ['10.0.0.1', 'fd00::1'],
   'web02.lan': ['10.0.0.2'],
+  'pool.lan': ['10.0.0.1', '10.0.0.2'],
   'web03.lan': ['127.0.1.1'],
   'blocked.example': ['127.0.0.1'],
 }
@@ -98,4 +99,10 @@ test('--wait fails for an instance under another name that is still leaving DNS'
   http.clock.pass(5_000)
   await http.text('POST /cairn/v1/instance/drain?serviceName=api&ip=web01.lan&port=80')
   expect(await drain('10.0.0.1', 'wait')).toMatch(/=> api web01.lan:80 is not drained with its/)
+})
+
+test('a drain advises taking its host out of a round-robin name', async () => {
+  await using http = new HttpFixture()
+  const drain = await serve(http, { web: '10.0.0.1', api: 'pool.lan' })
+  expect(await drain('10.0.0.1')).toMatch(/pool.lan:80 stands for .*10.0.0.2; take this host out/)
 })

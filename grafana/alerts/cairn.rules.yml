@@ -651,6 +651,14 @@ groups:
           summary: >-
             etcd has lost the data of the cluster in job {{ $labels.job }}. Writes fail.
           runbook_url: docs/operations/alerts.md#cairnetcddatalost
+      - alert: CairnEtcdSplit
+        expr: max by (job) (cairn_cluster_problems{problem="etcd_split"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The etcds in job {{ $labels.job }} have different data.
+          runbook_url: docs/operations/alerts.md#cairnetcdsplit
       - alert: CairnEtcdFull
         expr: max by (job) (cairn_cluster_problems{problem="etcd_full"}) > 0
         for: 30s

@@ -223,6 +223,12 @@ const CLUSTER: readonly AlertCase[] = [
     summary: `${text} Writes fail.`,
   })),
   simple(
+    'CairnEtcdSplit',
+    [problem('etcd_split'), 1, 0],
+    'The etcds in job cairn have different data.',
+    { labels: CRITICAL },
+  ),
+  simple(
     'CairnEtcdDown',
     [problem('etcd_down', 'member="c"'), 1, '0 0 0 1'],
     'etcd on member c is down. Further failures tolerated: 0.',

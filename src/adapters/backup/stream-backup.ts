@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto'
 import { formatFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { BACKUP_HEADER, formatBackupLines } from '../../core/store/backup-lines.ts'
+import {
+  BACKUP_HEADER,
+  formatBackupEntries,
+  formatBackupLines,
+  type BackupEntry,
+} from '../../core/store/backup-lines.ts'
 import type { StoreEvent } from '../../core/store/events.ts'
 import type { DurableStore } from '../../engine/ports.ts'
 
@@ -10,6 +15,8 @@ import type { DurableStore } from '../../engine/ports.ts'
  * during the backup fill the buffer beyond this size, the backup fails.
  */
 const BUFFERED_MAX = 16 * 1024 * 1024
+/** Characters that `frameEntries` yields at a time, because each chunk costs a write. */
+const PAGE_SIZE = 256 * 1024
 
 /**
  * Streams a backup as text: a consistent snapshot of all store entries, despite concurrent writes.
@@ -36,6 +43,22 @@ export async function* frameBackup(
     yield page
   }
   yield `{"sha256":"${hash.digest('hex')}"}\n`
+}
+
+/** Yields the text of a backup that has the given entries. */
+export function frameEntries(entries: Iterable<BackupEntry>): AsyncGenerator<string, void> {
+  return frameBackup(formatPages(entries))
+}
+
+function* formatPages(entries: Iterable<BackupEntry>): Generator<string, void> {
+  let page = ''
+  for (const entry of entries) {
+    page += formatBackupEntries([entry])
+    if (page.length < PAGE_SIZE) continue
+    yield page
+    page = ''
+  }
+  yield page
 }
 
 /** Converts store events to backup lines for a single reader, with backpressure. */

@@ -94,8 +94,8 @@ export class EtcdStore implements DurableStore, Disposable {
   #isFull = false
   readonly #telemetry: EtcdStoreOptions['telemetry']
   #inFlightSize = 0
-  /** The revision of this member's last write. */
-  #lastWritten = 0
+  /** This member's last write. Another store, as after a rescue, may have lower revisions. */
+  #lastWritten: StorePosition | undefined
 
   private constructor(options: EtcdStoreOptions) {
     const { client, replica, clock, member, telemetry, historyBytes = HISTORY_BYTES } = options
@@ -149,7 +149,7 @@ export class EtcdStore implements DurableStore, Disposable {
     let subscription: Disposable | undefined
     let isDisposed = false
     const begin = async (): Promise<void> => {
-      await this.#awaitRevision(this.#lastWritten)
+      await this.#awaitOwnWrites()
       const isComplete =
         scope === 'state' || (await this.#waitUntil(this.#hasArchive, ARCHIVE_WAIT_MS))
       if (isDisposed) return
@@ -170,7 +170,7 @@ export class EtcdStore implements DurableStore, Disposable {
    * read from etcd.
    */
   async read(range: KeyRange): Promise<StorePage> {
-    await this.#awaitRevision(this.#lastWritten)
+    await this.#awaitOwnWrites()
     const page = await this.#replica.read(range)
     const { archiveNext, position } = this.#replica
     if (position === undefined || !isArchived(range.from)) return page
@@ -254,7 +254,9 @@ export class EtcdStore implements DurableStore, Disposable {
       .catch((error: unknown) => this.#rethrowForClient(error))
     this.#isFull = false
     if (outcome === 'conflict') this.#consistencyCheck.suspect(write.expect.map(({ key }) => key))
-    else this.#lastWritten = Math.max(this.#lastWritten, outcome.revision)
+    else if (this.#lastWritten?.store !== store || this.#lastWritten.revision < outcome.revision) {
+      this.#lastWritten = { store, revision: outcome.revision }
+    }
     return outcome
   }
 
@@ -285,14 +287,16 @@ export class EtcdStore implements DurableStore, Disposable {
   }
 
   /**
-   * Waits briefly for the replica to reach a revision, which gives read-your-writes consistency
-   * unless etcd is unavailable.
+   * Waits briefly for the replica to get this member's writes, which gives read-your-writes
+   * consistency unless etcd is unavailable.
    */
-  async #awaitRevision(revision: number): Promise<void> {
-    await this.#waitUntil(
-      () => (this.#replica.position?.revision ?? 0) >= revision,
-      OWN_WRITE_WAIT_MS,
-    )
+  async #awaitOwnWrites(): Promise<void> {
+    const written = this.#lastWritten
+    if (written === undefined) return
+    await this.#waitUntil(() => {
+      const { position } = this.#replica
+      return position?.store !== written.store || position.revision >= written.revision
+    }, OWN_WRITE_WAIT_MS)
   }
 
   readonly #hasArchive = (): boolean => this.#replica.archiveNext === undefined

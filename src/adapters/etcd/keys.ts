@@ -4,7 +4,8 @@ import type { KeyRange } from '../../core/store/write.ts'
 /**
  * Root prefix of Cairn's keys in etcd. The layout is:
  *
- * - `cairn/store`: the store ID, DIR or DIR.SUFFIX. A `new-…` store started empty.
+ * - `cairn/store`: the store ID, DIR. A `new-…` store started empty. A rescue before 0.10.0 left
+ *   DIR.SUFFIX.
  * - `cairn/entry/DIR/KEY`: an entry.
  * - `cairn/write/MEMBER/ID`: a recent write.
  * - `cairn/restore`: the lock of the running restore.
@@ -58,14 +59,6 @@ export function emptyStoreId(random: string): StoreId {
 export function mayReplaceStore(store: StoreId, before: StoreId): boolean {
   if (before === STANDALONE_STORE) return true
   return prefixOf(store) === prefixOf(before) || !store.startsWith(BEGAN_EMPTY)
-}
-
-/**
- * Returns a new store ID with the same key prefix as `store`. Used after etcd was restored from a
- * possibly older snapshot, so that members reload their replicas.
- */
-export function renewedStoreId(store: StoreId, random: string): StoreId {
-  return storeId(`${prefixOf(store)}.${random}`)
 }
 
 export function entryKey(store: StoreId, key: string): string {

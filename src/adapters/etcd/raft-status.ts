@@ -1,8 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EtcdMemberStatus } from '../../core/cluster/raft-status.ts'
+import {
+  buildRaftView,
+  type EtcdMemberStatus,
+  type RaftView,
+} from '../../core/cluster/raft-status.ts'
 import { CairnError, ignore, systemErrorCode } from '../../kernel/errors.ts'
 import { EtcdChannel } from './channel.ts'
 import { ETCD_DEADLINE_MS, logInToEtcd, type EtcdClientOptions } from './client.ts'
+import { STORE_KEY } from './keys.ts'
+import { RANGE } from './proto/kv.ts'
 import { MEMBER_LIST, MEMBER_STATUS, type EtcdMember } from './proto/cluster.ts'
 import type { EtcdMethod } from './proto/wire.ts'
 import type { QuotaCache } from './quota.ts'
@@ -26,11 +32,15 @@ class MemberConnections implements Disposable {
   }
 
   /** Calls a method that the member answers from its own state, even without a leader. */
-  async call<Response>(url: string, method: EtcdMethod<void, Response>): Promise<Response> {
+  async call<Request, Response>(
+    url: string,
+    method: EtcdMethod<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
     const channel = await this.open(url)
     const token = await logInToEtcd(channel, this.config)
     const options = { token, deadlineMs: ETCD_DEADLINE_MS, isLocal: true }
-    return method.decode(await channel.call(method.path, method.encode(), options))
+    return method.decode(await channel.call(method.path, method.encode(request), options))
   }
 
   [Symbol.dispose](): void {
@@ -65,6 +75,16 @@ export async function readRaftStatus(
   )
 }
 
+/** Returns the Raft status of the cluster, or undefined if no etcd responds. */
+export async function queryRaft(access: EtcdClientOptions): Promise<RaftView | undefined> {
+  try {
+    return buildRaftView(await readRaftStatus(access))
+  } catch (error) {
+    if (error instanceof CairnError) return undefined
+    throw error
+  }
+}
+
 /**
  * Waits until a follower that is behind gets an entry. If it gets none, it is reported without a
  * leader. After a partition, etcd 3.5 can resume the heartbeats long before the entries, because
@@ -96,7 +116,7 @@ export async function hasMemberStarted(config: EtcdClientOptions, name: string):
 async function listMembers(connections: MemberConnections): Promise<readonly EtcdMember[]> {
   try {
     return await Promise.any(
-      connections.config.urls.map((url) => connections.call(url, MEMBER_LIST)),
+      connections.config.urls.map((url) => connections.call(url, MEMBER_LIST, undefined)),
     )
   } catch (error) {
     const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : []
@@ -114,9 +134,12 @@ async function fetchMemberStatus(
   const listed = { id, name, host, isLearner }
   const ask = async (url: string): Promise<EtcdMemberStatus> => {
     const { certificate } = await connections.open(url)
-    const status = await connections.call(url, MEMBER_STATUS)
+    const [status, storeOrigin] = await Promise.all([
+      connections.call(url, MEMBER_STATUS, undefined),
+      readStoreOrigin(url, connections),
+    ])
     const quotaBytes = status.quotaBytes ?? (await quotas?.read(url, connections.config.tls))
-    return { ...listed, status: { ...status, quotaBytes }, certificate }
+    return { ...listed, status: { ...status, quotaBytes }, certificate, storeOrigin }
   }
   try {
     return await Promise.any(clientUrls.map(ask))
@@ -124,6 +147,16 @@ async function fetchMemberStatus(
     const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : []
     return { ...listed, status: undefined, isCertificateExpired: errors.some(isExpiryError) }
   }
+}
+
+async function readStoreOrigin(
+  url: string,
+  connections: MemberConnections,
+): Promise<EtcdMemberStatus['storeOrigin']> {
+  const request = { from: STORE_KEY, isSerializable: true }
+  const response = await connections.call(url, RANGE, request).catch(() => undefined)
+  const entry = response?.entries[0]
+  return entry && { store: entry.value, revision: entry.revision }
 }
 
 function isExpiryError(error: unknown): boolean {

@@ -26,10 +26,10 @@ export class RestoreLock {
    */
   static async acquire(client: EtcdClient, seconds: number): Promise<RestoreLock> {
     const id = randomInt(1, 2 ** 47)
-    await client.call(LEASE_GRANT, { id, seconds })
+    await client.call(LEASE_GRANT, { id, seconds }, DEADLINE_MS)
     const compare = [{ key: RESTORE_KEY, revision: 0 }]
     const success = [{ put: RESTORE_KEY, value: String(id), lease: id }]
-    const { hasSucceeded } = await client.call(TXN, { compare, success, failure: [] })
+    const { hasSucceeded } = await client.call(TXN, { compare, success, failure: [] }, DEADLINE_MS)
     if (hasSucceeded) return new RestoreLock(client, id)
     const message = `another restore is running; if it was interrupted, try again in ${seconds} s`
     throw new CairnError('unavailable', message)

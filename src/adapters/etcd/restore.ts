@@ -1,17 +1,10 @@
 import { randomBytes } from 'node:crypto'
-import { formatBackupEntries, type BackupEntry } from '../../core/store/backup-lines.ts'
+import { formatBackupEntries } from '../../core/store/backup-lines.ts'
 import { storeId, type StoreId } from '../../core/store/ids.ts'
-import { CHANGES_PER_WRITE_MAX, splitAtArchive } from '../../core/store/write.ts'
+import { CHANGES_PER_WRITE_MAX, splitAtArchive, type EntryChange } from '../../core/store/write.ts'
 import type { EtcdClient } from './client.ts'
-import {
-  entryKey,
-  newStoreId,
-  etcdRangeOf,
-  otherStoreRanges,
-  renewedStoreId,
-  STORE_KEY,
-} from './keys.ts'
-import { RANGE, TXN, type TxnOperation } from './proto/kv.ts'
+import { entryKey, newStoreId, etcdRangeOf, otherStoreRanges, STORE_KEY } from './keys.ts'
+import { RANGE, type TxnOperation } from './proto/kv.ts'
 import { RestoreLock } from './restore-lock.ts'
 import { readPage } from './read-page.ts'
 
@@ -29,7 +22,7 @@ const EVERYTHING = { from: '', to: undefined }
  */
 export async function restoreEtcd(
   client: EtcdClient,
-  entries: AsyncIterable<BackupEntry>,
+  entries: Iterable<EntryChange> | AsyncIterable<EntryChange>,
   lockSeconds: number = LOCK_SECONDS,
 ): Promise<number> {
   const lock = await RestoreLock.acquire(client, lockSeconds)
@@ -52,7 +45,7 @@ export async function restoreEtcd(
 async function writeAll(
   lock: RestoreLock,
   store: StoreId,
-  entries: AsyncIterable<BackupEntry>,
+  entries: Iterable<EntryChange> | AsyncIterable<EntryChange>,
 ): Promise<void> {
   let batch = new Map<string, TxnOperation>()
   let size = 0
@@ -70,17 +63,6 @@ async function writeAll(
     size += length
   }
   await lock.commit([...batch.values()])
-}
-
-/**
- * Changes the store ID after etcd itself was restored from a snapshot. The members' replicas may be
- * newer than the snapshot, and the new ID makes the members reload them.
- */
-export async function renewEtcdStore(client: EtcdClient): Promise<void> {
-  const store = await currentStore(client)
-  if (store === undefined) return
-  const success = [{ put: STORE_KEY, value: renewedStoreId(store, randomHex()) }]
-  await client.call(TXN, { compare: [], success, failure: [] }, DEADLINE_MS)
 }
 
 /** Yields the backup lines of a store's entries, page by page and at one revision. */

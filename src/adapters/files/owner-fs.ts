@@ -53,8 +53,3 @@ function inOneDirectory(from: string, to: string, action: typeof renameSync): vo
   assert(dirname(from) === dirname(to), 'both names are in one directory')
   asOwner(dirname(from), (alias) => action(join(alias, basename(from)), join(alias, basename(to))))
 }
-
-/** Creates a directory and its missing ancestors. */
-export function makeDirectories(path: string, mode: number): void {
-  asOwner(path, (alias) => fs.mkdirSync(alias, { recursive: true, mode }))
-}

@@ -102,9 +102,14 @@ export function memberHints(settings: MemberSettings): MemberHints {
  */
 export function readLocalMembers(settings: MemberSettings): readonly ClusterMember[] | undefined {
   if (managedMember(settings) === undefined) return undefined
+  return readMembersFile(memberPaths(settings.server.dataDir).members)
+}
+
+/** Returns undefined if the file is unreadable or lists no member. */
+export function readMembersFile(path: string): readonly ClusterMember[] | undefined {
   let text: string
   try {
-    text = readFileSync(memberPaths(settings.server.dataDir).members, 'utf8')
+    text = readFileSync(path, 'utf8')
   } catch {
     return undefined
   }

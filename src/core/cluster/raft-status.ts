@@ -54,6 +54,8 @@ export interface EtcdMemberStatus {
   readonly host: string
   readonly isLearner: boolean
   readonly status: EtcdStatus | undefined
+  /** The ID of the store in this etcd, and the revision at which this etcd has written that ID. */
+  readonly storeOrigin?: { readonly store: string; readonly revision: number } | undefined
   /** The certificate that the etcd member presented. */
   readonly certificate?: CertificateValidity | undefined
   /** True if the etcd member is unreachable because its certificate has expired. */

@@ -4,6 +4,7 @@
  */
 import { findCaProblems, findCertificateProblems } from './certificate-problems.ts'
 import { findDifferences } from '../cluster/differences.ts'
+import { findEtcdSplit } from './etcd-split.ts'
 import { findEtcdVersionProblems } from './etcd-versions.ts'
 import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
 import { findFloatingProblems, type FloatingAddressHolders } from './floating-address.ts'
@@ -59,6 +60,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...unfit.map(({ name }) => createProblem('member_unfit', { members: [name] })),
     ...findLostPeers(servers),
     ...findEtcdProblems(sorted),
+    ...findEtcdSplit(facts.raft),
     ...findEtcdVersionProblems(facts.raft),
     ...findFloatingProblems(servers),
     ...findCertificateProblems(sorted),

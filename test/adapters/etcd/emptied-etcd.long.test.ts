@@ -5,7 +5,7 @@ import { readBackup } from '../../../src/adapters/backup/read-backup.ts'
 import { streamBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
 import { EtcdClient } from '../../../src/adapters/etcd/client.ts'
-import { renewEtcdStore, restoreEtcd } from '../../../src/adapters/etcd/restore.ts'
+import { restoreEtcd } from '../../../src/adapters/etcd/restore.ts'
 import { SqliteReplica } from '../../../src/adapters/sqlite/sqlite-replica.ts'
 import { revision, storeId } from '../../../src/core/store/ids.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
@@ -73,7 +73,6 @@ describe.skipIf(!hasEtcd)(`after etcd has lost its disk ${hasEtcd ? '' : NO_ETCD
     using client = new EtcdClient(accessTo(etcd.url))
     await restoreEtcd(client, readBackup(file))
     for (const member of [later, b]) await has(member, { x: '1', 'archive/x': 'old' })
-    await renewEtcdStore(client)
     await write(later, { x: '3' })
     for (const member of [later, b]) await has(member, { x: '3', 'archive/x': 'old' })
   })

@@ -3,9 +3,10 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi 
 import { EtcdChannel } from '../../../src/adapters/etcd/channel.ts'
 import { EtcdClient } from '../../../src/adapters/etcd/client.ts'
 import { etcdTimeoutError } from '../../../src/adapters/etcd/errors.ts'
+import { STORE_KEY } from '../../../src/adapters/etcd/keys.ts'
 import { COMPACT, RANGE, TXN } from '../../../src/adapters/etcd/proto/kv.ts'
 import { SqliteReplica } from '../../../src/adapters/sqlite/sqlite-replica.ts'
-import { renewEtcdStore, restoreEtcd } from '../../../src/adapters/etcd/restore.ts'
+import { currentStore, restoreEtcd } from '../../../src/adapters/etcd/restore.ts'
 import type { BackupEntry } from '../../../src/core/store/backup-lines.ts'
 import { ABSENT, revision } from '../../../src/core/store/ids.ts'
 import type { StoreWrite } from '../../../src/core/store/write.ts'
@@ -207,7 +208,9 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
     await eventually(async () =>
       expect(await values()).toEqual({ a: '3', b: '2', 'archive/b': '2' }),
     )
-    await renewEtcdStore(client)
+    // A rescue before 0.10.0 kept the entries, and gave the ID a suffix.
+    const success = [{ put: STORE_KEY, value: `${await currentStore(client)}.1` }]
+    await client.call(TXN, { compare: [], success, failure: [] })
     await settle(writeOf({ a: '4' }))
     await eventually(async () => expect(await values()).toMatchObject({ a: '4', b: '2' }))
   })

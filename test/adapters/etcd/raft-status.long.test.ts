@@ -3,6 +3,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { EtcdClient } from '../../../src/adapters/etcd/client.ts'
 import { TXN } from '../../../src/adapters/etcd/proto/kv.ts'
+import { createStore } from '../../../src/adapters/etcd/replicator.ts'
 import { readRaftStatus } from '../../../src/adapters/etcd/raft-status.ts'
 import { buildRaftView } from '../../../src/core/cluster/raft-status.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
@@ -61,3 +62,15 @@ test.skipIf(!hasEtcd)(`a follower that gets only heartbeats has no leader ${NO_E
   for (const { callee } of stuck) callee.resume()
   await eventually(async () => expect(await roles()).toEqual(['follower', 'follower', 'leader']))
 })
+
+test.skipIf(!hasEtcd)(
+  `an etcd tells the revision at which its store began ${NO_ETCD}`,
+  async () => {
+    await using etcd = await EtcdProcess.start()
+    const access = { urls: [etcd.url], tls: {}, user: '', password: '' }
+    using client = new EtcdClient(access)
+    const store = await eventually(() => createStore(client))
+    await client.call(TXN, { compare: [], success: [{ put: 'a', value: '1' }], failure: [] })
+    expect(await readRaftStatus(access)).toMatchObject([{ storeOrigin: { store, revision: 2 } }])
+  },
+)

@@ -52,8 +52,12 @@ export class Host implements AsyncDisposable {
     this.#member.start(['etcd'])
   }
 
+  killEtcd(): Promise<void> {
+    return this.#member.stop(['etcd'])
+  }
+
   async restartEtcd(): Promise<void> {
-    await this.#member.stop(['etcd'])
+    await this.killEtcd()
     this.startEtcd()
   }
 

@@ -41,8 +41,9 @@ const ETCD: EtcdStatus = {
 
 /** Returns etcd members, of which the last one has the `change`. */
 function etcd(change: Partial<EtcdMemberStatus>, names = ['a', 'b', 'c']): Facts {
+  const storeOrigin = { store: 's', revision: 2 }
   const members = names.map((id) => {
-    const member = { id, name: id, host: id, isLearner: false, status: ETCD }
+    const member = { id, name: id, host: id, isLearner: false, status: ETCD, storeOrigin }
     return id === names.at(-1) ? Object.assign(member, change) : member
   })
   return { cluster: { readRaft: async () => buildRaftView(members) } }
@@ -94,6 +95,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
     etcd({ status: undefined }, ['a']),
   ],
   data_lost: withStore({ isDataLost: true }),
+  etcd_split: etcd({ storeOrigin: { store: 's', revision: 3 } }),
   etcd_full: etcd({ status: { ...ETCD, isFull: true } }),
   writes_stalled: asMember({}, { areWritesStalled: true }),
   member_cannot_write: withStore({ canWrite: false }),

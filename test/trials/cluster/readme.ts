@@ -146,6 +146,8 @@ machines.do('b', 'grep -qx "quota-backend-bytes: 9000000000" /etc/cairn/etcd.yam
 
 for (const name of NAMES) loseEtcdData(name)
 awaitNoLeader()
+assert.match(follow('The quorum is permanently lost'), /in its replica/)
+expectCluster('b', 'a', 'c')
 follow('etcd has lost its data')
 expectCluster('c', 'a', 'b')
 follow('etcd is full')

@@ -17,6 +17,8 @@ export interface RangeRequest {
   /** If true, the response contains keys without their values. */
   readonly isKeysOnly?: boolean
   readonly isCount?: boolean
+  /** If true, the etcd member reads its own data without asking the leader. */
+  readonly isSerializable?: boolean
 }
 
 export interface RangeResponse {
@@ -98,11 +100,16 @@ export const COMPACT: EtcdMethod<number, void> = {
   decode: () => undefined,
 }
 
-export function readKeyValue(reader: ProtoReader): KeyValue {
+/** Decodes an entry as etcd stores it in its database. */
+export function decodeKeyValue(bytes: Uint8Array): KeyValue {
+  return readKeyValue({ message: (visit) => ProtoReader.read(bytes, visit) })
+}
+
+export function readKeyValue(source: Pick<ProtoReader, 'message'>): KeyValue {
   let key = ''
   let value = ''
   let revision = 0
-  reader.message((field) => {
+  source.message((field, reader) => {
     if (field === 1) key = reader.text()
     else if (field === 3) revision = reader.number()
     else if (field === 5) value = reader.text()
@@ -137,9 +144,9 @@ function readResponse(reader: ProtoReader): readonly KeyValue[] {
 }
 
 function writeRange(request: RangeRequest, writer: ProtoWriter): void {
-  const { from, to, limit, revision, isKeysOnly, isCount } = request
+  const { from, to, limit, revision, isKeysOnly, isCount, isSerializable } = request
   writer.text(1, from).text(2, to).number(3, limit).number(4, revision)
-  writer.number(8, isKeysOnly).number(9, isCount)
+  writer.number(7, isSerializable).number(8, isKeysOnly).number(9, isCount)
 }
 
 /**

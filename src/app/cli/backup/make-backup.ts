@@ -24,6 +24,7 @@ import { localServerUrl } from '../local-server-url.ts'
 import { FILES_DIRECTORY } from '../../settings/secret-files.ts'
 import type { RemoteResponse } from '../../remote/http-client.ts'
 import { makeScratchDirectory } from './scratch-directory.ts'
+import { backUpWitness } from './witness-backup.ts'
 
 export interface BackupArgs {
   readonly settings: Settings
@@ -131,7 +132,12 @@ export async function backUpData(
   const path = join(dataDir, DURABLE_DB_FILE)
   if (!isServerGiven) checkDirAccess(dataDir, constants.R_OK | constants.X_OK)
   const isLocal = !isServerGiven && existsSync(path)
+  const options = { ...args, recipients: args.settings.backup.recipients }
   if (!isLocal) {
+    const paths = memberPaths(dataDir)
+    const isWitness =
+      !isServerGiven && args.settings.cluster.etcd.length === 0 && existsSync(paths.etcd)
+    if (isWitness) return backUpWitness(paths, args.target, options)
     const detail = isServerGiven ? '' : `, and ${path} does not exist`
     throw new CairnError('not_found', `cannot connect to ${url}${detail}`)
   }
@@ -140,7 +146,6 @@ export async function backUpData(
   const isReadOnly = !isWritable(dataDir) || !isWritable(path) || isOfRoot
   using scratch = isReadOnly ? makeScratch(args) : undefined
   if (scratch !== undefined) await copyStore(path, join(scratch.path, DURABLE_DB_FILE))
-  const options = { ...args, recipients: args.settings.backup.recipients }
   // An open database needs no name, and without a name not even SIGKILL leaves the copy behind.
   const onOpen = (): void => scratch?.[Symbol.dispose]()
   const written = await backUpStoppedStore(scratch?.path ?? dataDir, args.target, options, onOpen)

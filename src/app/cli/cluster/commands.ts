@@ -12,7 +12,7 @@ import { readMemberFile } from './member-files/member-file.ts'
 import { removeMember } from './remove-member.ts'
 import { shareCaKey } from './share-ca.ts'
 import { dropOldCa, trustNewCa } from './replace-ca.ts'
-import { rescue } from './rescue.ts'
+import { rescue } from './rescue/rescue.ts'
 import { showOwner, showClusterStatus } from './status.ts'
 import { syncSharedSettings } from './sync.ts'
 import { joinWithToken, printTokens } from './token-join.ts'
@@ -42,6 +42,7 @@ export async function runCluster(args: ClusterArgs, context: CommandContext): Pr
 }
 
 function needsEtcd(args: LocalArgs, { home }: ClusterHost): boolean {
+  if (args.verb === 'rescue') return args.discard
   if (args.verb !== 'init') return ['init-alone', 'join', 'join-token'].includes(args.verb)
   return args.members.servers.some(({ host }) => home.addresses.includes(host))
 }

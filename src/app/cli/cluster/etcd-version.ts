@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { queryRaft } from '../../../adapters/etcd/raft-status.ts'
 import { checkEtcdVersion } from '../../../core/problems/etcd-versions.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { clientUrl } from '../../cluster/member-paths.ts'
 import type { ClusterHost } from './cluster-host.ts'
 import { findEtcd } from './find-etcd.ts'
-import { queryRaft } from './force-new-cluster.ts'
 import type { MemberFile } from './plan.ts'
 
 const VERSION_MS = 30_000

@@ -48,6 +48,11 @@ export function setYamlKey(yaml: string, key: string, value: string): string {
   return yaml.replace(entryPattern(key), () => line)
 }
 
+/** Returns the absolute path that a top-level key has, if any. */
+export function readYamlPath(yaml: string, key: string): string | undefined {
+  return /^(["']?)(\/.*?)\1(?:\s+#.*)?$/.exec(readYamlKey(yaml, key) ?? '')?.[2]
+}
+
 function readYamlKey(yaml: string, key: string): string | undefined {
   return entryPattern(key).exec(yaml)?.[1]?.trim()
 }

@@ -7,9 +7,9 @@ import {
   type CertificateKeyPair,
 } from '../../../adapters/certificates/authority.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { readIdentity, readMemberAuthority } from '../../cluster/member-certificates.ts'
+import { readMemberAuthority } from '../../cluster/member-certificates.ts'
 import { currentCluster, requireMembership } from '../../cluster/member-list.ts'
-import { clientUrl, managedMember, peerUrl } from '../../cluster/member-paths.ts'
+import { managedMember } from '../../cluster/member-paths.ts'
 import { readAccessMode } from '../../server/access-mode.ts'
 import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../../server/storage.ts'
 import {
@@ -19,7 +19,7 @@ import {
 } from '../../settings/sections/cluster.ts'
 import { awaitServer, ownName, printChanges, type ClusterHost } from './cluster-host.ts'
 import { becomeMember, installMemberFiles } from './join.ts'
-import { forceNewCluster, locateEtcd } from './force-new-cluster.ts'
+import { createSoleEtcd, requireStoppedEtcd } from './sole-etcd.ts'
 import { newPlan, type MemberFile } from './plan.ts'
 import { sourceHosts } from './source-hosts.ts'
 import { candidateAddresses, readTemporaryAddresses } from './stable-addresses.ts'
@@ -73,8 +73,8 @@ async function setUpFirstMember(self: MemberSetting, host: ClusterHost): Promise
   }
   const file = await issueSoleMember(self, await createAuthority(new Date()), host)
   installMemberFiles(file, home)
-  const access = { urls: [clientUrl(self)], tls: readIdentity(paths), user: '', password: '' }
-  await forceNewCluster(locateEtcd(host), access, `${self.name}=${peerUrl(self)}`)
+  await requireStoppedEtcd(self)
+  await createSoleEtcd(self, host)
   printChanges(host, file, becomeMember(file, home))
 }
 

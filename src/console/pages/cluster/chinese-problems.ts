@@ -15,6 +15,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '无法保存变更，数据库域名无法跟随故障转移。',
     '请在其中一个节点上以 root 恢复：',
   ],
+  etcd_split: [
+    '各节点的 etcd 数据不一致。',
+    '某个节点确认的变更可能永远不会到达其他节点。',
+    '请按 docs/operations/cluster-recovery.md 恢复集群。先在每台服务器上以 root 运行：',
+  ],
   etcd_full: [
     'etcd 已用完配额，拒绝写入。',
     '无法保存变更，数据库域名无法跟随故障转移。',

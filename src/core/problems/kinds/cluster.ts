@@ -15,6 +15,8 @@ interface DifferenceFacts {
 export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly no_quorum: { readonly expiredMember: string | undefined }
   readonly data_lost: unknown
+  /** Each side lists the names of etcds that agree. */
+  readonly etcd_split: { readonly sides: readonly string[] }
   readonly etcd_full: unknown
   readonly writes_stalled: unknown
   readonly member_cannot_write: unknown
@@ -77,6 +79,25 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
         'Restore etcd from that replica, with --identity if backups are encrypted. ' +
         `As root on ${members[0]}`,
       command: 'cairn backup copy.backup && cairn restore copy.backup',
+    }),
+  },
+  etcd_split: {
+    label: 'The etcds have different data',
+    severity: 'error',
+    meaning: 'The etcds have applied different changes, as after a rescue before 0.10.0.',
+    effect: 'A member can acknowledge a change that the others never get.',
+    alert: {
+      name: 'CairnEtcdSplit',
+      for: '1m',
+      severity: 'critical',
+      summary: 'The etcds in job {job} have different data.',
+    },
+    describe: ({ sides }) => ({
+      message: `The data of etcd on ${sides.join(' differs from that on ')}.`,
+      advice:
+        `Rescue one member as "The etcds have different data" in ${RECOVERY} describes. ` +
+        'First, as root on each server',
+      command: 'cairn backup split.backup',
     }),
   },
   etcd_full: {

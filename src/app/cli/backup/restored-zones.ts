@@ -4,18 +4,19 @@ import {
   readDnsEntry,
   toEntryChange,
 } from '../../../core/dns/stored/storage-format.ts'
-import { planRestoredZones } from '../../../core/dns/stored/zone-plan.ts'
+import { planRestoredZones, type RescueSerials } from '../../../core/dns/stored/zone-plan.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import type { EntryChange } from '../../../core/store/write.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
-import type { BackupSummary } from '../backup/summary.ts'
+import type { BackupSummary } from './summary.ts'
 
 /** Raises the serials of a backup's zones, notes the restore, and keeps the lock on records. */
 export function planRestoredDns(
   backup: BackupSummary,
   current: BackupSummary,
+  rescue?: RescueSerials,
 ): { readonly changes: readonly EntryChange[]; readonly warnings: readonly string[] } {
-  const { changes: zones, unknown } = planRestoredZones(backup.zones, current.zones)
+  const { changes: zones, unknown } = planRestoredZones(backup.zones, current.zones, rescue)
   const value = backup.zones.get(HEAD_KEY) ?? current.zones.get(HEAD_KEY)
   const head = tryParse(() => readDnsEntry({ key: HEAD_KEY, value }))
   const restored = head?.kind === 'head' && head.entry && { ...head.entry, restoredAt: Date.now() }

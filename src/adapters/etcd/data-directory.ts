@@ -1,0 +1,35 @@
+// New data for an etcd is prepared beside the old, and takes its place only when it is complete.
+// Both stay inside etcd's data directory, which may be a disk of its own.
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { asOwner } from '../files/server-user.ts'
+
+/** The subdirectory in which etcd keeps all its files. */
+const MEMBER = 'member'
+
+/** Returns the data directory for the etcd that prepares new data. */
+export function stagedDirOf(dataDir: string): string {
+  return join(dataDir, 'new')
+}
+
+/** Creates the data directory, and deletes the data of an earlier attempt. */
+export function clearStagedDir(dataDir: string): void {
+  asOwner(dataDir, (alias) => {
+    mkdirSync(alias, { recursive: true, mode: 0o700 })
+    rmSync(stagedDirOf(alias), { recursive: true, force: true })
+  })
+}
+
+/**
+ * Puts the prepared data in place. Any former data moves to a new subdirectory whose name begins
+ * with `prefix`. Returns the path of that subdirectory.
+ */
+export function swapStagedDir(dataDir: string, prefix: string): string | undefined {
+  return asOwner(dataDir, (alias) => {
+    const aside = existsSync(join(alias, MEMBER)) ? mkdtempSync(join(alias, prefix)) : undefined
+    if (aside !== undefined) renameSync(join(alias, MEMBER), join(aside, MEMBER))
+    renameSync(join(stagedDirOf(alias), MEMBER), join(alias, MEMBER))
+    rmSync(stagedDirOf(alias), { recursive: true })
+    return aside && join(dataDir, basename(aside))
+  })
+}

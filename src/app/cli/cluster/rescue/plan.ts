@@ -1,0 +1,103 @@
+// Unlike other restores, a rescue cannot compare its data with the cluster's last state. It
+// therefore warns of everything that a lost change may have ended.
+import { Resolver } from 'node:dns/promises'
+import { BACKUP_RESTORED } from '../../../../core/auth/audit-records.ts'
+import { OPERATOR_ACCOUNT } from '../../../../core/auth/ids.ts'
+import { planRestoredAudit } from '../../../../core/auth/restore-audit.ts'
+import { listRevivedAccess } from '../../../../core/auth/revived-access.ts'
+import {
+  CONFIG_CONTENT_PREFIX,
+  CONFIG_PREFIX,
+  configPath,
+  contentKey,
+} from '../../../../core/config/keys.ts'
+import { readConfigHead } from '../../../../core/config/storage-format.ts'
+import { readDnsEntry } from '../../../../core/dns/stored/storage-format.ts'
+import { listRevivedKeys } from '../../../../core/dns/stored/zone-keys.ts'
+import type { RescueSerials } from '../../../../core/dns/stored/zone-plan.ts'
+import { listNames } from '../../../../core/problems/list-names.ts'
+import type { EntryChange } from '../../../../core/store/write.ts'
+import { formatAddress } from '../../../../kernel/address.ts'
+import { millis } from '../../../../kernel/brand.ts'
+import { tryParse } from '../../../../kernel/try-parse.ts'
+import { BackupSummary } from '../../backup/summary.ts'
+import { planRestoredDns } from '../../backup/restored-zones.ts'
+import type { StoreCopy } from './surviving-data.ts'
+
+const SOA_QUERY = { timeout: 1_000, tries: 2 } as const
+
+type Secondaries = readonly { readonly address: string; readonly port: number }[]
+
+interface RescuePlan {
+  /** Entries to write after those of the copy. */
+  readonly changes: readonly EntryChange[]
+  readonly warnings: readonly string[]
+}
+
+export async function planRescue(copy: StoreCopy, secondaries: Secondaries): Promise<RescuePlan> {
+  const summary = new BackupSummary()
+  const contents = new Set<string>()
+  for (const entry of copy.entries()) {
+    summary.add(entry)
+    if (entry.key.startsWith(CONFIG_CONTENT_PREFIX)) contents.add(entry.key)
+  }
+  const dns = planRestoredDns(summary, summary, await askSerials(summary, secondaries))
+  const audit = planRestoredAudit(summary.audit, summary.audit, {
+    at: millis(Date.now()),
+    account: OPERATOR_ACCOUNT,
+    address: '',
+    what: BACKUP_RESTORED,
+    subject: 'cluster rescue',
+  })
+  return {
+    changes: [...dns.changes, ...audit],
+    warnings: [...describeLostContents(copy, contents), ...dns.warnings, ...describeRisks(summary)],
+  }
+}
+
+async function askSerials({ zones }: BackupSummary, servers: Secondaries): Promise<RescueSerials> {
+  const resolvers = servers.map(({ address, port }) => {
+    const resolver = new Resolver(SOA_QUERY)
+    resolver.setServers([formatAddress(address, port)])
+    return resolver
+  })
+  const names = [...zones].flatMap(([key, value]) => {
+    const entry = tryParse(() => readDnsEntry({ key, value }))
+    return entry?.kind === 'zone' ? [entry.name] : []
+  })
+  const answers = names.map(async (name) => {
+    const soas = resolvers.map((resolver) => resolver.resolveSoa(name).catch(() => undefined))
+    return [name, (await Promise.all(soas)).map((soa) => soa?.serial)] as const
+  })
+  return { secondaries: new Map(await Promise.all(answers)), seconds: Math.ceil(Date.now() / 1000) }
+}
+
+function* describeLostContents(copy: StoreCopy, contents: ReadonlySet<string>): Iterable<string> {
+  for (const entry of copy.entries(CONFIG_PREFIX)) {
+    const config = tryParse(() => readConfigHead(entry))?.config
+    if (config === undefined) continue
+    const path = configPath(config.ref)
+    const isLost = [config.formal, config.beta, ...config.tagged.values()].some(
+      (release) => release !== undefined && !contents.has(contentKey(path, release.version)),
+    )
+    if (isLost) yield `warning: this host lacks the content of the config ${path}; publish it again`
+  }
+}
+
+function* describeRisks(summary: BackupSummary): Iterable<string> {
+  const { primaries, drainedHosts, access, zoneKeys } = summary
+  if (primaries.size > 0) {
+    yield (
+      `warning: the recorded primaries of ${primaries.size} database service(s) may be out ` +
+        'of date. Check each service with: cairn primary SERVICE'
+    )
+  }
+  if (drainedHosts.size > 0) {
+    const hosts = listNames([...new Set(drainedHosts.values())])
+    yield `warning: this data has a drain of ${hosts}. To end one: cairn host undrain HOST`
+  }
+  const valid = [...listRevivedAccess(new Map(), access), ...listRevivedKeys(new Map(), zoneKeys)]
+  if (valid.length > 0)
+    yield 'This access is valid after the rescue, even if a lost change ended it:'
+  for (const line of valid) yield `  ${line}`
+}

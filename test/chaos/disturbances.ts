@@ -26,7 +26,7 @@ const BLINDING = new Set<FaultKind>([
 ])
 /** Faults that may keep a running server from opening connections or files. */
 const SHORTAGES = new Set<FaultKind>(['no-descriptors', 'no-ports', 'call'])
-const RESTARTS = new Set<FaultKind>(['kill', 'restart-all', 'replace'])
+const RESTARTS = new Set<FaultKind>(['kill', 'restart-all', 'replace', 'rescue'])
 
 /** Returns the periods in which a problem may be listed. */
 export function unsettledPeriods({

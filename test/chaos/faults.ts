@@ -6,6 +6,7 @@ import type { CheckedHosts } from './checked-hosts.ts'
 import type { Run } from './history.ts'
 import type { Host } from './host.ts'
 import { describeFault, log } from './report.ts'
+import { rescueCluster } from './rescue.ts'
 import type { Fault, FaultKind } from './schedule.ts'
 
 /** How often ended programs are started again, as systemd would. */
@@ -34,6 +35,7 @@ export class FaultInjector {
 
   /** Resolves when the last fault has ended. */
   async injectAll(): Promise<void> {
+    const begun: Promise<void>[] = []
     await Promise.all(
       this.#run.history.schedule.faults.map(async (fault) => {
         await sleep(Math.max(0, fault.start - this.#run.now()))
@@ -41,7 +43,13 @@ export class FaultInjector {
         const kind = fault.kind === 'database-slow' ? 'failover' : fault.kind
         const isExclusive = kind === 'replace' || kind === 'failover'
         const previous = isExclusive ? this.#last.get(kind) : undefined
-        const ended = Promise.resolve(previous).then(() => this.#inject(fault))
+        // A rescue overlaps only the starvation that lasts from the start of a run.
+        const awaited =
+          kind === 'rescue'
+            ? begun
+            : [previous, this.#last.get('rescue')].filter((each) => each !== undefined)
+        const ended = Promise.all(awaited).then(() => this.#inject(fault))
+        if (fault.start > 0) begun.push(ended)
         this.#last.set(kind, ended)
         await ended
       }),
@@ -61,6 +69,7 @@ export class FaultInjector {
     try {
       const isActive = (): boolean => this.#run.now() < start + fault.end - fault.start
       if (fault.kind === 'database-slow') await this.#checked.slowDatabaseDown(isActive)
+      if (fault.kind === 'rescue') await rescueCluster(this.#run, victims, fault)
       await (fault.kind === 'failover' ? this.#checked.failOver(duration) : duration)
       if (fault.kind === 'replace') for (const host of victims) await this.#replace(host, fault)
     } catch (error) {

@@ -3,6 +3,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { KEY_NAME, KEY_SECRET } from '../e2e/dns/knot.ts'
 import { Member, type Program } from '../support/members.ts'
 import { sh, type Firewall, type Network } from '../support/network.ts'
 import type { Run } from './history.ts'
@@ -25,6 +26,7 @@ export class Host {
   /** True during each pause of a server that keeps stalling. */
   isStalled = false
   #faults: readonly Fault[] = []
+  #stopped: readonly Program[] = []
   readonly #network: Network
   readonly #clockFile: string
   readonly #run: Run
@@ -53,6 +55,7 @@ export class Host {
     }
     const address = site.addressOf(run.site, site.MEMBERS[name])
     const floatingAddress = site.addressOf(run.site, site.FLOATING_ADDRESS)
+    const kinds = new Set(run.history.schedule.faults.map(({ kind }) => kind))
     this.member = new Member({
       name,
       address,
@@ -61,8 +64,10 @@ export class Host {
       // Linux shares the cores by session, so a busy program then does not starve the other hosts.
       wrapper: ['setsid', ...network.addHost(name, address)],
       flags: ['--dns.rrl-exempt=10.0.0.0/24,fd00::/64', '--access.unlock-records'],
-      env: run.history.schedule.faults.some(({ kind }) => kind === 'clock') ? fakeClock : {},
-      dnsSettings: site.uses(run.site, 'forwarding') ? formatForwarding(run.site) : '',
+      env: kinds.has('clock') ? fakeClock : {},
+      dnsSettings:
+        (site.uses(run.site, 'forwarding') ? formatForwarding(run.site) : '') +
+        (kinds.has('rescue') ? formatSecondary(run.site) : ''),
       isWitness: name === site.WITNESS,
       needsCredentials: site.uses(run.site, 'auth'),
       floatingAddress: site.uses(run.site, 'floating') ? floatingAddress : undefined,
@@ -86,12 +91,19 @@ export class Host {
     else spawnSync('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1M', 'oflag=append', 'conv=notrunc'])
     for (const program of this.member.programs) {
       const isOff = this.#hits(program, 'kill') || this.#find('restart-all', 'replace')
-      if (isOff) void this.member.stop([program])
+      if (isOff || this.#stopped.includes(program)) void this.member.stop([program])
       else this.member.start([program])
       this.#setTracer(program)
     }
     this.#setDescriptorLimit()
     this.suspendOrResume()
+  }
+
+  /** Kills `programs` until the next call, and lets the others run. */
+  async keepStopped(programs: readonly Program[]): Promise<void> {
+    this.#stopped = programs
+    await this.member.stop(programs)
+    this.supervise()
   }
 
   suspendOrResume(): void {
@@ -238,6 +250,12 @@ function unreachableIn(fault: Fault): readonly string[] {
   if ('peers' in fault) return fault.peers.map((peer) => site.MEMBERS[peer])
   if ('servers' in fault) return fault.servers
   return fault.kind.startsWith('hosts-') ? site.CHECKED_HOSTS : []
+}
+
+/** Returns the lines of `[dns]` that let the secondary transfer zones. */
+function formatSecondary(drawn: site.Site): string {
+  const secondary = `${site.addressOf(drawn, site.SECONDARY)} ${KEY_NAME}`
+  return `secondaries = ["${secondary}"]\ntsig_keys = { ${KEY_NAME} = "${KEY_SECRET}" }\n`
 }
 
 function formatForwarding(drawn: site.Site): string {

@@ -330,7 +330,7 @@ function judgeFailingJobs({ faults, answers, statuses }: History): readonly Find
 /** Once all is settled, every member is ready, and lists only problems that the site implies. */
 function judgeAlarms(history: History, disturbances: Disturbances): readonly Finding[] {
   const { statuses, schedule, faults, crashes } = history
-  const kills = faults.filter(({ kind }) => kind === 'kill' || kind === 'restart-all')
+  const kills = faults.filter(({ kind }) => ['kill', 'restart-all', 'rescue'].includes(kind))
   const isImplied: Readonly<Record<string, boolean>> = {
     versions_differ: uses(schedule.site, 'previous'),
     crash_loop: serversOf(schedule.site).some((name) => {

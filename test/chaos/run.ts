@@ -28,6 +28,7 @@ import { startNameServers } from './name-servers.ts'
 import { observe } from './observers.ts'
 import { buildCheckout, buildPreviousRelease } from './programs.ts'
 import { coverageOf, describeRun, formatCoverage, formatReport } from './report.ts'
+import { startSecondary } from './rescue.ts'
 import { drawKinds, drawSchedule, FAULT_KINDS, faultKinds, scheduleCalls } from './schedule.ts'
 import type { FaultKind, Schedule } from './schedule.ts'
 import {
@@ -123,6 +124,8 @@ function checkRequirements(schedule: Schedule): void {
     'etcd-server': schedule.site.layout !== 'one' && !hasProgram('etcd'),
     keepalived: uses(schedule.site, 'floating') && !hasProgram('keepalived'),
     strace: (has(schedule, 'slow-disk') || has(schedule, 'call')) && !hasProgram('strace'),
+    knot: has(schedule, 'rescue') && !hasProgram('knotd'),
+    'etcd-client': has(schedule, 'rescue') && !hasProgram('etcdctl'),
     libfaketime: has(schedule, 'clock') && LIBFAKETIME === undefined,
   }
   const missing = Object.entries(isMissing).flatMap(([name, is]) => (is ? [name] : []))
@@ -188,6 +191,7 @@ async function play(schedule: Schedule, directory: string): Promise<History> {
   for (const host of hosts) process.prependOnceListener('exit', () => host.destroy())
   await formCluster(hosts.map(({ member }) => member))
   if (uses(site, 'auth') && hosts[0] !== undefined) await enableAuthentication(run, hosts[0].member)
+  if (has(schedule, 'rescue')) await startSecondary(run, network)
   const checked = await CheckedHosts.start(run, network)
   origin = performance.now()
   const startedAt = new Date()

@@ -42,6 +42,12 @@ type FaultDetails =
   | { readonly kind: 'starve'; readonly cpuPercent: number }
   | { readonly kind: 'stalls'; readonly stallMs: number; readonly calmMs: number }
   | { readonly kind: 'no-store' }
+  | {
+      readonly kind: 'rescue'
+      readonly survivor: MemberName
+      readonly isOld: boolean
+      readonly isEtcdBehind: boolean
+    }
   | { readonly kind: 'clock'; readonly stepSeconds: number }
   | { readonly kind: 'freeze' | 'full-disk' | 'replace' | 'split' | 'restart-all' | 'failover' }
 
@@ -102,6 +108,7 @@ const KINDS: Readonly<Record<FaultKind, KindRule>> = {
   call: { seconds: [12, 30] },
   clock: { seconds: [5, 40] },
   'restart-all': { seconds: [1, 10], needs: 'cluster' },
+  rescue: { seconds: [1, 5], needs: 'cluster' },
   replace: { seconds: [1, 20], needs: 'cluster' },
 }
 export const FAULT_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]
@@ -117,6 +124,7 @@ const UNFIT_FOR_PREVIOUS = new Set<FaultKind>([
   'hosts-gone',
   'dead-domain',
   'database-slow',
+  'rescue',
   ...HALF_ALIVE,
 ])
 const FIRST_FAULT_MS = 15_000
@@ -276,6 +284,14 @@ function drawFault(
       }
     case 'clock':
       return { kind, members, stepSeconds: random.pick([-1, 1]) * random.pick([2, 30, 3_600]) }
+    case 'rescue':
+      return {
+        kind,
+        members: all,
+        survivor: member,
+        isOld: random.coin(0.5),
+        isEtcdBehind: random.coin(0.5),
+      }
     case 'split':
     case 'restart-all':
       return { kind, members: all }

@@ -38,6 +38,8 @@ export const UNKNOWN_SERVICE = 'unknown'
 
 /** The name server in the members' resolv.conf. */
 export const RESOLVER = '10.0.0.53'
+/** The Knot that follows a stored zone in a run with a rescue. */
+export const SECONDARY = '10.0.0.57'
 /** A domain that `dns.forward` serves, and the domain in `dns.forward_zones`. */
 export const OUTSIDE_DOMAIN = 'example.com'
 export const FORWARDED_DOMAIN = 'vpn.example.net'

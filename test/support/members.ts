@@ -138,12 +138,12 @@ export class Member {
   }
 
   /** Makes this host a member through `sponsor`. The member votes once it has been started. */
-  async join(sponsor: Member): Promise<void> {
+  async join(sponsor: Member, ...joinFlags: readonly string[]): Promise<void> {
     const { isWitness = false } = this.#options
     const flags = isWitness ? ['--witness'] : []
     const printed = await sponsor.run('cluster', 'token', ...flags, this.name)
     const [, token = ''] = /--token (\S+)/.exec(printed) ?? []
-    await this.run('cluster', 'join', withBrackets(sponsor.address), '--token', token)
+    await this.run('cluster', 'join', withBrackets(sponsor.address), '--token', token, ...joinFlags)
     this.programs = isWitness ? ['etcd'] : ['server', 'etcd']
   }
 

@@ -42,11 +42,15 @@ export class Secondary implements AsyncDisposable {
     child.once('exit', () => process.off('exit', kill))
   }
 
-  static knot(options: SecondaryOptions): Secondary {
+  static knot(
+    options: SecondaryOptions,
+    address = '127.0.0.1',
+    primaries: readonly string[] = [address],
+  ): Secondary {
     const folder = join(options.folder, 'knot')
     mkdirSync(folder, { recursive: true })
     const file = join(folder, 'knot.conf')
-    writeFileSync(file, knotConf(folder, options))
+    writeFileSync(file, knotConf(folder, options, address, primaries))
     return new Secondary(options.port, spawn('knotd', ['-c', file]))
   }
 
@@ -71,10 +75,15 @@ export class Secondary implements AsyncDisposable {
   }
 }
 
-function knotConf(folder: string, { port, primaryPort, zones }: SecondaryOptions): string {
+function knotConf(
+  folder: string,
+  { port, primaryPort, zones }: SecondaryOptions,
+  address: string,
+  primaries: readonly string[],
+): string {
   return `
 server:
-  listen: 127.0.0.1@${port}
+  listen: ${address}@${port}
   rundir: ${folder}
 database:
   storage: ${folder}
@@ -87,11 +96,12 @@ key:
   secret: ${KEY_SECRET}
 remote:
 - id: cairn
-  address: 127.0.0.1@${primaryPort}
+  address: [${primaries.map((primary) => `${primary}@${primaryPort}`).join(', ')}]
+  via: ${address}
   key: ${KEY_NAME}
 acl:
 - id: notify
-  address: 127.0.0.1
+  address: [${primaries.join(', ')}]
   key: ${KEY_NAME}
   action: notify
 - id: look

@@ -65,7 +65,8 @@ export async function syncToFile(
     stop: signal,
     writeStderr: context.writeStderr,
     async run(command, variables) {
-      using _ = options.isOnce ? undefined : client.stayListed(file.appliedMd5)
+      // A host that may yet load another version must not confirm a rollback to its present one.
+      using _ = options.isOnce ? undefined : client.stayListed('')
       return await runShellCommand(command, options.timeoutMs, signal, variables)
     },
   })

@@ -120,6 +120,26 @@ test('content that fails the check never reaches the file or the command', async
   expect(readdirSync(dir).toSorted()).toEqual(['app.conf', 'runs'])
 })
 
+/** Returns for each listener whether it counts as up to date. */
+function listStates(): readonly boolean[] {
+  const listeners = fixture.member.watches.listenersAt('public/DEFAULT_GROUP/app')
+  return Array.from(listeners, ({ isCurrent }) => isCurrent)
+}
+
+test('a host that is checking a withdrawn version does not confirm the rollback', async () => {
+  await publish('good')
+  const hold = `echo 1 > ${dir}/held; while [ -e ${dir}/held ]; do sleep 0.02; done`
+  watch({ check: `grep -q good "$NEW_FILE" || { ${hold}; }` })
+  await expect.poll(listStates).toEqual([true])
+  await publish('bad')
+  await expect.poll(() => read('held')).toBe('1\n')
+  await publish('good')
+  await expect.poll(listStates).toEqual([false])
+  rmSync(join(dir, 'held'))
+  await expect.poll(listStates).toEqual([true])
+  expect(read('app.conf')).toBe('good')
+})
+
 test.each([
   ['new', {}, 0, 'new'],
   ['new', { check: 'false' }, 1, ''],
@@ -286,14 +306,14 @@ test('--wait names a host that rejects a version, and confirms the correction', 
     if (typeof args === 'string') throw new Error(args)
     return runConfig(args, { url, write, writeStderr: write, waitForSignal: () => stop.promise })
   }
-  const expectListed = (isCurrent: boolean): Promise<void> =>
+  const expectListed = (isCurrent: boolean, held = md5('good 1')): Promise<void> =>
     expect
       .poll(() => fixture.json('GET /cairn/v1/config/clients?dataId=app&groupName=DEFAULT_GROUP'))
-      .toMatchObject({ clients: [{ md5: md5('good 1'), isCurrent, release: 'all' }] })
+      .toMatchObject({ clients: [{ md5: held, isCurrent, release: 'all' }] })
   await expectListed(true)
   writeFileSync(join(dir, 'hold'), '')
   await expect(set('bad', '1ms')).rejects.toThrow('Behind: 127.0.0.1')
-  await expectListed(false)
+  await expectListed(false, '')
   rmSync(join(dir, 'hold'))
   await expect.poll(() => printed).toContain('the check failed')
   await expectListed(false)

@@ -362,6 +362,7 @@ export function createEngine(
       audit,
       stalls,
       denialAudit,
+      deliveries,
       queries: cluster?.queries,
       load: registry.load,
     },
@@ -518,6 +519,7 @@ interface AuthDeps {
   readonly denialAudit: DenialAudit
   readonly queries: ClusterQueries | undefined
   readonly load: Registry['load']
+  readonly deliveries: Deliveries
 }
 
 function createAuth(

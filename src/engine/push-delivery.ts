@@ -14,8 +14,11 @@ export type PushOutcome = 'taken' | 'lost' | 'ready'
  */
 export type PushCallback = (outcome: PushOutcome) => void
 
-/** Pushes the current state. Returns false if there is nothing to send. */
-export type PushSender = (end: PushCallback) => boolean
+/**
+ * Pushes the current state. Returns false if there is nothing to send, and `refused` if there is
+ * something that the client may not read.
+ */
+export type PushSender = (end: PushCallback) => boolean | 'refused'
 
 /** Retry delay after the first lost push. It doubles with each further loss. */
 const RETRY_MS = 1_000
@@ -27,7 +30,7 @@ const TICK_BUDGET_MS = 2
 /** The push state of one client's subscription, for example to a service or a config. */
 export interface Delivery {
   readonly send: PushSender
-  state: 'idle' | 'sent' | 'over'
+  state: 'idle' | 'sent' | 'refused' | 'over'
   /**
    * True if the subscribed service or config changed while a push was in flight, so another push is
    * needed.
@@ -51,7 +54,8 @@ export function createDelivery(send: PushSender): Delivery {
 /**
  * Pushes the latest state to subscribers. Each subscription has at most one push in flight, and an
  * unacknowledged push is tried up to seven times. A slow client skips intermediate states, and
- * never receives an older state after a newer one.
+ * never receives an older state after a newer one. A push that is refused for lack of permission
+ * stays pending, because a Nacos client never learns that it has missed one.
  */
 export class Deliveries {
   readonly #clock: Pick<EngineClock, 'now' | 'after'>
@@ -64,6 +68,7 @@ export class Deliveries {
    * Iterates over the subscriptions in the current subscriber set that have not been pushed to yet.
    */
   #rest: Iterator<Delivery, undefined> = [].values()
+  readonly #refused = new Set<Delivery>()
   readonly #counts = { taken: 0, lost: 0, ready: 0 }
   /**
    * Time spent on pushes in the current event-loop tick. It accumulates across `offer` calls,
@@ -94,6 +99,19 @@ export class Deliveries {
     if (!this.#slices.isScheduled && this.#runTick()) this.#slices.schedule()
   }
 
+  /** Offers the refused pushes again, after a change that may have given their clients access. */
+  retryRefused(): void {
+    if (this.#refused.size === 0) return
+    this.#changed.add(this.#refused)
+    this.#slices.schedule()
+  }
+
+  /** Drops whatever is pending for a subscription that has ended. */
+  end(delivery: Delivery): void {
+    delivery.state = 'over'
+    this.#refused.delete(delivery)
+  }
+
   /**
    * Sends pushes until this tick's budget is spent, so that requests are served in between. Returns
    * true if more may remain.
@@ -104,7 +122,7 @@ export class Deliveries {
       const delivery = this.#next()
       if (delivery === undefined) return false
       if (delivery.state === 'sent') delivery.isBehind = true
-      else if (delivery.state === 'idle') this.#send(delivery)
+      else if (delivery.state !== 'over') this.#send(delivery)
       const now = this.#clock.now()
       this.#spentMs += now - last
       last = now
@@ -128,11 +146,14 @@ export class Deliveries {
     delivery.retry?.[Symbol.dispose]()
     delivery.retry = undefined
     let isOver = false
-    const isSent = delivery.send((outcome) => {
+    const result = delivery.send((outcome) => {
       if (!isOver) this.#onOutcome(delivery, outcome)
       isOver = true
     })
-    if (!isSent) delivery.state = 'idle'
+    // A delivery that left the set and joined it again would keep an iteration from ending.
+    if (result === 'refused') this.#refused.add(delivery)
+    else this.#refused.delete(delivery)
+    if (result !== true) delivery.state = result === 'refused' ? 'refused' : 'idle'
   }
 
   #onOutcome(delivery: Delivery, outcome: PushOutcome): void {

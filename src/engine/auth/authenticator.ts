@@ -54,6 +54,24 @@ export interface ConnectionIdentity {
   /** The account that the connection most recently authenticated as. */
   account: AccountName
   credential?: Credential | undefined
+  /** Set once a subscription has needed this identity, because its own credential was refused. */
+  isReliedOn?: true
+}
+
+/**
+ * Records the account that a connection has authenticated as. An anonymous request does not reset
+ * the account, because even logged-in clients send some anonymous requests. Returns true if the
+ * connection's subscriptions may have regained access.
+ */
+export function bindAccount(
+  client: ConnectionIdentity | undefined,
+  { account, credential }: Pick<CallerIdentity, 'account' | 'credential'>,
+): boolean {
+  if (client === undefined || account === ANONYMOUS) return false
+  const isNew = account !== client.account || credential !== client.credential
+  client.account = account
+  client.credential = credential
+  return isNew && client.isReliedOn === true
 }
 
 export const NO_CREDENTIALS: Credentials = {

@@ -23,14 +23,15 @@ import type { AccessLog } from './access-log.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import { TokenBucket } from './token-bucket.ts'
 import type { EngineClock } from '../ports.ts'
+import type { Deliveries } from '../push-delivery.ts'
 import { checkLoaded, type LoadChecks } from './check-loaded.ts'
 import {
   AUTH_FAILURE_MESSAGES,
+  bindAccount,
   NO_CREDENTIALS,
   type Credentials,
   type AuthFailure,
   type CallerIdentity,
-  type ConnectionIdentity,
   type Authenticator,
 } from './authenticator.ts'
 import { AccessDeniedError, DelayedDenials } from './delayed-denials.ts'
@@ -153,6 +154,7 @@ class AccessGrant<W extends Action> {
     if (test(this.#permissionsOf(account, this.#credential, mayBeOutdated), account)) return true
     const later = this.#origin.credentials.client
     if (later === undefined) return false
+    later.isReliedOn = true
     return test(this.#permissionsOf(later.account, later.credential, mayBeOutdated), later.account)
   }
 
@@ -302,6 +304,7 @@ export interface AuthorizerDeps {
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly stalls: StallDetector
   readonly load: LoadChecks
+  readonly deliveries: Pick<Deliveries, 'retryRefused'>
   /** Log of requests that were allowed only through the permissions of `anonymous`. */
   readonly anonymousLog: Pick<AccessLog, 'record' | 'onBeforeList'>
   /** Log of denied requests. */
@@ -338,7 +341,10 @@ export class Authorizer {
   constructor(deps: AuthorizerDeps) {
     this.#deps = deps
     this.delayedDenials = new DelayedDenials(deps.clock)
-    deps.accounts.onChange = () => this.delayedDenials.recheck()
+    deps.accounts.onChange = () => {
+      this.delayedDenials.recheck()
+      deps.deliveries.retryRefused()
+    }
   }
 
   /** The number of denied requests, by protocol and reason. */
@@ -395,7 +401,7 @@ export class Authorizer {
     ) {
       const client = credentials.client ?? { account: ANONYMOUS }
       const onIdentified = (caller: Caller): void => {
-        bindAccount(client, caller)
+        if (bindAccount(client, caller)) this.#deps.deliveries.retryRefused()
         this.#deps.credentialClients.record(caller, address, credentials.program)
         this.#recordAnonymousAccess(action, origin, caller.account)
       }
@@ -463,7 +469,7 @@ export class Authorizer {
   #decide<W extends Action>(action: W, origin: RequestOrigin, identity: CallerIdentity): Grant<W> {
     const { account, fault, isSessionEnded } = identity
     const effective = isSessionEnded === undefined ? origin : { ...origin, isSessionEnded }
-    bindAccount(effective.credentials.client, identity)
+    if (bindAccount(effective.credentials.client, identity)) this.#deps.deliveries.retryRefused()
     if (isSessionEnded === undefined)
       this.#deps.credentialClients.record(identity, origin.address, origin.credentials.program)
     // As `anonymous`, a scraper would get no names, and so report their outages as resolved.
@@ -544,16 +550,6 @@ export class Authorizer {
     const record = { address, program, account, namespace, does }
     this.#deps.anonymousLog.record(record, this.#deps.clock.wall())
   }
-}
-
-/**
- * Records the account that a connection has authenticated as. An anonymous request does not reset
- * the account, because even logged-in clients send some anonymous requests.
- */
-function bindAccount(client: ConnectionIdentity | undefined, caller: Caller): void {
-  if (client === undefined || caller.account === ANONYMOUS) return
-  client.account = caller.account
-  client.credential = caller.credential
 }
 
 interface RequestSource {

@@ -13,6 +13,8 @@ export interface WatchedConfig {
 export interface ConfigListener extends Delivery {
   readonly reader: ConfigReader
   readonly watched: WatchedConfig
+  /** The MD5 that the client has last reported or fetched. */
+  readonly md5: string
   readonly requestedAt: number
 }
 
@@ -23,8 +25,9 @@ export interface ConfigListener extends Delivery {
 export class CallbackListener<W extends WatchedConfig> implements ConfigListener {
   readonly reader: ConfigReader
   readonly watched: W
+  md5: string
   readonly requestedAt: number
-  readonly onChange: (watched: W, end: PushCallback) => boolean
+  readonly onChange: (watched: W, end: PushCallback) => boolean | 'refused'
   state: Delivery['state'] = 'idle'
   isBehind = false
   lostInRow = 0
@@ -34,16 +37,31 @@ export class CallbackListener<W extends WatchedConfig> implements ConfigListener
     reader: ConfigReader,
     watched: W,
     requestedAt: number,
-    onChange: (watched: W, end: PushCallback) => boolean,
+    onChange: (watched: W, end: PushCallback) => boolean | 'refused',
   ) {
     this.reader = reader
     this.watched = watched
+    this.md5 = watched.md5
     this.requestedAt = requestedAt
     this.onChange = onChange
   }
 
-  send(end: PushCallback): boolean {
+  send(end: PushCallback): boolean | 'refused' {
     return this.onChange(this.watched, end)
+  }
+}
+
+/** The listener of a connected client. Disposing it unsubscribes. */
+export class ConnectedListener extends CallbackListener<WatchedConfig> implements Disposable {
+  /**
+   * True while the client's release has had no other content than the one that the client reported.
+   * Later, a matching report proves nothing: Python reports its old MD5 just before each fetch.
+   */
+  isUntouched = false
+  onDispose: ((listener: ConfigListener) => void) | undefined;
+
+  [Symbol.dispose](): void {
+    this.onDispose?.(this)
   }
 }
 

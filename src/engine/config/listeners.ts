@@ -19,6 +19,7 @@ import type { EngineClock } from '../ports.ts'
 import {
   estimatePollBytes,
   CallbackListener,
+  ConnectedListener,
   type ConfigListener,
   type LongPoll,
   type WatchedConfig,
@@ -119,7 +120,7 @@ export class ConfigListeners {
   /** Returns the MD5 held by each client listening to the config, keyed by client address. */
   md5ByAddress({ action }: Grant<ReadConfig>): ReadonlyMap<string, string> {
     const listeners = this.#byConfig.get(configPath(action.config)) ?? []
-    return new Map(Array.from(listeners, ({ reader, watched }) => [reader.address, watched.md5]))
+    return new Map(Array.from(listeners, ({ reader, md5 }) => [reader.address, md5]))
   }
 
   /**
@@ -127,12 +128,12 @@ export class ConfigListeners {
    * authorization.
    */
   *listenersAt(path: string): Iterable<ListenerInfo> {
-    for (const { reader, watched, requestedAt } of this.#byConfig.get(path) ?? []) {
+    for (const { reader, watched, md5, requestedAt } of this.#byConfig.get(path) ?? []) {
       const { address, program, tag } = reader
       const config = this.#deps.find(watched.ref)
       const channel = config === undefined ? FORMAL : channelFor(config, reader)
-      const isCurrent = !this.#isOutdated(reader, watched)
-      yield { address, program, md5: watched.md5, tag, channel, isCurrent, requestedAt }
+      const isCurrent = md5For(config, reader) === md5
+      yield { address, program, md5, tag, channel, isCurrent, requestedAt }
     }
   }
 
@@ -143,13 +144,13 @@ export class ConfigListeners {
   *listenedFrom(namespace: NamespaceId, address: string): Iterable<ListenedConfig | undefined> {
     let examined = 0
     for (const listeners of this.#byConfig.values()) {
-      for (const { reader, watched, requestedAt } of listeners) {
+      for (const { reader, watched, md5, requestedAt } of listeners) {
         if (++examined % SCAN_SLICE === 0) yield undefined
-        const { ref, md5 } = watched
+        const { ref } = watched
         // All listeners in a set have the same config.
         if (ref.namespace !== namespace) break
         if (reader.address !== address) continue
-        const isCurrent = !this.#isOutdated(reader, watched)
+        const isCurrent = !this.#isOutdated(reader, { ref, md5 })
         yield { group: ref.group, dataId: ref.dataId, md5, isCurrent, requestedAt }
       }
     }
@@ -159,35 +160,43 @@ export class ConfigListeners {
   watchedBy(_grant: Grant<AdminAction>, address: string): readonly WatchedConfig[] {
     const all = this.#byConfig.values().flatMap((listeners) => listeners)
     const matching = all.filter(({ reader }) => reader.address === address)
-    return matching.map(({ watched }) => watched).toArray()
+    return matching.map(({ watched, md5 }) => ({ ref: watched.ref, md5 })).toArray()
   }
 
-  /**
-   * Subscribes a connected client. Calls `notify` when the content it would be served differs from
-   * the content it holds.
-   */
+  /** Subscribes a connected client. Calls `notify` after each change of the client's release. */
   watch(
     grant: Grant<ListenConfigs>,
     reader: ConfigReader,
     watched: WatchedConfig,
     notify: (end: PushCallback) => void,
   ): Disposable {
-    // After the first notification, the client's version is unknown until it reports it again.
-    let isNotified = false
-    const listener = new CallbackListener(reader, watched, this.#nowSeconds(), (entry, end) => {
-      if (!isNotified && !this.#isOutdated(reader, entry)) return false
-      // Suppress notifications while the client lacks permission.
-      if (!mayStillReadConfig(grant, entry.ref)) return false
-      isNotified = true
+    const listener = new ConnectedListener(reader, watched, this.#nowSeconds(), (_, end) => {
+      if (listener.isUntouched && !this.#isOutdated(reader, watched)) return false
+      if (!mayStillReadConfig(grant, watched.ref)) return 'refused'
+      listener.isUntouched = false
       notify(end)
       return true
     })
+    listener.isUntouched = !this.#isOutdated(reader, watched)
+    listener.onDispose = this.#unwatch
     this.#addListener(listener)
     this.#watches++
-    const stop = (): void => {
-      if (this.#removeListener(listener)) this.#watches--
-    }
-    return { [Symbol.dispose]: stop }
+    // `changed` conceals such a config from the response, so its notice must become pending.
+    if (!listener.isUntouched && !mayReadConfig(grant, watched.ref))
+      this.#deps.deliveries.offer(new Set([listener]))
+    return listener
+  }
+
+  readonly #unwatch = (listener: ConfigListener): void => {
+    if (this.#removeListener(listener)) this.#watches--
+  }
+
+  /** Records that the connection of a result of `watch`, if any, was served this content. */
+  recordFetch(listener: Disposable | undefined, { tag }: ConfigReader, md5: string): void {
+    // A query for another tag says nothing about the release that the client listens to.
+    if (!(listener instanceof ConnectedListener) || tag !== listener.reader.tag) return
+    listener.isUntouched &&= md5 === listener.md5
+    listener.md5 = md5
   }
 
   /** Returns the readable configs for which the client holds an outdated version. */
@@ -217,8 +226,9 @@ export class ConfigListeners {
       if (this.#removePoll(poll)) respond(changed)
       return false
     }
-    const onChange = (entry: W): boolean => {
-      return this.#hasNews(reader, entry) && mayStillReadConfig(grant, entry.ref) && end(entry)
+    const onChange = (entry: W): false | 'refused' => {
+      if (!this.#hasNews(reader, entry)) return false
+      return mayStillReadConfig(grant, entry.ref) ? end(entry) : 'refused'
     }
     const requestedAt = this.#nowSeconds()
     const listeners = watched.map(
@@ -250,7 +260,7 @@ export class ConfigListeners {
     return seenMd5 !== ANY_MD5 && md5For(this.#deps.find(ref), reader) !== (seenMd5 ?? md5)
   }
 
-  /** Notifies the listeners that hold an outdated version of a config. */
+  /** Notifies the listeners of a config that has changed. */
   notifyChange(ref: ConfigRef): void {
     const listeners = this.#byConfig.get(configPath(ref))
     if (listeners !== undefined) this.#deps.deliveries.offer(listeners)
@@ -298,7 +308,7 @@ export class ConfigListeners {
     const path = configPath(listener.watched.ref)
     const listeners = this.#byConfig.get(path)
     if (listeners?.delete(listener) !== true) return false
-    listener.state = 'over'
+    this.#deps.deliveries.end(listener)
     if (listeners.size === 0) this.#byConfig.delete(path)
     return true
   }

@@ -16,10 +16,13 @@ export function watchServiceNames(
   deliveries: Deliveries,
   background: BackgroundIterator,
 ): FuzzyWatches<ReadServices> {
-  const watches = new FuzzyWatches<ReadServices>(deliveries, background, function* ({ action }) {
-    for (const service of servicesOf(registry.snapshot.namespaces.get(action.namespace))) {
-      if (service.instances.size > 0) yield nameOf(service)
-    }
+  const watches = new FuzzyWatches<ReadServices>(deliveries, background, {
+    *list({ action }) {
+      for (const service of servicesOf(registry.snapshot.namespaces.get(action.namespace))) {
+        if (service.instances.size > 0) yield nameOf(service)
+      }
+    },
+    count: ({ action }) => registry.snapshot.namespaces.get(action.namespace)?.names.size ?? 0,
   })
   registry.onCommit((changes) => {
     if (watches.isEmpty) return
@@ -38,9 +41,12 @@ export function watchConfigNames(
   deliveries: Deliveries,
   background: BackgroundIterator,
 ): FuzzyWatches<ReadConfigs> {
-  const watches = new FuzzyWatches<ReadConfigs>(deliveries, background, function* (grant) {
-    for (const { ref } of configs.list(grant))
-      yield { ...ref, name: ref.dataId, key: configKey(ref) }
+  const watches = new FuzzyWatches<ReadConfigs>(deliveries, background, {
+    *list(grant) {
+      for (const { ref } of configs.list(grant))
+        yield { ...ref, name: ref.dataId, key: configKey(ref) }
+    },
+    count: (grant) => configs.capacity(grant, grant.action.namespace).configs,
   })
   configs.onChange((ref, config) => {
     if (watches.isEmpty) return

@@ -1,3 +1,4 @@
+import { FUZZY_NAMES_MAX } from '../../core/nacos/grpc/fuzzy.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadConfigs, ReadServices } from '../auth/actions.ts'
@@ -7,6 +8,7 @@ import {
   type Delivery,
   type PushCallback,
 } from '../push-delivery.ts'
+import type { MaybePromise } from '../store/store-client.ts'
 import type { BackgroundIterator } from './background-iterator.ts'
 
 /** A pattern that selects services or configs by group and name. */
@@ -47,6 +49,19 @@ export interface FuzzyWatchOptions {
   readonly push: (update: FuzzyWatchUpdate, end: PushCallback) => void
 }
 
+/** The names of one kind, in the namespace of a grant. */
+interface NameSource<W extends ReadServices | ReadConfigs> {
+  list(grant: Grant<W>): Iterable<WatchableName>
+  /** Returns an upper bound for the length of the list, without a scan. */
+  count(grant: Grant<W>): number
+}
+
+/** A running fuzzy watch. Disposing it ends the watch. */
+export interface FuzzyWatch extends Disposable {
+  /** Whether more names match than the watch reports. A promise if only a scan can tell. */
+  readonly isTruncated: MaybePromise<boolean>
+}
+
 /**
  * Maximum number of patterns across all clients, because each new name is matched against all of
  * them.
@@ -59,8 +74,6 @@ const PATTERNS_MAX = 200
 const CLIENT_PATTERNS_MAX = 50
 /** Maximum number of fuzzy watches. Each may hold 0.5 MB of unacknowledged changes. */
 const WATCHES_MAX = 5_000
-/** Maximum number of names matched per pattern, as in Nacos. Further names are not reported. */
-const NAMES_MAX = 500
 
 /** The sync state of one client's fuzzy watch. */
 interface WatcherState {
@@ -68,18 +81,19 @@ interface WatcherState {
    * The names that the client already knew when it subscribed. Cleared once the initial difference
    * to the current names has been computed.
    */
-  received: ReadonlySet<string>
+  received: ReadonlySet<string> | undefined
   readonly pending: Map<string, boolean>
+  /** The changes of the last push, until the client acknowledges them. */
+  unconfirmed: ReadonlyMap<string, boolean> | undefined
 }
 
-/** The initial background scan of all names for a new pattern. */
-interface InitialScan {
+/** A background scan of all names for those that match a pattern. */
+interface NameScan {
   readonly iterator: Iterator<unknown>
   /** Names added or removed since the scan began, for which the scan's results are stale. */
   readonly changed: Set<string>
+  readonly done: PromiseWithResolvers<void>
 }
-
-const NONE: ReadonlySet<string> = new Set()
 
 interface WatchedPattern {
   /**
@@ -91,8 +105,12 @@ interface WatchedPattern {
   readonly namespace: string
   readonly keys: Set<string>
   readonly watches: Map<Delivery, WatcherState>
-  /** The initial scan, while it is running. Clients get no updates until it ends. */
-  scan: InitialScan | undefined
+  /** The running scan. New watches get no updates until it ends. */
+  scan: NameScan | undefined
+  /** True if a matching name has found no room in `keys`. */
+  isTruncated: boolean
+  /** True if the pattern is new, or if names that were left out may fit by now. */
+  needsScan: boolean
 }
 
 /**
@@ -102,19 +120,14 @@ interface WatchedPattern {
 export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
   readonly #deliveries: Deliveries
   readonly #background: BackgroundIterator
-  /** Lists all names in the grant's namespace. */
-  readonly #list: (grant: Grant<W>) => Iterable<WatchableName>
+  readonly #names: NameSource<W>
   readonly #byPattern = new Map<string, WatchedPattern>()
   #size = 0
 
-  constructor(
-    deliveries: Deliveries,
-    background: BackgroundIterator,
-    list: (grant: Grant<W>) => Iterable<WatchableName>,
-  ) {
+  constructor(deliveries: Deliveries, background: BackgroundIterator, names: NameSource<W>) {
     this.#deliveries = deliveries
     this.#background = background
-    this.#list = list
+    this.#names = names
   }
 
   get isEmpty(): boolean {
@@ -125,15 +138,10 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
   update({ namespace, group, name, key }: WatchableName, exists: boolean): void {
     for (const watched of this.#byPattern.values()) {
       if (watched.namespace !== namespace) continue
-      const { pattern, keys, watches, scan } = watched
-      scan?.changed.add(key)
-      if (keys.has(key) === exists) continue
-      if (!pattern.matches(group, name) || (exists && keys.size >= NAMES_MAX)) continue
-      if (exists) keys.add(key)
-      else keys.delete(key)
-      if (scan !== undefined) continue
-      for (const { pending } of watches.values()) pending.set(key, exists)
-      this.#deliveries.offer(watches)
+      watched.scan?.changed.add(key)
+      if (!watched.pattern.matches(group, name)) continue
+      watched.needsScan ||= watched.isTruncated && !exists
+      if (recordName(watched, key, exists)) this.#deliveries.offer(watched.watches)
     }
   }
 
@@ -141,7 +149,7 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
   watch(
     grant: Grant<W>,
     { pattern, received, isInitializing, push }: FuzzyWatchOptions,
-  ): Disposable {
+  ): FuzzyWatch {
     if (this.#size >= WATCHES_MAX) {
       throw new CairnError(
         'too_large',
@@ -150,17 +158,16 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
     }
     const watched = this.#byPattern.get(pattern.text) ?? this.#add(grant, pattern)
     const pending = new Map<string, boolean>()
+    const state: WatcherState = { received, pending, unconfirmed: undefined }
     let isFirst = isInitializing
     const watcher = createDelivery((end) => {
-      if (pending.size === 0 && !isFirst) return false
-      // End the watch once permission is revoked, so updates do not pile up. The client can retry.
-      if (!grant.allowsPush) {
-        this.#end(watched, watcher)
-        return false
-      }
+      if (state.received !== undefined || (pending.size === 0 && !isFirst)) return false
+      if (!grant.allowsPush) return 'refused'
       const changes = new Map(pending)
+      state.unconfirmed = changes
       push({ changes, isFirst }, (outcome) => {
         if (outcome === 'taken') {
+          state.unconfirmed = undefined
           if (changes.size === 0) isFirst = false
           for (const [key, exists] of changes) {
             if (pending.get(key) === exists) pending.delete(key)
@@ -172,11 +179,19 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
       })
       return true
     })
-    const state = { received, pending }
     watched.watches.set(watcher, state)
     this.#size++
-    if (watched.scan === undefined) this.#sendInitial(watched, [[watcher, state]])
-    return { [Symbol.dispose]: () => this.#end(watched, watcher) }
+    if (watched.needsScan) watched.scan ??= this.#startScan(watched, grant)
+    const { scan } = watched
+    if (scan === undefined) {
+      compareNames(watched, state)
+      this.#deliveries.offer(new Set([watcher]))
+    }
+    const isTruncated =
+      scan !== undefined && this.#names.count(grant) > FUZZY_NAMES_MAX
+        ? scan.done.promise.then(() => watched.isTruncated)
+        : watched.isTruncated
+    return { isTruncated, [Symbol.dispose]: () => this.#end(watched, watcher) }
   }
 
   #add(grant: Grant<W>, pattern: NamePattern): WatchedPattern {
@@ -199,10 +214,9 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
       keys: new Set(),
       watches: new Map(),
       scan: undefined,
+      isTruncated: false,
+      needsScan: true,
     }
-    const changed = new Set<string>()
-    watched.scan = { iterator: this.#scan(watched, this.#list(grant), changed), changed }
-    this.#background.add(watched.scan.iterator)
     this.#byPattern.set(pattern.text, watched)
     return watched
   }
@@ -211,43 +225,70 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
     return [...this.#byPattern.values()].filter((watched) => watched.client === client).length
   }
 
+  #startScan(watched: WatchedPattern, grant: Grant<W>): NameScan {
+    watched.needsScan = false
+    watched.isTruncated = false
+    const changed = new Set<string>()
+    const iterator = this.#scan(watched, this.#names.list(grant), changed)
+    this.#background.add(iterator)
+    return { iterator, changed, done: Promise.withResolvers() }
+  }
+
   *#scan(
     watched: WatchedPattern,
     names: Iterable<WatchableName>,
     changed: Set<string>,
   ): Generator<void> {
-    const { pattern, keys, watches } = watched
+    const { pattern, watches } = watched
     for (const { group, name, key } of names) {
-      if (keys.size >= NAMES_MAX) break
-      if (!changed.has(key) && pattern.matches(group, name)) keys.add(key)
+      if (watched.isTruncated) break
+      if (!changed.has(key) && pattern.matches(group, name)) recordName(watched, key, true)
       yield
     }
+    watched.scan?.done.resolve()
     watched.scan = undefined
-    this.#sendInitial(watched, watches)
-  }
-
-  /** Sends each watcher the difference between the current names and those that it already has. */
-  #sendInitial(
-    { keys }: WatchedPattern,
-    watches: Iterable<readonly [Delivery, WatcherState]>,
-  ): void {
-    const watchers = new Set<Delivery>()
-    for (const [watcher, state] of watches) {
-      const { received, pending } = state
-      state.received = NONE
-      for (const key of keys) if (!received.has(key)) pending.set(key, true)
-      for (const key of received) if (!keys.has(key)) pending.set(key, false)
-      watchers.add(watcher)
-    }
-    this.#deliveries.offer(watchers)
+    for (const state of watches.values()) compareNames(watched, state)
+    this.#deliveries.offer(watches)
   }
 
   #end({ pattern, watches, scan }: WatchedPattern, watcher: Delivery): void {
-    watcher.state = 'over'
+    this.#deliveries.end(watcher)
     if (!watches.delete(watcher)) return
     this.#size--
     if (watches.size > 0) return
     this.#byPattern.delete(pattern.text)
     if (scan !== undefined) this.#background.cancel(scan.iterator)
+    scan?.done.resolve()
   }
+}
+
+/** Adds or removes a matching name, and queues that for the watchers. Returns true on a change. */
+function recordName(watched: WatchedPattern, key: string, exists: boolean): boolean {
+  const { keys, watches } = watched
+  if (keys.has(key) === exists) return false
+  if (exists && keys.size >= FUZZY_NAMES_MAX) {
+    watched.isTruncated = true
+    return false
+  }
+  if (exists) keys.add(key)
+  else keys.delete(key)
+  for (const { received, pending, unconfirmed } of watches.values()) {
+    if (received !== undefined) continue
+    // A name that comes and goes unsent leaves no trace, which bounds what a refused watch holds.
+    const isUnsent = pending.has(key) && unconfirmed?.has(key) !== true
+    if (isUnsent) pending.delete(key)
+    else pending.set(key, exists)
+  }
+  return true
+}
+
+/** Queues the difference between the current names and those that a new watcher already has. */
+function compareNames({ keys, isTruncated }: WatchedPattern, state: WatcherState): void {
+  const { received, pending } = state
+  if (received === undefined) return
+  state.received = undefined
+  for (const key of keys) if (!received.has(key)) pending.set(key, true)
+  // A name that a truncated list lacks may well exist.
+  if (isTruncated) return
+  for (const key of received) if (!keys.has(key)) pending.set(key, false)
 }

@@ -102,8 +102,6 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
   isBehind = false
   lostInRow = 0
   retry: Disposable | undefined = undefined
-  /** Whether a push was skipped because the client lacked permission. */
-  #hasMissed = false
   /** The serial of the version that the client was last sent, or that its first list included. */
   #sentSerial: number
   /** The serial of the newest version that may be older than a list that the client has read. */
@@ -142,15 +140,13 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
   /** True if the client has acknowledged the latest round of pushes. */
   get isConfirmed(): boolean {
     if (this.#sentSerial < serialOf(this.watched.round)) return false
-    return this.state === 'idle' && !this.isBehind && this.lostInRow === 0 && !this.#hasMissed
+    return this.state === 'idle' && !this.isBehind && this.lostInRow === 0
   }
 
-  send(end: PushCallback): boolean {
+  send(end: PushCallback): boolean | 'refused' {
     const { watched } = this
     watched.renewed.delete(this)
-    // If permission was revoked, the client keeps its last list and gets no updates.
-    this.#hasMissed = !this.#grant.allowsPush
-    if (this.#hasMissed) return false
+    if (!this.#grant.allowsPush) return 'refused'
     const { shared } = watched
     const isUsable = shared !== undefined && shared.serial > this.#outdatedSerial
     const { service, serial } = isUsable ? shared : this.#owner.shareCurrent(watched)
@@ -175,7 +171,7 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
    * Returns true on success.
    */
   tryReuse(grant: Grant<ReadService>, { clustersText }: ServiceSubscriber): boolean {
-    const isCurrent = this.state !== 'over' && this.lostInRow === 0 && !this.#hasMissed
+    const isCurrent = this.state !== 'over' && this.state !== 'refused' && this.lostInRow === 0
     if (!isCurrent || clustersText !== this.#subscriber.clustersText) return false
     this.#grant = grant
     this.recordResponse()
@@ -327,7 +323,7 @@ export class ServiceSubscriptions {
     const { watched, client } = subscription
     if (!watched.subscriptions.delete(subscription)) return
     watched.renewed.delete(subscription)
-    subscription.state = 'over'
+    this.#deliveries.end(subscription)
     this.#size--
     if (watched.subscriptions.size === 0) this.#byService.delete(watched.id)
     const clientSet = this.#byClient.get(client.id)

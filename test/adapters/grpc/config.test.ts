@@ -109,14 +109,34 @@ test('a listener is notified of each change, with the names it sent, until it st
     ])
   }
   await fixture.until(() => fixture.built.member.deliveries.counts.taken === 2)
-  // The listener already has the content that is published next, so it gets no push.
+  // The client may have fetched the newer content since this report.
   expect(await ask(listen(ONE))).toHaveLength(1)
   await publish(writer, 'one')
+  expect((await reader.next()).type).toBe('ConfigChangeNotifyRequest')
   expect(await ask(listen(ONE, '', false))).toEqual([])
   await publish(writer, 'three')
   expect(fixture.built.member.watches.size).toBe(0)
   expect((await reader.request('HealthCheckRequest')).json['errorCode']).toBe(0)
   expect(reader.pushes).toEqual([])
+})
+
+test('a listener holds what its own connection has last fetched of its own release', async () => {
+  await using fixture = await GrpcFixture.start()
+  const writer = await fixture.connect()
+  const reader = await fixture.connect()
+  const heldAfterQuery = async (client: GrpcClient, more = {}): Promise<unknown> => {
+    await client.request('ConfigQueryRequest', of('a.txt', more))
+    const [listener] = fixture.built.member.watches.listenersAt('public/G/a.txt')
+    return [listener?.md5, listener?.isCurrent]
+  }
+  await publish(writer, 'one')
+  await publish(writer, 'gray', { additionMap: { tag: 'blue' } })
+  await reader.request('ConfigBatchListenRequest', listen('old'))
+  expect(await heldAfterQuery(writer)).toEqual(['old', false])
+  expect(await heldAfterQuery(reader)).toEqual([ONE, true])
+  expect(await heldAfterQuery(reader, { tag: 'blue' })).toEqual([ONE, true])
+  await writer.request('ConfigRemoveRequest', of('a.txt'))
+  expect(await heldAfterQuery(reader)).toEqual(['', true])
 })
 
 test('one invalid config name does not fail a batch listen request', async () => {

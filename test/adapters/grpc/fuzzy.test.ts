@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseFuzzyPattern } from '../../../src/core/nacos/grpc/fuzzy.ts'
+import { AUTHOR, publicationOf, refOf, toWrite } from '../../engine/configs.ts'
 import type { GrpcClient } from './client.ts'
 import { deregister, register } from './requests.ts'
 import { GrpcFixture } from './fixture.ts'
@@ -77,6 +78,33 @@ test('a config pattern watch gets existing configs, then changes and removals', 
   await fixture.until(() => fixture.built.member.deliveries.counts.taken === 3)
   await client.request('ConfigRemoveRequest', of('a.txt'))
   expect(await nextPush(client)).toBe('DELETE_CONFIG a.txt+G+public')
+})
+
+test('a pattern with over 500 names says so, and reports no deletion until all fit', async () => {
+  await using fixture = await GrpcFixture.start()
+  const { member, clock } = fixture.built
+  const names = Array.from({ length: 501 }, (_, n) => `r${n}`)
+  for (const name of [...names, 'other'])
+    await member.configs.publish(toWrite(refOf(name)), publicationOf('1'), AUTHOR)
+  const client = await fixture.connect()
+  const synchronize = async (known: readonly string[]): Promise<unknown> => {
+    const receivedGroupKeys = known.map((name) => `${name}+G+public`)
+    const body = watch('public>>G>>r*', { receivedGroupKeys, initializing: false })
+    const response = client.request('ConfigFuzzyWatchRequest', body)
+    // The scan starts with the request, and needs the clock.
+    await client.request('HealthCheckRequest')
+    clock.pass(10)
+    return (await response).json['errorCode']
+  }
+  expect(await synchronize(names.slice(1))).toBe(50_311)
+  expect(await nextPush(client)).toBe('CONFIG_CHANGED r0+G+public')
+  await fixture.until(() => member.deliveries.counts.taken === 1)
+  await client.request('ConfigRemoveRequest', of('r0'))
+  expect(await nextPush(client)).toBe('DELETE_CONFIG r0+G+public')
+  expect(await synchronize(names.slice(0, 500))).toBe(0)
+  expect(await nextPush(client)).toBe(
+    'FUZZY_WATCH_DIFF_SYNC_NOTIFY ADD_CONFIG r500+G+public DELETE_CONFIG r0+G+public',
+  )
 })
 
 test.each([

@@ -74,7 +74,7 @@ test('a long poll is not woken by a config that its client may not read', async 
 })
 
 test('a config listener is notified only while it has read permission', async () => {
-  const { member } = await buildWithAuth()
+  const { member, clock } = await buildWithAuth()
   const ref = configOf('dev')
   const grant = await admit(member, { action: 'listen_configs', configs: [ref] })
   let notifications = 0
@@ -89,14 +89,32 @@ test('a config listener is notified only while it has read permission', async ()
   await publish(member, ref, '3')
   expect(notifications).toBe(2)
   await member.accountAdmin.assignRole(ADMIN, dev, READER)
-  await publish(member, ref, '4')
+  clock.pass(10)
   expect(notifications).toBe(3)
   await member.accountAdmin.remove(ADMIN, dev)
   await publish(member, ref, '5')
   expect(notifications).toBe(3)
 })
 
-test('a name watch ends when its account is removed', async () => {
+test('a new role releases what a listen response concealed, and ends a long poll', async () => {
+  const { member, clock } = await buildWithAuth()
+  const watched = { ref: configOf('prod'), md5: '' }
+  const configs = [configOf('dev'), watched.ref]
+  const grant = await admit(member, { action: 'listen_configs', configs })
+  const received: string[] = []
+  const request = { reader: ANYONE, watched: [watched] }
+  member.watches.wait(grant, request, millis(30_000), () => received.push('poll'))
+  await publish(member, watched.ref, '1')
+  member.watches.watch(grant, ANYONE, watched, () => received.push('listener'))
+  member.watches.watch(grant, ANYONE, watched, () => received.push('ended'))[Symbol.dispose]()
+  clock.pass(1_000)
+  expect(received).toEqual([])
+  await member.accountAdmin.assignRole(ADMIN, dev, parseRoleName('reader@prod'))
+  clock.pass(10)
+  expect(received).toEqual(['poll', 'listener'])
+})
+
+test('a name watch gets nothing once its account is removed', async () => {
   const { member, clock } = await buildWithAuth()
   const { namespace } = configOf('dev')
   const grant = await admit(member, { action: 'list_configs', namespace })

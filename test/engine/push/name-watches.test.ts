@@ -17,11 +17,14 @@ test('a new pattern scans 5,000 names per tick, and none if it is cancelled', ()
   const names = new FuzzyWatches<ReadServices>(
     new Deliveries(clock),
     new BackgroundIterator(clock),
-    function* () {
-      for (let n = 0; n < 20_000; n++) {
-        seen++
-        yield named(n)
-      }
+    {
+      count: () => 20_000,
+      *list() {
+        for (let n = 0; n < 20_000; n++) {
+          seen++
+          yield named(n)
+        }
+      },
     },
   )
   const action = { action: 'list', namespace: PUBLIC_NAMESPACE, group: undefined } as const
@@ -50,7 +53,7 @@ test('limits the number of patterns per client', () => {
   const names = new FuzzyWatches<ReadServices>(
     new Deliveries(clock),
     new BackgroundIterator(clock),
-    () => [],
+    { count: () => 0, list: () => [] },
   )
   const action = { action: 'list', namespace: PUBLIC_NAMESPACE, group: undefined } as const
   const watch = (client: string, text: string): Disposable =>
@@ -66,4 +69,24 @@ test('limits the number of patterns per client', () => {
   watch('b', 'x')
   own[0]?.[Symbol.dispose]()
   watch('a', 'y')
+})
+
+test('names that come and go before they are sent do not pile up', () => {
+  const clock = new SimClock()
+  const source = { count: () => 1, list: () => [named(0)] }
+  const names = new FuzzyWatches(new Deliveries(clock), new BackgroundIterator(clock), source)
+  const pushed: string[] = []
+  names.watch(internalGrant({ action: 'list_configs', namespace: PUBLIC_NAMESPACE }), {
+    pattern: { text: 'all', matches: () => true },
+    received: new Set(),
+    isInitializing: false,
+    push({ changes }, end) {
+      pushed.push([...changes].join(' '))
+      clock.at(clock.now() + 100, () => end('taken'))
+    },
+  })
+  clock.pass(10)
+  for (const n of [0, 1, 2]) for (const exists of [true, false]) names.update(named(n), exists)
+  clock.pass(1_000)
+  expect(pushed).toEqual(['s0,true', 's0,false'])
 })

@@ -85,6 +85,7 @@ test('a stale request may read but not write', () => {
   const access = new Authorizer({
     ...deps,
     credentialClients: { record: () => undefined },
+    deliveries: { retryRefused: () => undefined },
     anonymousLog: uses,
     denialAudit: { logRequest: () => undefined },
     deniedLog: uses,

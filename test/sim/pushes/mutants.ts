@@ -1,8 +1,11 @@
 import type { Mutant } from '../mutants/list.ts'
 
 const SUBSCRIPTIONS = 'src/engine/push/subscriptions.ts'
+const AUTHORIZER = 'src/engine/auth/authorizer.ts'
+const LISTENERS = 'src/engine/config/listeners.ts'
+const FUZZY = 'src/engine/push/fuzzy-watches.ts'
 
-/** Injected bugs in the pushes of instance lists that the simulation must detect. */
+/** Injected bugs in pushes that the simulation must detect. */
 export const PUSH_MUTANTS: readonly Mutant[] = [
   {
     name: 'each push of a round has the current list',
@@ -38,5 +41,61 @@ export const PUSH_MUTANTS: readonly Mutant[] = [
     file: SUBSCRIPTIONS,
     find: 'watched.round = this.shareCurrent(watched)',
     put: 'watched.round = watched.shared',
+  },
+  {
+    name: 'a change of a role retries no push',
+    seed: 1,
+    file: AUTHORIZER,
+    find: '      deps.deliveries.retryRefused()\n',
+    put: '',
+  },
+  {
+    name: 'a new login retries no push',
+    seed: 1,
+    file: AUTHORIZER,
+    find: 'later.isReliedOn = true',
+    put: '',
+  },
+  {
+    name: 'a list is pushed without permission',
+    seed: 1,
+    file: SUBSCRIPTIONS,
+    find: '!this.#grant.allowsPush',
+    put: 'false',
+  },
+  {
+    name: 'a refused notice is dropped',
+    seed: 1,
+    file: LISTENERS,
+    find: "watched.ref)) return 'refused'",
+    put: 'watched.ref)) return false',
+  },
+  {
+    name: 'an old report suppresses the notice of a rollback',
+    seed: 1,
+    file: LISTENERS,
+    find: 'isUntouched = !this.#isOutdated(reader, watched)',
+    put: 'isUntouched = true',
+  },
+  {
+    name: 'refused names are not offered again',
+    seed: 1,
+    file: FUZZY,
+    find: "return 'refused'",
+    put: 'return false',
+  },
+  {
+    name: 'an unacknowledged name counts as unsent',
+    seed: 1,
+    file: FUZZY,
+    find: 'state.unconfirmed = changes',
+    put: '',
+  },
+  {
+    name: 'a push stays pending after its delivery',
+    seed: 1,
+    file: 'src/engine/push-delivery.ts',
+    find: 'else this.#refused.delete(delivery)',
+    put: '',
   },
 ]

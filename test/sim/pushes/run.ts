@@ -1,9 +1,10 @@
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
 import { instance, ref } from '../../core/registry/build.ts'
-import { build } from '../../engine/build.ts'
+import { build, type EngineFixture } from '../../engine/build.ts'
 import { toWrite } from '../../engine/grants.ts'
 import { Violation } from '../invariants.ts'
 import { SimRandom } from '../random.ts'
+import { playAccess } from './access.ts'
 import { SimSubscriber, type PushWorld } from './subscriber.ts'
 
 const BUSY_MS = 10_000
@@ -11,23 +12,26 @@ const BUSY_MS = 10_000
 const QUIET_MS = 70_000
 const ROUND_MS = 500
 
-/** Runs one seed, in which a service keeps changing while its subscribers come, go and query. */
+/** Runs both scenarios with one seed. */
 export async function runSeed(seed: number): Promise<{ readonly violation: string | undefined }> {
-  const { clock, member } = await build()
-  using _ = member
-  const counts = { version: 0, responses: 0, encodings: 0 }
-  const state = { ref: ref('orders'), isFaulty: true, lastPushed: undefined }
-  try {
-    play({ clock, member, ...counts, ...state }, new SimRandom(seed))
-    return { violation: undefined }
-  } catch (error) {
-    if (!(error instanceof Violation)) throw error
-    return { violation: `at ${clock.now()} ms: ${error.message}` }
+  for (const play of [playOrder, playAccess]) {
+    const fixture = await build()
+    using _ = fixture.member
+    try {
+      await play(fixture, new SimRandom(seed))
+    } catch (error) {
+      if (!(error instanceof Violation)) throw error
+      return { violation: `at ${fixture.clock.now()} ms: ${error.message}` }
+    }
   }
+  return { violation: undefined }
 }
 
-function play(world: PushWorld, random: SimRandom): void {
-  const { clock, member } = world
+/** Keeps changing a service while its subscribers come, go and query. */
+async function playOrder({ clock, member }: EngineFixture, random: SimRandom): Promise<void> {
+  const counts = { version: 0, responses: 0, encodings: 0 }
+  const state = { ref: ref('orders'), isFaulty: true, lastPushed: undefined }
+  const world: PushWorld = { clock, member, ...counts, ...state }
   const change = (): void => {
     const changed = instance(1, { weight: parseWeight(++world.version) })
     void member.connections.register(toWrite(world.ref), connectionId('provider'), [changed])

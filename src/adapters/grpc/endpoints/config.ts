@@ -47,15 +47,21 @@ function readerOf(request: GrpcRequest): ConfigReader {
   return socketAddress === address ? reader : { ...reader, socketAddress }
 }
 
-function query({ configs }: GrpcDeps): AnyGrpcEndpoint {
+function watchNameOf(config: ConfigRef): string {
+  return `config ${configPath(config)}`
+}
+
+function query({ configs, watches }: GrpcDeps): AnyGrpcEndpoint {
   const bodies = new SharedBodies()
   return grpcEndpoint({
     type: 'ConfigQueryRequest',
     response: 'ConfigQueryResponse',
     parse: (request) => ({ config: parseGrpcConfigRef(request.body), reader: readerOf(request) }),
     access: reads,
-    handle: ({ reader }, grant) =>
+    handle: ({ config, reader }, grant, connection) =>
       formatResult(configs.read(grant, reader), (result) => {
+        const listener = connection.getWatch(watchNameOf(config))
+        watches.recordFetch(listener, reader, result?.release.md5 ?? '')
         if (result === undefined) return CONFIG_MISSING
         const { release, channel, content } = result
         return bodies.get(release, () => configQueryResponse(release, channel, content))
@@ -113,7 +119,7 @@ function listen(deps: GrpcDeps): AnyGrpcEndpoint {
         const watch = isWatch
           ? watchConfig(deps, connection, { grant, reader, listened })
           : undefined
-        connection.setWatch(`config ${configPath(listened.ref)}`, watch)
+        connection.setWatch(watchNameOf(listened.ref), watch)
       }
       if (isWatch) connection.retainGrant(grant)
       return changedConfigsResponse(isWatch ? deps.watches.changed(grant, { reader, watched }) : [])

@@ -1,7 +1,8 @@
-import { grpcSuccess } from '../../../core/nacos/grpc/response.ts'
+import { grpcFailure, grpcSuccess } from '../../../core/nacos/grpc/response.ts'
 import {
   fuzzyChangePush,
   CONFIG_FUZZY,
+  FUZZY_NAMES_MAX,
   NAMING_FUZZY,
   parseFuzzy,
   fuzzySyncPush,
@@ -12,12 +13,19 @@ import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadConfigs, ReadServices } from '../../../engine/auth/actions.ts'
-import type { FuzzyWatchUpdate, FuzzyWatches } from '../../../engine/push/fuzzy-watches.ts'
+import type {
+  FuzzyWatch,
+  FuzzyWatchUpdate,
+  FuzzyWatches,
+} from '../../../engine/push/fuzzy-watches.ts'
 import type { GrpcConnection } from '../connection.ts'
-import { grpcEndpoint, type AnyGrpcEndpoint } from '../endpoint.ts'
+import { formatResult, grpcEndpoint, type AnyGrpcEndpoint } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
 import { encodeGrpcFrame } from '../frame.ts'
 import { nextPushId, type Push } from '../push.ts'
+
+/** As in Nacos, the watch runs despite this response, which clients pass to the application. */
+const TRUNCATED = grpcFailure(50_311, `the pattern matches more than ${FUZZY_NAMES_MAX} names`)
 
 /**
  * Returns the fuzzy watch endpoints, which let clients watch service or config names by pattern.
@@ -43,7 +51,7 @@ function fuzzyWatch<W extends ReadServices | ReadConfigs>(
   names: FuzzyWatches<W>,
   access: (namespace: NamespaceId) => W,
 ): AnyGrpcEndpoint {
-  const begin = (grant: Grant<W>, request: FuzzyRequest, connection: GrpcConnection): Disposable =>
+  const begin = (grant: Grant<W>, request: FuzzyRequest, connection: GrpcConnection): FuzzyWatch =>
     names.watch(grant, {
       ...request,
       push: (changes, end) => {
@@ -59,7 +67,9 @@ function fuzzyWatch<W extends ReadServices | ReadConfigs>(
       const watch = request.isWatch ? begin(grant, request, connection) : undefined
       connection.setWatch(`${variant.kind} ${request.pattern.text}`, watch)
       if (request.isWatch) connection.retainGrant(grant)
-      return grpcSuccess()
+      return formatResult(watch?.isTruncated ?? false, (isTruncated) =>
+        isTruncated ? TRUNCATED : grpcSuccess(),
+      )
     },
   })
 }

@@ -13,8 +13,8 @@ export interface FuzzyPattern {
 
 /** Maximum length of a fuzzy watch pattern or key. */
 const LENGTH_MAX = 1_024
-/** Maximum number of matching services or configs that one fuzzy watch reports to its client. */
-const RECEIVED_MAX = 500
+/** Maximum number of matching services or configs that one fuzzy watch reports, as in Nacos. */
+export const FUZZY_NAMES_MAX = 500
 
 /**
  * Parses a fuzzy watch pattern. One with fewer than three parts matches nothing. Throws if it is
@@ -53,7 +53,7 @@ export function parseFuzzy(body: JsonBody): FuzzyRequest {
   return {
     pattern: parseFuzzyPattern(body.text('groupKeyPattern')),
     isWatch: body.text('watchType') !== 'CANCEL_WATCH',
-    received: new Set(keys.slice(0, RECEIVED_MAX)),
+    received: new Set(keys.slice(0, FUZZY_NAMES_MAX)),
     isInitializing: body.flag('initializing', false),
   }
 }

@@ -150,7 +150,15 @@ export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number' | 'typ
   readonly of: string
   /** The config's attributes when this version was replaced, or deleted it. Since 0.6.0. */
   readonly about?:
-    | { readonly app: string; readonly description: string; readonly labels: readonly string[] }
+    | {
+        readonly app: string
+        readonly description: string
+        readonly labels: readonly string[]
+        /** This field and the next two exist since 0.10.0. */
+        readonly use?: string
+        readonly effect?: string
+        readonly schema?: string
+      }
     | undefined
 }
 

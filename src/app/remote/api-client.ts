@@ -104,7 +104,7 @@ export class ConfigApi {
   }
 
   /**
-   * Fetches a config's `use`, `effect` and `schema`, which the v3 API omits. Returns an empty
+   * Fetches a config's `use`, `effect` and `schema`, which the v3 API may omit. Returns an empty
    * object if the v1 API is disabled.
    */
   async getDetails(dataId: string): Promise<RawConfigDetails> {

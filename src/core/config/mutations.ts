@@ -152,10 +152,10 @@ function isMeantToBeEncrypted(release: Release | undefined): boolean {
 }
 
 function replacedDetails(
-  { description, labels, app }: Config,
+  { description, labels, app, use, effect, schema }: Config,
   { kind }: ReleaseChannel,
 ): ConfigHistoryEntry['details'] {
-  return kind === 'formal' ? { description, labels, app } : undefined
+  return kind === 'formal' ? { description, labels, app, use, effect, schema } : undefined
 }
 
 function newConfig(ref: ConfigRef, { id, number, at, author }: VersionMeta): Config {

@@ -57,6 +57,9 @@ export interface ConfigDetails {
   readonly schema: string
 }
 
+/** The attributes that only Nacos' APIs set. Archives lack them, as does history before 0.10.0. */
+export type ExtraDetails = Pick<ConfigDetails, 'use' | 'effect' | 'schema'>
+
 /**
  * A config's metadata and releases, without content. Always in memory, and has at least one
  * release.
@@ -114,7 +117,9 @@ export interface ConfigHistoryEntry {
   /** The release after this change. Undefined if the change deleted the release. */
   readonly after: Release | undefined
   /** The attributes that went with `before`, if that is a formal release. Absent before 0.6.0. */
-  readonly details?: Pick<ConfigDetails, 'description' | 'labels' | 'app'> | undefined
+  readonly details?:
+    | (Pick<ConfigDetails, 'description' | 'labels' | 'app'> & Partial<ExtraDetails>)
+    | undefined
 }
 
 /** The client that reads a config. Determines which release it receives. */

@@ -108,7 +108,12 @@ export function readVersion({ key, value }: Pick<StoreEntry, 'key' | 'value'>): 
   const path = key.slice(CONFIG_VERSION_PREFIX.length)
   const end = path.lastIndexOf('/')
   const { number, channel, at, author, app, before, after, details } = parseRecordJson(value)
-  const { description, labels, app: oldApp = app } = asObject(details)
+  const { description, labels, app: oldApp = app, use, effect, schema } = asObject(details)
+  const extra = schema !== undefined && {
+    use: asString(use),
+    effect: asString(effect),
+    schema: asString(schema),
+  }
   return {
     id: readVersionId(path.slice(end + 1)),
     number: requireNumber(number ?? 0),
@@ -122,7 +127,12 @@ export function readVersion({ key, value }: Pick<StoreEntry, 'key' | 'value'>): 
     details:
       details === undefined
         ? undefined
-        : { description: asString(description), labels: asStrings(labels), app: asString(oldApp) },
+        : {
+            description: asString(description),
+            labels: asStrings(labels),
+            app: asString(oldApp),
+            ...extra,
+          },
   }
 }
 

@@ -2,7 +2,8 @@ import type { BetaRelease, Config, Release } from '../config/state.ts'
 
 /** Encodes a config without its content, for v3 lists. */
 export function configSummaryJson(config: Config, release: Release): string {
-  return JSON.stringify(summaryFields(config, release))
+  const about = { desc: config.description, configTags: config.labels.join(',') }
+  return JSON.stringify({ ...summaryFields(config, release), ...about })
 }
 
 /** Encodes a config release with its content, for the v3 API. */
@@ -52,6 +53,7 @@ function detailFields(
     createUser: config.createdBy.user || null,
     createIp: config.createdBy.address,
     configTags: config.labels.join(','),
+    schema: config.schema,
   }
 }
 

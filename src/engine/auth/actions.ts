@@ -117,6 +117,8 @@ export interface CopyConfigs {
  */
 export interface RemoveConfigs {
   readonly action: 'remove_configs'
+  /** If set, configs of other namespaces are left alone. */
+  readonly within?: NamespaceId | undefined
 }
 
 /** Permission to be notified of config changes. It does not include reading the content. */

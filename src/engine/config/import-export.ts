@@ -10,7 +10,7 @@ import {
   type ExportedConfig,
 } from '../../core/config/exported-config.ts'
 import { ALL_CONFIGS, type ConfigCriteria } from '../../core/config/search.ts'
-import { FORMAL, type Config } from '../../core/config/state.ts'
+import { FORMAL, type Config, type ExtraDetails } from '../../core/config/state.ts'
 import { CairnError, ignore, invalid } from '../../kernel/errors.ts'
 import { mayReadConfig, type Grant } from '../auth/authorizer.ts'
 import type { CopyConfigs, BrowseConfigs, WriteConfigs } from '../auth/actions.ts'
@@ -20,6 +20,9 @@ import type { Audit } from '../auth/audit.ts'
 
 /** Number of configs published concurrently, so that the store can batch the writes. */
 const BATCH_SIZE = 32
+
+/** A clone keeps the attributes that an archive lacks. */
+type ImportedConfig = ExportedConfig & { readonly extra?: ExtraDetails }
 
 /** Exports and imports configs in bulk, and clones them between namespaces. */
 export class ConfigImportExport {
@@ -72,7 +75,7 @@ export class ConfigImportExport {
    */
   async importConfigs(
     grant: Grant<WriteConfigs | CopyConfigs>,
-    configs: readonly ExportedConfig[],
+    configs: readonly ImportedConfig[],
     onExisting: OnExisting,
     reportedUser: string,
   ): Promise<ConfigImportResult | 'no_namespace'> {
@@ -137,7 +140,7 @@ export class ConfigImportExport {
     await this.#configs.sync(grant)
     const found = await this.#find(grant, { ...ALL_CONFIGS, ids: new Set(copies.map((c) => c.id)) })
     const sources = await Array.fromAsync(this.#configs.readEach(grant, found))
-    const byId = new Map(sources.map((served) => [served.config.id, toExportedConfig(served)]))
+    const byId = new Map(sources.map((served) => [served.config.id, toClone(served)]))
     const configs = copies.flatMap(({ id, group, dataId }) => {
       const source = byId.get(id)
       if (source === undefined) return []
@@ -164,13 +167,18 @@ async function* toPortable(configs: AsyncIterable<ServedConfig>): AsyncGenerator
   for await (const served of configs) yield toExportedConfig(served)
 }
 
+function toClone(served: ServedConfig): ImportedConfig {
+  const { use, effect, schema } = served.config
+  return { ...toExportedConfig(served), extra: { use, effect, schema } }
+}
+
 function tooMany(total: number): CairnError {
   const message = `${total} configs exceed the limit: select at most ${ARCHIVE_CONFIGS_MAX}`
   return new CairnError('too_large', message)
 }
 
 function publicationOf(
-  { content, type, app, description, labels, encryptedDataKey }: ExportedConfig,
+  { content, type, app, description, labels, encryptedDataKey, extra }: ImportedConfig,
   onExisting: OnExisting,
 ): ConfigPublication {
   return {
@@ -179,7 +187,7 @@ function publicationOf(
     content,
     type,
     encryptedDataKey,
-    details: description === undefined ? {} : { description },
+    details: { ...extra, ...(description !== undefined && { description }) },
     app,
     labels,
     // An empty MD5 requires that the config does not exist yet.

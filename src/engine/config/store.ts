@@ -368,7 +368,7 @@ export class ConfigStore {
   }
 
   /**
-   * Removes the formal releases of the configs with these ids, in any namespace. Unknown ids are
+   * Removes the formal releases of the configs with these ids, in the grant's scope. Other ids are
    * ignored. Removes nothing if the caller may not write one of the configs.
    */
   async removeAll(
@@ -377,7 +377,9 @@ export class ConfigStore {
     reportedUser: string,
   ): Promise<void> {
     await this.sync(grant)
-    const items = await this.findByIds(grant, ids)
+    const { within } = grant.action
+    const found = await this.findByIds(grant, ids)
+    const items = found.filter(({ ref }) => within === undefined || ref.namespace === within)
     const denied = items.find(({ ref }) => !grant.may({ verb: 'write', ...configResource(ref) }))
     if (denied !== undefined) {
       const message = `no permission to delete config ${denied.id}; nothing was deleted`

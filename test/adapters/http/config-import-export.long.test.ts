@@ -201,6 +201,36 @@ test('a clone of an encrypted config can be decrypted', async () => {
   expect(headers['encrypted-data-key']).toBe('KEY')
 })
 
+test('a clone keeps the schema, and v3 shows it with the description and tags', async () => {
+  await using fixture = new HttpFixture()
+  await fixture.request(`POST ${V1}`, 'dataId=a&group=G&content=x&desc=d&config_tags=t&schema=s')
+  const { id: cfgId } = await fixture.json(`GET ${V1}?dataId=a&group=G&show=all`)
+  await fixture.request(`POST ${V1}?clone=true`, JSON.stringify([{ cfgId, dataId: 'b' }]))
+  const listed = { desc: 'd', configTags: 't' }
+  expect(await fixture.json(`GET ${V3}?dataId=b&groupName=G`)).toMatchObject({
+    data: { ...listed, schema: 's' },
+  })
+  expect(await fixture.json(`GET ${V3}/list?pageNo=1&pageSize=9`)).toMatchObject({
+    data: { pageItems: [listed, listed] },
+  })
+})
+
+test.each([
+  ['&namespaceId=dev', [200, 404]],
+  ['&namespaceId=public', [404, 200]],
+  ['&namespaceId=', [404, 404]],
+  ['', [404, 404]],
+])('a batch deletion with "%s" leaves public and dev at %j', async (scope, statuses) => {
+  await using fixture = new HttpFixture()
+  const reads = ['', 'dev'].map((tenant) => `GET ${V1}?dataId=a&group=G&tenant=${tenant}`)
+  for (const tenant of ['', 'dev']) await publish(fixture, { dataId: 'a' }, tenant)
+  const configs = await Promise.all(reads.map((read) => fixture.json(`${read}&show=all`)))
+  const ids = configs.map(({ id }) => String(id)).join()
+  await fixture.request(`DELETE ${V3}/batch?ids=${ids}${scope}`)
+  const responses = await Promise.all(reads.map((read) => fixture.request(read)))
+  expect(responses.map(({ status }) => status)).toEqual(statuses)
+})
+
 test('v3 cloning has its own field names, and omitted names are kept', async () => {
   await using fixture = new HttpFixture()
   await fixture.request(

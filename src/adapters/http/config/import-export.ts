@@ -8,6 +8,7 @@ import {
   parseOnExisting,
 } from '../../../core/nacos/parse-clone.ts'
 import { parseConfigIds, parseConfigSearch } from '../../../core/nacos/parse-search.ts'
+import type { NamespaceId } from '../../../core/registry/ids.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
@@ -128,14 +129,21 @@ export function removeConfigsEndpoint(
     route: `DELETE ${path}`,
     parse: (request) => ({
       ids: parseConfigIds(request.params, api.dialect),
+      within: parseScope(request.params),
       author: parseAuthor(request.params),
     }),
-    access: () => ({ action: 'remove_configs' }),
+    access: ({ within }) => ({ action: 'remove_configs', within }),
     async handle({ ids, author }, grant) {
       await configs.removeAll(grant, ids, author)
       return api.report(null, 'true')
     },
   })
+}
+
+/** Returns the namespace of a deletion. An empty `namespaceId` means all, as in older releases. */
+function parseScope(params: RequestParams): NamespaceId | undefined {
+  const namespace = optionalParam(params, 'namespaceId')
+  return namespace === '' ? undefined : parseTenant(namespace)
 }
 
 function isEmpty({ published, failed, skipped }: ConfigImportResult): boolean {

@@ -143,6 +143,9 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
       encryptedDataKey: asString(old.encryptedDataKey),
       changeMessage: isId ? '' : `rolled back to version ${version}`,
     }
+    if (isId && target !== undefined) {
+      context.writeStderr(`${version} is a history ID, which restores version ${target.number}\n`)
+    }
     await publish(context, dataId, asString(old.content), overrides)
     return 0
   },
@@ -265,8 +268,9 @@ function restoredAttributes(
 ): Form {
   const about = target?.about ?? versions.find(({ of }) => of === 'all')?.about
   if (about === undefined) return {}
-  const { description, app, labels } = about
+  const { description, app, labels, ...extra } = about
   return {
+    ...extra,
     desc: description,
     appName: app,
     configTags: labels.join(),

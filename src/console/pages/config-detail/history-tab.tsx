@@ -183,9 +183,12 @@ function findChangedAttributes(
   const old =
     versions.find((version) => version.number === number)?.about ??
     versions.find(({ of }) => of === 'all')?.about
-  const [before, now] = [old, config.published && config.about].map((about) =>
-    JSON.stringify([about?.description ?? '', about?.app ?? '', about?.labels ?? []]),
-  )
+  const present = config.published && config.about
+  // The attributes that an older release did not record stay as they are.
+  const [before, now] = [{ ...present, ...old }, present].map((about) => {
+    const texts = [about?.description, about?.app, about?.use, about?.effect, about?.schema]
+    return JSON.stringify([texts.map((text) => text ?? ''), about?.labels ?? []])
+  })
   return before === now ? undefined : old
 }
 

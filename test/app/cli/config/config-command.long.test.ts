@@ -67,7 +67,7 @@ test('a config is set, read, compared, listed and rolled back', async () => {
   const history = await rows('history app.yaml')
   expect(history.map(({ what }) => what)).toEqual(['changed', 'created'])
   expect(history.map(({ user }) => user)).toEqual([username, username])
-  await cairn(`rollback app.yaml ${history[0]?.id}`)
+  expect(await cairn(`rollback app.yaml ${history[0]?.id}`)).toContain('restores version 1\n')
   expect(await cairn('get app.yaml')).toBe('a: 1\nb: ü\r\n')
   await cairn('rollback app.yaml 2')
   expect(await cairn('get app.yaml')).toBe('a: 2\nb: ü\r\n')
@@ -110,11 +110,19 @@ test.each(['', 'old'])('a rollback restores the attributes "%s"', async (text) =
   const name = `dataId=tagged${text.length}&group=DEFAULT_GROUP`
   for (const [content, value] of [text, 'new'].entries()) {
     const fields = `content=${content}&desc=${value}&appName=${value}&config_tags=${value}`
-    await fixture.request('POST /nacos/v1/cs/configs', `${name}&${fields}`)
+    const extra = `use=${value}&effect=${value}&schema=${value}`
+    await fixture.request('POST /nacos/v1/cs/configs', `${name}&${fields}&${extra}`)
   }
   await cairn(`rollback tagged${text.length} 1`)
   expect(await fixture.json(`GET /cairn/v1/config?${name}&groupName=DEFAULT_GROUP`)).toMatchObject({
-    about: { description: text, app: text, labels: [text].filter(Boolean) },
+    about: {
+      description: text,
+      app: text,
+      labels: [text].filter(Boolean),
+      use: text,
+      effect: text,
+      schema: text,
+    },
   })
 })
 

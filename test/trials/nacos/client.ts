@@ -45,6 +45,8 @@ export class ClientProcess implements Disposable {
   readonly folder: string = makeDirectory()
   /** The time at which the client reported each event. */
   readonly events: Map<string, number> = new Map()
+  /** What each callback last got: the MD5 of a config, or the sorted addresses of a service. */
+  readonly latest: Map<string, string> = new Map()
 
   /** Starts the client. `login` is the user name and password. */
   constructor(
@@ -122,9 +124,11 @@ export class ClientProcess implements Disposable {
   }
 
   #onLine(line: string): void {
-    const [, what] = /^received (.*)/.exec(line) ?? []
-    if (what === undefined) this.#answers.push(line)
-    else this.events.set(what, performance.now())
+    const [, what, addresses] = /^received (.*?)(?: at (.*))?$/.exec(line) ?? []
+    if (what === undefined) return void this.#answers.push(line)
+    this.events.set(what, performance.now())
+    const [name = '', md5 = ''] = what.split(' ')
+    this.latest.set(name, addresses?.split(',').toSorted().join() ?? md5)
   }
 
   [Symbol.dispose](): void {

@@ -210,4 +210,5 @@ export const TRIALS: readonly Trial[] = [
     isOnHost: true,
     command: () => [`nacos/${name}.ts`],
   })),
+  { name: 'nacos-undo', isOnHost: true, command: () => ['nacos/undo/run.ts', '--restore'] },
 ]

@@ -20,7 +20,7 @@ async function listen(dataId) {
 
 async function subscribe(service) {
   for await (const list of services.watch(service))
-    console.log(`received ${service} ${list.length}`)
+    console.log(`received ${service} ${list.length} at ${list.map(({ ip }) => ip).join()}`)
 }
 
 /** Prints the rejection of a promise that is not awaited. */

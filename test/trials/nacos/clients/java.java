@@ -48,8 +48,10 @@ class NacosClient {
     } else if (words[0].equals("deregister")) {
       naming.deregisterInstance(service, "G", words[2], Integer.parseInt(words[3]));
     } else {
-      naming.subscribe(service, "G", event ->
-          printLine("received " + service + " " + ((NamingEvent) event).getInstances().size()));
+      naming.subscribe(service, "G", event -> {
+        var ips = ((NamingEvent) event).getInstances().stream().map(one -> one.getIp()).toList();
+        printLine("received " + service + " " + ips.size() + " at " + String.join(",", ips));
+      });
     }
     return "true";
   }
@@ -67,7 +69,7 @@ class NacosClient {
         configs.addListener(dataId, "G", new AbstractListener() {
           @Override
           public void receiveConfigInfo(String changed) {
-            printLine("received " + dataId + " " + md5(changed));
+            printLine("received " + dataId + " " + md5(changed == null ? "" : changed));
           }
         });
         return "true";

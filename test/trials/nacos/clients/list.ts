@@ -26,6 +26,8 @@ export interface ClientProgram extends Packages {
   readonly lacksTls?: boolean
   /** Whether an outage of several seconds can break the client. See the README's known limits. */
   readonly needsQuickRestart?: boolean
+  /** Whether a listener keeps the content of a deleted config. See the README's known limits. */
+  readonly ignoresDeletions?: boolean
   /** Whether `.ci/run clients` runs the client. */
   readonly isInCi?: boolean
 }
@@ -72,6 +74,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     lacksTls: true,
   },
   { ...java('1.4.8'), isInCi: true },
+  java('2.2.3'),
   java('2.5.1'),
   java('3.0.3'),
   { ...java('3.2.1'), isInCi: true },
@@ -120,6 +123,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     ),
     needs: RUST,
     run: (folder) => [process.execPath, `${folder}/rust-0.8.mjs`, RUST],
+    ignoresDeletions: true,
     hasNaming: true,
     isConnected: true,
     lacksTls: true,

@@ -41,7 +41,7 @@ const VERBS = {
   },
   subscribe(serviceName) {
     naming.subscribe({ serviceName, groupName: 'G' }, (hosts) => {
-      printLine(`received ${serviceName} ${hosts.length}`)
+      printLine(`received ${serviceName} ${hosts.length} at ${hosts.map(({ ip }) => ip).join()}`)
     })
     return true
   },

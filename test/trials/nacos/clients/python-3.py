@@ -48,7 +48,8 @@ async def run_naming(naming, verb, service, ip=None, port=None):
     if verb == "subscribe":
 
         async def on_change(instances):
-            print_line(f"received {service} {len(instances)}")
+            ips = ",".join(instance.ip for instance in instances)
+            print_line(f"received {service} {len(instances)} at {ips}")
 
         await naming.subscribe(
             SubscribeServiceParam(service_name=service, group_name="G", subscribe_callback=on_change)

@@ -29,7 +29,7 @@ const VERBS = {
     naming.deregisterInstance(service, 'G', { ip, port: Number(port) }),
   subscribe: (service) =>
     naming.subscribe(service, 'G', null, (_, list) =>
-      console.log(`received ${service} ${list.length}`),
+      console.log(`received ${service} ${list.length} at ${list.map(({ ip }) => ip).join()}`),
     ),
 }
 

@@ -96,7 +96,11 @@ func name(naming naming_client.INamingClient, words []string) (bool, error) {
 			ServiceName: words[1],
 			GroupName:   "G",
 			SubscribeCallback: func(instances []model.Instance, _ error) {
-				fmt.Println("received", words[1], len(instances))
+				var ips []string
+				for _, instance := range instances {
+					ips = append(ips, instance.Ip)
+				}
+				fmt.Println("received", words[1], len(ips), "at", strings.Join(ips, ","))
 			},
 		})
 	}

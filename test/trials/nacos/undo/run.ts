@@ -1,0 +1,78 @@
+// `run.ts [--ci] [--seeds A-B] [--cluster] [--restore] [--cairn FILE] [WORD…]` makes changes and
+// undoes them, and fails unless the callbacks of all real clients follow. See ../README.md.
+import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { SimRandom } from '../../../sim/random.ts'
+import { makeDirectory } from '../../../support/server.ts'
+import { ClientProcess, fetchPackages, selectByName } from '../client.ts'
+import { CLIENTS } from '../clients/list.ts'
+import { LOGIN } from '../operator.ts'
+import { Judge } from './judge.ts'
+import { PAIRS, prepare, Script } from './script.ts'
+import { Site } from './site.ts'
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    ci: { type: 'boolean', default: false },
+    seeds: { type: 'string', default: '1' },
+    cluster: { type: 'boolean', default: false },
+    restore: { type: 'boolean', default: false },
+    cairn: { type: 'string' },
+  },
+})
+const [first = 1, last = first] = values.seeds.split('-').map(Number)
+assert.ok(first <= last, '--seeds must be a number, or a range such as 1-10')
+const programs = selectByName(
+  values.ci ? CLIENTS.filter(({ isInCi }) => isInCi) : CLIENTS,
+  positionals,
+)
+
+/** Returns true if the seed passes. */
+async function runSeed(seed: number): Promise<boolean> {
+  const began = performance.now()
+  const random = new SimRandom(seed)
+  await using resources = new AsyncDisposableStack()
+  const folder = resources.adopt(makeDirectory(), (path) => rmSync(path, { recursive: true }))
+  const site = resources.use(new Site(values.cairn && resolve(values.cairn)))
+  await site.start(values.cluster)
+  await prepare(site, folder, values.restore)
+  const clients: ClientProcess[] = []
+  const waiting = programs.values()
+  const startClients = async (): Promise<void> => {
+    for (const program of waiting) {
+      const address = random.fork(program.name).pick(site.addresses)
+      const client = new ClientProcess(program, address, [LOGIN.username, LOGIN.password])
+      clients.push(resources.use(client))
+      assert.equal(await client.answer(), 'ready')
+      await client.run('get', 'live', 'file')
+      await client.run('listen', 'live')
+      if (program.hasNaming === true) await client.run('subscribe', 'shop')
+    }
+  }
+  // If all clients started at once, their first requests would time out on a small host.
+  await Promise.all([startClients(), startClients()])
+  const judge = new Judge(clients)
+  const script = new Script(site, judge, random, folder)
+  const rankOf = (pair: string): number => random.fork(pair).between(0, 1e9)
+  const pairs = PAIRS.toSorted((a, b) => rankOf(a) - rankOf(b))
+  for (const step of [
+    'begin',
+    ...pairs,
+    ...(values.restore ? (['restore'] as const) : []),
+  ] as const) {
+    await script[step]()
+    console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${step}`)
+  }
+  return !judge.hasFailed
+}
+
+for (const program of programs) fetchPackages(program)
+for (let seed = first; seed <= last; seed++) {
+  const hasPassed = await runSeed(seed)
+  console.log(`seed ${seed} ${hasPassed ? 'passed' : 'FAILED'} with ${programs.length} clients`)
+  if (!hasPassed) process.exitCode = 1
+}
+process.exit()

@@ -1,3 +1,5 @@
+import type { ChangeWarning } from '../core/dns/stored/change-warning.ts'
+
 /** The records of one type at one name. */
 export interface RecordSetJson {
   /** In lower case, with a final dot. */
@@ -50,6 +52,8 @@ export interface RecordChangeResponse {
   readonly counts: { readonly added: number; readonly changed: number; readonly removed: number }
   /** With `wait=true`, the members that have not confirmed that they serve the change. */
   readonly missedMembers: readonly string[]
+  /** Since 0.10.0. */
+  readonly warnings?: readonly ChangeWarning[]
 }
 
 export interface SharedAddressJson {
@@ -72,7 +76,15 @@ export interface RecordEditResponse extends RecordChangeResponse {
   readonly brokenAliases: readonly string[]
 }
 
+/** An item of the parameter `files`. */
+export interface ImportFileJson {
+  readonly name: string
+  readonly content: string
+  readonly origin?: string
+}
+
 export interface RecordImportResponse extends RecordChangeResponse {
+  /** The format of the first file. */
   readonly format: 'hosts' | 'dnsmasq' | 'zone'
   /** Lines with a loopback, link-local, multicast or unspecified address, or dnsmasq's settings. */
   readonly skippedLines: number

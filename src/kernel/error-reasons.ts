@@ -22,6 +22,7 @@ export type ErrorReason =
   | 'explain_limit'
   | 'gray_overtaken'
   | 'history_full'
+  | 'import_errors'
   | 'imported'
   | 'in_service_zone'
   | 'in_zone_file'

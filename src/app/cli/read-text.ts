@@ -4,6 +4,9 @@ import { decodeZoneText } from '../../adapters/dns/zone-text.ts'
 import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import type { SettingsError } from '../settings/toml.ts'
 
+/** The first bytes of the binary files in which a BIND secondary saves its zones. */
+const RAW_ZONE = Uint8Array.of(0, 0, 0, 2)
+
 export function describeReadError(error: unknown): string {
   return systemErrorCode(error) === 'ENOENT'
     ? 'no such file'
@@ -26,6 +29,12 @@ export function readText(
     return { where: path, what: describeReadError(error) }
   }
   if (bytes === undefined) return { where: path, what: `larger than ${mebibytesMax} MiB` }
+  if (escapesOthers && bytes.subarray(0, RAW_ZONE.length).equals(RAW_ZONE)) {
+    return {
+      where: path,
+      what: "this is BIND's raw format; convert it: named-compilezone -f raw -j -o - ZONE FILE",
+    }
+  }
   const encoding = encodingOf(bytes)
   if (escapesOthers && encoding === 'utf-8' && !isUtf8(bytes))
     bytes = Buffer.from(decodeZoneText(bytes))

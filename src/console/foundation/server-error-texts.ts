@@ -1,7 +1,13 @@
 import type { ErrorReason } from '../../kernel/error-reasons.ts'
 
 /** The reasons that never reach a user, or whose messages have details that are worth quoting. */
-type UnwordedReason = 'late' | 'write_refused' | 'needs_force' | 'explain_limit' | 'damaged_file'
+type UnwordedReason =
+  | 'late'
+  | 'write_refused'
+  | 'needs_force'
+  | 'explain_limit'
+  | 'damaged_file'
+  | 'import_errors'
 
 /** `$1` and `$2` stand for the error's values. */
 export const BY_REASON: Readonly<Record<string, string>> = {

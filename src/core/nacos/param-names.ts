@@ -162,6 +162,7 @@ type SessionParam = 'session' | 'sessionSecret' | 'ticket' | 'query' | 'returnTo
 type CheckParam =
   | 'check'
   | 'dryRun'
+  | 'files'
   | 'pending'
   | 'pendingIfChecked'
   | 'owner'
@@ -337,6 +338,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   tag: DETAIL,
   md5: DETAIL,
   content: BY_SETTING,
+  files: BY_SETTING,
   appName: 128,
   src_user: 256,
   config_tags: DETAIL,

@@ -2,10 +2,10 @@ import { TYPE } from '../../core/dns/protocol.ts'
 import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
 import { applyEdit, type RecordEdit } from '../../core/dns/stored/edits.ts'
-import { listMessages, type ImportedFile } from '../../core/dns/stored/imported-file.ts'
-import { withHostDefaults } from '../../core/dns/stored/new-host.ts'
+import { listNotes, type ImportedFile } from '../../core/dns/stored/imported-file.ts'
+import { warnOfShortName, whyNoReverse, withHostDefaults } from '../../core/dns/stored/new-host.ts'
 import { planImport, type ImportOptions } from '../../core/dns/stored/plan-import.ts'
-import { readImport, type ImportSource } from '../../core/dns/stored/read-import.ts'
+import { type ImportInput, readImport } from '../../core/dns/stored/read-import.ts'
 import { isComplete, isStaged, type RecordTree } from '../../core/dns/stored/record-tree.ts'
 import {
   checkChange,
@@ -29,6 +29,7 @@ import { zoneNotFound, type RecordStore } from './record-store.ts'
 import type { RecordWriter } from './record-writer.ts'
 import { runSliced } from './run-sliced.ts'
 import type { ZoneKeys } from './zone-keys.ts'
+import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
@@ -37,6 +38,7 @@ export interface RecordOutcome {
   /** The first changes, starting with those of zones. */
   readonly changes: readonly DescribedChange[]
   readonly counts: Readonly<Record<'added' | 'changed' | 'removed', number>>
+  readonly warnings?: readonly ChangeWarning[]
 }
 
 export interface ImportOutcome extends RecordOutcome {
@@ -120,15 +122,35 @@ export class RecordChanges {
   ): Promise<RecordOutcome & { readonly hints: ChangeHints }> {
     const { store } = this.#deps
     const { edits: typed } = request
-    const withDefaults = (tree: RecordTree): readonly RecordEdit[] =>
-      typed.map((edit) => withHostDefaults(tree, edit, this.#rulesFor(grant)))
+    let warnings: readonly ChangeWarning[] = []
+    const withDefaults = (tree: RecordTree): readonly RecordEdit[] => {
+      const completed = typed.map((edit) => withHostDefaults(tree, edit, this.#rulesFor(grant)))
+      const isUnasked = completed.some((edit, i) => edit.hasShortName && !typed[i]?.hasShortName)
+      warnings = isUnasked ? warnOfShortName(name) : []
+      return completed
+    }
     const edits = store.tree.hasShortNames(name) ? withDefaults : typed
     const readHints = watchChange(store, grant, name)
-    return { ...(await this.change(grant, { ...request, edits })), hints: readHints() }
+    return { ...(await this.change(grant, { ...request, edits })), warnings, hints: readHints() }
   }
 
   /** Replaces or deletes an address in all names that have it and that the caller may read. */
-  move(grant: Grant<WriteRecords>, move: AddressMove, options: DryRun): Promise<RecordOutcome> {
+  async move(
+    grant: Grant<WriteRecords>,
+    move: AddressMove,
+    options: DryRun,
+  ): Promise<RecordOutcome> {
+    const dropped = new Map<string, ChangeWarning>()
+    const withFreeReverse = (tree: RecordTree, edit: RecordEdit): RecordEdit => {
+      const { name, isReverse, values } = edit
+      const rules = this.#rulesFor(grant)
+      const obstacle =
+        isReverse && whyNoReverse(new RecordDraft(tree), name, values[0] ?? '', rules)
+      if (!obstacle) return edit
+      const message = `no PTR for ${name}: ${obstacle}`
+      dropped.set(name, { code: 'reverse_dropped', name, others: values, message })
+      return { ...edit, isReverse: undefined }
+    }
     const edits = (tree: RecordTree): readonly RecordEdit[] =>
       this.#deps.store.holders
         .namesOf(move.from)
@@ -139,7 +161,8 @@ export class RecordChanges {
         .take(CHANGES_PER_WRITE_MAX)
         .toArray()
         .flat()
-    return this.change(grant, { ...options, edits })
+        .map((edit) => withFreeReverse(tree, edit))
+    return { ...(await this.change(grant, { ...options, edits })), warnings: [...dropped.values()] }
   }
 
   /** Creates or changes a zone. A new zone adopts the records below it. */
@@ -204,22 +227,23 @@ export class RecordChanges {
     return this.#writePlan(grant, isDryRun, plan(), { prepare: () => keys.leaveZone(grant, apex) })
   }
 
-  /** Imports a hosts file or a zone file. An invalid file changes nothing. */
+  /** Imports hosts files, dnsmasq.conf and zone files. An invalid file changes nothing. */
   async importFile(
     grant: Grant<WriteRecords>,
-    request: ImportSource & ImportOptions & DryRun,
+    request: ImportInput & ImportOptions & DryRun,
   ): Promise<ImportOutcome> {
     const { store, recordsMax } = this.#deps
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
     let imported: ReadonlySet<string> = new Set()
     function* plan(): Generator<undefined, RecordDraft> {
-      const file = yield* readImport(request, recordsMax)
+      const content = yield* readImport(request, recordsMax)
       const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin }
-      const draft = yield* planImport(store.tree, file, request, context)
-      const { format, skippedLines } = file
-      facts = { format, skippedLines, notes: listMessages(file.notes) }
-      imported = new Set(file.zones.keys())
+      const draft = yield* planImport(store.tree, content, request, context)
+      const { files } = content
+      const skippedLines = files.reduce((sum, file) => sum + file.skippedLines, 0)
+      facts = { format: files[0]?.format ?? 'zone', skippedLines, notes: listNotes(files) }
+      imported = new Set(content.zones.keys())
       return draft
     }
     const outcome = await this.#writePlan(grant, request.isDryRun, plan(), {

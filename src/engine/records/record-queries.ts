@@ -1,7 +1,6 @@
 import { formatName } from '../../core/dns/name.ts'
 import { TYPE } from '../../core/dns/protocol.ts'
 import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/storage-format.ts'
-import { ALL_RECORDS_HEADER, formatSet } from '../../core/dns/stored/export-format.ts'
 import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
 import { hidesRecords } from '../../core/dns/stored/name-source.ts'
 import { listSuffixes } from '../../core/dns/stored/names.ts'
@@ -13,15 +12,16 @@ import {
   listServedSets,
   type NameNode,
 } from '../../core/dns/stored/record-tree.ts'
-import { needsZone } from '../../core/dns/stored/stored-table.ts'
 import { isAddressType } from '../../core/dns/stored/values.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { hasPrefix, parseIpBytes } from '../../kernel/ip.ts'
 import type { ReadRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
-import { zoneNotFound, type RecordStore } from './record-store.ts'
-import { runSliced, sortInSteps } from './run-sliced.ts'
+import { type RecordStore } from './record-store.ts'
+import { runSliced } from './run-sliced.ts'
+import { exportRecords } from './export-records.ts'
+import { needsZone } from '../../core/dns/stored/stored-table.ts'
 
 /** Each scan visits every name, and an export holds them all. */
 const SCANS_MAX = 16
@@ -199,38 +199,9 @@ export class RecordQueries {
           values: [apex],
         })
       }
-      if (!isComplete(tree.zones.get(apex))) throw zoneNotFound(apex)
     }
-    // The sets are immutable, so the export is of this moment.
-    const nodes = apex === undefined ? [...tree.nodes.values()] : tree.listZone(apex)
-    const names = nodes.map((node): Exported => [node.name, listServedSets(node), node.entry?.sets])
-    for (const [name, sets] of apex === undefined ? [] : tree.listDelegations(apex)) {
-      names.push([name, sets, tree.nodes.get(name)?.entry?.sets])
-    }
-    const parts = [apex === undefined ? `${ALL_RECORDS_HEADER}\n` : '']
-    for (const [name, sets, own] of yield* sortInSteps(names, isExportedBefore)) {
-      for (const set of grant.mayAccessRecords('read', name, false) ? sets : []) {
-        const isOwn = own?.includes(set) === true
-        // A record brings its PTR and its short name back.
-        if (apex === undefined && !isOwn && !needsZone(set.type)) continue
-        parts.push(formatSet(name, set, !isOwn && set.type === TYPE.NS))
-      }
-      yield undefined
-    }
-    return parts.join('')
+    return yield* exportRecords(tree, apex, (name) => grant.mayAccessRecords('read', name, false))
   }
-}
-
-type Exported = readonly [
-  name: string,
-  served: readonly RecordSet[],
-  own?: readonly RecordSet[] | undefined,
-]
-
-/** The names of zones come first. */
-function isExportedBefore([a, [ofA]]: Exported, [b, [ofB]]: Exported): boolean {
-  const isApex = ofA?.type === TYPE.SOA
-  return isApex === (ofB?.type === TYPE.SOA) ? a < b : isApex
 }
 
 /** The sets of a name, from the tree or from the zone file `file`. */

@@ -294,6 +294,7 @@ test('the records of a dnsmasq.conf are read, and lines that affect names are po
   const outcome = await site.import(lines.join('\r\n'))
   expect(outcome).toMatchObject({ format: 'dnsmasq', skippedLines: 3 })
   expect(outcome.notes).toEqual([
+    'line 1: skipped domain-needed: it is a setting, not a record',
     'line 5: skipped address: to stop forwarding a domain, run cairn zone add',
     'line 10: skipped conf-dir: import those files too',
   ])
@@ -338,7 +339,7 @@ test('as in dnsmasq, a host precedes the address of its domain, and the first ha
     'address=/#/10.0.0.9',
     String.raw`dhcp-option=252,"\""`,
   ].join('\n')
-  expect((await site.import(text)).notes).toHaveLength(2)
+  expect((await site.import(text)).notes).toHaveLength(4)
   await site.import(text.replace('10.0.0.8', '10.0.0.9'))
   const answers = ['old', 'new', 'apps', 'a.old'].map((name) => site.dns.lookup(`${name}.lan`))
   expect(answers).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.9', '10.0.0.9'])
@@ -353,8 +354,100 @@ test('an import keeps a note, and reads a long comment once', async () => {
   expect(await site.export()).toContain('; cairn: owner=git note=a%3B b\n')
 })
 
-test('many errors fit in a response', async () => {
+test('all errors are listed at once', async () => {
   const site = await Site.start()
   const error = await site.import(`10.0.0.300 ${'a'.repeat(50)}\n`.repeat(40)).catch(errorMessage)
-  expect(error).toMatch(/^line 1: .{300,460}\nand more\nnothing was imported$/s)
+  expect(error).toMatch(/^line 1: .*\nline 20: .*\nnothing was imported$/s)
+})
+
+const route53 = (...sets: object[]): string => JSON.stringify({ ResourceRecordSets: sets })
+const awsSet = (Name: string, Type: string, Value: string): object => ({
+  Name,
+  Type,
+  TTL: 60,
+  ResourceRecords: [{ Value }],
+})
+
+test("Route 53's targets are absolute, and a new import repairs those that gained the zone", async () => {
+  const site = await Site.start()
+  await site.run('add www.shop.test CNAME cdn.example.shop.test')
+  await site.import(
+    route53(
+      awsSet('shop.test.', 'SOA', 'ns.example h.example 1 1 1 1 1'),
+      awsSet('shop.test.', 'MX', '10 mx.example'),
+      awsSet('www.shop.test', 'CNAME', 'cdn.example'),
+    ),
+    { domain: 'shop.test.' },
+  )
+  expect(await site.export()).toMatch(/MX\t10 mx\.example\.\n.*CNAME\tcdn\.example\.\n/s)
+})
+
+test('all sets of Route 53 without a counterpart are listed by name', async () => {
+  const site = await Site.start()
+  const list = route53(
+    { Name: 'a.test.', Type: 'A', AliasTarget: {} },
+    awsSet('b.test.', 'A', 'x'),
+    { Name: 'c.test.', Type: 'A', SetIdentifier: '1', MultiValueAnswer: true },
+  )
+  await expect(site.import(list)).rejects.toThrow(
+    /^a.test. A: an alias.*\nb.test. A: .*\nc.test. A: merge/,
+  )
+})
+
+test.each([
+  [
+    'a signed transfer',
+    'lan. 60 IN SOA ns.lan. h.lan. 7 1 1 1 1\nxfr.\t0\tANY\tTSIG\thmac-sha256. 1 300 32 AA== 1 NOERROR 0',
+  ],
+  [
+    'an older export of Cloudflare',
+    ';; Domain:  lan\n$ORIGIN .\n@ 3600 IN SOA lan. root.lan. 7 1 1 1 1',
+  ],
+])('%s is imported', async (_, text) => {
+  const site = await Site.start()
+  await site.import(text)
+  expect(site.serialOf('lan.')).toBeGreaterThanOrEqual(7)
+})
+
+test("an origin from a file's name is printed, and a numeric one is not used", async () => {
+  const site = await Site.start()
+  const zone = '$TTL 60\n@ SOA ns.lan. h.lan. 1 1 1 1 1\n20 PTR nas.lan.'
+  await expect(site.import(zone, { origin: '192.168.1.' })).rejects.toThrow('--domain')
+  const stated = await site.import(`$ORIGIN 1.168.192.in-addr.arpa.\n${zone}`, {
+    origin: '192.168.1.',
+  })
+  expect(stated).toMatchObject({ notes: [], counts: { added: 1 } })
+  expect((await site.import(zone, { origin: 'dev.' })).notes.join()).toContain('the origin is dev.')
+})
+
+test('each skipped directive is noted once, with its count', async () => {
+  const site = await Site.start()
+  const { notes } = await site.import(
+    `cname=a.lan,b.lan\n${'dhcp-host=x\n'.repeat(12)}local=/ad.lan/10.0.0.1`,
+  )
+  expect(notes.join('\n')).toMatch(/^line 2: skipped dhcp-host \(12 .*\nline 14: .*forward_zones$/)
+})
+
+test.each([undefined, 'hosts'])(
+  'a repeated address= line leaves a host of the owner %s alone',
+  async (owner) => {
+    const site = await Site.start()
+    await site.import('10.0.0.20 nas', { domain: 'lan.', owner })
+    await site.import('address=/nas.lan/10.0.0.20')
+    expect((await site.import('address=/nas.lan/10.0.0.20')).changes).toEqual([])
+  },
+)
+
+test('one import prunes across its files, and an error in one changes nothing', async () => {
+  const site = await Site.start()
+  const options = { owner: 'git', isPrune: true, domain: 'lan.' }
+  const conf = 'address=/nas.lan/10.0.0.9'
+  await site.import({ conf, hosts: '10.0.0.1 nas\n10.0.0.2 tv' }, options)
+  await expect(site.import({ conf, hosts: '10.0.0.256 tv' }, options)).rejects.toThrow('hosts:1: ')
+  const { changes } = await site.import({ conf, hosts: '10.0.0.3 wpad' }, options)
+  expect(changes.map(({ name, to }) => `${name} ${to.slice(0, 8)}`).toSorted()).toEqual([
+    'nas.lan. 10.0.0.9',
+    'tv.lan. ',
+    'wpad.lan. 10.0.0.3',
+  ])
 })

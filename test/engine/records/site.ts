@@ -80,10 +80,17 @@ export class Site {
   }
 
   import(
-    text: string,
-    options: Partial<Parameters<RecordChanges['importFile']>[1]> = {},
+    texts: string | Readonly<Record<string, string>>,
+    {
+      origin,
+      ...options
+    }: Partial<Parameters<RecordChanges['importFile']>[1]> & { origin?: string | undefined } = {},
   ): Promise<ImportOutcome> {
-    return this.settle(this.records.changes.importFile(WRITER, { text, ...options }))
+    const sources =
+      typeof texts === 'string'
+        ? [{ text: texts, origin }]
+        : Object.entries(texts).map(([name, text]) => ({ name, text }))
+    return this.settle(this.records.changes.importFile(WRITER, { sources, ...options }))
   }
 
   addZone(apex: string, fields: Partial<ZoneRequest> = {}): Promise<RecordOutcome> {

@@ -1,4 +1,4 @@
-import type { RecordChangeResponse, RecordSetJson } from '../../../api/records.ts'
+import type { ImportFileJson, RecordChangeResponse, RecordSetJson } from '../../../api/records.ts'
 import { TYPE } from '../../../core/dns/protocol.ts'
 import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
@@ -18,7 +18,6 @@ import type { ReadRecords, WriteRecords } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { RecordOutcome } from '../../../engine/records/record-changes.ts'
 import { ignore, invalid } from '../../../kernel/errors.ts'
-import type { JsonObject } from '../../../kernel/json.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -26,8 +25,14 @@ import { parsePrecondition } from '../precondition.ts'
 import { isoDate, jsonReply, listReply, stringifyRows } from './json-replies.ts'
 import { parseHistoryParams } from './history.ts'
 import { parseListLimit } from './limit-param.ts'
+import { asObjects, asString, parseJson, type JsonObject } from '../../../kernel/json.ts'
+import type { ImportSource } from '../../../core/dns/stored/read-import.ts'
+import type { ChangeWarning } from '../../../core/dns/stored/change-warning.ts'
 
 const LIST_LIMIT = 1_000
+const FILES_MAX = 200
+const FILE_NAME_MAX = 200
+const NAMESAKES_MAX = 10
 /** The values of one set fit in a DNS message, and each byte may be escaped twice. */
 const SET_BYTES_MAX = 512 * 1_024
 
@@ -146,8 +151,11 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const edits = parseEdits({ ...typed, name, action, values: values.map(complete) })
       const checkPrerequisites = (tree: RecordTree): void =>
         precondition(readSets(tree, name, edits))
+      const labels = [typed.name, ...(isAlias ? values.slice(0, 1) : [])]
+      const doubts = labels.flatMap((label) => warnOfLabel(store.tree, grant, label))
       const outcome = await changes.edit(grant, name, { edits, isDryRun, checkPrerequisites })
-      const response = await confirmOutcome(deps, outcome, isWaiting, name)
+      const warnings = [...doubts, ...(outcome.warnings ?? [])]
+      const response = await confirmOutcome(deps, { ...outcome, warnings }, isWaiting, name)
       return jsonReply({ ...response, ...outcome.hints })
     },
   })
@@ -162,6 +170,23 @@ function readName(
   const name = parseRecordName(text)
   const full = text.endsWith('.') ? name : tree.complete(name)
   return grant.mayAccessRecords('read', full, false) ? full : name
+}
+
+/** Returns a warning if a text is one label that could mean another host than `readName` takes. */
+function warnOfLabel(
+  tree: RecordTree,
+  grant: Grant<WriteRecords>,
+  text: string,
+): readonly ChangeWarning[] {
+  if (!/^[\w-]+$/.test(text)) return []
+  const name = readName(tree, grant, text)
+  const others = tree
+    .listHosts(parseRecordName(text))
+    .filter((host) => host !== name && grant.mayAccessRecords('read', host, false))
+    .take(NAMESAKES_MAX)
+    .toArray()
+  const message = `${text} means ${name} here, not ${others.join(' or ')}; use full names`
+  return others.length === 0 ? [] : [{ code: 'ambiguous_label', name, others, message }]
 }
 
 /** Validates a name, and leaves it to `readName`. */
@@ -205,7 +230,8 @@ function importEndpoint(deps: HttpDeps): AnyEndpoint {
     bytesMax: deps.limits.bodyBytesMax,
     parse: (http) => ({
       http,
-      text: requiredParam(http.params, 'content'),
+      text: optionalParam(http.params, 'content'),
+      files: optionalParam(http.params, 'files'),
       domain: parseOptional(http.params, 'domain', parseZoneName),
       origin: parseOptional(http.params, 'origin', parseZoneName),
       owner: parseOptional(http.params, 'owner', parseOwner),
@@ -214,16 +240,34 @@ function importEndpoint(deps: HttpDeps): AnyEndpoint {
       ...parseWriteFlags(http.params),
     }),
     access: writesRecords,
-    async handle({ http, ...request }, grant) {
+    async handle({ http, text, files, origin, ...request }, grant) {
       // A large import takes over a thousand writes, which can outlast the idle timeout.
       http.hold(ignore)
       if (request.isPrune && request.owner === undefined) {
         throw invalid('prune=true requires the "owner" parameter')
       }
-      const outcome = await deps.records.changes.importFile(grant, request)
+      if ((text === '') === (files === '')) throw invalid('pass either "content" or "files"')
+      // Parsing many megabytes takes long, so it follows the authorization.
+      const sources = files === '' ? [{ text, origin }] : parseSources(files)
+      const outcome = await deps.records.changes.importFile(grant, { ...request, sources })
       const response = { ...outcome, ...(await confirmOutcome(deps, outcome, request.isWaiting)) }
       return jsonReply(response)
     },
+  })
+}
+
+function parseSources(json: string): readonly ImportSource[] {
+  const files = parseJson(json)
+  if (!Array.isArray(files) || files.length > FILES_MAX)
+    throw invalid(`"files" must be a JSON array of at most ${FILES_MAX} files`)
+  return asObjects<ImportFileJson>(files).map(({ name, content, origin }) => {
+    if (typeof name !== 'string' || typeof content !== 'string')
+      throw invalid('each of the "files" needs a "name" and a "content"')
+    return {
+      name: name.slice(-FILE_NAME_MAX),
+      text: content,
+      origin: origin ? parseZoneName(asString(origin)) : undefined,
+    }
   })
 }
 
@@ -269,11 +313,17 @@ export function parseWriteFlags(params: RequestParams): Record<'isDryRun' | 'isW
 /** Waits for the members if asked, even without a change: an earlier request may have made it. */
 export async function confirmOutcome(
   { records }: Pick<HttpDeps, 'records'>,
-  { changes, counts }: RecordOutcome,
+  { changes, counts, warnings = [] }: RecordOutcome,
   isWaiting: boolean,
   name?: string,
 ): Promise<RecordChangeResponse> {
   const names = name === undefined ? changes.map((change) => change.name) : [name]
   const missedMembers = isWaiting ? await records.delivery.wait(names) : []
-  return { changed: changes.length > 0, changes, counts, missedMembers }
+  return {
+    changed: changes.length > 0,
+    changes,
+    counts,
+    missedMembers,
+    ...(warnings.length > 0 && { warnings }),
+  }
 }

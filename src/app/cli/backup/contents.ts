@@ -1,4 +1,4 @@
-/** Reads services and configs from a backup file, for `--from-backup`. */
+/** Reads services, configs and DNS records from a backup file, for `--from-backup`. */
 import { statSync } from 'node:fs'
 import { readBackup } from '../../../adapters/backup/read-backup.ts'
 import {
@@ -27,6 +27,8 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseGlob } from '../../../kernel/glob.ts'
 import { chooseNamespace, type WarningOutput } from '../namespace-lookup.ts'
 import { BackupIdentity } from '../../../adapters/backup/encryption.ts'
+import { RecordTree } from '../../../core/dns/stored/record-tree.ts'
+import { NAME_PREFIX, readDnsEntry, ZONE_PREFIX } from '../../../core/dns/stored/storage-format.ts'
 
 /** The prefixes of the keys that continue with a namespace's ID. */
 const CONTENT_PREFIXES = [SERVICE_PREFIX, INSTANCE_PREFIX, CONFIG_PREFIX]
@@ -104,6 +106,20 @@ export async function readSavedConfigs(
       throw invalid(`${backup} lacks the content of ${configPath(config.ref)}`)
     return toExportedConfig({ config, release, content })
   })
+}
+
+export async function readSavedRecords(
+  backup: string,
+  identityFile: string | undefined,
+): Promise<RecordTree> {
+  const tree = new RecordTree()
+  const entries = await readEntries(
+    backup,
+    BackupIdentity.at(identityFile),
+    (key) => key.startsWith(NAME_PREFIX) || key.startsWith(ZONE_PREFIX),
+  )
+  for (const [key, value] of entries) tree.apply(readDnsEntry({ key, value }))
+  return tree
 }
 
 /** Returns the ID of the namespace that had this ID, name or DNS alias when the backup was made. */

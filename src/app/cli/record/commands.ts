@@ -210,12 +210,18 @@ async function exportRecords(
 ): Promise<number> {
   const [zone] = args.positionals
   if (zone?.trim() === '') throw invalid('ZONE is empty; omit it to export all records')
-  const filter = { zone: zone ?? '' }
-  const content = isOn(args.flags, 'hosts')
-    ? formatHostsFile(await fetchSets(url, filter))
-    : (await callRoute(url, 'GET /records/export', filter)).content
+  const backup = args.flags.get('from-backup')
+  const content =
+    backup === undefined
+      ? await fetchExport(url, { zone: zone ?? '' }, isOn(args.flags, 'hosts'))
+      : await (await import('./saved-records.ts')).exportSavedRecords(backup, args)
   write(args.output === 'table' ? content : formatObject({ content }, args.output))
   return 0
+}
+
+async function fetchExport(url: string, filter: Form, isHostsFile: boolean): Promise<string> {
+  if (!isHostsFile) return (await callRoute(url, 'GET /records/export', filter)).content
+  return formatHostsFile((await fetchSets(url, filter)).filter(({ source }) => source === 'stored'))
 }
 
 async function history(args: RecordArgs, context: ClientCommandContext): Promise<number> {

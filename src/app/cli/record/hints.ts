@@ -24,10 +24,15 @@ export function printHints(
   const { changes } = hints
   const name = changes[0]?.name ?? ''
   for (const { address, names } of formatShared(hints.leftBehind)) {
-    const to = values.find((value) => isIP(value) === isIP(address)) ?? name
+    const to = values.find((value) => isIP(value) === isIP(address))
+    // The other names of the address may be those of the hosts behind the new alias.
+    if (to === undefined && verb !== 'delete') {
+      warn(context, `${address} is still the address of ${names}`)
+      continue
+    }
     const command = formatCommand(
       'record',
-      verb === 'delete' ? ['delete', address] : ['move', address, to],
+      to === undefined ? ['delete', address] : ['move', address, to],
     )
     warn(
       context,

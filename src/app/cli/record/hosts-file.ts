@@ -1,10 +1,12 @@
 import type { RecordSetJson } from '../../../api/records.ts'
 
-/** Writes the stored records as a hosts file. Those that it cannot express become comments. */
-export function formatHostsFile(sets: readonly RecordSetJson[]): string {
+/** Writes stored records as a hosts file. Those that it cannot express become comments. */
+export function formatHostsFile(
+  sets: readonly Pick<RecordSetJson, 'name' | 'type' | 'values' | 'reverse' | 'short' | 'note'>[],
+): string {
   // A hosts file gives the PTR to the first line of an address.
   const [first, later, others]: [string[], string[], string[]] = [[], [], []]
-  for (const set of sets.filter(({ source }) => source === 'stored')) {
+  for (const set of sets) {
     const name = set.name.slice(0, -1)
     const { type } = set
     const names = set.short ? `${name} ${name.split('.', 1)[0]}` : name

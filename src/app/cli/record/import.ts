@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { CairnError, hasCode, invalid } from '../../../kernel/errors.ts'
@@ -8,6 +9,8 @@ import { readText } from '../read-text.ts'
 import { reportOutcome, sendChange, type ChangeRequest } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
+import { EXIT } from '../exit-codes.ts'
+import type { ImportFileJson } from '../../../api/records.ts'
 
 /** The highest value of `http.body_max`. */
 const FILE_MIB_MAX = 64
@@ -18,20 +21,12 @@ const CHECKED_ZONES_MAX = 20
 
 /** Runs `cairn record import`, and returns the exit code. */
 export async function importFile(args: RecordArgs, context: ClientCommandContext): Promise<number> {
-  const {
-    positionals: [path = ''],
-    flags,
-  } = args
-  const content = readText(path === '-' ? '/dev/stdin' : path, FILE_MIB_MAX, true)
-  if (typeof content !== 'string') {
-    const code = content.what === 'no such file' ? 'not_found' : 'invalid_argument'
-    throw new CairnError(code, `${content.where}: ${content.what}`)
-  }
-  if (content.trim() === '') throw invalid(`${path}: the file has no records`)
-  const [, prefixed, suffixed] = ZONE_FILE_NAME.exec(basename(path)) ?? []
+  const { positionals: paths, flags } = args
+  const files = paths.map((path) => readImportFile(path, context))
+  const [only] = files.length === 1 ? files : []
   const form = {
-    content,
-    origin: prefixed ?? suffixed ?? '',
+    // A server of 0.9.0 takes only one file, and does not know its name.
+    ...(only ? { content: only.content, origin: only.origin } : { files: JSON.stringify(files) }),
     domain: flags.get('domain') ?? '',
     owner: flags.get('owner') ?? '',
     prune: String(isOn(flags, 'prune')),
@@ -39,9 +34,12 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
   }
   const request = ['POST /records/import', form] as const
   const locate = (message: string): string =>
-    path === '-' ? message : message.replaceAll(/^line (?=\d+:)/gm, () => `${path}:`)
+    only === undefined || only.name === '-'
+      ? message
+      : message.replaceAll(/^line (?=\d+:)/gm, () => `${only.name}:`)
   try {
-    if (args.mayAsk && /\sSOA\s|"SOA"/i.test(content)) await confirmZones(args, context, request)
+    if (args.mayAsk && files.some(({ content }) => /\sSOA\s|"SOA"/i.test(content)))
+      await confirmZones(args, context, request)
     if (
       args.mayAsk &&
       context.ask !== undefined &&
@@ -56,18 +54,35 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
     warn(context, ...notes.map(locate))
     if (skippedLines > 0 && args.output === 'table') {
       const what =
-        format === 'dnsmasq'
-          ? 'settings; see "Coming from dnsmasq" in the manual'
-          : 'a loopback, link-local, multicast or unspecified address'
+        only === undefined
+          ? 'settings or unusable addresses'
+          : format === 'dnsmasq'
+            ? 'settings; see "Coming from dnsmasq" in the manual'
+            : 'a loopback, link-local, multicast or unspecified address'
       context.write(`Skipped ${countOf(skippedLines, 'line')} with ${what}\n`)
     }
-    return code
+    return isOn(flags, 'exit-code') && outcome.changed ? EXIT.FAILED : code
   } catch (error) {
     if (error instanceof CairnError && hasCode(error, 'invalid_argument')) {
       throw invalid(locate(error.message))
     }
     throw error
   }
+}
+
+function readImportFile(path: string, context: ClientCommandContext): Required<ImportFileJson> {
+  const content = readText(path === '-' ? '/dev/stdin' : path, FILE_MIB_MAX, true)
+  if (typeof content !== 'string') {
+    const code = content.what === 'no such file' ? 'not_found' : 'invalid_argument'
+    throw new CairnError(code, `${content.where}: ${content.what}`)
+  }
+  if (content.trim() === '') throw invalid(`${path}: the file has no records`)
+  if (existsSync(`${path}.jnl`)) {
+    const advice = 'run rndc freeze and rndc sync -clean, and then import the file again'
+    warn(context, `${path} may lack the dynamic updates in its journal ${path}.jnl; ${advice}`)
+  }
+  const [, prefixed, suffixed] = ZONE_FILE_NAME.exec(basename(path)) ?? []
+  return { name: path, content, origin: prefixed ?? suffixed ?? '' }
 }
 
 async function confirmZones(

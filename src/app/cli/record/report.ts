@@ -1,7 +1,7 @@
 /** Sends changes of records and zones, and reports them. */
 import type { RecordChangeJson, RecordChangeResponse } from '../../../api/records.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
-import { ChangeReport } from '../changes.ts'
+import { warn, ChangeReport } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { CommandArgs } from '../define-command.ts'
 import { EXIT } from '../exit-codes.ts'
@@ -36,7 +36,7 @@ function describeRecordChange({ name, type, from, to }: RecordChangeJson): strin
 export function reportOutcome(
   args: WriteArgs,
   context: ClientCommandContext,
-  { changes, counts, missedMembers }: RecordChangeResponse,
+  { changes, counts, missedMembers, warnings = [] }: RecordChangeResponse,
   fields: OutputRow = {},
 ): number {
   const dryRun = isOn(args.flags, 'dry-run')
@@ -54,6 +54,7 @@ export function reportOutcome(
     const sums = `${counts.added} added, ${counts.changed} changed, ${counts.removed} deleted`
     context.write(`${isCut ? '...\n' : ''}Record sets: ${sums}\n`)
   }
+  warn(context, ...warnings.map(({ message }) => message))
   if (dryRun && changes.length > 0) context.writeStderr('This was a dry run; nothing changed.\n')
   return reportMissedMembers(context, missedMembers)
 }

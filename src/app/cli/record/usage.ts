@@ -36,6 +36,9 @@ type RecordFlag =
   | 'prune'
   | 'force'
   | 'limit'
+  | 'exit-code'
+  | 'from-backup'
+  | 'identity'
 export type RecordArgs = CommandArgs<RecordVerb, RecordFlag>
 
 type ZoneVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | `key ${'list' | 'add' | 'delete'}`
@@ -93,13 +96,14 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
       flags: { ...WRITE_FLAGS, ...YES_FLAG },
     },
     import: {
-      synopsis: 'FILE',
-      summary: 'import a hosts file, a zone file or dnsmasq.conf; - is standard input',
+      synopsis: 'FILE...',
+      summary: 'import hosts files, zone files and dnsmasq.conf; - is standard input',
       flags: {
         domain: valueFlag('DOMAIN', "add this domain to short names, or use it as a zone's origin"),
-        owner: valueFlag('LABEL', 'mark the records as those of this file'),
-        prune: switchFlag("delete the owner's records that the file lacks"),
+        owner: valueFlag('LABEL', 'mark the records as those of these files'),
+        prune: switchFlag("delete the owner's records that the files lack"),
         force: switchFlag('replace records that differ and have another owner, or none'),
+        'exit-code': switchFlag('with --dry-run, exit 1 if the import would change something'),
         ...WRITE_FLAGS,
         ...YES_FLAG,
       },
@@ -107,7 +111,11 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
     export: {
       synopsis: '[ZONE]',
       summary: 'print a stored zone as a zone file, or all stored records for import',
-      flags: { hosts: switchFlag('print a hosts file, with all other records as comments') },
+      flags: {
+        hosts: switchFlag('print a hosts file, with all other records as comments'),
+        'from-backup': valueFlag('FILE', 'read this backup instead of a server'),
+        identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
+      },
     },
     history: {
       synopsis: '[NAME]',
@@ -194,7 +202,10 @@ export function parseRecordCommand(
   flags: FlagValues<string>,
 ): RecordArgs | string {
   const args = parseArguments(RECORD_NOUN, words, flags)
-  return typeof args !== 'string' && isOn(flags, 'prune') && !flags.has('owner')
-    ? '--prune requires --owner'
+  if (typeof args === 'string') return args
+  if (isOn(flags, 'prune') && !flags.has('owner')) return '--prune requires --owner'
+  if (isOn(flags, 'exit-code') && !isOn(flags, 'dry-run')) return '--exit-code requires --dry-run'
+  return flags.has('identity') && !flags.has('from-backup')
+    ? '--identity requires --from-backup'
     : args
 }

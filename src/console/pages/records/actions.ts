@@ -61,7 +61,9 @@ export async function saveRecord(
   const params = { ...form, name: from.name, expected, wait: true }
   const response = await explained(callRoute('PUT /record', params))
   report(response, recordTexts().saved(displayName(from.name)))
-  const [to = ''] = form['type'] === 'CNAME' ? [from.name] : String(form['values']).split('\n')
+  // The other names of the address may be those of the hosts behind the new alias.
+  if (form['type'] === 'CNAME') return refetch()
+  const [to = ''] = String(form['values']).split('\n')
   // The edit dialog closes meanwhile.
   void offerMove(response, to.trim()).then(refetch)
 }
@@ -123,10 +125,16 @@ export async function deleteKey(name: string): Promise<void> {
 }
 
 export function report(
-  { missedMembers }: Pick<RecordChangeResponse, 'missedMembers'>,
+  { missedMembers, warnings = [] }: Pick<RecordChangeResponse, 'missedMembers' | 'warnings'>,
   done: string,
 ): void {
-  toast(missedMembers.length === 0 ? done : recordTexts().missed(missedMembers.join(', ')))
+  const texts = recordTexts()
+  const notes = warnings.map(
+    ({ code, name, others }) =>
+      texts.warnings(displayName(name), others.map(displayName).join(', '))[code],
+  )
+  const outcome = missedMembers.length === 0 ? done : texts.missed(missedMembers.join(', '))
+  toast([outcome, ...notes].join(' · '))
 }
 
 function expectationOf({ type, values, ttl, reverse, short, note }: RecordSetJson): object {

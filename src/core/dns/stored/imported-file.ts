@@ -3,20 +3,24 @@ import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
 import type { RecordSet } from './storage-format.ts'
 import { SET_VALUES_MAX } from './values.ts'
 
-/** The number of errors or notes that a response lists. */
-const MESSAGES_MAX = 10
-/** An error response is cut off after 500 characters. */
-const ERRORS_LENGTH_MAX = 460
+/** The number of errors, of notes, and of kinds of skipped lines that a response lists. */
+const MESSAGES_MAX = 1_000
+/** A message can quote the file. */
+const MESSAGE_LENGTH_MAX = 500
 
-interface ImportedSet extends RecordSet {
+/** The place of a set's first record, or of a zone's SOA. */
+interface FilePlace {
+  readonly file: ImportedFile
+  readonly line: number
+}
+
+export interface ImportedSet extends RecordSet, FilePlace {
   ttl: number
   readonly values: string[]
   reverse: string[] | undefined
   short?: true | undefined
   note?: string | undefined
   readonly isFallback?: boolean | undefined
-  /** The line of the set's first record. */
-  readonly line: number
 }
 
 export interface ImportedRecord {
@@ -37,18 +41,28 @@ export interface ImportedRecord {
 export class ImportedFile {
   readonly format: 'hosts' | 'dnsmasq' | 'zone'
   readonly names: Map<string, ImportedSet[]> = new Map()
-  readonly zones: Map<string, { soa: string; ttl: number; line: number }> = new Map()
+  readonly zones: Map<string, FilePlace & { soa: string; ttl: number }> = new Map()
   readonly errors: ZoneDiagnostics = new ZoneDiagnostics('')
   readonly notes: ZoneDiagnostics = new ZoneDiagnostics('')
   /** The lines whose address means nothing to other hosts, or that are settings of dnsmasq. */
   skippedLines = 0
+  /** The records of this file and of the import's earlier files. */
+  recordCount = 0
+  /** What each line stands for, if the lines were converted from another format. */
+  subjects: readonly string[] = []
+  readonly #name: string | undefined
   readonly #recordsMax: number
-  #recordCount = 0
+  readonly #skipped = new Map<
+    string,
+    { line: number; what: string; advice: string; count: number }
+  >()
   #repeatCount = 0
 
-  constructor(format: ImportedFile['format'], recordsMax: number) {
+  /** Without a name, messages begin with the word "line". */
+  constructor(format: ImportedFile['format'], recordsMax: number, name?: string) {
     this.format = format
     this.#recordsMax = recordsMax
+    this.#name = name
   }
 
   add({
@@ -75,6 +89,7 @@ export class ImportedFile {
           short: undefined,
           owner,
           isFallback,
+          file: this,
           line,
         }),
       )
@@ -85,12 +100,15 @@ export class ImportedFile {
       (set.reverse ??= []).push(value)
     if (set.values.includes(value)) {
       if (++this.#repeatCount <= this.#recordsMax + SET_VALUES_MAX) return
-      throw new CairnError('too_large', `line ${line}: the file repeats too many records`)
+      throw new CairnError('too_large', `${this.#locate(line)}: the file repeats too many records`)
     }
     if (set.values.push(value) > SET_VALUES_MAX) {
-      throw new CairnError('too_large', `line ${line}: a set has at most ${SET_VALUES_MAX} values`)
+      throw new CairnError(
+        'too_large',
+        `${this.#locate(line)}: a set has at most ${SET_VALUES_MAX} values`,
+      )
     }
-    if (++this.#recordCount > this.#recordsMax) {
+    if (++this.recordCount > this.#recordsMax) {
       const limit = `${this.#recordsMax} records (dns.records_max)`
       throw new CairnError('too_large', `the file has more than ${limit}`)
     }
@@ -111,20 +129,51 @@ export class ImportedFile {
     this.notes.add({ line, column: 1 }, message)
   }
 
-  /** Throws the first errors, one per line of the message, if there are any. */
-  checkErrors(): void {
-    const all = listMessages(this.errors)
-    if (all.length === 0) return
-    const fitting = all.filter(
-      (_, i) => i === 0 || all.slice(0, i + 1).join().length < ERRORS_LENGTH_MAX,
+  /** Notes a skipped line. The lines of one kind share the first one's note, which counts them. */
+  noteSkipped(line: number, what: string, advice: string, kind: string = what + advice): void {
+    if (this.#skipped.size > MESSAGES_MAX && !this.#skipped.has(kind)) return
+    this.#skipped.getOrInsert(kind, { line, what, advice, count: 0 }).count++
+  }
+
+  listErrors(): readonly string[] {
+    return this.errors.list().map(({ line, message }) => this.#format(line, message))
+  }
+
+  listNotes(): readonly string[] {
+    const skipped = Array.from(this.#skipped.values(), ({ line, what, advice, count }) => {
+      const lines = count === 1 ? '' : ` (${count} such lines)`
+      return { line, message: `skipped ${what}${lines}: ${advice}` }
+    })
+    return [...skipped, ...this.notes.list()].map(({ line, message }) =>
+      this.#format(line, message),
     )
-    const more = fitting.length < all.length ? ['and more'] : []
-    throw invalid([...fitting, ...more, 'nothing was imported'].join('\n'))
+  }
+
+  #format(line: number, message: string): string {
+    return `${this.#locate(line)}: ${message.slice(0, MESSAGE_LENGTH_MAX)}`
+  }
+
+  #locate(line: number): string {
+    const subject = this.subjects[line - 1]
+    if (this.#name === undefined) return subject ?? `line ${line}`
+    return subject === undefined ? `${this.#name}:${line}` : `${this.#name}: ${subject}`
   }
 }
 
-export function listMessages(diagnostics: ZoneDiagnostics): readonly string[] {
-  const all = diagnostics.list()
-  const shown = all.slice(0, MESSAGES_MAX).map(({ line, message }) => `line ${line}: ${message}`)
-  return all.length > MESSAGES_MAX ? [...shown, 'and more'] : shown
+/** Throws the errors of all files, one per line of the message, if there are any. */
+export function checkErrors(files: readonly ImportedFile[]): void {
+  const errors = limitMessages(files.flatMap((file) => file.listErrors()))
+  if (errors.length > 0) throw importError([...errors, 'nothing was imported'])
+}
+
+export function listNotes(files: readonly ImportedFile[]): readonly string[] {
+  return limitMessages(files.flatMap((file) => file.listNotes()))
+}
+
+export function importError(lines: readonly string[]): CairnError {
+  return invalid(lines.join('\n'), { reason: 'import_errors' })
+}
+
+function limitMessages(all: readonly string[]): readonly string[] {
+  return all.length > MESSAGES_MAX ? [...all.slice(0, MESSAGES_MAX), 'and more'] : all
 }

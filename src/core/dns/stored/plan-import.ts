@@ -1,21 +1,18 @@
-/** Compares an imported file with the stored records, and checks all of it before any write. */
+/** Compares imported files with the stored records, and checks them whole before any write. */
 import { CairnError } from '../../../kernel/errors.ts'
 import { typeName } from '../rdata/type-names.ts'
 import { hasSameRecords, RecordDraft } from './draft.ts'
 import { replacesType } from './edits.ts'
 import { findSet, hasShortName, withSerial, type RecordSet } from './storage-format.ts'
-import type { ImportedFile } from './imported-file.ts'
 import { listSuffixes } from './names.ts'
 import { findClaimant, isComplete, type RecordTree } from './record-tree.ts'
-import {
-  checkChange,
-  checkPermission,
-  findClaimObstacle,
-  findShortNameObstacle,
-  type RuleContext,
-} from './rules.ts'
+import { checkChange, checkPermission, type RuleContext } from './rules.ts'
 import { distinctValues } from './values.ts'
 import { putZone, type ZoneContext } from './zone-plan.ts'
+import { checkErrors } from './imported-file.ts'
+import type { ImportContent } from './combine-files.ts'
+import { TYPE } from '../protocol.ts'
+import { warnOfShortName, whyNoReverse, whyNoShortName } from './new-host.ts'
 
 export interface ImportOptions {
   readonly owner?: string | undefined
@@ -29,37 +26,60 @@ type Steps<Result = void> = Generator<undefined, Result>
 
 export function* planImport(
   tree: RecordTree,
-  file: ImportedFile,
+  content: ImportContent,
   options: ImportOptions,
   context: RuleContext & ZoneContext & { readonly mayChangeZones: boolean },
 ): Steps<RecordDraft> {
   const draft = new RecordDraft(tree)
-  const rules = { ...context, imported: file.zones }
-  if (options.isPrune === true) yield* prune(draft, file, options.owner)
-  for (const [name, sets] of file.names) {
+  const rules = { ...context, imported: content.zones }
+  if (options.isPrune === true) yield* prune(draft, content, options.owner)
+  for (const [name, sets] of content.names) {
     checkPermission(name, [], rules)
-    for (const { line, isFallback, ...set } of sets) {
-      // A host keeps its address, unless an earlier import of this line has given it.
-      const own = isFallback ? findSet(draft.setsOf(name), set.type) : undefined
-      const wildcard = findSet(tree.nodes.get(`*.${name}`)?.entry?.sets, set.type)
-      if (own === undefined || own.values.join() === wildcard?.values.join()) {
-        file.attempt(line, () => merge(draft, name, set, options))
-      }
+    for (const { file, line, isFallback, ...set } of sets) {
+      if (isFallback && hasOwnRecord(draft, name, set.type, options))
+        file.note(
+          line,
+          `${name} keeps its stored record, so only the names below it get this address`,
+        )
+      else file.attempt(line, () => merge(draft, name, set, options))
     }
     yield undefined
   }
-  yield* dropTakenClaims(draft, file, rules)
-  for (const [apex, { line, ...fields }] of file.zones) {
+  yield* dropTakenClaims(draft, content, rules)
+  for (const [apex, { file, line, ...fields }] of content.zones) {
     if (context.mayChangeZones) file.attempt(line, () => putZone(draft, apex, fields, context))
     else checkSameZone(tree, apex, fields.soa)
     yield undefined
   }
   for (const name of draft.names.keys()) {
-    file.attempt(lineOf(file, name), () => checkChange(draft, name, rules))
+    const place = content.names.get(name)?.at(-1)
+    const check = (): void => checkChange(draft, name, rules)
+    if (place === undefined) check()
+    else place.file.attempt(place.line, check)
     yield undefined
   }
-  file.checkErrors()
+  checkErrors(content.files)
   return draft
+}
+
+/**
+ * Returns true if a stored record precedes an `address=` line, as after a separate import of a
+ * hosts file. A set that only repeats the wildcard's addresses is from an earlier import of the line.
+ */
+function hasOwnRecord(
+  draft: RecordDraft,
+  name: string,
+  type: number,
+  { owner, isPrune, isForce }: ImportOptions,
+): boolean {
+  const sets = draft.setsOf(name)
+  const own = findSet(sets, type)
+  if (own === undefined) return findSet(sets, TYPE.CNAME) !== undefined && isForce !== true
+  // With `prune`, the files have all that their owner has.
+  if (isPrune === true && own.owner === owner) return false
+  const wildcard = findSet(draft.tree.nodes.get(`*.${name}`)?.entry?.sets, type)
+  if (wildcard === undefined || own.reverse || own.short) return true
+  return own.owner !== wildcard.owner || own.values.join() !== wildcard.values.join()
 }
 
 /** Others than administrators may import the file of an existing zone, whose serial is ignored. */
@@ -70,20 +90,25 @@ function checkSameZone(tree: RecordTree, apex: string, soa: string): void {
   throw new CairnError('permission_denied', message, { reason: 'soa_denied', values: [apex] })
 }
 
-function lineOf(file: ImportedFile, name: string): number {
-  return file.names.get(name)?.at(-1)?.line ?? 1
-}
-
 /** A file with an SOA describes only its zones, so one owner can have a file for each zone. */
-function* prune(draft: RecordDraft, file: ImportedFile, owner: string | undefined): Steps {
+function* prune(draft: RecordDraft, content: ImportContent, owner: string | undefined): Steps {
+  const isZonesOnly =
+    content.zones.size > 0 &&
+    content.files.every(({ zones, names }) => zones.size > 0 || names.size === 0)
+  for (const file of content.files) {
+    if (file.names.size + file.zones.size === 0 && file.format !== 'dnsmasq')
+      file.note(1, 'this file has no records, so those that it had are pruned')
+  }
   for (const { name, entry } of draft.tree.nodes.values()) {
     yield undefined
     if (entry?.sets.some((set) => set.owner === owner) !== true) continue
-    if (file.zones.size > 0) {
-      const apex = listSuffixes(name).find((at) => file.zones.has(at) || draft.tree.zones.has(at))
-      if (!file.zones.has(apex ?? '')) continue
+    if (isZonesOnly) {
+      const apex = listSuffixes(name).find(
+        (at) => content.zones.has(at) || draft.tree.zones.has(at),
+      )
+      if (!content.zones.has(apex ?? '')) continue
     }
-    const listed = file.names.get(name)
+    const listed = content.names.get(name)
     draft.put(
       name,
       entry.sets.filter((set) => set.owner !== owner || findSet(listed, set.type) !== undefined),
@@ -120,19 +145,21 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   draft.put(name, [...sets.filter((other) => !replaced.includes(other)), { ...before, ...set }])
 }
 
-/** A PTR or a short name that is taken stays as it is. That is no reason to refuse a whole file. */
-function* dropTakenClaims(draft: RecordDraft, file: ImportedFile, rules: RuleContext): Steps {
+/** A PTR or a short name that is taken or forbidden is no reason to refuse a whole file. */
+function* dropTakenClaims(draft: RecordDraft, content: ImportContent, rules: RuleContext): Steps {
   for (const [name, { before }] of draft.names) {
     const isNew = hasShortName(draft.setsOf(name)) && !hasShortName(before?.sets)
-    const taken = isNew ? findShortNameObstacle(draft, name, rules) : undefined
-    if (taken !== undefined) file.note(lineOf(file, name), `no short name for ${name}: ${taken}`)
+    const place = content.names.get(name)?.at(-1)
+    const note = (message: string): void => place?.file.note(place.line, message)
+    const taken = isNew ? whyNoShortName(draft, name, rules) : undefined
+    if (taken !== undefined) note(`no short name for ${name}: ${taken}`)
+    else if (isNew) for (const { message } of warnOfShortName(name)) note(message)
     const withFreeClaims = (set: RecordSet): RecordSet => {
       const held = findSet(before?.sets, set.type)?.reverse
       const reverse = set.reverse?.filter((address) => {
         if (held?.includes(address) === true) return true
-        const obstacle = findClaimObstacle(draft, name, address, rules)
-        if (obstacle !== undefined)
-          file.note(lineOf(file, name), `no PTR for ${name}: ${obstacle.message}`)
+        const obstacle = whyNoReverse(draft, name, address, rules)
+        if (obstacle !== undefined) note(`no PTR for ${name}: ${obstacle}`)
         return obstacle === undefined
       })
       const short = taken === undefined ? set.short : undefined

@@ -1,6 +1,6 @@
-/** Repairs the exports of Cloudflare, Route 53 and Windows DNS where their meaning is clear. */
+/** Repairs the exports of Cloudflare, Route 53, Windows DNS and dig where their meaning is clear. */
 import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, parseJson } from '../../../kernel/json.ts'
+import { type JsonObject, asObject, asObjects, asString, parseJson } from '../../../kernel/json.ts'
 import type { ImportedFile } from './imported-file.ts'
 
 /** Cloudflare writes its "automatic" TTL, which is five minutes, as 1. */
@@ -11,6 +11,11 @@ const UNDOTTED_SOA = /^([\w-]+(?:\.[\w-]+)+)(?=\s+(?:\d+\s+)?(?:IN\s+)?SOA\s)/i
 const WINDOWS_AGE = /^([^\s";]*\s+)\[AGE:\d+\]/i
 const WINDOWS_HEADER = /^;\s+Database file \S+ for (?:.{1,80} in zone (\S+)|(\S+) zone)\.$/
 const FOREIGN_TYPE = /^[^\s";]*\s+(?:\d+\s+)?(?:(?:IN|AWS)\s+)?(ALIAS|ANAME|WINSR?)\s/i
+/** dig prints the signature of each message of a transfer. */
+const TRANSFER_SIGNATURE = /^\S+\s+0\s+ANY\s+TSIG\s/
+/** Older exports of Cloudflare have `$ORIGIN .`, and still write the zone's name as `@`. */
+const UNNAMED_SOA = /^@(?=\s+(?:\d+\s+)?IN\s+SOA\s)/
+const NO_MULTIVALUE = 'merge the values of a multivalue answer into one set, or use a service'
 const NO_ALIAS = 'has no counterpart: use a CNAME, or addresses at the name of the zone'
 const NO_POLICY = 'a routing policy has no counterpart: use a CNAME to a service with weights'
 
@@ -26,15 +31,22 @@ export function createLineRepair(
   lines: readonly string[],
   file: ImportedFile,
 ): (text: string, line: number) => string {
-  const isCloudflare = lines.slice(0, 10).some((line) => line.startsWith(';; Domain:'))
+  const header = lines.slice(0, 10).find((line) => line.startsWith(';; Domain:'))
+  const [, domain] = /:\s*([\w-]+(?:\.[\w-]+)*)/.exec(header ?? '') ?? []
+  let isAtRoot = false
   return (text, line) => {
+    if (TRANSFER_SIGNATURE.test(text)) return ''
+    if (text === '; Transfer failed.')
+      throw invalid('the transfer has failed, so records are missing')
     const repaired = text.replace(WINDOWS_AGE, '$1').replace(UNDOTTED_SOA, '$1.')
     const type = FOREIGN_TYPE.exec(repaired)?.[1]?.toUpperCase()
     if (type?.startsWith('WINS') === true)
       throw invalid(`${type} has no counterpart: delete the line`)
     if (type !== undefined) throw invalid(`an alias record ${NO_ALIAS}`)
     if (text.includes('; AWS routing=')) throw invalid(NO_POLICY)
-    if (!isCloudflare) return repaired
+    if (header === undefined) return repaired
+    if (text.startsWith('$ORIGIN')) isAtRoot = /^\S+\s+\.\s*$/.test(text)
+    if (isAtRoot && domain && UNNAMED_SOA.test(text)) return text.replace('@', `${domain}.`)
     if (text.includes('cf-proxied:true')) {
       file.note(line, "Cloudflare's proxy has no counterpart: clients will connect directly")
     }
@@ -44,22 +56,36 @@ export function createLineRepair(
 
 /**
  * Converts the output of `aws route53 list-resource-record-sets` to the lines of a zone file.
- * Throws for a set without a counterpart.
+ * Adds an error to `file` for each set without a counterpart.
  */
-export function convertRoute53(text: string): readonly string[] {
+export function convertRoute53(text: string, file: ImportedFile): readonly string[] {
   const { ResourceRecordSets: sets, NextToken, IsTruncated } = asObject(parseJson(text))
   if (!Array.isArray(sets)) throw invalid('this JSON is not a list of Route 53 record sets')
   if (NextToken !== undefined || IsTruncated === true) throw invalid('the list is incomplete')
-  return asObjects(sets).flatMap(({ Name, Type, TTL, ResourceRecords, ...others }) => {
+  // In Route 53, every name is absolute, with or without its final dot.
+  const lines = ['$ORIGIN .']
+  const subjects = ['the list']
+  for (const { Name, Type, TTL, ResourceRecords, ...others } of asObjects(sets)) {
     const name = unescapeOctal(asString(Name))
-    const subject = `${name.slice(0, 255)} ${asString(Type).slice(0, 10)}`
-    if ('AliasTarget' in others) throw invalid(`${subject}: an alias ${NO_ALIAS}`)
-    if ('SetIdentifier' in others) throw invalid(`${subject}: ${NO_POLICY}`)
-    return asObjects(ResourceRecords).map(({ Value }) => {
-      const record = `${name} ${Number(TTL)} IN ${asString(Type)} ${unescapeOctal(asString(Value))}`
-      return record.replaceAll(/[\r\n]/g, ' ')
-    })
-  })
+    const obstacle = findRoute53Obstacle(others)
+    const records = asObjects(ResourceRecords).map(
+      ({ Value }) =>
+        `${name} ${Number(TTL)} IN ${asString(Type)} ${unescapeOctal(asString(Value))}`,
+    )
+    for (const record of obstacle === undefined ? records : ['']) {
+      lines.push(record.replaceAll(/[\r\n]/g, ' '))
+      subjects.push(`${name.slice(0, 255)} ${asString(Type).slice(0, 10)}`)
+    }
+    if (obstacle !== undefined) file.errors.add({ line: lines.length, column: 1 }, obstacle)
+  }
+  file.subjects = subjects
+  return lines
+}
+
+function findRoute53Obstacle(set: JsonObject): string | undefined {
+  if ('AliasTarget' in set) return `an alias ${NO_ALIAS}`
+  if (set['MultiValueAnswer'] === true) return NO_MULTIVALUE
+  return 'SetIdentifier' in set ? NO_POLICY : undefined
 }
 
 /** Route 53 escapes in octal, and zone files in decimal. */

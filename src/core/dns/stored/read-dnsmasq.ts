@@ -6,6 +6,7 @@ import { formatRdata } from '../rdata/rdata.ts'
 import type { ImportedFile, ImportedRecord } from './imported-file.ts'
 import { isWildcard, parseRecordName } from './names.ts'
 import { DEFAULT_RECORD_TTL, encodeText, inferType, parseTtl, parseValue } from './values.ts'
+import { precedes } from './combine-files.ts'
 
 type LineRecord = Pick<ImportedRecord, 'name' | 'type' | 'value' | 'isReverse'> & {
   readonly ttl?: number
@@ -14,6 +15,7 @@ type LineRecord = Pick<ImportedRecord, 'name' | 'type' | 'value' | 'isReverse'> 
 const RECORD_KEY = /^(?:address|cname|(?:mx|srv)-host|(?:host|txt|ptr)-record)$/
 /** A quoted text, a comment, or any other character. */
 const TOKEN = /"(?:\\.|[^"\\])*"|\s#.*|./g
+const QUOTED = /"((?:\\.|[^"\\])*)"/g
 const ESCAPES: Readonly<Record<string, string>> = {
   t: '\t',
   n: '\n',
@@ -28,11 +30,14 @@ const LINE_LENGTH_MAX = 1_024
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^(?:conf-dir|conf-file|addn-hosts|hostsdir)=/, 'import those files too'],
   [
-    /^(?:local|server|address)=\/.*\/$|^auth-zone=/,
+    /^(?:local|server|address)=\/.*\/$|^auth-zone=|^domain=.*,local$/,
     'to stop forwarding a domain, run cairn zone add',
   ],
   [/^address=/, 'a record needs a whole name or a wildcard such as *.example.com'],
-  [/^server=\/|^rev-server=/, 'set dns.forward_zones'],
+  [/^(?:local|server)=\/|^(?:rev-server|servers-file)=/, 'set dns.forward_zones'],
+  [/^server=/, 'set dns.forward'],
+  [/^(?:alias|bogus-nxdomain|ignore-address)=/, 'Cairn does not rewrite or filter addresses'],
+  [/^(?:domain|expand-hosts)=/, 'import the hosts files with --domain'],
   [/^dhcp-(?:range|host)=/, 'Cairn has no DHCP server, and does not learn these names'],
   [
     /^(?:[a-z]+-record|mx-host|dns-rr|interface-name|synth-domain|dynamic-host)=/,
@@ -75,17 +80,14 @@ export function* readDnsmasq(
       if (records.length > 0) return
       file.skippedLines++
       const advice = ADVICE.find(([pattern]) => pattern.test(`${key}=${fields.join()}`))?.[1]
-      if (advice !== undefined) file.note(line, `skipped ${key}: ${advice}`)
+      file.noteSkipped(line, key, advice ?? 'it is a setting, not a record')
     })
     if (file.errors.isTruncated) return
   }
   // In dnsmasq, a name's own record precedes the address of its domain.
   for (const record of domainWide) {
     const sets = file.names.get(record.name) ?? []
-    const isTaken = sets.some(
-      ({ type, isFallback }) => !isFallback && (type === record.type || type === TYPE.CNAME),
-    )
-    if (!isTaken) file.add(record)
+    if (!sets.some((set) => precedes(set, record))) file.add(record)
     yield undefined
   }
 }
@@ -95,14 +97,16 @@ function splitFields(value: string): readonly string[] {
   const fields = ['']
   for (const [token] of value.matchAll(TOKEN)) {
     if (token === ',') fields.push('')
-    else if (token.length === 1) fields[fields.length - 1] += token
-    else if (token.startsWith('"')) {
-      fields[fields.length - 1] += token
-        .slice(1, -1)
-        .replaceAll(/\\(.)/g, (_, letter: string) => ESCAPES[letter] ?? letter)
-    }
+    else if (token.length === 1 || token.startsWith('"')) fields[fields.length - 1] += token
   }
-  return fields.map((field) => field.trim())
+  // Spaces inside quotes stay.
+  return fields.map((field) =>
+    field
+      .trim()
+      .replaceAll(QUOTED, (_, text: string) =>
+        text.replaceAll(/\\(.)/g, (_escape, letter: string) => ESCAPES[letter] ?? letter),
+      ),
+  )
 }
 
 /** Returns none for a line whose records depend on dnsmasq's settings or on its host. */

@@ -34,7 +34,12 @@ export function* readHosts(
         file.skippedLines++
         const [name] = words
         if (name?.includes('.') === true && !name.startsWith('localhost')) {
-          file.note(line, `skipped ${shorten(name)}; to block or redirect it, use cairn record add`)
+          file.noteSkipped(
+            line,
+            shorten(name),
+            'to block or redirect it, use cairn record add',
+            'host',
+          )
         }
         return
       }

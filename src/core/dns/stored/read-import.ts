@@ -1,4 +1,4 @@
-/** Reads the file of an import. The readers are generators, which the caller runs in slices. */
+/** Reads the files of an import. The readers are generators, which the caller runs in slices. */
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
@@ -7,54 +7,94 @@ import type { SourceRecord } from '../zone-file/diagnostics.ts'
 import { EntryReader, type ZoneParseContext } from '../zone-file/entry-reader.ts'
 import { mayHaveShortName } from './edits.ts'
 import { ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
-import { ImportedFile, listMessages } from './imported-file.ts'
+import { checkErrors, importError, listNotes, ImportedFile } from './imported-file.ts'
 import { checkOwnerName, listSuffixes, parseZoneName, toNameText } from './names.ts'
 import { convertRoute53, createLineRepair, findWindowsZone } from './provider-exports.ts'
 import { isDnsmasqFile, readDnsmasq } from './read-dnsmasq.ts'
 import { isHostsFile, readHosts } from './read-hosts.ts'
 import { checkStorableType, DEFAULT_RECORD_TTL, isAddressType } from './values.ts'
+import { combineFiles, type ImportContent } from './combine-files.ts'
 
 /** The origin of a file that names none. A name that ends with it was relative. */
 const NO_ORIGIN = 'no-origin.invalid.'
 /** A `$GENERATE` directive is read in one step. */
 const GENERATED_LINES_MAX = 4_096
+const NEEDS_ORIGIN = 'a name is relative, but the file has no $ORIGIN: name the domain (--domain)'
 const LINES_MAX = 2_000_000
 const SOA_LINE = /^[^;"]*\sSOA\s/i
 
+/** No top-level domain is a number, so `db.192.168.1` does not name its zone. */
+const NUMERIC_ORIGIN = /(?:^|\.)\d+\.$/
+/** A line with an absolute origin, or else the first record. */
+const ORIGIN_OR_RECORD = /^\$ORIGIN\s+\S*\.(?:\s|;|$)|^\s*[^\s;$#]/i
+
 export interface ImportSource {
   readonly text: string
-  /** The domain of a hosts file's short names, or the origin of a zone file. */
-  readonly domain?: string | undefined
+  /** The file's name in messages. */
+  readonly name?: string | undefined
   /** The origin that the file's name suggests. Hosts files ignore it. */
   readonly origin?: string | undefined
 }
 
-/** Returns the content of a hosts file, dnsmasq.conf or zone file. Throws if it has errors. */
+export interface ImportInput {
+  readonly sources: readonly ImportSource[]
+  /** The domain of a hosts file's short names, or the origin of a zone file. */
+  readonly domain?: string | undefined
+}
+
+/** Returns the content of hosts files, dnsmasq.conf and zone files, each with its errors. */
 export function* readImport(
-  { text, domain, origin }: ImportSource,
+  { sources, domain }: ImportInput,
   recordsMax: number,
-): Generator<undefined, ImportedFile> {
-  const content = text.replace(/^\uFEFF/, '')
-  const lines = /^\s*\{/.test(content)
-    ? convertRoute53(content)
-    : content.split(/\r\n?|\n/, LINES_MAX + 1)
-  if (lines.length > LINES_MAX) throw invalid(`the file has more than ${LINES_MAX} lines`)
-  const format = isHostsFile(lines) ? 'hosts' : isDnsmasqFile(lines) ? 'dnsmasq' : 'zone'
-  const file = new ImportedFile(format, recordsMax)
-  if (format === 'hosts') yield* readHosts(lines, domain, file)
-  else if (format === 'dnsmasq') yield* readDnsmasq(lines, file)
-  else yield* readZoneLines(lines, domain ?? findWindowsZone(lines) ?? origin, file)
-  file.checkErrors()
-  // With `prune`, a file that was cut off by mistake would delete everything.
-  if (file.names.size + file.zones.size + (format === 'hosts' ? file.skippedLines : 0) === 0) {
-    throw invalid(['the file has no records', ...listMessages(file.notes)].join('\n'))
+): Generator<undefined, ImportContent> {
+  const files: ImportedFile[] = []
+  for (const { text, name, origin } of sources) {
+    const content = text.replace(/^\uFEFF/, '')
+    const isJson = /^\s*\{/.test(content)
+    const lines = isJson ? [] : content.split(/\r\n?|\n/, LINES_MAX + 1)
+    if (lines.length > LINES_MAX) throw invalid(`the file has more than ${LINES_MAX} lines`)
+    const format = isHostsFile(lines) ? 'hosts' : isDnsmasqFile(lines) ? 'dnsmasq' : 'zone'
+    const file = new ImportedFile(format, recordsMax, name)
+    file.recordCount = files.at(-1)?.recordCount ?? 0
+    files.push(file)
+    if (format === 'hosts') yield* readHosts(lines, domain, file)
+    else if (format === 'dnsmasq') yield* readDnsmasq(lines, file)
+    else if (isJson) yield* readZoneLines(convertRoute53(content, file), {}, file)
+    else
+      yield* readZoneLines(
+        lines,
+        { stated: domain ?? findWindowsZone(lines), guessed: origin },
+        file,
+      )
   }
-  return file
+  // With `prune`, a file that was cut off by mistake would delete everything.
+  if (files.every(isEmpty)) {
+    checkErrors(files)
+    throw importError(['the file has no records', ...listNotes(files)])
+  }
+  return yield* combineFiles(files)
+}
+
+function isEmpty({ names, zones, format, skippedLines }: ImportedFile): boolean {
+  return names.size + zones.size + (format === 'hosts' ? skippedLines : 0) === 0
+}
+
+/** Returns the origin that a file's name suggests, if the file needs one, and notes that guess. */
+function guessOrigin(
+  lines: readonly string[],
+  origin: string | undefined,
+  file: ImportedFile,
+): string | undefined {
+  if (origin === undefined || NUMERIC_ORIGIN.test(origin)) return undefined
+  const index = lines.findIndex((line) => ORIGIN_OR_RECORD.test(line))
+  if (lines[index]?.startsWith('$') === false && lines[0] !== ALL_RECORDS_HEADER)
+    file.note(index + 1, `the origin is ${origin}, from the file's name; --domain sets another`)
+  return origin
 }
 
 function* readZoneLines(
   lines: readonly string[],
-  origin: string | undefined,
+  origin: Partial<Record<'stated' | 'guessed', string | undefined>>,
   file: ImportedFile,
 ): Generator<undefined, void> {
   const repair = createLineRepair(lines, file)
@@ -68,7 +108,11 @@ function* readZoneLines(
     if (soaLine === undefined && SOA_LINE.test(text)) soaLine = repaired[index]
     yield undefined
   }
-  const apex = /^[\w.-]+\.(?=\s)/.exec(soaLine ?? '')?.[0] ?? origin ?? NO_ORIGIN
+  const apex =
+    /^[\w.-]+\.(?=\s)/.exec(soaLine ?? '')?.[0] ??
+    origin.stated ??
+    guessOrigin(lines, origin.guessed, file) ??
+    NO_ORIGIN
   let generated = 0
   const records: SourceRecord[] = []
   const context: ZoneParseContext = {
@@ -91,6 +135,8 @@ function* readZoneLines(
     for (const record of records.splice(0)) {
       const { line } = record.position
       file.attempt(line, () => addRecord(file, record, lines[line - 1] ?? ''))
+      // All further names would have the same error.
+      if (apex === NO_ORIGIN && toNameText(record.owner).endsWith(NO_ORIGIN)) return
       yield undefined
     }
     if (file.errors.isTruncated) return
@@ -105,12 +151,12 @@ function addRecord(file: ImportedFile, record: SourceRecord, text: string): void
   const name = checkOwnerName(toNameText(record.owner))
   const value = formatRdata(type, record.rdata)
   if (name.endsWith(NO_ORIGIN) || value.includes(NO_ORIGIN)) {
-    throw invalid('a name is relative, but the file has no $ORIGIN: name the domain (--domain)')
+    throw invalid(NEEDS_ORIGIN)
   }
   if (type === TYPE.SOA) {
     // A transfer ends with the SOA again.
     if ((file.zones.get(name)?.soa ?? value) !== value) throw invalid(`${name} has a second SOA`)
-    file.zones.getOrInsert(parseZoneName(name), { soa: value, ttl, line })
+    file.zones.getOrInsert(parseZoneName(name), { soa: value, ttl, file, line })
     return
   }
   checkStorableType(type)

@@ -94,6 +94,14 @@ export class RecordTree {
     return full.length <= NAME_LENGTH_MAX ? full : name
   }
 
+  /** Yields the hosts that one label could mean, in the domains that have short names. */
+  *listHosts(label: string): Generator<string, void> {
+    for (const domain of this.#shortCounts.keys()) {
+      const name = label + (domain ?? '')
+      if (this.#nodes.get(name)?.entry !== undefined) yield name
+    }
+  }
+
   /** Returns a name and the names below it, each before its children. */
   listSubtree(name: string, isLeftOut?: (node: NameNode) => boolean): readonly NameNode[] {
     const top = this.#nodes.get(name)

@@ -1,0 +1,9 @@
+/** Something that a change of records has done, and that its author may not expect. */
+export interface ChangeWarning {
+  readonly code: 'ambiguous_label' | 'special_short_name' | 'reverse_dropped' | 'leaves_transfer'
+  /** The label, name or zone that the warning is about. */
+  readonly name: string
+  /** The other hosts, the full name, the new address or the transferred zone. */
+  readonly others: readonly string[]
+  readonly message: string
+}

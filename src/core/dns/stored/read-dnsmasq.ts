@@ -67,7 +67,7 @@ export function* readDnsmasq(
       if (key === undefined) throw invalid('this is not a directive of dnsmasq')
       const isRecord = RECORD_KEY.test(key)
       if (isRecord && text.length > LINE_LENGTH_MAX) throw invalid('the line is too long')
-      const fields = splitFields(text.slice(start.length, LINE_LENGTH_MAX))
+      const fields = splitFields(text.slice(start.length, LINE_LENGTH_MAX), key === 'txt-record')
       const records = isRecord ? toRecords(key, fields) : []
       for (const { isReverse, ...record } of records) {
         const isFirst = isReverse === true && !claimed.has(record.value)
@@ -93,20 +93,20 @@ export function* readDnsmasq(
 }
 
 /** Splits a directive's value at its commas, and removes its quotes and its comment. */
-function splitFields(value: string): readonly string[] {
+function splitFields(value: string, isText: boolean): readonly string[] {
   const fields = ['']
   for (const [token] of value.matchAll(TOKEN)) {
     if (token === ',') fields.push('')
     else if (token.length === 1 || token.startsWith('"')) fields[fields.length - 1] += token
   }
-  // Spaces inside quotes stay.
-  return fields.map((field) =>
-    field
-      .trim()
-      .replaceAll(QUOTED, (_, text: string) =>
-        text.replaceAll(/\\(.)/g, (_escape, letter: string) => ESCAPES[letter] ?? letter),
-      ),
-  )
+  // Spaces stay inside quotes, and around the commas between the strings of a text.
+  return fields.map((field, i) => {
+    const rest = isText && i > 1 ? field : field.trimStart()
+    const text = isText && i > 0 && i < fields.length - 1 ? rest : rest.trimEnd()
+    return text.replaceAll(QUOTED, (_, quoted: string) =>
+      quoted.replaceAll(/\\(.)/g, (_escape, letter: string) => ESCAPES[letter] ?? letter),
+    )
+  })
 }
 
 /** Returns none for a line whose records depend on dnsmasq's settings or on its host. */

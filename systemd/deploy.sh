@@ -129,6 +129,8 @@ check_back() { output=$(sh -c "$(cat)" $lib.old/check-settings.sh 2>&1) || fail 
 # Prints the number of lines of the export, the first of which is its header.
 count_records() { output=$($lib/cairn record export 2>&1) || fail "$output"; emit "$output" | wc -l; }
 
+zone_keys() { $lib/cairn zone key list -o json; }
+
 members() { $lib/cairn cluster status -o json || true; }
 
 add_etcd() {
@@ -305,7 +307,7 @@ what=$1
 shift
 case "$what" in
 look | lock | put | check_back | members | add_etcd | follow | exchange) "$what" "$@" ;;
-found | token | join | trust_ca | finish_ca | add_keepalived | float | count_records) "$what" "$@" ;;
+found | token | join | trust_ca | finish_ca | add_keepalived | float | count_records | zone_keys) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;
 *) fail "unknown action: $what" ;;

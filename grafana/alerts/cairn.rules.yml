@@ -843,6 +843,14 @@ groups:
           summary: >-
             The zone {{ $labels.subject }} has changed without a higher serial.
           runbook_url: docs/operations/alerts.md#cairnzoneserialunchanged
+      - alert: CairnSecondaryDiffers
+        expr: max by (job, subject) (cairn_server_problems{problem="secondary_differs"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A secondary does not follow the zone {{ $labels.subject }}.
+          runbook_url: docs/operations/alerts.md#cairnsecondarydiffers
       - alert: CairnSecondaryRejected
         expr: max by (job, subject) (cairn_server_problems{problem="secondary_rejected"}) > 0
         for: 5m

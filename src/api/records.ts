@@ -1,4 +1,5 @@
 import type { ChangeWarning } from '../core/dns/stored/change-warning.ts'
+import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 
 /** The records of one type at one name. */
 export interface RecordSetJson {
@@ -119,6 +120,8 @@ export interface ZoneJson {
   readonly soa: string | null
   /** Empty for a zone file. */
   readonly nameServers: readonly string[]
+  /** What each server in `dns.secondaries` last served. Only administrators see it. */
+  readonly secondaries?: readonly Pick<SecondarySerial, 'secondary' | 'state' | 'serial'>[]
 }
 
 export interface ZoneListResponse {
@@ -137,6 +140,9 @@ export interface ZoneKeyJson {
   readonly mayTransfer: boolean
   /** True if the key does not work, because `dns.tsig_keys` has the same name. */
   readonly isHidden: boolean
+  readonly algorithm?: string
+  /** The oldest release that can use the key, unless that is 0.9.0. */
+  readonly minVersion?: string
 }
 
 export interface ZoneKeyListResponse {

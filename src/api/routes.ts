@@ -37,6 +37,7 @@ export interface ApiResponses {
   'DELETE /zone': records.RecordChangeResponse
   'GET /zone/keys': records.ZoneKeyListResponse
   'POST /zone/key': records.NewZoneKeyResponse
+  'PUT /zone/key': records.ZoneKeyRemovalResponse
   'DELETE /zone/key': records.ZoneKeyRemovalResponse
   'GET /series': overview.SeriesResponse
   'GET /me': admin.Me

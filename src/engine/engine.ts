@@ -387,6 +387,7 @@ export function createEngine(
       cluster,
       namespaces,
       configs,
+      featureGate,
       isClustered: features !== undefined,
     },
     settings,

@@ -23,6 +23,7 @@ import type { NamespaceInfo } from '../core/registry/namespaces.ts'
 import type { ServiceRef, Snapshot } from '../core/registry/state.ts'
 import type { WebhookTransport } from '../core/notify/webhook.ts'
 import type { Metadata } from '../core/registry/instance.ts'
+import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
 export interface EngineClock {
@@ -428,6 +429,7 @@ export interface EnginePorts {
   readonly onRecordsServed?: ((entries: readonly DnsEntry[]) => void) | undefined
   /** Receives the stored zones and keys after they change, and the tree that DNS then serves. */
   readonly onUpdateAccess?: ((access: UpdateAccess, tree: RecordTree) => void) | undefined
+  readonly listSecondaries?: (() => readonly SecondarySerial[]) | undefined
   readonly telemetry: Telemetry
   readonly store: DurableStore
   readonly copy: EphemeralStore

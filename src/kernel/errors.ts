@@ -66,6 +66,9 @@ export class CapacityError extends CairnError {
   }
 }
 
+/** The disk or etcd is full. Unlike other causes of `unavailable`, this one does not pass. */
+export class StoreFullError extends CairnError {}
+
 /** A violated invariant. It is never caught, so the process or worker exits. */
 export class InvariantError extends Error {
   constructor(message: string) {

@@ -17,7 +17,15 @@ export function md5(text: string): string {
 
 /** Returns the HMAC-SHA-256 (RFC 2104) of the concatenated parts. */
 export function hmacSha256(key: Uint8Array, parts: readonly (string | Uint8Array)[]): Uint8Array {
-  const hmac = createHmac('sha256', key)
+  return computeHmac('sha256', key, parts)
+}
+
+export function computeHmac(
+  algorithm: string,
+  key: Uint8Array,
+  parts: readonly (string | Uint8Array)[],
+): Uint8Array {
+  const hmac = createHmac(algorithm, key)
   for (const part of parts) hmac.update(part)
   return hmac.digest()
 }

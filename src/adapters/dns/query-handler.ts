@@ -1,5 +1,5 @@
 import type { NameCounter } from '../../core/dns/top-names/name-counter.ts'
-import { LIMITED, UPDATE, type Responder } from '../../core/dns/answer/responder.ts'
+import { WITHHELD, LIMITED, UPDATE, type Responder } from '../../core/dns/answer/responder.ts'
 import type { Proto } from '../../core/dns/counters.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
 import { EDE } from '../../core/dns/protocol.ts'
@@ -108,6 +108,7 @@ export class QueryHandler {
     const result = responder.respond(packet, base, length, start)
     this.isUpdate = result === UPDATE
     if (this.isUpdate) return DEFERRED
+    if (result === WITHHELD) return 0
     if (forwarding !== undefined) {
       if (forwarding.isPending) return DEFERRED
       // A popular name may be due for prefetch even if no response is sent.

@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { StoreFullError, CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { revision as toRevision, type Revision } from '../../core/store/ids.ts'
 import type { StorePosition, SyncScope, StoreEvent, StorePage } from '../../core/store/events.ts'
@@ -283,7 +283,8 @@ export class EtcdStore implements DurableStore, Disposable {
     }
     if (code !== 'unavailable') throw error
     const reason = `${WRITE_REFUSED} (${message})`
-    throw new CairnError('unavailable', reason, { cause: error, reason: 'write_refused' })
+    const Failure = isEtcdFull(error) ? StoreFullError : CairnError
+    throw new Failure('unavailable', reason, { cause: error, reason: 'write_refused' })
   }
 
   /**

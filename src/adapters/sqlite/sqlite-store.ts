@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { StoreFullError, CairnError } from '../../kernel/errors.ts'
 import { revision, storeId, type Revision } from '../../core/store/ids.ts'
 import type { StorePosition, SyncScope, StoreEvent, StorePage } from '../../core/store/events.ts'
 import {
@@ -156,7 +156,9 @@ export class SqliteStore implements DurableStore, AsyncDisposable {
     this.#pending.delete(write.id)
     if (written === 'conflict') return result.resolve('conflict')
     if (written === 'full') {
-      return result.reject(new CairnError('unavailable', 'the disk is full: nothing was written'))
+      return result.reject(
+        new StoreFullError('unavailable', 'the disk is full: nothing was written'),
+      )
     }
     const committed = revision(written)
     this.#feed.publish(write.id, { kind: 'change', revision: committed, changes: write.changes })

@@ -28,6 +28,7 @@ const REQUIRED_FIELDS = {
   'DELETE /zone': 'changed',
   'GET /zone/keys': 'keys',
   'POST /zone/key': 'secret',
+  'PUT /zone/key': 'changed',
   'DELETE /zone/key': 'changed',
   'GET /me': 'namespaces',
   'GET /overview': 'needs',

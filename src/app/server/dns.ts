@@ -144,9 +144,13 @@ export class DnsSubsystem {
   }
 
   /** What the engine needs to serve and transfer stored records. */
-  get recordPorts(): Pick<EnginePorts, 'zoneTable' | 'onRecordsServed' | 'onUpdateAccess'> {
+  get recordPorts(): Pick<
+    EnginePorts,
+    'zoneTable' | 'onRecordsServed' | 'onUpdateAccess' | 'listSecondaries'
+  > {
     return {
       zoneTable: this.#table,
+      listSecondaries: () => this.zoneDelivery.secondaries,
       onRecordsServed: (entries) => this.#transfers?.changeStored(entries),
       onUpdateAccess: (access, tree) => {
         const keys = access.keys.filter(({ transferZones }) => transferZones.length > 0)
@@ -258,8 +262,8 @@ export class DnsSubsystem {
   }
 
   get zoneDelivery(): ZoneDelivery {
-    const { stuckZones = [], rejections = [] } = this.#transfers ?? {}
-    return { signatures: this.#zones.signatures, stuckZones, rejections }
+    const { stuckZones = [], rejections = [], secondaries = [] } = this.#transfers ?? {}
+    return { signatures: this.#zones.signatures, stuckZones, rejections, secondaries }
   }
 
   read(): DnsStats {

@@ -1,8 +1,10 @@
 import { hasInvalidUtf8 } from './utf8-check.ts'
-import { readKeyName, readSecret } from './sections/dns/transfer.ts'
+import { SECRET_MIN, readKeyName } from './sections/dns/transfer.ts'
 import type { Settings } from './settings.ts'
 import type { SettingsError } from './toml.ts'
-import { errorMessage } from '../../kernel/errors.ts'
+import { invalid, errorMessage } from '../../kernel/errors.ts'
+import { parseTsigSecret, readBindKeys } from '../../core/dns/transfer/tsig-secret.ts'
+import { tryParse } from '../../kernel/try-parse.ts'
 
 export interface TsigKeysResult {
   readonly settings: Settings
@@ -31,8 +33,8 @@ export function addKeyFile(
 }
 
 /**
- * Parses the TSIG key file. Each line has a name and a secret, and `#` starts a comment. Error
- * messages never include any part of a secret.
+ * Parses the TSIG key file. It has BIND's `key` statements, or lines with a name and a secret, in
+ * which `#` starts a comment. Error messages never include any part of a secret.
  */
 function readKeys(
   path: string,
@@ -40,13 +42,29 @@ function readKeys(
   keys: Map<string, string>,
   errors: SettingsError[],
 ): void {
-  const lines = readKeyFile(path, readFile, errors).split('\n')
+  const text = readKeyFile(path, readFile, errors)
+  const statements = readBindKeys(text)
+  for (const { name, secret } of statements) {
+    try {
+      const key = readKeyName(name)
+      if (key === undefined || keys.has(key)) throw invalid('its name is invalid or taken')
+      parseTsigSecret(secret, SECRET_MIN)
+      keys.set(key, secret)
+    } catch (error) {
+      errors.push({ where: path, what: `the key "${name}": ${errorMessage(error)}` })
+    }
+  }
+  const lines = statements.length === 0 ? text.split('\n') : []
   for (const [i, line] of lines.entries()) {
     const [name = '', secret = '', ...rest] = line.replace(/#.*/, '').trim().split(/\s+/)
     if (name === '') continue
     const key = hasInvalidUtf8(name) ? undefined : readKeyName(name)
     const where = `${path}:${i + 1}:1`
-    if (key === undefined || readSecret(secret) === undefined || rest.length > 0) {
+    if (
+      key === undefined ||
+      !tryParse(() => parseTsigSecret(secret, SECRET_MIN)) ||
+      rest.length > 0
+    ) {
       errors.push({ where, what: 'expected a key name and a base64 secret' })
     } else if (keys.has(key)) {
       errors.push({ where, what: `the key "${key}" appears twice` })

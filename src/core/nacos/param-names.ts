@@ -163,6 +163,7 @@ type CheckParam =
   | 'check'
   | 'dryRun'
   | 'files'
+  | 'secret'
   | 'pending'
   | 'pendingIfChecked'
   | 'owner'
@@ -339,6 +340,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   md5: DETAIL,
   content: BY_SETTING,
   files: BY_SETTING,
+  secret: 1_024,
   appName: 128,
   src_user: 256,
   config_tags: DETAIL,

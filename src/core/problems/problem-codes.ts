@@ -1,7 +1,7 @@
 /** Joins the tables in `kinds`, which declare every problem that Cairn reports. */
 import { CLUSTER_PROBLEMS, type ClusterProblemFacts } from './kinds/cluster.ts'
-import type { ProblemTable } from './kinds/problem-kind.ts'
-import { type ServerProblemFacts, SERVER_PROBLEMS, type ServerProblemCode } from './kinds/server.ts'
+import type { ServerProblemFacts, ProblemTable } from './kinds/problem-kind.ts'
+import { SERVER_PROBLEMS, type ServerProblemCode } from './kinds/server.ts'
 import { SERVICE_PROBLEMS, type ServiceProblemFacts } from './kinds/service.ts'
 
 export interface ProblemFacts

@@ -1,12 +1,8 @@
 /** Decides what is wrong with one server. Members send the result to each other. */
 import { asStrings, asObjects, asString } from '../../kernel/json.ts'
 import { isServerProblemCode } from './problem-codes.ts'
-import {
-  type ServerProblemFacts,
-  CRASH_WINDOW_MS,
-  NO_SERVER_IN_FILE,
-  type ServerProblemCode,
-} from './kinds/server.ts'
+import { CRASH_WINDOW_MS, NO_SERVER_IN_FILE, type ServerProblemCode } from './kinds/server.ts'
+import type { ServerProblemFacts } from './kinds/problem-kind.ts'
 
 /** A problem of one server, without its wording. */
 export interface ServerFault extends ServerProblemFacts {
@@ -107,9 +103,12 @@ export function findUpstreamFaults({
 
 /** Parses another member's faults, and skips the codes of later releases. */
 export function parseServerFaults(value: unknown): readonly ServerFault[] {
-  return asObjects<ServerFault>(value).flatMap(({ code, subject, detail, loopedDomains }) => {
-    if (typeof code !== 'string' || !isServerProblemCode(code)) return []
-    const fault = serverFault(code, asString(subject), asString(detail))
-    return [loopedDomains ? { ...fault, loopedDomains: asStrings(loopedDomains) } : fault]
-  })
+  return asObjects<ServerFault>(value).flatMap(
+    ({ code, subject, detail, loopedDomains, neededSerial }) => {
+      if (typeof code !== 'string' || !isServerProblemCode(code)) return []
+      const fault = serverFault(code, asString(subject), asString(detail))
+      if (typeof neededSerial === 'number') return [{ ...fault, neededSerial }]
+      return [loopedDomains ? { ...fault, loopedDomains: asStrings(loopedDomains) } : fault]
+    },
+  )
 }

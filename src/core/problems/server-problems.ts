@@ -16,6 +16,7 @@ export function findServerProblems(servers: readonly ServerFacts[]): readonly Pr
       subjects: fault.subject === '' ? [] : [fault.subject],
       detail: fault.detail || undefined,
       loopedDomains: fault.loopedDomains,
+      neededSerial: fault.neededSerial,
     }),
   )
 }

@@ -17,12 +17,14 @@ export const LEVELS = {
   V0_8: 6,
   /** Members understand that a peer gives up its services for a time, and serve stored records. */
   V0_9: 7,
+  /** Members use zone keys of any algorithm and length. */
+  V0_10: 8,
 } as const
 
 export type Release = keyof typeof LEVELS
 export type FeatureLevel = (typeof LEVELS)[Release]
 
 /** The level that this version announces. */
-export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_9
+export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_10
 /** The level of the oldest release that can share a cluster with this one (`upgrade-path.ts`). */
 export const PREVIOUS_LEVEL: FeatureLevel = LEVELS.V0_9

@@ -41,6 +41,7 @@ import type { HostRules } from '../naming/host-rules.ts'
 import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {
@@ -87,6 +88,7 @@ interface QuerySources {
   readonly audit: Audit
   readonly anonymousAccess: AnonymousAccess
   readonly isClustered: boolean
+  readonly featureGate: FeatureGate | undefined
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined
 }

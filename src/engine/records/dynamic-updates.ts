@@ -7,6 +7,7 @@ import type { RecordTree } from '../../core/dns/stored/record-tree.ts'
 import { parseRecordType } from '../../core/dns/stored/values.ts'
 import type { ZoneKey } from '../../core/dns/stored/zone-keys.ts'
 import {
+  TRY_AGAIN,
   UpdateError,
   type SignedUpdate,
   type UpdateOutcome,
@@ -15,7 +16,13 @@ import {
 import { planUpdate } from '../../core/dns/update/plan-update.ts'
 import { readUpdate } from '../../core/dns/update/read-update.ts'
 import { ReplayMemory } from '../../core/dns/update/replay-memory.ts'
-import { CapacityError, errorMessage, hasCode, InvariantError } from '../../kernel/errors.ts'
+import {
+  StoreFullError,
+  CapacityError,
+  errorMessage,
+  hasCode,
+  InvariantError,
+} from '../../kernel/errors.ts'
 import { verifiedGrant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { ContentionError } from '../store/store-client.ts'
@@ -67,7 +74,8 @@ export class DynamicUpdates {
   async apply(update: SignedUpdate, waitedMs: number): Promise<UpdateOutcome> {
     const { clock } = this.#deps
     const same = this.#pending.get(update.signature)
-    const rcode = same === undefined ? this.#answered.find(update) : (await same).rcode
+    const rcode =
+      same === undefined ? this.#answered.find(update, clock.wall() / 1_000) : (await same).rcode
     if (rcode !== undefined) return { rcode, result: 'repeated' }
     const receivedAt = clock.now() - waitedMs
     const { promise, resolve } = Promise.withResolvers<UpdateOutcome>()
@@ -107,7 +115,7 @@ export class DynamicUpdates {
       return { rcode: RCODE.NOERROR, result: 'accepted' }
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      const outcome = outcomeOf(error)
+      const outcome = outcomeOf(error, update)
       const rejection = { ...update, reason: errorMessage(error) }
       if (outcome.result === 'unmet') rejections.clear(update.key)
       else if (outcome.result === 'refused') rejections.record(rejection)
@@ -154,12 +162,19 @@ export class DynamicUpdates {
   }
 }
 
-function outcomeOf(error: unknown): UpdateOutcome {
+function outcomeOf(error: unknown, { isUdp }: SignedUpdate): UpdateOutcome {
   if (error instanceof UpdateError) {
     return { rcode: error.rcode, result: UNMET.has(error.rcode) ? 'unmet' : 'refused' }
   }
   const isTemporary = error instanceof ContentionError || error instanceof CapacityError
   const codes = ['invalid_argument', 'permission_denied', 'conflict', 'too_large'] as const
   if (!isTemporary && hasCode(error, ...codes)) return { rcode: RCODE.REFUSED, result: 'refused' }
-  return { rcode: RCODE.SERVFAIL, result: hasCode(error, 'late') ? 'dropped' : 'failed' }
+  // After a timeout, the update may have been stored. No retry helps while the store is full.
+  const mayRetry =
+    error instanceof ContentionError ||
+    (hasCode(error, 'late', 'overloaded', 'unavailable') && !(error instanceof StoreFullError))
+  return {
+    rcode: isUdp && mayRetry ? TRY_AGAIN : RCODE.SERVFAIL,
+    result: hasCode(error, 'late') ? 'dropped' : 'failed',
+  }
 }

@@ -20,7 +20,7 @@ import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { AdminAction, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { EngineClock } from '../ports.ts'
+import type { EnginePorts, EngineClock } from '../ports.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import { watchChange, type ChangeHints } from './change-hints.ts'
 import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
@@ -30,9 +30,13 @@ import type { RecordWriter } from './record-writer.ts'
 import { runSliced } from './run-sliced.ts'
 import type { ZoneKeys } from './zone-keys.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
+import { warnOfTransfers } from './transfer-warnings.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
+const OWNED_LEASES =
+  'gets dynamic updates, but the names in this file keep their owner, whose next import ' +
+  'resets or prunes them; leave leases out of the file, or omit --owner'
 
 export interface RecordOutcome {
   /** The first changes, starting with those of zones. */
@@ -78,11 +82,11 @@ interface PlanHooks {
   readonly checkName?: (draft: RecordDraft, name: string) => void
 }
 
-interface RecordChangesDeps {
+interface RecordChangesDeps extends Pick<EnginePorts, 'listSecondaries'> {
   readonly store: RecordStore
   readonly writer: RecordWriter
   readonly lock: RecordLock
-  readonly keys: Pick<ZoneKeys, 'leaveZone'>
+  readonly keys: Pick<ZoneKeys, 'leaveZone' | 'hasKeyFor'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   readonly recordsMax: number
@@ -232,7 +236,7 @@ export class RecordChanges {
     grant: Grant<WriteRecords>,
     request: ImportInput & ImportOptions & DryRun,
   ): Promise<ImportOutcome> {
-    const { store, recordsMax } = this.#deps
+    const { store, keys, recordsMax } = this.#deps
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
     let imported: ReadonlySet<string> = new Set()
@@ -240,6 +244,9 @@ export class RecordChanges {
       const content = yield* readImport(request, recordsMax)
       const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin }
       const draft = yield* planImport(store.tree, content, request, context)
+      for (const [apex, { file, line }] of request.owner === undefined ? [] : content.zones) {
+        if (keys.hasKeyFor(apex) || file.hasLeases) file.note(line, `${apex} ${OWNED_LEASES}`)
+      }
       const { files } = content
       const skippedLines = files.reduce((sum, file) => sum + file.skippedLines, 0)
       facts = { format: files[0]?.format ?? 'zone', skippedLines, notes: listNotes(files) }
@@ -269,7 +276,7 @@ export class RecordChanges {
     lock.check(grant)
     const draft = isDryRun === true ? decide() : await writer.write(grant, decide, options)
     if (isDryRun === true) writer.check(grant, draft)
-    return runSliced(clock, summarize(draft, []))
+    return runSliced(clock, summarize(this.#deps, draft, []))
   }
 
   /** A plan takes much memory, so a member makes one at a time. */
@@ -291,7 +298,7 @@ export class RecordChanges {
       const draft = await runSliced(clock, plan)
       writer.check(grant, draft)
       const steps: PlanStep[] = []
-      const outcome = await runSliced(clock, summarize(draft, steps))
+      const outcome = await runSliced(clock, summarize(this.#deps, draft, steps))
       if (isDryRun === true) return outcome
       await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
       return outcome
@@ -302,7 +309,11 @@ export class RecordChanges {
 }
 
 /** Describes a draft, and appends its steps to `steps`. */
-function* summarize(draft: RecordDraft, steps: PlanStep[]): Generator<undefined, RecordOutcome> {
+function* summarize(
+  { listSecondaries }: RecordChangesDeps,
+  draft: RecordDraft,
+  steps: PlanStep[],
+): Generator<undefined, RecordOutcome> {
   const changes = Array.from(draft.zones, ([apex, zone]) => describeZoneChange(apex, zone))
   const counts = { added: 0, changed: 0, removed: 0 }
   for (const step of listSteps(draft)) {
@@ -314,5 +325,6 @@ function* summarize(draft: RecordDraft, steps: PlanStep[]): Generator<undefined,
     }
     yield undefined
   }
-  return { changes, counts }
+  if (draft.zones.size === 0) return { changes, counts }
+  return { changes, counts, warnings: warnOfTransfers(draft, listSecondaries?.()) }
 }

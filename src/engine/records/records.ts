@@ -18,6 +18,8 @@ import { RecordWriter } from './record-writer.ts'
 import { UpdateRejections } from './update-rejections.ts'
 import { ZoneKeys } from './zone-keys.ts'
 import { ZoneUpkeep } from './zone-upkeep.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
+import type { SecondarySerial } from '../../core/dns/transfer/secondary-serial.ts'
 
 /** How often records that did not fit in the DNS table are compiled again. */
 const RETRY_MS = millis(10_000)
@@ -35,7 +37,8 @@ export interface RecordSettings {
 interface RecordsDeps
   extends
     Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'>,
-    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess'> {
+    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess' | 'listSecondaries'> {
+  readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
   readonly stalls: StallDetector
   readonly durable: StoreClient
   readonly audit: Audit
@@ -91,6 +94,10 @@ export class Records implements Disposable {
         if (store.table?.failure !== undefined && store.table.isIdle) store.compileAll()
       })
     return store.start()
+  }
+
+  get secondaries(): readonly SecondarySerial[] {
+    return this.#deps.listSecondaries?.() ?? []
   }
 
   *listFaults(): Iterable<ServerFault> {

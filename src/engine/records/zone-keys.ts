@@ -1,8 +1,10 @@
 import { nameKey, parseName } from '../../core/dns/name.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
-import { DNS_PREFIX, toEntryChange } from '../../core/dns/stored/storage-format.ts'
+import { isSameEntry, DNS_PREFIX, toEntryChange } from '../../core/dns/stored/storage-format.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
 import {
+  isGeneratedForm,
+  parseKeySecret,
   checkKeyPatterns,
   KEY_PREFIX,
   readZoneKey,
@@ -16,6 +18,8 @@ import type { Grant } from '../auth/authorizer.ts'
 import { authorOf, type StoreClient } from '../store/store-client.ts'
 import type { RecordLock } from './record-lock.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
+import { LEVELS } from '../../core/registry/features.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
 
 /** Every DNS thread gets all keys after each change. */
 const KEYS_MAX = 1_000
@@ -24,6 +28,8 @@ export interface ListedKey extends Omit<ZoneKey, 'secret'> {
   readonly name: string
   /** True if a key of `dns.tsig_keys` has the same name, and takes this key's place. */
   readonly isHidden: boolean
+  readonly algorithm: string
+  readonly minVersion?: string
 }
 
 interface ZoneKeysDeps {
@@ -31,6 +37,7 @@ interface ZoneKeysDeps {
   readonly lock: RecordLock
   readonly durable: Pick<StoreClient, 'addConsumer'>
   readonly audit: Pick<Audit, 'write'>
+  readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
   /** The names in `dns.tsig_keys`, each with a final dot. */
   readonly transferKeys?: readonly string[] | undefined
 }
@@ -67,7 +74,7 @@ export class ZoneKeys {
     const { store } = this.#deps
     const keys = Array.from(this.#keys, ([name, { secret, zones, mayTransfer }]) => {
       const transferred = mayTransfer ? zones.filter((zone) => store.isServed(zone)) : []
-      const wire = { name: parseName(name), secret: Uint8Array.fromBase64(secret) }
+      const wire = { name: parseName(name), ...parseKeySecret(secret) }
       return { ...wire, transferZones: transferred.map(toNameKey) }
     })
     return { zones: new Set(store.tree.zones.keys().map(toNameKey)), keys }
@@ -77,30 +84,61 @@ export class ZoneKeys {
     return this.#keys.get(name)
   }
 
+  hasKeyFor(apex: string): boolean {
+    return this.#keys.values().some(({ zones }) => zones.includes(apex))
+  }
+
   list(_grant: Grant<AdminAction>): readonly ListedKey[] {
-    const keys = Array.from(this.#keys, ([name, { zones, names, types, mayTransfer }]) => {
-      return { name, zones, names, types, mayTransfer, isHidden: this.#isTransferKey(name) }
+    const keys = Array.from(this.#keys, ([name, { secret, zones, names, types, mayTransfer }]) => {
+      return {
+        name,
+        zones,
+        names,
+        types,
+        mayTransfer,
+        isHidden: this.#isTransferKey(name),
+        algorithm: `hmac-${parseKeySecret(secret).hash}`,
+        ...(!isGeneratedForm(secret) && { minVersion: '0.10.0' }),
+      }
     })
     return keys.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  async add(grant: Grant<AdminAction>, name: string, key: ZoneKey): Promise<void> {
-    const { store, lock } = this.#deps
+  /** Returns false if the key exists with the same secret and limits. */
+  async add(grant: Grant<AdminAction>, name: string, key: ZoneKey): Promise<boolean> {
+    const { featureGate, lock } = this.#deps
     checkKeyPatterns(key)
+    if (!isGeneratedForm(key.secret))
+      featureGate?.checkOperation('add a key of this algorithm or length', LEVELS.V0_10)
     if (this.#isTransferKey(name)) {
       const message = `dns.tsig_keys has a key named ${name}: choose another name`
       throw new CairnError('conflict', message, { reason: 'key_in_settings', values: [name] })
     }
-    await this.#write(grant, 'zone_key_added', name, (before) => {
+    return await this.#write(grant, 'zone_key_added', name, (before) => {
       lock.checkKeys()
-      const missing = key.zones.find((zone) => !isComplete(store.tree.zones.get(zone)))
-      if (missing !== undefined) throw zoneNotFound(missing)
+      this.#checkZones(key)
+      if (before !== undefined && isSameEntry(before, { ...before, ...key })) return before
       if (before !== undefined) {
         const message = `the key ${name} exists, and keeps its secret`
         throw new CairnError('already_exists', message, { reason: 'key_exists', values: [name] })
       }
       if (this.size >= KEYS_MAX) throw new CapacityError(`the limit of ${KEYS_MAX} keys is reached`)
       return key
+    })
+  }
+
+  /** Replaces the given limits of a key, and keeps its secret. Returns false if it had them. */
+  setLimits(
+    grant: Grant<AdminAction>,
+    name: string,
+    limits: Partial<Omit<ZoneKey, 'secret'>>,
+  ): Promise<boolean> {
+    return this.#write(grant, 'zone_key_changed', name, (before) => {
+      if (before === undefined) throw new CairnError('not_found', `the key ${name} does not exist`)
+      const after = { ...before, ...limits }
+      checkKeyPatterns(after)
+      this.#checkZones(after)
+      return isSameEntry(before, after) ? before : after
     })
   }
 
@@ -140,6 +178,11 @@ export class ZoneKeys {
     })
     await store.whenCompiled()
     return outcome === 'done'
+  }
+
+  #checkZones({ zones }: ZoneKey): void {
+    const missing = zones.find((zone) => !isComplete(this.#deps.store.tree.zones.get(zone)))
+    if (missing !== undefined) throw zoneNotFound(missing)
   }
 
   #isTransferKey(name: string): boolean {

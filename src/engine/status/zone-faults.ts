@@ -3,6 +3,8 @@ import type { SecondaryRequest } from '../../core/dns/transfer/secondary-request
 import type { StuckZone } from '../../core/dns/transfer/zones.ts'
 import type { SignatureExpiry } from '../../core/dns/zone-file/signature-expiry.ts'
 import { formatIsoTime } from '../../core/notify/message-text.ts'
+import type { SecondarySerial } from '../../core/dns/transfer/secondary-serial.ts'
+import { nextSerial } from '../../core/dns/stored/draft.ts'
 
 /** Maximum number of zones that are reported for one cause. */
 const ZONES_MAX = 20
@@ -12,6 +14,7 @@ export interface ZoneDelivery {
   readonly signatures: ReadonlyMap<string, SignatureExpiry>
   readonly stuckZones: readonly StuckZone[]
   readonly rejections: readonly SecondaryRequest[]
+  readonly secondaries: readonly SecondarySerial[]
 }
 
 export function* findZoneFaults(facts: ZoneDelivery, wall: number): Iterable<ServerFault> {
@@ -20,6 +23,19 @@ export function* findZoneFaults(facts: ZoneDelivery, wall: number): Iterable<Ser
     yield serverFault('zone_serial_unchanged', zone, String(serial))
   for (const { secondary, zone, rejection } of facts.rejections)
     yield serverFault('secondary_rejected', secondary, `${zone} (${rejection})`)
+  const differing = Map.groupBy(
+    facts.secondaries.filter(({ isLasting }) => isLasting),
+    ({ zone }) => zone,
+  )
+  for (const [zone, all] of differing.entries().take(ZONES_MAX)) yield toSerialFault(zone, all)
+}
+
+function toSerialFault(zone: string, all: readonly SecondarySerial[]): ServerFault {
+  const own = all[0]?.ownSerial ?? 0
+  const serials = all.map(({ secondary, serial }) => `${serial} at ${secondary}`)
+  const fault = serverFault('secondary_differs', zone, [...serials, `${own} at Cairn`].join(', '))
+  const neededSerial = nextSerial(own, ...all.map(({ serial }) => serial))
+  return neededSerial === nextSerial(own) ? fault : { ...fault, neededSerial }
 }
 
 export function findSignatureFaults(

@@ -273,4 +273,8 @@ test('a stored record is served, and why names it', async () => {
   expect(stdout).toContain('Source: the stored record printer.')
   const { stderr } = await runCairn(['history', 'printer', `--server=${server().url}`])
   expect(stderr).toContain('run cairn record history printer')
+  const backup = `${server().folder}/records.backup`
+  await runCairn(['backup', backup, `--server=${server().url}`])
+  const saved = await runCairn(['record', 'export', '--from-backup', backup])
+  expect(saved.stdout).toContain('10.9.0.5 ; cairn: reverse')
 })

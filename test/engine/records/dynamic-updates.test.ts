@@ -3,7 +3,7 @@ import { TRANSFER } from '../../../src/core/dns/answer/responder.ts'
 import { parseName } from '../../../src/core/dns/name.ts'
 import { KEY_PREFIX, listRevivedKeys } from '../../../src/core/dns/stored/zone-keys.ts'
 import { ReplayMemory } from '../../../src/core/dns/update/replay-memory.ts'
-import { CairnError } from '../../../src/kernel/errors.ts'
+import { StoreFullError, CairnError } from '../../../src/kernel/errors.ts'
 import { query } from '../../core/dns/answer/fixture.ts'
 import { encodeUpdate, sign, type TestKey } from '../../support/update-client.ts'
 import { ADMIN, SECRET, UpdateSite } from './update-site.ts'
@@ -155,13 +155,14 @@ test("the replay memory forgets expired signatures, and then the busiest key's",
   const memory = new ReplayMemory(3)
   const all = ['a', 'b', 'b', 'b'].map((key, i) => ({ key, signature: `${i}`, validUntil: 300 }))
   for (const each of all) memory.add(each, 0, 0)
-  expect(all.map((each) => memory.find(each))).toEqual([0, undefined, 0, 0])
+  expect(all.map((each) => memory.find(each, 0))).toEqual([0, undefined, 0, 0])
   memory.add({ key: 'c', signature: '', validUntil: 600 }, 0, 306)
-  expect(all.flatMap((each) => memory.find(each) ?? [])).toEqual([])
+  expect(all.flatMap((each) => memory.find(each, 0) ?? [])).toEqual([])
 })
 
-test('an update that has waited, or follows a stall, is never applied', async () => {
+test('an update that has waited, or follows a stall, is final over TCP', async () => {
   const member = await UpdateSite.start()
+  member.dns.responder.client.isTcp = true
   const late = encodeUpdate('lan', [ADD], member.key())
   expect(await member.site.settle(member.submit(late, 2_600))).toBe('SERVFAIL')
   expect(await member.send(late)).toBe('SERVFAIL')
@@ -173,14 +174,14 @@ test('an update that has waited, or follows a stall, is never applied', async ()
   expect(await member.update(ADD)).toBe('NOERROR')
 })
 
-test('a failure of the store is SERVFAIL, and no fault of the key', async () => {
+test('a full store is SERVFAIL, and no fault of the key', async () => {
   const member = await UpdateSite.start()
-  member.site.fixture.store.fault = new CairnError('unavailable', 'no quorum')
+  member.site.fixture.store.fault = new StoreFullError('unavailable', 'full')
   for (let i = 0; i < 3; i++) {
     expect(await member.update(ADD)).toBe('SERVFAIL')
     member.clock.pass(5_000)
   }
-  expect([member.reasons, member.site.faults]).toEqual([['no quorum'], []])
+  expect([member.reasons, member.site.faults]).toEqual([['full'], []])
 })
 
 test('a key that keeps being rejected, even in queries, is a fault until it works', async () => {
@@ -219,7 +220,7 @@ test("a key holder's flood takes half the places, and turns with timers and othe
   expect(await member.site.settle(other)).toBe('NOERROR')
   expect(member.site.serialOf('lan.')).toBeLessThan(6)
   const codes = await member.site.settle(Promise.all(flood))
-  expect(codes).toEqual([...Array(10).fill('NOERROR'), ...Array(5).fill('SERVFAIL')])
+  expect(codes).toEqual([...Array(10).fill('NOERROR'), ...Array(5).fill('silence')])
 })
 
 test('an update that waits while its key is replaced is refused', async () => {
@@ -323,4 +324,37 @@ test("a stored key's update of a zone that is not stored is logged", async () =>
     expect(await member.send(encodeUpdate('typo', lines, key))).toBe('NOTIMP')
   }
   expect(member.reasons).toEqual(['the update names a zone that is not stored'])
+})
+
+test.each([
+  [13_000, 'NOERROR', 2],
+  [16_000, 'SERVFAIL', 1],
+])(
+  'over UDP, a temporary failure gets silence, and a copy after %i ms gets %s',
+  async (ms, rcode, serial) => {
+    const member = await UpdateSite.start()
+    const update = encodeUpdate('lan', [ADD], member.key())
+    member.site.fixture.store.fault = new CairnError('unavailable', 'no quorum')
+    for (let i = 0; i < 2; i++) {
+      expect(await member.send(update)).toBe('silence')
+      member.clock.pass(ms / 2)
+    }
+    expect([member.results, member.reasons]).toEqual([['failed', 'failed'], ['no quorum']])
+    member.site.fixture.store.fault = undefined
+    expect([await member.send(update), member.site.serialOf('lan.')]).toEqual([rcode, serial])
+  },
+)
+
+test('a key accepts only its own algorithm, and new limits keep its secret', async () => {
+  const member = await UpdateSite.start()
+  await member.addKey('long', { secret: `hmac-sha512:${SECRET}` })
+  expect(await member.send(encodeUpdate('lan', [ADD], member.key('long')))).toContain('NOTAUTH')
+  expect(member.reasons).toEqual(['the algorithm is not hmac-sha512'])
+  for (const [types, rcode] of [
+    [['TXT'], 'REFUSED'],
+    [[], 'NOERROR'],
+  ] as const) {
+    await member.site.settle(member.site.records.keys.setLimits(ADMIN, 'all', { types }))
+    expect(await member.update(ADD)).toBe(rcode)
+  }
 })

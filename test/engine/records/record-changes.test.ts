@@ -369,3 +369,20 @@ test('a move changes all names of the address, or none', async () => {
   await expect(move('10.0.0.2')).rejects.toThrow('must not affect more than')
   expect(site.records.store.holders.namesOf('10.0.0.9').toArray()).toHaveLength(90)
 })
+
+test('a new zone inside a transferred one, and its deletion, get a warning', async () => {
+  const secondary = {
+    zone: 'lan.',
+    secondary: '::1',
+    state: 'current',
+    serial: 1,
+    ownSerial: 1,
+    isLasting: false,
+  } as const
+  const site = await Site.start({ ports: { listSecondaries: () => [secondary] } })
+  for (const zone of ['lan.', 'other.']) expect((await site.addZone(zone)).warnings).toEqual([])
+  expect((await site.addZone('lab.lan.')).warnings).toMatchObject([
+    { name: 'lab.lan.', others: ['lan.'] },
+  ])
+  expect((await site.removeZone('lan.')).warnings).toMatchObject([{ name: 'lan.' }])
+})

@@ -1,6 +1,6 @@
 import { OPERATOR_ACCOUNT } from '../../../src/core/auth/ids.ts'
 import type { UpdateResult } from '../../../src/core/dns/counters.ts'
-import { UPDATE } from '../../../src/core/dns/answer/responder.ts'
+import { WITHHELD, UPDATE } from '../../../src/core/dns/answer/responder.ts'
 import { nameKey, parseName } from '../../../src/core/dns/name.ts'
 import type { ZoneKey } from '../../../src/core/dns/stored/zone-keys.ts'
 import type { TsigKey } from '../../../src/core/dns/transfer/tsig.ts'
@@ -81,7 +81,7 @@ export class UpdateSite {
     return { name, secret: SECRET, seconds: this.#seconds }
   }
 
-  addKey(name: string, limits: Partial<ZoneKey> = {}): Promise<void> {
+  addKey(name: string, limits: Partial<ZoneKey> = {}): Promise<boolean> {
     const key = { secret: SECRET, zones: ['lan.'], names: [], types: [], mayTransfer: false }
     return this.site.settle(this.site.records.keys.add(ADMIN, name, { ...key, ...limits }))
   }
@@ -101,11 +101,13 @@ export class UpdateSite {
     const respond = (): number =>
       responder.respond(new DataView(message.buffer, message.byteOffset), 0, message.length, 0)
     responder.client.nowMs = this.clock.wall() - waitedMs
-    const length = respond()
-    if (length !== UPDATE) return length > 0 ? rcodeOf(output) : `no response (${length})`
-    responder.updateRcode = await new Promise<number>((resolve) => this.gate.wait(resolve))
-    respond()
-    responder.updateRcode = undefined
-    return rcodeOf(output)
+    let length = respond()
+    if (length === UPDATE) {
+      responder.updateRcode = await new Promise<number>((resolve) => this.gate.wait(resolve))
+      length = respond()
+      responder.updateRcode = undefined
+    }
+    if (length === WITHHELD) return 'silence'
+    return length > 0 ? rcodeOf(output) : `no response (${length})`
   }
 }

@@ -131,7 +131,12 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       isTableFull: () => false,
       zones: () => [],
       countUnsentResponses: () => 0,
-      zoneDelivery: () => ({ signatures: new Map(), stuckZones: [], rejections: [] }),
+      zoneDelivery: () => ({
+        signatures: new Map(),
+        stuckZones: [],
+        rejections: [],
+        secondaries: [],
+      }),
       querySelf: async () => ({}),
       readForwarding: async () => ({ routes: [] }),
     },

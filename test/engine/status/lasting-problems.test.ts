@@ -166,6 +166,11 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   forwarding_down: upstreams('dead'),
   upstream_down: upstreams('dead', 'alive'),
   zone_serial_unchanged: delivery({ stuckZones: [{ zone: 'lan', serial: 1 }] }),
+  secondary_differs: delivery({
+    secondaries: [
+      { zone: 'lan', secondary: '::1', state: 'ahead', serial: 9, ownSerial: 1, isLasting: true },
+    ],
+  }),
   secondary_rejected: delivery({
     rejections: [{ secondary: '::1', zone: 'lan', rejection: 'key' }],
   }),

@@ -7,8 +7,9 @@ import { ANSIBLE, OCTODNS, OPENTOFU } from './declarative.ts'
 import { KEA } from './kea.ts'
 import { NSUPDATE } from './nsupdate.ts'
 import { UpdateSite } from './site.ts'
+import { FROM_BIND } from './from-bind.ts'
 
-const clients = selectByName([NSUPDATE, ANSIBLE, CERTBOT, KEA, OCTODNS, OPENTOFU])
+const clients = selectByName([NSUPDATE, ANSIBLE, CERTBOT, KEA, OCTODNS, OPENTOFU, FROM_BIND])
 if (process.pid !== 1) for (const { fetch } of clients) fetch?.()
 enterNamespaces()
 

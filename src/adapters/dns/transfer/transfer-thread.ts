@@ -15,6 +15,7 @@ import type {
   TransferCounts,
   TransferData,
 } from './worker-messages.ts'
+import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
 
 export interface TransferThreadOptions {
   readonly data: TransferData
@@ -51,6 +52,7 @@ export class TransferThread {
   readonly #replies = new Map<number, ReplyToDnsWorker>()
   readonly #rejected = new RejectedSecondaries()
   readonly #loggedAt = new Map<string, number>()
+  readonly #serials = new Map<string, readonly SecondarySerial[]>()
   #stuckZones: readonly StuckZone[] = []
   #lastChannel = 0
   #counts = NO_COUNTS
@@ -71,6 +73,10 @@ export class TransferThread {
 
   get stuckZones(): readonly StuckZone[] {
     return this.#stuckZones
+  }
+
+  get secondaries(): readonly SecondarySerial[] {
+    return [...this.#serials.values()].flat()
   }
 
   get rejections(): readonly SecondaryRequest[] {
@@ -144,6 +150,8 @@ export class TransferThread {
       this.#options.telemetry.event(message.level, message.name, message.facts)
     } else if (message.kind === 'stuck') {
       this.#stuckZones = message.zones
+    } else if (message.kind === 'serials') {
+      this.#serials.set(message.secondary, message.serials)
     } else {
       this.#counts = message.counts
     }

@@ -8,6 +8,7 @@ import { ZoneNotifier } from './notifier.ts'
 import { TransferServer } from './transfer-server.ts'
 import type { FromTransferThread, ToTransferThread, TransferData } from './worker-messages.ts'
 import { readSerialsFile, writeSerialsFile } from './serials-file.ts'
+import { monitorSecondary } from './secondary-monitor.ts'
 
 /** The zone transfer thread. Holds the records of zones and generates transfer messages. */
 class TransferWorker {
@@ -31,6 +32,13 @@ class TransferWorker {
     const zones = { find: (key: string) => this.#zones.find(key) ?? this.#stored.find(key) }
     this.#server = new TransferServer({ ...shared, zones, keys, transfersMax })
     this.#notifier = new ZoneNotifier({ ...shared, secondaries })
+    for (const each of secondaries) {
+      void monitorSecondary(each, {
+        listZones: () =>
+          new Map([...this.#stored.served, ...this.#zones.served].map((own) => [own.zone, own])),
+        report: (secondary, serials) => post({ kind: 'serials', secondary, serials }),
+      })
+    }
   }
 
   handle(command: ToTransferThread): void {

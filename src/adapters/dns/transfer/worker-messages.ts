@@ -4,6 +4,7 @@ import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
 import type { NotifyResult, Secondary } from './notifier.ts'
+import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
 
 /** Zone transfer messages between the DNS workers, the main thread and the transfer thread. */
 
@@ -98,6 +99,11 @@ export type FromTransferThread =
       readonly facts: LogFields
     }
   | { readonly kind: 'stuck'; readonly zones: readonly StuckZone[] }
+  | {
+      readonly kind: 'serials'
+      readonly secondary: string
+      readonly serials: readonly SecondarySerial[]
+    }
   | { readonly kind: 'counts'; readonly counts: TransferCounts }
 
 export interface TransferCounts {

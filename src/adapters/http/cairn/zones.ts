@@ -12,6 +12,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { confirmOutcome, parseOptional, parseWriteFlags, readsRecords } from './records.ts'
+import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
 
 /** Returns the endpoints behind `cairn zone`. */
 export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -21,7 +22,8 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     access: readsRecords,
     async handle(_, grant) {
       const zones = await deps.records.queries.listZones(grant)
-      return jsonReply({ zones: zones.map(zoneToJson) })
+      const serials = Map.groupBy(grant.isAdmin ? deps.records.secondaries : [], ({ zone }) => zone)
+      return jsonReply({ zones: zones.map((each) => zoneToJson(each, serials.get(each.zone))) })
     },
   })
   const remove = apiEndpoint({
@@ -71,7 +73,21 @@ function parseNameServers(text: string): readonly string[] {
   return text === 'auto' ? [] : text.split(',').map((name) => parseZoneName(name.trim()))
 }
 
-function zoneToJson({ stored, serial, ...zone }: ListedZone): ZoneJson {
+function zoneToJson(
+  { stored, serial, ...zone }: ListedZone,
+  serials: readonly SecondarySerial[] | undefined,
+): ZoneJson {
+  const secondaries = serials?.map((each) => ({
+    secondary: each.secondary,
+    state: each.state,
+    serial: each.serial,
+  }))
   const soa = stored === undefined ? null : withSerial(stored.soa, stored.serial)
-  return { ...zone, source: stored === undefined ? 'file' : 'stored', serial: serial ?? null, soa }
+  return {
+    ...zone,
+    source: stored === undefined ? 'file' : 'stored',
+    serial: serial ?? null,
+    soa,
+    ...(secondaries && { secondaries }),
+  }
 }

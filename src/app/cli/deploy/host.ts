@@ -12,6 +12,8 @@ import { formatMemberSetting } from '../../settings/sections/cluster.ts'
 import { parseHostInfo, type RemoteHostInfo } from './host-facts.ts'
 import { parseMembers, type MemberSummary } from './members.ts'
 import { becomeRoot, withDeadline, type RootAccess, type SudoPasswords } from './sudo.ts'
+import { asObjects, parseJson, type Unvalidated } from '../../../kernel/json.ts'
+import type { ZoneKeyJson } from '../../../api/records.ts'
 
 const QUERY_TIMEOUT_MS = 30_000
 /**
@@ -175,6 +177,12 @@ export class DeployHost implements Disposable {
   async hasRecords(): Promise<boolean | undefined> {
     const { code, stdout } = await this.#runScript(['count_records'])
     return code === 0 ? Number(stdout) > 1 : undefined
+  }
+
+  /** Returns the server's zone keys, or undefined if it does not tell. */
+  async listZoneKeys(): Promise<readonly Unvalidated<ZoneKeyJson>[] | undefined> {
+    const { code, stdout } = await this.#runScript(['zone_keys'])
+    return code === 0 ? asObjects<ZoneKeyJson>(parseJson(stdout)) : undefined
   }
 
   /** Makes this member trust `ca` too. Given an empty text, it creates a CA and returns it. */

@@ -18,3 +18,21 @@ export async function describeLostRecords(jobs: readonly DeployJob[]): Promise<s
     'To move them to zone files first, see cairn help record export.\n'
   )
 }
+
+/** Returns a warning if a rollback would stop keys for dynamic updates from working, or ''. */
+export async function describeLostKeys(jobs: readonly DeployJob[]): Promise<string> {
+  const job = jobs.find(
+    ({ action, facts: { installed = '', before = '' } }) =>
+      action === 'back' &&
+      isVersionBefore(before, '0.10.0') &&
+      !isVersionBefore(installed, '0.10.0'),
+  )
+  if (job === undefined) return ''
+  const keys = await job.machine.listZoneKeys()
+  const names = keys?.flatMap(({ name, minVersion }) => (minVersion ? String(name) : []))
+  if (names?.length === 0) return ''
+  const which = names
+    ? `the zone keys ${names.join(', ')}`
+    : 'zone keys of other algorithms or lengths than its own, if there are any'
+  return `Warning: the previous version does not use ${which}. It keeps them for the next upgrade.\n`
+}

@@ -41,7 +41,13 @@ type RecordFlag =
   | 'identity'
 export type RecordArgs = CommandArgs<RecordVerb, RecordFlag>
 
-type ZoneVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | `key ${'list' | 'add' | 'delete'}`
+type ZoneVerb =
+  | 'list'
+  | 'show'
+  | 'add'
+  | 'set'
+  | 'delete'
+  | `key ${'list' | 'add' | 'set' | 'delete'}`
 type ZoneFlag =
   | WriteFlag
   | 'ns'
@@ -51,6 +57,8 @@ type ZoneFlag =
   | 'names'
   | 'types'
   | 'transfer'
+  | 'file'
+  | 'zones'
 export type ZoneArgs = CommandArgs<ZoneVerb, ZoneFlag>
 
 const WRITE_FLAGS = {
@@ -145,13 +153,23 @@ const APEX_FLAGS = {
   ...WRITE_FLAGS,
 }
 
+const KEY_FLAGS = {
+  names: valueFlag('PATTERN,...', 'only these names, in which * matches any text'),
+  types: valueFlag('TYPE,...', 'only records of these types, or all'),
+  transfer: switchFlag('let the key transfer its zones, from any address'),
+  wait: WRITE_FLAGS.wait,
+}
+
 export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
   name: 'zone',
   summary: 'domains for which Cairn is the authority',
   flags: OUTPUT_FLAG,
   subcommands: {
     list: { synopsis: '', summary: 'list the stored zones and the zone files' },
-    show: { synopsis: 'ZONE', summary: "show a zone's state, serial and name servers" },
+    show: {
+      synopsis: 'ZONE',
+      summary: "show a zone's state, serial, name servers and secondaries",
+    },
     add: {
       synopsis: 'DOMAIN',
       summary: 'stop forwarding a domain, and answer it from its records alone',
@@ -177,11 +195,15 @@ export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
       synopsis: 'ZONE KEY',
       summary: 'make a key for dynamic updates, and print it once, as a file for nsupdate -k',
       flags: {
-        names: valueFlag('PATTERN,...', 'only these names, in which * matches any text'),
-        types: valueFlag('TYPE,...', 'only records of these types'),
-        transfer: switchFlag('let the key transfer its zones, from any address'),
-        wait: WRITE_FLAGS.wait,
+        file: valueFlag('FILE', 'take the key from this file of BIND instead of making one'),
+        ...KEY_FLAGS,
       },
+    },
+    'key set': {
+      synopsis: 'KEY',
+      summary: "change a key's zones or limits, and keep its secret",
+      flags: { zones: valueFlag('ZONE,...', "replace the key's zones"), ...KEY_FLAGS },
+      needsOneOf: ['zones', 'names', 'types', 'transfer'],
     },
     'key delete': {
       synopsis: 'KEY',

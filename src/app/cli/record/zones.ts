@@ -5,14 +5,32 @@ import { confirm, countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows } from '../format-output.ts'
-import { addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
+import { setKey, addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
 import { reportOutcome, sendChange } from './report.ts'
 import { confirmNewZone } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
+import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
+
+const SECONDARY_STATES: Readonly<Record<SecondarySerial['state'], string>> = {
+  current: 'is current',
+  behind: 'is behind',
+  ahead: 'is ahead',
+  signing: 'signs the zone',
+  refused: 'refuses the query, or lacks the zone',
+  absent: 'lacks the zone',
+  failing: 'has no usable copy',
+  silent: 'does not respond',
+  unknown: 'has not been asked yet',
+}
 
 /** Runs `cairn zone`, and returns the exit code. */
 export function runZone(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
-  const keyVerbs = { 'key list': listKeys, 'key add': addKey, 'key delete': deleteKey }
+  const keyVerbs = {
+    'key list': listKeys,
+    'key add': addKey,
+    'key set': setKey,
+    'key delete': deleteKey,
+  }
   return { list, show, add: put, set: put, delete: remove, ...keyVerbs }[args.verb](args, context)
 }
 
@@ -41,7 +59,20 @@ async function show(args: ZoneArgs, { url, write }: ClientCommandContext): Promi
   const found = all.find(({ source }) => source === 'stored') ?? all[0]
   if (found === undefined) throw notFoundError('zone', name)
   const { zone, source, state, records, serial, soa, nameServers } = found
-  const table = { zone, source, state, records, serial, SOA: soa, NS: nameServers }
+  const secondaries = found.secondaries?.map((each) => {
+    const last = each.serial === undefined ? '' : `, serial ${each.serial}`
+    return `${each.secondary} ${SECONDARY_STATES[each.state]}${last}`
+  })
+  const table = {
+    zone,
+    source,
+    state,
+    records,
+    serial,
+    SOA: soa,
+    NS: nameServers,
+    ...(secondaries && { secondaries }),
+  }
   write(formatObject(args.output === 'table' ? table : found, args.output))
   return 0
 }

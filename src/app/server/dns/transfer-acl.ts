@@ -3,6 +3,7 @@ import type { TransferAccess, TransferRule } from '../../../core/dns/transfer/ac
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import type { Settings } from '../../settings/settings.ts'
+import { parseTsigSecret } from '../../../core/dns/transfer/tsig-secret.ts'
 
 /** Builds the zone transfer ACL, which decides which clients may transfer which zones. */
 export function transferAccess({ dns }: Settings): TransferAccess {
@@ -25,7 +26,7 @@ export function transferAccess({ dns }: Settings): TransferAccess {
 
 function keysOf(dns: Settings['dns']): readonly TsigKey[] {
   return [...dns.tsigKeys].map(([name, secret]) => {
-    return { name: keyNameOf(name), secret: new Uint8Array(Buffer.from(secret, 'base64')) }
+    return { name: keyNameOf(name), ...parseTsigSecret(secret, 0) }
   })
 }
 

@@ -280,6 +280,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '辅服务器继续返回旧记录。',
     '请增大序列号。查看随后的区域传送：',
   ],
+  secondary_differs: [
+    '辅服务器没有跟随区域 {subjects}。序列号：{detail}',
+    '其客户端得到的记录与 Cairn 的不同。',
+    '若辅服务器的序列号更大，请先保存只有它才有的记录，再增大序列号；否则请检查其 NOTIFY 和区域传送：',
+  ],
   secondary_rejected: [
     '{members} 持续拒绝辅服务器 {subjects} 的请求：{detail}',
     '该辅服务器返回旧记录，直到其区域副本过期。',

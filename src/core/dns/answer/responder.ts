@@ -28,6 +28,7 @@ import { OptWriter } from './opt.ts'
 import { DnsQuery, PARSE_RESULT } from '../message/query.ts'
 import { Resolver } from './resolver.ts'
 import type { NameAliases } from './name-variants.ts'
+import { TRY_AGAIN } from '../update/outcome.ts'
 
 export interface ResponderSettings extends SelectionSettings {
   /** Maximum size of a UDP response in bytes (512 … 4096), also advertised in EDNS. */
@@ -75,6 +76,8 @@ export const TRANSFER = -1
 export const LIMITED = -2
 /** Returned for a dynamic update that the `UpdateGate` has passed to the main thread. */
 export const UPDATE = -4
+/** Returned for an update that gets no response, so that its client sends it again. */
+export const WITHHELD = -5
 
 /**
  * DNS header flag bits. Responses set QR and copy RD from the query; the rest are set as needed.
@@ -197,8 +200,8 @@ export class Responder {
   /**
    * Answers the query in `packet[base, base + length)` and writes the response to the output buffer
    * at `start`. The caller must first update `client` and any `ForwardedNames` passed to the
-   * constructor. Returns the response length, 0 for no response, `TRANSFER`, `UPDATE` or
-   * `LIMITED`. The response is incomplete if `ForwardedNames.pending` is set afterwards.
+   * constructor. Returns the response length, 0 for no response, `TRANSFER`, `UPDATE`, `WITHHELD`
+   * or `LIMITED`. The response is incomplete if `ForwardedNames.pending` is set afterwards.
    */
   respond(packet: DataView, base: number, length: number, start: number): number {
     const { query, message, tsig } = this
@@ -225,8 +228,11 @@ export class Responder {
     message.at = HEADER_BYTES
     message.copy(packet, base + HEADER_BYTES, query.questionEnd - HEADER_BYTES)
     if (isWellFormed && isUpdate) {
-      if (!this.#answerUpdate(new Uint8Array(packet.buffer, packet.byteOffset + base, length)))
-        return UPDATE
+      const bytes = new Uint8Array(packet.buffer, packet.byteOffset + base, length)
+      const rcode = this.updateRcode ?? this.updates?.admit(this, bytes)
+      if (rcode === undefined) return UPDATE
+      if (rcode === TRY_AGAIN && !this.client.isTcp) return WITHHELD
+      this.#answerUpdate(rcode === TRY_AGAIN ? RCODE.SERVFAIL : rcode)
     } else if (verdict !== PARSE_RESULT.OK) this.#reject(verdict)
     else if (!isAdmitted) this.#finish(RCODE.BADCOOKIE, false, EDE.NONE)
     else {
@@ -254,15 +260,10 @@ export class Responder {
     return name && updates?.findKey(name) ? verdict : query.parse(packet, base, length)
   }
 
-  /** Returns false if the response must wait for the main thread. */
-  #answerUpdate(bytes: Uint8Array): boolean {
-    const isVerified = this.tsig.key !== undefined
-    const rcode = this.updateRcode ?? this.updates?.admit(this, bytes)
-    if (rcode === undefined) return false
+  #answerUpdate(rcode: number): void {
     // A response that is shorter than its signed request amplifies nothing.
-    if (isVerified) this.message.isMinimal = false
+    if (this.tsig.key !== undefined) this.message.isMinimal = false
     this.#finish(this.tsig.error === TSIG_ERROR.NONE ? rcode : RCODE.NOTAUTH, false, EDE.NONE)
-    return true
   }
 
   /**

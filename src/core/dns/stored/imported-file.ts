@@ -2,6 +2,7 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
 import type { RecordSet } from './storage-format.ts'
 import { SET_VALUES_MAX } from './values.ts'
+import { TYPE } from '../protocol.ts'
 
 /** The number of errors, of notes, and of kinds of skipped lines that a response lists. */
 const MESSAGES_MAX = 1_000
@@ -46,6 +47,8 @@ export class ImportedFile {
   readonly notes: ZoneDiagnostics = new ZoneDiagnostics('')
   /** The lines whose address means nothing to other hosts, or that are settings of dnsmasq. */
   skippedLines = 0
+  /** True if a DHCP server has written some of the records. */
+  hasLeases = false
   /** The records of this file and of the import's earlier files. */
   recordCount = 0
   /** What each line stands for, if the lines were converted from another format. */
@@ -95,6 +98,7 @@ export class ImportedFile {
       )
     set.ttl = Math.min(set.ttl, ttl)
     set.note ??= note
+    this.hasLeases ||= type === TYPE.DHCID
     if (hasShortName === true) set.short = true
     if (isReverse === true && set.reverse?.includes(value) !== true)
       (set.reverse ??= []).push(value)

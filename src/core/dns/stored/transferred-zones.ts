@@ -2,6 +2,7 @@ import { formatName } from '../name.ts'
 import type { ZoneVersion } from '../transfer/plan.ts'
 import type { DnsEntry } from './storage-format.ts'
 import { isComplete, RecordTree } from './record-tree.ts'
+import type { ServedZone } from '../transfer/secondary-watch.ts'
 
 /**
  * The transfer thread's copy of the stored zones. A change costs as little as on the main thread,
@@ -20,6 +21,11 @@ export class TransferredZones {
     }
     for (const apex of changed) this.#versions.delete(apex)
     return [...changed].filter((apex) => this.has(apex))
+  }
+
+  get served(): readonly ServedZone[] {
+    const complete = [...this.#tree.zones].filter(([, entry]) => isComplete(entry))
+    return complete.map(([zone, { serial }]) => ({ zone, serial, isSigned: false }))
   }
 
   has(apex: string): boolean {

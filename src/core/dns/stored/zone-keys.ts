@@ -7,14 +7,16 @@ import { parseName } from '../name.ts'
 import { shorten } from '../rdata/token-reader.ts'
 import { DNS_PREFIX } from './storage-format.ts'
 import { parseRecordType } from './values.ts'
+import { parseTsigSecret, type TsigSecret } from '../transfer/tsig-secret.ts'
 
 export const KEY_PREFIX: string = `${DNS_PREFIX}key/`
 
+const SECRET_BYTES_MIN = 16
 /** Needs no quoting in the settings of any client. */
 const KEY_NAME = /^(?=.{1,128}$)\w[\w-]{0,62}(?:\.[\w-]{1,63})*$/
 
 export interface ZoneKey {
-  /** In base64. */
+  /** `[ALGORITHM:]BASE64`. Release 0.9.0 keeps a key with an algorithm, but cannot read it. */
   readonly secret: string
   /** Never empty: a key ends with its last zone. */
   readonly zones: readonly string[]
@@ -33,6 +35,15 @@ export function parseKeyName(text: string): string {
   throw invalid(message, { reason: 'bad_key_name', values: [shorten(text)] })
 }
 
+export function parseKeySecret(text: string): Required<TsigSecret> {
+  return parseTsigSecret(text, SECRET_BYTES_MIN)
+}
+
+/** Returns true for HMAC-SHA256 with 32 bytes, which is all that release 0.9.0 can use. */
+export function isGeneratedForm(secret: string): boolean {
+  return /^[A-Za-z\d+/]{43}=$/.test(secret)
+}
+
 /** The key is undefined if it was deleted. */
 export function readZoneKey({ key, value }: EntryChange): readonly [string, ZoneKey | undefined] {
   const name = key.slice(KEY_PREFIX.length)
@@ -43,8 +54,8 @@ export function readZoneKey({ key, value }: EntryChange): readonly [string, Zone
   const [zones = [], names = [], types = []] = ['zones', 'names', 'types'].map((list) =>
     asStrings(json[list]),
   )
-  if (parseKeyName(name) !== name || !/^[A-Za-z\d+/]{43}=$/.test(secret))
-    throw invalid('invalid key')
+  if (parseKeyName(name) !== name) throw invalid('invalid key')
+  parseKeySecret(secret)
   for (const zone of zones) parseName(zone)
   for (const type of types) parseRecordType(type)
   return [name, { ...json, secret, zones, names, types, mayTransfer: json['mayTransfer'] === true }]

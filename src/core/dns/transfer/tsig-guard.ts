@@ -63,7 +63,7 @@ export class TsigGuard {
 
   /** Number of bytes that the response must leave free for its TSIG record. */
   get reserved(): number {
-    return this.request === undefined ? 0 : tsigBytes(this.request.keyName)
+    return this.request === undefined ? 0 : tsigBytes(this.request.keyName, this.namedKey?.hash)
   }
 
   /**

@@ -1,17 +1,14 @@
-import { hmacSha256 } from '../../../kernel/hash.ts'
 import { concat, u16, u32 } from '../../../kernel/bytes.ts'
 import { readName } from '../message/read-name.ts'
 import { lowerName, nameKey, parseName, sameName } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
+import { computeHmac } from '../../../kernel/hash.ts'
+import { DEFAULT_HASH, MAC_BYTES, type TsigHash, type TsigSecret } from './tsig-secret.ts'
 
-/**
- * A shared secret for TSIG transaction authentication (RFC 8945). Only hmac-sha256 is supported.
- */
-
-export interface TsigKey {
+/** A shared secret for TSIG transaction authentication (RFC 8945). */
+export interface TsigKey extends TsigSecret {
   /** The key name in lower-case wire format. */
   readonly name: Uint8Array
-  readonly secret: Uint8Array
 }
 
 /** A key from the store, as opposed to one from `dns.tsig_keys`. */
@@ -29,8 +26,7 @@ export const TSIG_ERROR = { NONE: 0, BADSIG: 16, BADKEY: 17, BADTIME: 18, BADTRU
 
 /** Permitted clock skew in seconds, as recommended by RFC 8945 §10. */
 const FUDGE = 300
-const ALGORITHM: Uint8Array = parseName('hmac-sha256.')
-const MAC_BYTES = 32
+const ALGORITHM_NAMES = new Map<TsigHash, Uint8Array>()
 const HEADER_BYTES = 12
 /** The part of a key's name that a pointer may replace. The response then fits in 512 bytes. */
 const COMPRESSED_BYTES_MAX = 128
@@ -54,8 +50,12 @@ export interface TsigRecord {
  * Returns the maximum size of a TSIG record for this key, including the six bytes of other data
  * that only BADTIME uses.
  */
-export function tsigBytes(keyName: Uint8Array): number {
-  return keyName.length + 10 + ALGORITHM.length + 16 + MAC_BYTES + 6
+export function tsigBytes(keyName: Uint8Array, hash: TsigHash = DEFAULT_HASH): number {
+  return keyName.length + 10 + algorithmName(hash).length + 16 + MAC_BYTES[hash] + 6
+}
+
+function algorithmName(hash: TsigHash): Uint8Array {
+  return ALGORITHM_NAMES.getOrInsertComputed(hash, () => parseName(`hmac-${hash}.`))
 }
 
 /**
@@ -106,15 +106,17 @@ export function verifyTsig(
   prior?: Uint8Array,
 ): number {
   if (key === undefined || !sameName(key.name, tsig.keyName)) return TSIG_ERROR.BADKEY
-  if (!sameName(tsig.algorithm, ALGORITHM)) return TSIG_ERROR.BADKEY
-  const expected = hmacSha256(key.secret, [
+  const { hash = DEFAULT_HASH } = key
+  if (!sameName(tsig.algorithm, algorithmName(hash))) return TSIG_ERROR.BADKEY
+  const expected = computeHmac(hash, key.secret, [
     ...macParts(prior),
     stripTsig(message, tsig),
     encodeVariables(tsig),
   ])
   // A truncated MAC must keep at least half the output and ten octets (RFC 8945 §5.2.2.1).
-  if (tsig.mac.length < MAC_BYTES / 2 || !isPrefix(tsig.mac, expected)) return TSIG_ERROR.BADSIG
-  if (tsig.mac.length < MAC_BYTES) return TSIG_ERROR.BADTRUNC
+  if (tsig.mac.length < expected.length / 2 || !isPrefix(tsig.mac, expected))
+    return TSIG_ERROR.BADSIG
+  if (tsig.mac.length < expected.length) return TSIG_ERROR.BADTRUNC
   return Math.abs(now - tsig.seconds) > tsig.fudge ? TSIG_ERROR.BADTIME : TSIG_ERROR.NONE
 }
 
@@ -147,7 +149,7 @@ export class TsigSigner {
 
   /** Number of bytes that a message must leave free for its TSIG record. */
   get reserved(): number {
-    return tsigBytes(this.#key.name)
+    return tsigBytes(this.#key.name, this.#key.hash)
   }
 
   /** The MAC of the last signed message. */
@@ -162,9 +164,10 @@ export class TsigSigner {
     message: Uint8Array,
     { seconds, error = 0, other = new Uint8Array(0) }: TsigSignOptions,
   ): Uint8Array {
+    const { hash = DEFAULT_HASH } = this.#key
     const fields = {
       keyName: this.#key.name,
-      algorithm: ALGORITHM,
+      algorithm: algorithmName(hash),
       seconds,
       fudge: FUDGE,
       originalId: viewOf(message).getUint16(0),
@@ -173,7 +176,7 @@ export class TsigSigner {
     }
     // Later messages sign only the timers, because the first one covered the other variables.
     const signed = this.#isFirst ? encodeVariables(fields) : encodeTimers(fields)
-    const mac = hmacSha256(this.#key.secret, [...macParts(this.#prior), message, signed])
+    const mac = computeHmac(hash, this.#key.secret, [...macParts(this.#prior), message, signed])
     this.#prior = mac
     this.#isFirst = false
     return encodeTsig({ ...fields, mac })

@@ -5,6 +5,7 @@ import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import type { ZoneVersion } from './plan.ts'
 import { isNewerSerial, soaSerial } from './serial.ts'
 import { md5 } from '../../../kernel/hash.ts'
+import type { ServedZone } from './secondary-watch.ts'
 
 /**
  * Result of reloading a zone file. `stuck` means that the records changed but the serial did not
@@ -30,6 +31,7 @@ export interface ZoneFingerprint {
 interface FileZone {
   readonly current: ZoneVersion
   readonly fingerprint: ZoneFingerprint
+  readonly isSigned: boolean
 }
 
 /** The file-backed zones available to secondaries. */
@@ -49,6 +51,13 @@ export class TransferZones {
 
   get announced(): readonly ZoneFingerprint[] {
     return [...this.#announced.values()]
+  }
+
+  get served(): readonly ServedZone[] {
+    return Array.from(this.#zones.values(), ({ fingerprint, isSigned }) => ({
+      ...fingerprint,
+      isSigned,
+    }))
   }
 
   get stuck(): readonly StuckZone[] {
@@ -78,7 +87,8 @@ export class TransferZones {
       ? isNewerSerial(serial, announced.serial)
       : serial !== announced.serial
     const isStuck = !isNewSerial && fingerprint.digest !== announced.digest
-    this.#zones.set(nameKey(apex), { current, fingerprint })
+    const isSigned = records.some(({ type }) => type === TYPE.RRSIG)
+    this.#zones.set(nameKey(apex), { current, fingerprint, isSigned })
     if (!isStuck) this.#announced.set(zone, fingerprint)
     if (before === undefined || isNewerSerial(serial, before.serial)) return 'newer'
     return isStuck && fingerprint.digest !== before.digest ? 'stuck' : 'same'

@@ -22,13 +22,20 @@ interface UpdateSender {
 /** An update whose signature a DNS thread has verified. */
 export interface SignedUpdate extends UpdateSender {
   readonly message: Uint8Array
-  /** The secret that verified the signature, in base64. The key may have been replaced since. */
+  /** The secret that verified the signature, as it is stored. The key may have been replaced since. */
   readonly secret: string
   /** The MAC in base64, which identifies a repetition. */
   readonly signature: string
   /** The Unix time in seconds after which the signature is no longer accepted. */
   readonly validUntil: number
+  readonly isUdp: boolean
 }
+
+/**
+ * Stands for the response code of an update that has failed for now, and was not stored. Over UDP
+ * it gets no response, because Kea tries again after silence, but takes SERVFAIL as final.
+ */
+export const TRY_AGAIN = -1
 
 export interface UpdateOutcome {
   readonly rcode: number

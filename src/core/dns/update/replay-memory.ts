@@ -1,12 +1,18 @@
-import type { SignedUpdate } from './outcome.ts'
+import { RCODE } from '../protocol.ts'
+import { TRY_AGAIN, type SignedUpdate } from './outcome.ts'
 
 /** About 15 MB. */
 const ENTRIES_MAX = 100_000
 /** A copy that a DNS thread has verified in its last second may still be on its way. */
 const GRACE_SECONDS = 5
+/** Covers the retries of a client. A later copy could undo what the client has done since. */
+const RETRY_SECONDS = 15
 
 type Signature = Pick<SignedUpdate, 'key' | 'signature' | 'validUntil'>
-type Responses = Map<string, { readonly rcode: number; readonly validUntil: number }>
+type Responses = Map<
+  string,
+  { readonly rcode: number; readonly validUntil: number; readonly firstAt: number }
+>
 
 /** The response codes of the updates whose signatures are still valid. */
 export class ReplayMemory {
@@ -18,14 +24,17 @@ export class ReplayMemory {
     this.#max = max
   }
 
-  find({ key, signature }: Signature): number | undefined {
-    return this.#keys.get(key)?.get(signature)?.rcode
+  /** Returns undefined if the update may be applied. */
+  find({ key, signature }: Signature, unixSeconds: number): number | undefined {
+    const { rcode, firstAt = 0 } = this.#keys.get(key)?.get(signature) ?? {}
+    if (rcode !== TRY_AGAIN) return rcode
+    return unixSeconds - firstAt < RETRY_SECONDS ? undefined : RCODE.SERVFAIL
   }
 
   /** At the limit, the busiest key loses an entry, so that its flood exposes no other key. */
   add({ key, signature, validUntil }: Signature, rcode: number, unixSeconds: number): void {
     const own = this.#keys.getOrInsertComputed(key, (): Responses => new Map())
-    own.set(signature, { rcode, validUntil })
+    own.set(signature, { rcode, validUntil, firstAt: own.get(signature)?.firstAt ?? unixSeconds })
     let total = 0
     let largest = own
     for (const [name, responses] of this.#keys) {

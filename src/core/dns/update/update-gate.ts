@@ -6,7 +6,14 @@ import { formatName, latin1, nameKey } from '../name.ts'
 import { CLASS, RCODE } from '../protocol.ts'
 import type { TsigGuard } from '../transfer/tsig-guard.ts'
 import { isStoredKey, TSIG_ERROR, type StoredTsigKey } from '../transfer/tsig.ts'
-import type { SignedUpdate, UpdateAccess, UpdateOutcome, UpdateRejection } from './outcome.ts'
+import {
+  TRY_AGAIN,
+  type SignedUpdate,
+  type UpdateAccess,
+  type UpdateOutcome,
+  type UpdateRejection,
+} from './outcome.ts'
+import { DEFAULT_HASH, formatTsigSecret } from '../transfer/tsig-secret.ts'
 
 /** Bounds the main thread's work for senders without a key. Stored keys get as many again. */
 const REPORTS_PER_SECOND = 10
@@ -93,13 +100,13 @@ export class UpdateGate {
     if (same === undefined ? isFull : same.copies.length >= COPIES_MAX) {
       this.#deps.count('limited')
       this.reject(request, 'too many updates are waiting (dns.updates_waiting_max)')
-      return RCODE.SERVFAIL
+      return TRY_AGAIN
     }
     this.#admitted = same ?? { key: sender.key, copies: [] }
     if (same !== undefined) return undefined
     this.#waiting.set(signature, this.#admitted)
     this.#countByKey.set(sender.key, own + 1)
-    const proof = { signature, secret: key.secret.toBase64() }
+    const proof = { signature, secret: formatTsigSecret(key), isUdp: !request.client.isTcp }
     const validUntil = record.seconds + record.fudge
     submit({ ...sender, ...proof, validUntil, message: message.slice() }, request.client.nowMs)
     return undefined
@@ -150,7 +157,8 @@ function describeSignature({ request, error, namedKey, seconds }: TsigGuard): st
   if (request === undefined) return 'the update is not signed'
   if (namedKey === undefined) return 'the key does not exist'
   if (!isStoredKey(namedKey)) return 'the key is in dns.tsig_keys, which allows only transfers'
-  if (error === TSIG_ERROR.BADKEY) return 'the algorithm is not hmac-sha256'
+  if (error === TSIG_ERROR.BADKEY)
+    return `the algorithm is not hmac-${namedKey.hash ?? DEFAULT_HASH}`
   if (error === TSIG_ERROR.BADTRUNC) return 'the signature is truncated'
   if (error !== TSIG_ERROR.BADTIME) return 'the secret is wrong'
   const minutes = Math.round(Math.abs(request.seconds - seconds) / 60)

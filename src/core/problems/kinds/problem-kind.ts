@@ -64,3 +64,11 @@ export interface DashboardEntry {
 export type ProblemTable<FactsByCode, Columns = unknown> = {
   readonly [Code in keyof FactsByCode]: ProblemKind<FactsByCode[Code]> & Columns
 }
+
+/** The facts of a server's fault that its advice depends on. */
+export interface ServerProblemFacts {
+  /** The domains whose queries an upstream server sends back to Cairn. */
+  readonly loopedDomains?: readonly string[] | undefined
+  /** The lowest serial that all secondaries would take, if one is ahead. */
+  readonly neededSerial?: number | undefined
+}

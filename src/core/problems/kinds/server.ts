@@ -1,7 +1,7 @@
 /** The problems that each server finds in itself, and reports to its peers as `ServerFault`. */
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { ETCD_YAML_PROBLEMS, type EtcdYamlProblemCode } from './etcd-yaml.ts'
-import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
+import type { ServerProblemFacts, DashboardEntry, ProblemTable } from './problem-kind.ts'
 import { ZONE_PROBLEMS, type ZoneProblemCode } from './zones.ts'
 import { RECORD_PROBLEMS, type RecordProblemCode } from './records.ts'
 import { WEBHOOK_PROBLEMS, type WebhookProblemCode } from './webhooks.ts'
@@ -10,10 +10,6 @@ export const CRASH_WINDOW_MS = 900_000
 /** The detail of an upstream fault whose subject is the file `dns.resolv_conf`. */
 export const NO_SERVER_IN_FILE = 'the file names no server'
 
-export interface ServerProblemFacts {
-  /** The domains whose queries an upstream server sends back to Cairn. */
-  readonly loopedDomains?: readonly string[] | undefined
-}
 /** The detail of an overload that the host causes, rather than the number of requests. */
 export const SHORT_OF_CPU = 'short of CPU time'
 /** The detail of an overload in which connections wait because the server cannot accept them. */

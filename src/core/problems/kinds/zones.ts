@@ -1,9 +1,11 @@
 /** The problems of a server whose zones do not reach clients, secondaries or validators. */
-import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
+import type { ServerProblemFacts, DashboardEntry, ProblemTable } from './problem-kind.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 
 export type ZoneProblemCode =
   | 'zone_unserved'
   | 'zone_serial_unchanged'
+  | 'secondary_differs'
   | 'secondary_rejected'
   | 'signatures_expiring'
   | 'signatures_expired'
@@ -13,7 +15,10 @@ const SIGN_AGAIN = {
   command: 'cairn server --check-config',
 }
 
-export const ZONE_PROBLEMS: ProblemTable<Record<ZoneProblemCode, unknown>, DashboardEntry> = {
+export const ZONE_PROBLEMS: ProblemTable<
+  Record<ZoneProblemCode, ServerProblemFacts>,
+  DashboardEntry
+> = {
   zone_unserved: {
     label: 'A zone is not served',
     isOutage: true,
@@ -47,6 +52,32 @@ export const ZONE_PROBLEMS: ProblemTable<Record<ZoneProblemCode, unknown>, Dashb
       message: `The zone ${subject} has changed on ${on} without a higher serial.`,
       advice: `Raise the serial above ${detail}. To see the transfers that follow`,
       command: 'journalctl -u cairn -g zone_transfer',
+    }),
+  },
+  secondary_differs: {
+    label: 'A secondary does not follow',
+    severity: 'warning',
+    meaning: 'A server in `dns.secondaries` has had another serial for 45 s, without catching up.',
+    effect: 'Its clients get other records than those of Cairn.',
+    alert: {
+      name: 'CairnSecondaryDiffers',
+      for: '5m',
+      severity: 'warning',
+      summary: 'A secondary does not follow the zone {subject}.',
+    },
+    describe: ({ subject, detail, neededSerial }) => ({
+      message: `A secondary does not follow the zone ${subject} The serial is ${detail}.`,
+      ...(neededSerial === undefined
+        ? {
+            advice: 'Check that it runs, accepts NOTIFY and transfers from Cairn. For its state',
+            command: formatCommand('zone show', [subject]),
+          }
+        : {
+            advice:
+              'Save any records that only the secondary has. Then raise the serial, in the ' +
+              'zone file or with',
+            command: formatCommand('zone set', [subject], { serial: String(neededSerial) }),
+          }),
     }),
   },
   secondary_rejected: {

@@ -17,6 +17,7 @@ const CHANGES = [
   `POST ${API}/zone?name=lan`,
   `PUT ${API}/zone?name=lan&serial=1`,
   `POST ${API}/zone/key?name=k&zones=lan`,
+  `PUT ${API}/zone/key?name=k&types=A`,
   `DELETE ${API}/zone/key?name=k`,
   `DELETE ${API}/zone?name=lan`,
   `DELETE ${API}/records/lock?`,

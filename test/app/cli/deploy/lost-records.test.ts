@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
-import { describeLostRecords } from '../../../../src/app/cli/deploy/lost-records.ts'
+import {
+  describeLostKeys,
+  describeLostRecords,
+} from '../../../../src/app/cli/deploy/lost-records.ts'
 import type { DeployJob } from '../../../../src/app/cli/deploy/rollout.ts'
 
 test.each([
@@ -14,4 +17,15 @@ test.each([
   const machine = { hasRecords: () => Promise.resolve(hasRecords) }
   const job = { action, facts: { installed, before }, machine } as unknown as DeployJob
   expect(await describeLostRecords([job])).toMatch(warning === '' ? /^$/ : warning)
+})
+
+test.each([
+  ['0.9.0', [{ name: 'a' }, { name: 'b', minVersion: '0.10.0' }], /use the zone keys b[.]/],
+  ['0.9.0', [{ name: 'a' }], /^$/],
+  ['0.9.0', undefined, /if there are any/],
+  ['0.10.0', undefined, /^$/],
+])('a rollback to %s with the keys %j warns %s', async (before, keys, warning) => {
+  const machine = { listZoneKeys: () => Promise.resolve(keys) }
+  const job = { action: 'back', facts: { installed: '0.10.0', before }, machine }
+  expect(await describeLostKeys([job as unknown as DeployJob])).toMatch(warning)
 })

@@ -1,7 +1,7 @@
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { COMMAND_SPECS } from '../../../../src/app/cli/command-table.ts'
 import type { CommandContext, CommandJob } from '../../../../src/app/cli/command-types.ts'
 import { errorMessage } from '../../../../src/kernel/errors.ts'
@@ -129,4 +129,64 @@ test('a repeated deletion of one label leaves the host of that name in the domai
   expect(await run('record', 'delete', 'mail')).toContain('does not exist')
   expect(await run('record', 'delete', 'nas')).toContain('deleted nas.lan. A')
   expect(await run('record', 'export')).toContain('mail.lan.')
+})
+
+function writeFiles(files: Record<string, string>): readonly string[] {
+  const folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-records-'))
+  onTestFinished(() => folder.remove())
+  return Object.entries(files).map(([name, text]) => {
+    writeFileSync(join(folder.path, name), text)
+    return join(folder.path, name)
+  })
+}
+
+test('changes warn of what they infer or leave out, and suggest no move to an alias', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  const files = writeFiles({ a: '10.0.0.1 old git', b: '10.0.0.2 db', 'a.jnl': '' }).slice(0, 2)
+  const check = ['record', 'import', ...files, '--domain=lan', '--dry-run', '--exit-code']
+  expect(await run(...check)).toMatch(/journal.*=> 1$/s)
+  await run(...check.slice(0, -2))
+  expect(await run(...check)).toMatch(/=> 0$/)
+  expect(await run('record', 'set', 'git.lan', 'gitlab.nacos')).not.toContain('record move')
+  expect(await run('record', 'move', '10.0.0.1', '10.0.0.2')).toMatch(/no PTR for old.*=> 0$/s)
+  expect(await run('record', 'add', 'wpad.lan', '10.0.0.3')).toContain('proxy settings')
+  await run('record', 'add', 'scope.lab', '10.0.7.1', '--short')
+  await run('record', 'add', 'db.lab', '10.0.7.2')
+  expect(await run('record', 'set', 'db', '10.0.0.4')).toContain(
+    'db means db.lan. here, not db.lab.',
+  )
+})
+
+test("a site's keys are taken from BIND's file, unless they are weak", async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  const secret = 'ab//'.repeat(8)
+  const [file] = writeFiles({
+    keys: `// key "dhcp" { algorithm hmac-md5; };
+      key "DHCP." { algorithm HMAC-SHA512; /* old */ secret "${secret}"; };
+      key old { algorithm HMAC-MD5.SIG-ALG.REG.INT; secret "${secret}"; };
+      key short { algorithm hmac-sha1; secret "abcdabcdabcd"; };`,
+  })
+  const add = (name: string) => run('zone', 'key add', 'lan', name, `--file=${file}`)
+  for (const zone of ['lan', 'lab']) await run('zone', 'add', zone)
+  expect([await add('dhcp'), await add('dhcp')]).toEqual([
+    'added the key dhcp\n=> 0',
+    'no changes\n=> 0',
+  ])
+  expect(await add('old')).toContain('MD5 is not safe')
+  expect(await add('short')).toContain('has 9 bytes, but needs 16')
+  await run('zone', 'key set', 'dhcp', '--zones=lan,lab', '--transfer')
+  await run('zone', 'key set', 'dhcp', '--types=A')
+  expect(JSON.parse(await http.text('GET /cairn/v1/zone/keys'))).toMatchObject({
+    keys: [
+      {
+        zones: ['lan.', 'lab.'],
+        types: ['A'],
+        mayTransfer: true,
+        algorithm: 'hmac-sha512',
+        minVersion: '0.10.0',
+      },
+    ],
+  })
 })

@@ -20,6 +20,18 @@ export function* findForwardWarnings({
     if (zone !== undefined)
       yield [key, `the rule for ${domain} has no effect, because ${zone} is the zone of services`]
     else if (mixed !== undefined) yield [key, `${mixed}; set dns.forward_order = "listed"`]
+    const isTrusted = (server: string): boolean => dns.forwardTrusted.includes(server)
+    const fromFile = domain === '.' && dns.resolvConf !== undefined ? 'dns.resolv_conf' : undefined
+    const other = servers.find((server) => !isTrusted(server)) ?? fromFile
+    if (other !== undefined && servers.some(isTrusted)) {
+      const risk = `${other} is not in dns.forward_trusted, and gets names that fail validation`
+      yield [key, `${risk}; let the validating server ask the fallbacks`]
+    }
+  }
+  const listed = [dns.forward, ...dns.forwardZones.values()].flat()
+  for (const server of dns.resolvConf === undefined ? dns.forwardTrusted : []) {
+    if (!listed.includes(server))
+      yield ['dns.forward_trusted', `${server} has no effect, because it is no upstream server`]
   }
   const limits = {
     'dns.forward_per_client_max': dns.forwardPerClientMax,

@@ -95,6 +95,9 @@ test.each([
   ['forward_zones = { corp = ["fd00::1", "2001:db8::1"] }', ['dns.forward_order']],
   ['forward_zones = { "prod.nacos" = "10.0.0.2", xnacos = "10.0.0.2" }', ['prod.nacos. has no']],
   ['forward_per_client_max = 20', ['SERVFAIL']],
+  ['forward = ["10.0.0.2", "10.0.0.3"]\nforward_trusted = ["10.0.0.2"]', ['fail validation']],
+  ['forward = ["10.0.0.2:5335"]\nforward_trusted = ["10.0.0.2"]', ['has no effect']],
+  ['forward = ["10.0.0.2"]\nforward_trusted = ["10.0.0.2:53"]', []],
   ['forward_in_flight_max = 150\nworkers = 1', []],
   ['forward_in_flight_max = 150\nworkers = 2', ['more than 75']],
 ])('%j is accepted with the warnings %j', (toml, expected) => {

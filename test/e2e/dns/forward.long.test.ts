@@ -205,7 +205,7 @@ describe('one server, with zones of its own', () => {
     upstream.behaviour = respondWith({ flags: 0x8182 })
     expect(await getDnsApi(server(), 'explain?name=broken.example&type=MX')).toMatchObject({
       rcode: 'SERVFAIL',
-      hint: 'the upstream servers returned no usable response',
+      hint: 'an upstream server answered SERVFAIL',
     })
     expect(await getDnsApi(server(), 'forwarding')).toMatchObject({
       routes: [{ suffix: '.', servers: [upstream.address] }],

@@ -1,4 +1,4 @@
-// `run.ts [WORD…]`, as root: follows the recipes of docs/dns/updates.md with the real programs.
+// `run.ts [WORD…]`, as root: follows the recipes of docs/dns with the real programs.
 // Each WORD selects clients by name. The files of a failed run are kept.
 import { enterNamespaces } from '../../support/network.ts'
 import { recordFailure, selectByName } from '../nacos/client.ts'
@@ -8,8 +8,18 @@ import { KEA } from './kea.ts'
 import { NSUPDATE } from './nsupdate.ts'
 import { UpdateSite } from './site.ts'
 import { FROM_BIND } from './from-bind.ts'
+import { UNBOUND } from './unbound.ts'
 
-const clients = selectByName([NSUPDATE, ANSIBLE, CERTBOT, KEA, OCTODNS, OPENTOFU, FROM_BIND])
+const clients = selectByName([
+  NSUPDATE,
+  ANSIBLE,
+  CERTBOT,
+  KEA,
+  OCTODNS,
+  OPENTOFU,
+  FROM_BIND,
+  UNBOUND,
+])
 if (process.pid !== 1) for (const { fetch } of clients) fetch?.()
 enterNamespaces()
 

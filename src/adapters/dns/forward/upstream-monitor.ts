@@ -97,7 +97,9 @@ export class UpstreamMonitor {
     const upstream = this.#upstream
     const { successes, errors, probeErrors, lastAnswered, lastMissed } = upstream
     // No client asks a fallback until it is needed, so it gets a name that another server answered.
-    const borrowed = this.route.upstreams.find((other) => other.lastAnswered)?.lastAnswered
+    // A public server must not learn internal names that way.
+    const lenders = this.route.upstreams.filter((other) => other.isPublic || !upstream.isPublic)
+    const borrowed = lenders.find((other) => other.lastAnswered)?.lastAnswered
     const known = [lastAnswered ?? borrowed, lastMissed].filter(
       (question) => question !== undefined,
     )

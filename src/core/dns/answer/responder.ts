@@ -222,6 +222,7 @@ export class Responder {
     if (verdict === PARSE_RESULT.OK && !this.#readSubnet(packet)) verdict = PARSE_RESULT.FORMERR_OPT
     this.isSlipped = false
     this.#resolver.qnameResult = LOOKUP_RESULT.NAME
+    this.#resolver.isForwarded = false
     const isAdmitted = this.rrl?.admit(query, this.client) ?? true
     message.begin(start, this.#sizeLimit() - tsig.reserved)
     message.isMinimal = this.rrl?.isTrusted === false

@@ -6,6 +6,7 @@ import type { Explanation } from './explainer.ts'
 import type { ForwardingDetails } from './forwarded.ts'
 import { readAnswerRecords, readRcode } from './read-answer.ts'
 import { rcodeName } from './rcode-name.ts'
+import { describeUpstreamError } from '../forward/upstream-error.ts'
 
 export interface ForwardedAnswer extends ForwardingDetails {
   /** The DNS response as a client would receive it. */
@@ -37,7 +38,9 @@ export function withForwardedAnswer(
   const target = last?.type === TYPE.CNAME ? last.data : undefined
   const cause = isLooping
     ? LOOP_HINT
-    : (HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded))
+    : (describeUpstreamError(ede) ??
+      HINTS_BY_EDE.get(ede) ??
+      specialUseHint(explanation.name, forwarded))
   return {
     ...explanation,
     rcode: rcodeName(readRcode(message)),

@@ -169,13 +169,15 @@ export class ForwardCache {
     const hash = this.#load(question.name)
     const tag = tagOf(question)
     const old = arena.find(hash, tag, this.#nameView, question.name.length)
-    if (old !== 0) arena.remove(old)
     const { view, at, size, ttl } = entry
-    const slot = ttl === 0 ? 0 : arena.insert(hash, tag, size, old)
+    const expiredAt = ttl === 0 ? this.#findExpiry(old, question, entry) : undefined
+    if (old !== 0) arena.remove(old)
+    const slot = ttl === 0 && expiredAt === undefined ? 0 : arena.insert(hash, tag, size, old)
     if (slot === 0) return
     for (let i = 0; i < size; i += 4)
       arena.view.setInt32(slot + SLOT.ENTRY + i, view.getInt32(at + i, true), true)
     this.#current.moveTo(slot).reset(now)
+    if (expiredAt !== undefined) this.#current.setTimes(Math.min(expiredAt, now), 0)
     // A name that is fetched again is in use.
     if (old !== 0) arena.markUsed(slot)
   }
@@ -216,6 +218,20 @@ export class ForwardCache {
       const cached = this.#current.moveTo(slot)
       if (involves(cached.entry, matches)) cached.setTimes(Math.min(cached.expiresAt, now), 0)
     })
+  }
+
+  /**
+   * Returns the expiry that an answer with TTL 0 inherits, or undefined if it must not be kept.
+   * Unbound counts a TTL down to 0, and that last answer must still be available in an outage.
+   */
+  #findExpiry(
+    old: number,
+    { isParentSide }: ForwardQuestion,
+    entry: CacheEntry,
+  ): number | undefined {
+    if (old === 0 || isParentSide === true || entry.isFallback) return undefined
+    const cached = this.#current.moveTo(old)
+    return cached.entry.isDenial === entry.isDenial ? cached.expiresAt : undefined
   }
 
   /** Copies a name to `#nameView`, and returns its hash. */

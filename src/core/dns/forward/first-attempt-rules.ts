@@ -35,7 +35,7 @@ export function planFirstAttempt(
   let waitMs = TIER_PATIENCE_MS
   for (const other of route.upstreams)
     if (other.tier === upstream.tier) waitMs = Math.min(waitMs, other.timeoutMs(0))
-  const options = chooseRequestOptions(upstream, route, settings.randomizesCase, now)
+  const options = chooseRequestOptions(question, upstream, route, settings.randomizesCase, now)
   const request = buildUpstreamRequest(question, options, rng)
   return { upstream, request, sentAt: now, dueAt: now + waitMs }
 }

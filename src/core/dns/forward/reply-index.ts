@@ -26,8 +26,10 @@ const CLASS_AT = 2
  * parsing work.
  */
 const RECORDS_MAX = 4_096
-/** Maximum number of compression pointers followed per name, to bound the parsing work. */
-const JUMPS_MAX = 16
+/** Maximum number of compression pointers followed per name: one for each possible label. */
+const JUMPS_MAX = 127
+/** The EDNS option of an extended DNS error (RFC 8914 §2). */
+const EDE_OPTION = 15
 
 /**
  * Validates a DNS response, and notes where its answer and authority records are. Those records are
@@ -45,16 +47,19 @@ export class ReplyIndex {
   readonly #fixed = new Uint16Array(RECORDS_MAX)
   #bytes: Uint8Array = new Uint8Array(HEADER_BYTES)
   #nameEnd = 0
+  /** The offset of the fixed fields of the OPT record, or 0. */
+  #opt = 0
   /** Octets before this offset are read in lower case. */
   #loweredEnd = 0
 
   /**
-   * Returns false if any part of the response is malformed. Ignores bytes after the last record,
-   * which some NAT devices append. `bytes` must not change while the records are read.
+   * Returns false if the response is malformed. Ignores the data of additional records, and bytes
+   * after the last record, which some NAT devices append.
+   * `bytes` must not change while the records are read.
    */
   parse(bytes: Uint8Array): boolean {
     this.#bytes = bytes
-    this.answers = this.records = this.#loweredEnd = 0
+    this.answers = this.records = this.#loweredEnd = this.#opt = 0
     this.hasMisplacedOpt = false
     if (bytes.length < HEADER_BYTES) return false
     const questions = this.#u16(4)
@@ -95,6 +100,14 @@ export class ReplyIndex {
 
   get isAuthentic(): boolean {
     return (this.#u16(2) & AD) !== 0
+  }
+
+  /** Returns the code of the first extended error, if there is one. */
+  findExtendedError(): number | undefined {
+    const end = this.#opt === 0 ? 0 : this.#endOf(this.#opt)
+    for (let at = this.#opt + FIXED_BYTES; at + 6 <= end; at += 4 + this.#u16(at + 2))
+      if (this.#u16(at) === EDE_OPTION) return this.#u16(at + 4)
+    return undefined
   }
 
   /** Returns true if a record's owner is a pointer to the question's name, as most are. */
@@ -169,11 +182,12 @@ export class ReplyIndex {
     if (fixed < 0 || fixed + FIXED_BYTES > length) return -1
     const type = this.#u16(fixed)
     const end = this.#endOf(fixed)
-    if (end > length || !this.#isValidData(type, fixed + FIXED_BYTES, end)) return -1
+    if (end > length || (isKept && !this.#isValidData(type, fixed + FIXED_BYTES, end))) return -1
     if (type === TYPE.OPT) {
       // An OPT record uses the TTL field for the upper rcode bits.
       this.rcode = (this.rcode & 15) | ((this.#bytes[fixed + TTL_AT] ?? 0) << 4)
       this.hasMisplacedOpt ||= isKept
+      this.#opt = fixed
     } else if (isKept) {
       this.#owners[this.records] = owner
       this.#fixed[this.records++] = fixed

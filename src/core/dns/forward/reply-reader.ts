@@ -156,7 +156,11 @@ class ReplyReader {
     const { reply } = this
     for (let i = 0; i < reply.answers; i++) {
       const skip = reply.typeOf(i) === TYPE.DNAME && reply.isInternet(i) ? this.#skipToOwner(i) : 0
-      if (skip <= 0 || !route.isInBailiwick(this.#name.subarray(skip, this.#nameLength))) continue
+      if (skip <= 0) continue
+      const owner = this.#name.subarray(skip, this.#nameLength)
+      // A rule gives its domain to its servers, even inside a local zone.
+      const isInRule = route.suffix.length > 1 && owner.length >= route.suffix.length
+      if (!isInRule && !route.isInBailiwick(owner)) continue
       this.#add(i, skip, this.#ttlMax, false)
       this.#addSignatures(TYPE.DNAME, skip)
       return true

@@ -14,6 +14,7 @@ const NO_EDNS_UDP_BYTES = 512
 
 const HEADER_BYTES = 12
 const OPT_BYTES = 11
+const TC = 0x0200
 const RD = 0x0100
 const AD = 0x0020
 const CD = 0x0010
@@ -45,6 +46,7 @@ export interface UpstreamRequest {
 
 /** Returns how to ask an upstream of a route, given what is known about that upstream. */
 export function chooseRequestOptions(
+  { isDnssec }: ForwardQuestion,
   upstream: Upstream,
   route: RouteRule,
   randomization: CaseRandomization,
@@ -54,7 +56,8 @@ export function chooseRequestOptions(
   const wantsCase = randomization === 'auto' ? isPublicDefault : randomization
   return {
     randomizesCase: wantsCase && upstream.preservesCase(now),
-    hasEdns: upstream.hasEdns(now),
+    // Only EDNS can ask for signatures, so it is always worth a try.
+    hasEdns: isDnssec || upstream.hasEdns(now),
     wantsAuthentic: upstream.isTrusted,
   }
 }
@@ -127,6 +130,8 @@ export const RESPONSE_MATCH = {
   OTHER_CASE: 2,
   /** An error without a question section, as sent by old servers and by Unbound's access list. */
   HEADER_ONLY_ERROR: 3,
+  /** A response that is truncated before its question section. */
+  HEADER_ONLY_TRUNCATED: 4,
 } as const
 
 /**
@@ -142,7 +147,8 @@ export function matchResponse({ packet, questionEnd }: UpstreamRequest, bytes: U
   if (questions === 0) {
     const rcode = flags & 15
     const isError = rcode !== RCODE.NOERROR && rcode !== RCODE.NXDOMAIN
-    return isError ? RESPONSE_MATCH.HEADER_ONLY_ERROR : RESPONSE_MATCH.MISMATCH
+    if (isError) return RESPONSE_MATCH.HEADER_ONLY_ERROR
+    return (flags & TC) === 0 ? RESPONSE_MATCH.MISMATCH : RESPONSE_MATCH.HEADER_ONLY_TRUNCATED
   }
   if (questions !== 1 || bytes.length < questionEnd) return RESPONSE_MATCH.MISMATCH
   return compareQuestion(packet, bytes, questionEnd)

@@ -13,6 +13,7 @@ import {
 } from './request.ts'
 import type { ForwardRoute } from './routes.ts'
 import { orderUpstreams, type CaseRandomization, type Upstream } from './upstream.ts'
+import { encodeUpstreamError } from './upstream-error.ts'
 
 /**
  * Deadline for one upstream resolution. Stub resolvers such as glibc's give up after 5 s, so a
@@ -23,12 +24,14 @@ export const RESOLUTION_TIMEOUT_MS = 4_500
 const PARENT_TIMEOUT_MS = 2_000
 /** Deadline if all servers send unknown names back. They have the other names at hand. */
 const LOOP_TIMEOUT_MS = 1_000
-/** The pauses after which the last usable server is asked again if it refuses, as under a burst. */
+/** The pauses before the last usable server is asked again, as under a burst or in its restart. */
 const REFUSAL_PAUSES_MS = [250, 500, 1_000]
 /**
  * After this many received packets that are not a valid response, the query is retried over TCP.
  */
 const MISMATCHES_MAX = 5
+/** An answer without EDNS lacks the signatures that its client wants, so it is hardly cached. */
+const UNSIGNED_LIMITS: TtlLimits = { ttlMax: 1, negativeTtlMax: 1 }
 
 export type UpstreamTransport = 'udp' | 'tcp'
 
@@ -159,6 +162,7 @@ export class Resolution {
     const match = matchResponse(exchange.request, bytes)
     if (match === RESPONSE_MATCH.MISMATCH) return this.#discard(exchange, now)
     if (match === RESPONSE_MATCH.HEADER_ONLY_ERROR) return this.#onHeaderOnlyError(exchange, now)
+    if (match === RESPONSE_MATCH.HEADER_ONLY_TRUNCATED) return this.#retryOverTcp(exchange, now)
     if (match === RESPONSE_MATCH.OTHER_CASE) {
       if (exchange.via === 'udp') return this.#onCaseMismatch(exchange, now)
       exchange.upstream.markFoldsCase(now)
@@ -173,6 +177,8 @@ export class Resolution {
     const action = this.#useOversized(exchange, now)
     if (action !== undefined) return action
     this.#ede = EDE.NETWORK_ERROR
+    if (exchange.via === 'udp' && exchange.upstream.isUsuallyWilling)
+      this.#refuser = exchange.upstream
     exchange.upstream.timeouts++
     return this.#abandon(exchange, now)
   }
@@ -231,7 +237,7 @@ export class Resolution {
     waitMs: number,
   ): ResolutionAction {
     const { settings, route, rng } = this.#deps
-    const usual = chooseRequestOptions(upstream, route, settings.randomizesCase, now)
+    const usual = chooseRequestOptions(this.question, upstream, route, settings.randomizesCase, now)
     const options = this.#withoutEdns.has(upstream) ? { ...usual, hasEdns: false } : usual
     const request = buildUpstreamRequest(this.question, options, rng)
     const exchange = this.#exchanges.length
@@ -316,9 +322,11 @@ export class Resolution {
       exchange.isOpen = false
       return this.#retryWithoutEdns(exchange, now)
     }
+    if (reply.rcode !== RCODE.NOERROR && reply.rcode !== RCODE.NXDOMAIN)
+      this.#ede = encodeUpstreamError(reply.rcode, reply.findExtendedError())
     if (reply.rcode === RCODE.REFUSED && exchange.upstream.isUsuallyWilling)
       this.#refuser = exchange.upstream
-    const entry = this.#readEntry(exchange.upstream)
+    const entry = this.#readEntry(exchange)
     if (entry === undefined) return this.#reject(exchange, now)
     this.#learnEdns(exchange, now)
     return this.#onAnswer(exchange.upstream, entry, now)
@@ -331,7 +339,7 @@ export class Resolution {
     this.#oversized = undefined
     const { reply } = REPLY_READER
     const isSound = reply.parse(bytes) && !reply.hasMisplacedOpt
-    const entry = isSound ? this.#readEntry(upstream) : undefined
+    const entry = isSound ? this.#readEntry(exchange) : undefined
     if (entry === undefined) return undefined
     this.#learnEdns(exchange, now)
     return this.#onAnswer(upstream, entry, now)
@@ -364,9 +372,10 @@ export class Resolution {
   }
 
   /** Returns the answer in the response that was parsed last, or undefined if it is unusable. */
-  #readEntry(upstream: Upstream): CacheEntry | undefined {
+  #readEntry({ upstream, request }: Exchange): CacheEntry | undefined {
     const { settings, route } = this.#deps
-    const entry = REPLY_READER.read(this.question, route, upstream, settings)
+    const limits = this.question.isDnssec && !request.hasEdns ? UNSIGNED_LIMITS : settings
+    const entry = REPLY_READER.read(this.question, route, upstream, limits)
     return entry?.copy(this.question.isParentSide && !isParentAnswer(entry) ? { ttl: 0 } : {})
   }
 

@@ -59,11 +59,12 @@ class Model {
     this.check(question)
     const entry = entryFor(question.name, ttl, data)
     this.cache.put(question, entry, this.now)
-    this.held.delete(questionKey(question))
-    const expiresAt = this.now + ttl * 1_000
+    const old = this.held.get(questionKey(question))
+    const isKept = ttl > 0 || old !== undefined
+    const expiresAt = ttl > 0 ? this.now + ttl * 1_000 : Math.min(old?.expiresAt ?? 0, this.now)
     const size = SLOT.ENTRY + entry.size
-    if (ttl > 0) this.held.set(questionKey(question), { question, data, size, expiresAt })
-    expect(this.cache.find(question, this.now) !== undefined).toBe(ttl > 0)
+    if (isKept) this.held.set(questionKey(question), { question, data, size, expiresAt })
+    expect(this.cache.find(question, this.now) !== undefined).toBe(isKept)
   }
 
   check(question: ForwardQuestion): void {

@@ -105,3 +105,15 @@ test('the failure cache is bounded', () => {
   expect(failures.has(question('n0.example.'), 0)).toBe(false)
   expect(failures.has(question('n1.example.'), 0)).toBe(true)
 })
+
+test('the end of a countdown stays as an expired answer, but a lasting TTL of 0 is not kept', () => {
+  const cache = openCache(100_000, 60_000)
+  const asked = question('busy.example.')
+  const last = entry(asked).copy({ ttl: 0 })
+  put(cache, asked)
+  for (const now of [299_500, 340_000]) cache.put(asked, last, now)
+  expect(cache.find(asked, 350_000)?.isUsable(350_000)).toBe(false)
+  expect(cache.find(asked, 360_000)).toBeUndefined()
+  cache.put(asked, last, 360_000)
+  expect(cache.size).toBe(0)
+})

@@ -47,3 +47,14 @@ test('resolvers and strangers still get the referral, and the parent answers DS'
   expect(fixture.query('pc.ad.corp.')).toMatchObject(referral)
   expect(fixture.upstreamQueries).toEqual([])
 })
+
+test('a DNAME below a rule reaches the client, which needs it to validate', () => {
+  const fixture = createFixture(true)
+  fixture.upstreamReply = () => ({
+    answers: ['old.ad.corp. 90 DNAME new.ad.corp.', 'pc.old.ad.corp. 90 CNAME pc.new.ad.corp.'],
+  })
+  expect(fixture.query('pc.old.ad.corp.', 'CNAME', { edns: 4096 }).answers).toMatchObject([
+    { type: 39 },
+    { type: 5 },
+  ])
+})

@@ -1,0 +1,33 @@
+/**
+ * Carries an upstream server's reason for a failure in the place of an `EDE` code, for `cairn why`.
+ * The codes are in the private range of RFC 8914, and no client gets the code of a SERVFAIL.
+ */
+import { RCODE } from '../protocol.ts'
+
+const PRIVATE_RANGE = 0xc000
+const NO_DETAIL = 0xff
+/** The extended errors of validators and filters (RFC 8914 §4). */
+const DETAILS: Readonly<Record<number, string>> = {
+  6: 'DNSSEC bogus',
+  7: 'signature expired',
+  8: 'signature not yet valid',
+  9: 'DNSKEY missing',
+  10: 'RRSIGs missing',
+  12: 'NSEC missing',
+  15: 'blocked',
+  18: 'prohibited',
+  22: 'no reachable authority',
+}
+
+export function encodeUpstreamError(rcode: number, extendedError: number = NO_DETAIL): number {
+  return PRIVATE_RANGE | ((rcode & 0x3f) << 8) | Math.min(extendedError, NO_DETAIL)
+}
+
+/** Returns undefined for an ordinary `EDE` code. */
+export function describeUpstreamError(code: number): string | undefined {
+  if (code < PRIVATE_RANGE) return undefined
+  const [rcode, detail] = [(code >> 8) & 0x3f, code & 0xff]
+  const [name = `code ${rcode}`] = Object.entries(RCODE).find(([, value]) => value === rcode) ?? []
+  const reason = detail === NO_DETAIL ? '' : ` (${DETAILS[detail] ?? `extended error ${detail}`})`
+  return `an upstream server answered ${name}${reason}`
+}

@@ -28,9 +28,9 @@ export function* findForwardWarnings({
       yield [key, `${risk}; let the validating server ask the fallbacks`]
     }
   }
-  const listed = [dns.forward, ...dns.forwardZones.values()].flat()
+  const listed = new Set([dns.forward, ...dns.forwardZones.values()].flat())
   for (const server of dns.resolvConf === undefined ? dns.forwardTrusted : []) {
-    if (!listed.includes(server))
+    if (!listed.has(server))
       yield ['dns.forward_trusted', `${server} has no effect, because it is no upstream server`]
   }
   const limits = {

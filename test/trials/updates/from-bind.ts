@@ -14,12 +14,13 @@ const APEX =
 const PRELUDE = `cd bind; export CAIRN_CONFIG=$PWD/cairn.toml
 rndc() { command rndc -k rndc.key "$@"; }\n`
 
+const recipe = (name: string): string => readRecipe('docs/dns/bind.md', name)
+
 /** Replaces a BIND primary by docs/dns/bind.md, and goes back. */
 export const FROM_BIND: UpdateClient = {
   name: 'BIND',
   async run(site) {
     const run = (script: string): string => site.run(PRELUDE + script)
-    const recipe = (name: string): string => readRecipe('docs/dns/bind.md', name)
     const ask = (server: string, questions: string): string =>
       run(`dig +noall +answer +nottlid @${server} ${questions} | tr -s '\t ' ' ' | sort`)
     await using socket = createSocket('udp4')

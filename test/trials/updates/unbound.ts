@@ -9,12 +9,16 @@ const TTL = 6
 const APEX = `$TTL ${TTL}\n@ SOA ns h 1 1h 15m 1w ${TTL}\n@ NS ns\nns A 192.0.2.1\n`
 const PRELUDE = 'cd unbound; export CAIRN_CONFIG=$PWD/cairn.toml\n'
 
+const recipe = (name: string): string => readRecipe('docs/dns/forwarding.md', name)
+
+const lookUp = async (name: string): Promise<void> =>
+  assert.deepEqual(await resolve(name), ['192.0.2.80'])
+
 /** Follows the recipe for Unbound in docs/dns/forwarding.md, with a signed root behind TLS. */
 export const UNBOUND: UpdateClient = {
   name: 'Unbound',
   async run(site) {
     const run = (script: string): string => site.run(PRELUDE + script)
-    const recipe = (name: string): string => readRecipe('docs/dns/forwarding.md', name)
     const startUnbound = (): Promise<void> =>
       site.startDaemon('unbound', `${PRELUDE}exec unbound -d -c unbound.conf`, /start of service/)
     await startUpstreams(site)
@@ -34,9 +38,6 @@ export const UNBOUND: UpdateClient = {
     )
     await startUnbound()
     await site.startDaemon('forwarder', `${PRELUDE}exec cairn`, /readyz/)
-
-    const lookUp = async (name: string): Promise<void> =>
-      assert.deepEqual(await resolve(name), ['192.0.2.80'])
 
     assert.match(run(`dig @${CAIRN} www.shop.example`), /flags:[^;]* ad/)
     assert.match(run('cairn why altered.shop.example --type A || true'), /SERVFAIL \(DNSSEC bogus/)

@@ -25,7 +25,7 @@ export function transferAccess({ dns }: Settings): TransferAccess {
 }
 
 function keysOf(dns: Settings['dns']): readonly TsigKey[] {
-  return [...dns.tsigKeys].map(([name, secret]) => {
+  return Array.from(dns.tsigKeys, ([name, secret]) => {
     return { name: keyNameOf(name), ...parseTsigSecret(secret, 0) }
   })
 }

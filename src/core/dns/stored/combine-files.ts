@@ -7,6 +7,8 @@ export interface ImportContent extends Pick<ImportedFile, 'names' | 'zones'> {
   readonly files: readonly ImportedFile[]
 }
 
+const rank = (file: ImportedFile): number => Number(file.format === 'hosts')
+
 /**
  * A name gets the values of all files, but its own records precede those of an `address=` line. An
  * address keeps its first PTR, and hosts files come last.
@@ -16,7 +18,6 @@ export function* combineFiles(files: readonly ImportedFile[]): Generator<undefin
   if (only && files.length === 1) return { files, names: only.names, zones: only.zones }
   const content: ImportContent = { files, names: new Map(), zones: new Map() }
   const claimed = new Set<string>()
-  const rank = (file: ImportedFile): number => Number(file.format === 'hosts')
   for (const file of files.toSorted((a, b) => rank(a) - rank(b))) {
     for (const [apex, zone] of file.zones) {
       file.attempt(zone.line, () => {

@@ -40,12 +40,13 @@ test.each([
   expect([fault?.detail, fault?.neededSerial]).toEqual([`${serial} at ::1, 12 at Cairn`, needed])
 })
 
+const read = (message: Uint8Array, id = 1) => readSoaResponse(message, parseName('lan'), id)
+
 test('only a whole authoritative response has a serial', () => {
   const question = { name: 'lan', type: 'SOA' } as const
   const answers = [{ ...question, data: { mname: 'a', rname: 'b', serial: 7 } }]
   const encode = (flags: number) =>
     dnsPacket.encode({ type: 'response', id: 1, flags, questions: [question], answers })
-  const read = (message: Uint8Array, id = 1) => readSoaResponse(message, parseName('lan'), id)
   const whole = encode(dnsPacket.AUTHORITATIVE_ANSWER)
   expect([read(whole), read(whole, 2), read(encode(0)), read(encode(5))]).toEqual([
     { serial: 7, isSigned: false },

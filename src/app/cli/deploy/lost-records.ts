@@ -14,7 +14,7 @@ export async function describeLostRecords(jobs: readonly DeployJob[]): Promise<s
   if (hasRecords === false) return ''
   const which = hasRecords ? 'the stored DNS records' : 'stored DNS records, if there are any'
   return (
-    `Warning: the previous version does not serve ${which}. It keeps them for the next upgrade. ` +
+    `Warning: the previous version does not serve ${which}. It keeps them for an upgrade. ` +
     'To move them to zone files first, see cairn help record export.\n'
   )
 }
@@ -34,5 +34,5 @@ export async function describeLostKeys(jobs: readonly DeployJob[]): Promise<stri
   const which = names
     ? `the zone keys ${names.join(', ')}`
     : 'zone keys of other algorithms or lengths than its own, if there are any'
-  return `Warning: the previous version does not use ${which}. It keeps them for the next upgrade.\n`
+  return `Warning: the previous version does not use ${which}. It keeps them for an upgrade.\n`
 }

@@ -64,7 +64,7 @@ export function* planImport(
 
 /**
  * Returns true if a stored record precedes an `address=` line, as after a separate import of a
- * hosts file. A set that only repeats the wildcard's addresses is from an earlier import of the line.
+ * hosts file. A set that only repeats the wildcard's addresses is from an earlier import.
  */
 function hasOwnRecord(
   draft: RecordDraft,

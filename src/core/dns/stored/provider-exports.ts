@@ -1,4 +1,4 @@
-/** Repairs the exports of Cloudflare, Route 53, Windows DNS and dig where their meaning is clear. */
+/** Repairs the exports of Cloudflare, Route 53, Windows DNS and dig where the meaning is clear. */
 import { invalid } from '../../../kernel/errors.ts'
 import { type JsonObject, asObject, asObjects, asString, parseJson } from '../../../kernel/json.ts'
 import type { ImportedFile } from './imported-file.ts'

@@ -4,7 +4,7 @@ export interface SecondarySerial {
   /** The address, with the port unless that is 53. */
   readonly secondary: string
   /**
-   * `signing` means that the secondary signs the zone, and so has serials of its own. `absent` means
+   * `signing` means that the secondary signs the zone, and so has its own serials. `absent` means
    * that it responds without authority, and `failing` that it has no usable copy.
    */
   readonly state:

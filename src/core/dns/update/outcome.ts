@@ -22,7 +22,7 @@ interface UpdateSender {
 /** An update whose signature a DNS thread has verified. */
 export interface SignedUpdate extends UpdateSender {
   readonly message: Uint8Array
-  /** The secret that verified the signature, as it is stored. The key may have been replaced since. */
+  /** The secret that verified the signature, as stored. The key may have been replaced since. */
   readonly secret: string
   /** The MAC in base64, which identifies a repetition. */
   readonly signature: string

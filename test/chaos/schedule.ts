@@ -120,13 +120,7 @@ export const UNFIT_MS = 90_000
 const ABSENCES = new Set<FaultKind>(['kill', 'pause', 'freeze', 'cut'])
 const WITNESS_KINDS = new Set<FaultKind>(['kill', 'pause', 'freeze', 'cut', 'reject', 'slow-disk'])
 /** Faults of the whole site that the previous release is known to mishandle. */
-const UNFIT_FOR_PREVIOUS = new Set<FaultKind>([
-  'hosts-gone',
-  'dead-domain',
-  'database-slow',
-  'rescue',
-  ...HALF_ALIVE,
-])
+const UNFIT_FOR_PREVIOUS = new Set<FaultKind>(['rescue'])
 const FIRST_FAULT_MS = 15_000
 /** A failing call lasts longer than the 10 s between two runs of most background jobs. */
 const CALL_MS = 12_000

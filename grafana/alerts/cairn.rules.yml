@@ -691,6 +691,14 @@ groups:
           summary: >-
             Member {{ $labels.member }} has been starting for ten minutes.
           runbook_url: docs/operations/alerts.md#cairnstartslow
+      - alert: CairnServersCut
+        expr: max by (job) (cairn_cluster_problems{problem="servers_cut"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The two servers of job {{ $labels.job }} run, but cannot reach each other.
+          runbook_url: docs/operations/alerts.md#cairnserverscut
       - alert: CairnMemberUnfit
         expr: max by (job, member) (cairn_cluster_problems{problem="member_unfit"}) > 0
         for: 5m

@@ -11,7 +11,7 @@ export interface MemberReport {
   readonly name: string
   /** True if the member's established connection to etcd accepts writes. */
   readonly canWrite: boolean
-  /** True if the member's writes keep timing out. Members older than 0.8.0 do not tell. */
+  /** True if the member's writes keep timing out. */
   readonly areWritesStalled?: boolean | undefined
   /** True if etcd lacks the data that the member's replica holds. */
   readonly isDataLost: boolean
@@ -24,11 +24,9 @@ export interface MemberReport {
   readonly mayDiffer: readonly string[]
   /** Undefined if the member has no floating address. */
   readonly floating?: FloatingReport | undefined
-  /** Empty if the member is older than 0.5.0, like `lostPeers`. */
   readonly faults: readonly ServerFault[]
   /** The members from which this member receives no messages. */
   readonly lostPeers: readonly string[]
-  /** Undefined if the member is older than 0.7.0, like `revision`. */
   readonly tls?: TlsMode | undefined
   /** The store revision that the member has applied. */
   readonly revision?: number | undefined
@@ -51,7 +49,7 @@ export interface ServerFacts {
   readonly state: 'STARTING' | 'UP' | 'SUSPICIOUS' | 'DOWN' | 'ISOLATION'
   /** The member's version, or '' if it is unknown. */
   readonly version: string
-  /** Undefined if the member did not reply, or is older than 0.4.0. */
+  /** Undefined if the member did not reply. */
   readonly report: MemberReport | undefined
 }
 
@@ -104,6 +102,8 @@ export interface ClusterFacts {
   readonly behind?: readonly string[]
   /** The unfit members. They are known from status reports, even while they do not reply. */
   readonly unfit?: readonly string[]
+  /** The servers that this member does not hear, although they keep writing to etcd. */
+  readonly splitOff?: readonly string[]
   readonly services?: ServiceFacts
   /** Wall-clock ms. */
   readonly now: number

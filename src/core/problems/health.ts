@@ -56,7 +56,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...findServerProblems(servers).filter((problem) => !isExplained(problem)),
     ...(outage === undefined ? findCutOffMembers(servers) : []),
     ...(facts.behind ?? []).map((name) => createProblem('member_behind', { members: [name] })),
-    ...findStoppedServers(unpaused, outage === undefined),
+    ...findStoppedServers(unpaused, facts.splitOff ?? [], outage === undefined),
     ...unfit.map(({ name }) => createProblem('member_unfit', { members: [name] })),
     ...findLostPeers(servers),
     ...findEtcdProblems(sorted),
@@ -185,15 +185,17 @@ function findCutOffMembers(servers: readonly ServerFacts[]): readonly Problem[] 
 
 function findStoppedServers(
   servers: readonly ServerFacts[],
+  splitOff: readonly string[],
   canRemove: boolean,
 ): readonly Problem[] {
   return servers
     .filter(({ state }) => state !== 'UP')
-    .map(({ name, state }) =>
-      state === 'STARTING'
-        ? createProblem('member_starting', { members: [name] })
-        : createProblem('member_down', { members: [name], canRemove }),
-    )
+    .map(({ name, state }) => {
+      const members = [name]
+      if (state === 'STARTING') return createProblem('member_starting', { members })
+      if (splitOff.includes(name)) return createProblem('servers_cut', { members })
+      return createProblem('member_down', { members, canRemove })
+    })
 }
 
 function etcdNameOf({ name, host }: RaftMember): string {

@@ -95,7 +95,9 @@ export class ClusterHealthMonitor {
     const behind = this.#lag.update(reports, clock.now())
     const now = clock.wall()
     const unfit = engine.cluster?.membership.unfit ?? []
-    const health = assessCluster({ now, raft, servers, services, isStandalone, behind, unfit })
+    const splitOff = engine.cluster?.membership.splitOff.map(({ member }) => member) ?? []
+    const members = { servers, behind, unfit, splitOff }
+    const health = assessCluster({ now, raft, services, isStandalone, ...members })
     if (isForwardingWorse(self, servers)) this.#forwardsWorseSince ??= clock.now()
     else this.#forwardsWorseSince = undefined
     this.#latest = { self, isStandalone, raft, health, floatingAddresses: findHolders(servers) }

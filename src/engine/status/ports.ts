@@ -126,6 +126,7 @@ interface MemberFacts {
   readonly membership: {
     readonly members: readonly MemberView[]
     readonly unfit: readonly string[]
+    readonly splitOff: readonly { readonly member: string }[]
   }
   readonly queries: Pick<ClusterQueries, 'self' | 'handle' | 'query'>
 }

@@ -79,6 +79,13 @@ test.each([
   expect(health.problems).toMatchObject([{ code, members: ['c'] }])
 })
 
+test('a server behind a cut is not taken for lost', () => {
+  const changes: Changes = { b: { server: { state: 'DOWN' } }, c: { server: null } }
+  const { status, problems } = assess(changes, 'abc', { splitOff: ['b'] })
+  expect(status).toBe('degraded')
+  expect(problems).toMatchObject([{ code: 'servers_cut', members: ['b'] }])
+})
+
 test.each<[string, Changes, string, readonly string[]]>([
   ['a witness', { c: { server: null } }, 'healthy 1', []],
   [

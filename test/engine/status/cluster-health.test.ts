@@ -19,7 +19,11 @@ function hang(): Promise<never> {
 
 function withSilentPeer(silentMs: number): Facts {
   return asMember({
-    membership: { members: [{ name: 'b' as MemberName, state: 'alive', silentMs }], unfit: [] },
+    membership: {
+      members: [{ name: 'b' as MemberName, state: 'alive', silentMs }],
+      unfit: [],
+      splitOff: [],
+    },
   })
 }
 

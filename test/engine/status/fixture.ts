@@ -64,7 +64,7 @@ export function asMember(
       cluster: {
         distro: { isReady: true, isSettled: true },
         state: { may: () => true },
-        membership: { members: [], unfit: [] },
+        membership: { members: [], unfit: [], splitOff: [] },
         queries: {
           self: 'a' as MemberName,
           handle: () => undefined,

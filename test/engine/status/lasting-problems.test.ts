@@ -102,11 +102,18 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   member_behind: asMember({}, { revision: 2, lastChange: 2 }),
   member_starting: peer({ state: 'STARTING' }),
   member_down: peer({ state: 'DOWN' }),
-  member_unfit: asMember({ membership: { members: [], unfit: ['c'] } }),
+  servers_cut: {
+    ...asMember({
+      membership: { members: [], unfit: [], splitOff: [{ member: 'c' }] },
+    }),
+    ...peer({ state: 'DOWN' }),
+  },
+  member_unfit: asMember({ membership: { members: [], unfit: ['c'], splitOff: [] } }),
   peer_lost: asMember({
     membership: {
       members: [{ name: 'b' as MemberName, state: 'alive', silentMs: MONTH }],
       unfit: [],
+      splitOff: [],
     },
   }),
   two_members: etcd({}, ['a', 'b']),

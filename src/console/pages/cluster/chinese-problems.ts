@@ -55,6 +55,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '优先访问该节点的客户端需要等待其他节点响应。',
     '请启动该主机，或在该节点上运行：',
   ],
+  servers_cut: [
+    '节点 {members} 仍在运行并写入 etcd，但与它的连接已中断。',
+    '两个节点都看不到对方的新实例，并会保留对方已失效的实例。未知的服务域名返回 SERVFAIL。',
+    '请修复两个节点之间的网络或防火墙。如果耗时较长，请只在其中一个节点上运行：',
+  ],
   peer_lost: [
     '节点 {members} 与 {subjects} 失去联系。',
     '只要还有节点能连通双方，用户就不受影响。',

@@ -23,6 +23,7 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly member_behind: unknown
   readonly member_starting: unknown
   readonly member_down: { readonly canRemove: boolean }
+  readonly servers_cut: unknown
   readonly member_unfit: unknown
   readonly peer_lost: unknown
   readonly two_members: unknown
@@ -197,6 +198,27 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
         : `Start the host, or run on ${on}`,
       // A hung server counts as unreachable too, and `start` would leave it alone.
       command: 'systemctl restart cairn',
+    }),
+  },
+  servers_cut: {
+    label: 'The two servers are cut apart',
+    severity: 'error',
+    meaning: 'Two servers cannot reach each other, but both reach their witness.',
+    effect:
+      "Each server misses the other's new instances and keeps its dead ones. " +
+      'Unknown service names return SERVFAIL.',
+    alert: {
+      name: 'CairnServersCut',
+      for: '1m',
+      severity: 'critical',
+      summary: 'The two servers of job {job} run, but cannot reach each other.',
+    },
+    describe: ({ on }) => ({
+      message: `Member ${on} runs and writes to etcd, but the link to it is cut.`,
+      advice:
+        'Repair the network or the firewall between the two servers. ' +
+        'If that takes long, run on only one of them',
+      command: 'systemctl stop cairn',
     }),
   },
   member_unfit: {

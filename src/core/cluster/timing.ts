@@ -100,6 +100,8 @@ export const DEREGISTER_GRACE_MS = 60_000
  * sent repeatedly because reports may be lost.
  */
 export const HEARTBEAT_REPEAT_MS = 6_000
+/** A heartbeat is in this many reports, even if a stall delays them. */
+export const HEARTBEAT_REPEATS: number = HEARTBEAT_REPEAT_MS / REPORT_INTERVAL_MS
 /**
  * Maximum delay until a heartbeat received by another member is reported to this one, allowing for
  * one lost report.

@@ -10,7 +10,12 @@ import type { MemberProcess } from '../cluster/ids.ts'
 import type { RegistryChange } from '../registry/changes.ts'
 import { finishedDrain } from '../registry/decisions.ts'
 import { withDrains, withoutDrains } from '../registry/drain-marks.ts'
-import { isRepeatedRegistration, isSameMetadata, type Instance } from '../registry/instance.ts'
+import {
+  isRepeatedRegistration,
+  isSameMetadata,
+  isUnheard,
+  type Instance,
+} from '../registry/instance.ts'
 import { keepOverride } from '../registry/override.ts'
 import { registrationOf } from '../registry/registration.ts'
 import { readInstanceRecord } from '../registry/storage-format.ts'
@@ -22,6 +27,7 @@ import {
   hasClientMoved,
   isHeldBy,
   isNewerVersion,
+  isSameVersion,
   sharesLiveness,
   OPEN,
 } from './record.ts'
@@ -81,7 +87,10 @@ export function mergeRecord(
 ): MergeResult {
   const { name, ref, key, record: last, instance: before } = local
   const { at, by, stage, holder, ageMs, decisions } = sent
-  if (!isNewerVersion(sent, last)) {
+  // An expired connection that stays is merged as if it had been removed.
+  const hasExpired = last?.stage === OPEN && before?.unheardConnection !== undefined
+  const isRepeated = hasExpired && context.isLive && isSameVersion(sent, last)
+  if (!isNewerVersion(sent, last) && !isRepeated) {
     return { isHeartbeat: stage !== GONE && last?.stage === stage && sharesLiveness(sent, last) }
   }
   const lastSeenAt = context.now - ageMs
@@ -98,7 +107,9 @@ export function mergeRecord(
   const after = readInstanceRecord(key, sent.value)
   const checksAge = context.isLive || (before === undefined && !context.wasAbsent)
   const isOld = checksAge && isAboutToExpire(sent, after, before, context)
-  if (before !== undefined && (isElsewhere || (isOld && context.isConnected(ref, before)))) {
+  const isGivenUp = isOld || (stage === OPEN && isUnheard(after))
+  if (isRepeated && isGivenUp) return {}
+  if (before !== undefined && (isElsewhere || (isGivenUp && context.isConnected(ref, before)))) {
     const kept = withLocalConnection(before, after, context.isConnected(ref, before))
     return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }
   }
@@ -108,10 +119,15 @@ export function mergeRecord(
   // However old an HTTP registration is, its listing ends that of the connection.
   const isSuccessor = before?.httpRegistration !== undefined && after.connection === undefined
   if (isOld && !isSuccessor && context.removesInstances) return { rejected: record }
-  const merged = withCheckResult(withSharedMetadata(after, before), before)
-  if (before !== undefined && isRepeatedRegistration(before, merged))
+  const checked = withCheckResult(withSharedMetadata(after, before), before)
+  const staysExpired = isOld && stage === OPEN && holder && (hasExpired || before === undefined)
+  const merged = staysExpired
+    ? { ...checked, healthy: false, unheardConnection: after.connection }
+    : checked
+  if (before !== undefined && !isRepeated && isRepeatedRegistration(before, merged))
     return { record, isHeartbeat: true }
-  const reason = stage === CLOSED ? 'disconnected' : before ? 'updated' : 'registered'
+  const update = isRepeated ? 'recovered' : 'updated'
+  const reason = stage === CLOSED ? 'disconnected' : before ? update : 'registered'
   return {
     record,
     change: { ...fromPeer, kind: 'instance_put', after: merged, reason, ageMs },

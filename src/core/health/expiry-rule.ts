@@ -10,6 +10,7 @@ export type ExpiryRule =
   | 'loading'
   | 'overloaded'
   | 'isolated'
+  | 'servers_cut'
   | 'expiry_disabled'
 
 export const EXPIRY_RULE_TEXT: Readonly<Record<ExpiryRule, string>> = {
@@ -24,5 +25,6 @@ export const EXPIRY_RULE_TEXT: Readonly<Record<ExpiryRule, string>> = {
   loading: 'this member is loading data from the cluster',
   overloaded: 'a server is overloaded or hangs, and may not have read what its client sent',
   isolated: 'this server seems to have lost its network',
+  servers_cut: 'the two servers are cut from each other, and its client may be using the other one',
   expiry_disabled: 'an operator has turned expiry off',
 }

@@ -128,10 +128,14 @@ function judgeHeartbeat(
   // The next heartbeat may reach another member, which needs time to report it.
   const reportMs = cluster ? intervalMs + REPORT_DELAY_MS - Math.min(unhealthyMs, removeMs) : 0
   const ownerMs = waitsForOwner ? NON_OWNER_DELAY_MS : 0
+  // A cut hides no heartbeat of a client that uses only this member.
+  const isBound = isOwn && evidence.isRoaming !== true
+  const splitAt = isBound ? -Infinity : (cluster?.splitAt ?? -Infinity)
   // The wait for the owner does not begin anew after a split, which may have lost its decision.
-  const splitMs = silentMs - (now - (cluster?.splitAt ?? -Infinity))
+  const splitMs = silentMs - (now - splitAt)
   const waitMs = Math.max(0, reportMs) + Math.max(ownerMs, splitMs)
   const rule = firstRule(
+    [splitAt === now, 'servers_cut'],
     [now - from - silentMs >= REQUEST_WAIT_MAX_MS, 'overloaded'],
     [splitMs > ownerMs, 'count_restarted'],
     [waitsForOwner, 'waits_for_owner'],

@@ -38,6 +38,20 @@ export function recordReader(lease: InstanceLease, reader: MemberName): void {
   lease.reader = reader
 }
 
+/**
+ * Like `recordReader`, for a member that cannot see its peer's heartbeats. A client stays bound
+ * only if it skips none, and no client becomes bound. `silentMs` is the age of the previous one.
+ */
+export function recordSplitReader(
+  lease: InstanceLease,
+  reader: MemberName,
+  silentMs: number,
+): void {
+  const mayHaveMoved = lease.reader !== reader || !isHeartbeatRecent(lease.times, silentMs)
+  if (mayHaveMoved) lease.roamingCount = ROAMING_HEARTBEATS
+  lease.reader = reader
+}
+
 /** Returns the earliest time at which the verdict on a lease can change. */
 export function nextDeadline(lease: InstanceLease): number {
   const { unhealthyMs, removeMs } = lease.times

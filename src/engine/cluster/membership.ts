@@ -9,7 +9,7 @@ import type { MemberName, MemberProcess } from '../../core/cluster/ids.ts'
 import { ownerOf } from '../../core/cluster/owner-of.ts'
 import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { EngineClock, Peers, Telemetry } from '../ports.ts'
-import { DEAD_MS } from '../../core/cluster/timing.ts'
+import { DEAD_MS, REPORT_INTERVAL_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from './member-state-machine.ts'
 import type { TieBreaker } from './tie-breaker.ts'
 
@@ -110,12 +110,14 @@ export class Membership {
     return silences[Math.floor(silences.length / 2)] ?? 0
   }
 
-  /** The processes that are silent, but that the store shows to be alive. */
+  /** The silent processes that have written to the store since their next report was due. */
   get splitOff(): readonly Sighting[] {
-    return this.members.flatMap(({ name: member, state }) => {
+    return this.members.flatMap(({ name: member, state, silentMs }) => {
       const presence = state === 'alive' ? undefined : this.#ports.ties.presenceOf(member)
       if (presence === undefined) return []
-      return { member, start: presence.start, silentMs: this.#ports.clock.now() - presence.at }
+      const ageMs = this.#ports.clock.now() - presence.at
+      if (silentMs - ageMs <= REPORT_INTERVAL_MS) return []
+      return { member, start: presence.start, silentMs: ageMs }
     })
   }
 

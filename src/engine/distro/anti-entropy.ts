@@ -12,6 +12,9 @@ import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
 import type { SyncRequest } from './request-throttle.ts'
 import type { DistroRecords } from './records.ts'
 
+/** Maximum number of expired records requested in one round. */
+const EXPIRED_NAMES_MAX = 25_000
+
 type VersionsMessage = Extract<DistroMessage, { readonly kind: 'versions' }>
 
 /**
@@ -44,8 +47,11 @@ export class AntiEntropy {
   }
 
   #onDigest(from: MemberName, digest: number): void {
-    if (digest === this.#records.replicas.digest) this.#records.restoreHeldBy(from)
-    else this.#send(from, { kind: 'buckets', digests: this.#records.replicas.digests })
+    // An expired record that stays is as good as missing, which no digest shows.
+    const names = this.#records.expiredWith(from).take(EXPIRED_NAMES_MAX).toArray()
+    if (names.length > 0) this.#send(from, { kind: 'want', names })
+    if (digest === this.#records.replicas.digest) return
+    this.#send(from, { kind: 'buckets', digests: this.#records.replicas.digests })
   }
 
   #onBuckets(from: MemberName, remote: Readonly<Uint32Array>): void {
@@ -59,7 +65,6 @@ export class AntiEntropy {
     }
     const isEqual = (bucket: number): boolean =>
       local[2 * bucket] === remote[2 * bucket] && local[2 * bucket + 1] === remote[2 * bucket + 1]
-    this.#records.restoreHeldBy(from, (name) => isEqual(name % BUCKETS))
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       if (isEqual(bucket)) continue
       buckets.push(bucket)

@@ -67,7 +67,6 @@ export interface DistroDriverDeps extends CheckResultDeps {
 export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly records: DistroRecords
   readonly antiEntropy: AntiEntropy
-  splitAt: number = Number.NEGATIVE_INFINITY
   readonly #deps: DistroDriverDeps
   readonly #decisions: ExpiryDecisions
   readonly #checkResults: CheckResultSync
@@ -81,6 +80,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly #batcher: SyncBatcher
   readonly #reporter: StatusReporter
   #lateMs = 0
+  /** When the last stall began after which this member had to load. */
+  #stallBeganAt = Number.NEGATIVE_INFINITY
   #onLoaded: (() => void) | undefined
 
   constructor(deps: DistroDriverDeps) {
@@ -242,6 +243,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   /** Handles a process stall, after which the local state may be stale. */
   #onStall(stallMs: number): void {
     if (!needsReload(stallMs)) return
+    this.#stallBeganAt = this.#deps.clock.now() - stallMs
     if (stallMs > STALE_RECORD_MS) this.records.stale.markOld(0)
     // A load that began before `start` could hear no peer, and would end as if none responded.
     if (this.#onLoaded !== undefined) this.#resync()
@@ -360,7 +362,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (!this.isReady) return
     membership.refresh()
     this.#checkResults.review()
-    if (membership.splitOff.length > 0) this.splitAt = this.#deps.clock.now()
+    this.#deps.health.hearings.setSplit(membership.splitOff.length > 0)
     state.apply({ kind: 'silence_measured', silentMs: membership.majoritySilentMs })
     // A member that has just returned has missed results, and may have found false failures.
     if (!state.may('trust_owners')) this.#sendCheckReport()
@@ -447,10 +449,13 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { membership, peers } = this.#deps
     const { origin, start, sequence, heartbeats, decisions } = report
     this.#takeCondition(report)
-    // A report that was queued during a stall is older than it appears.
-    const isStale = !this.#deps.state.may('trust_reports')
-    if (origin === peers.self || isStale || !membership.acceptReport(origin, start, sequence))
-      return
+    if (!this.#deps.state.may('trust_reports')) {
+      // A queued report shows only that its sender lived when the stall began. That keeps the
+      // sender's connections on a member that stalls too often to read a fresh one.
+      const silentMs = this.#deps.clock.now() - this.#stallBeganAt
+      return membership.mergeSightings([{ member: origin, start, silentMs }])
+    }
+    if (origin === peers.self || !membership.acceptReport(origin, start, sequence)) return
     this.records.catchUp(report.latest)
     if (!this.isReady) {
       if (!this.#loader.takesUpdatesFrom(from)) return
@@ -481,6 +486,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { hearings } = this.#deps.health
     if (last !== undefined && last.start !== start) hearings.recordRestart(origin)
     hearings.recordReport(origin, report)
+    hearings.endSplit(last?.start === start ? sequence - last.sequence - 1 : Infinity)
     if (report.fitness !== undefined) this.#fitness.onReport(origin, report.fitness)
   }
 

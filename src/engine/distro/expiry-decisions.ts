@@ -6,6 +6,7 @@ import { withInstanceFields, type Instance } from '../../core/registry/instance.
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
 import {
+  EXPIRED_AGE_MS,
   HEARTBEAT_SKEW_MS,
   UNHEALTHY_REPEAT_MS,
   REMOVED_REPEAT_MS,
@@ -99,13 +100,21 @@ export class ExpiryDecisions {
     if (isNewerVersion(current, decision)) return false
     const instance = this.#records.instanceOf(current)
     if (current.stage === GONE || instance === undefined) return true
-    const { health, clock } = this.#deps
-    const lease = health.findLease(current.ref, current.key)
-    if (lease === undefined) return false
-    const { silentAt, expiresAt } = health.judge(lease)
-    if (clock.now() + HEARTBEAT_SKEW_MS < (decision.isGone ? expiresAt : silentAt)) return false
+    if (!this.#isOverdue(current, instance, decision)) return false
     this.#apply(current, instance, decision.isGone)
     return true
+  }
+
+  #isOverdue(replica: ReplicaRecord, { connection }: Instance, decision: ExpiryDecision): boolean {
+    const { health, connections, clock } = this.#deps
+    const lease = health.findLease(replica.ref, replica.key)
+    if (lease === undefined) {
+      // The wait for a departed client is an excuse, and so is no reason for a veto.
+      const hasDeparted = connection && connections.departureOf(connection)
+      return hasDeparted !== undefined && this.#records.ages.ageOf(replica) > EXPIRED_AGE_MS
+    }
+    const { silentAt, expiresAt } = health.judge(lease)
+    return clock.now() + HEARTBEAT_SKEW_MS >= (decision.isGone ? expiresAt : silentAt)
   }
 
   #apply({ ref, key }: ReplicaRecord, before: Instance, isGone: boolean): void {

@@ -61,7 +61,7 @@ export class RecordAges {
     if (lease === undefined || isDisconnectedLease(lease.times)) {
       const evidence = lease
         ? this.connectionEvidenceOf(replica, lease.renewedAt)
-        : this.#departureOf(replica)
+        : this.#localEvidenceOf(replica)
       // The instance is imported, or its client is connected to this member.
       if (evidence === undefined) return { ageMs: 0 }
       // A starting member has not seen the wave, so this age leaves out the time that a wave holds.
@@ -81,10 +81,10 @@ export class RecordAges {
     return isOverdue && registry.find(ref, key)?.healthy === false
   }
 
-  #departureOf({ ref, key }: ReplicaRecord): ConnectionEvidence | undefined {
+  #localEvidenceOf({ ref, key }: ReplicaRecord): ConnectionEvidence | undefined {
     const { connections, registry } = this.#deps
-    const connection = connections.hasDeparted ? registry.find(ref, key)?.connection : undefined
-    return connection && connections.departureOf(connection)
+    const connection = registry.find(ref, key)?.connection
+    return connection && connections.lastEvidenceOf(connection)
   }
 
   /** Returns the last sign of life of a connection whose lease was renewed at `renewedAt`. */

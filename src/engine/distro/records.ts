@@ -523,25 +523,13 @@ export class DistroRecords {
     ])
   }
 
-  /**
-   * Restores the instances that stayed, unhealthy, while the peer with their connection was lost.
-   * `isConfirmed` is true if that peer has the same record, so that the connection is still open.
-   * Where expired instances are removed, anti-entropy sends them again instead.
-   */
-  restoreHeldBy(peer: MemberName, isConfirmed: (name: RecordId) => boolean = () => true): void {
-    const { health, registry, clock } = this.#deps
-    if (health.removesInstances) return
-    const changes: RegistryChange[] = []
+  /** Yields the records that stayed, unhealthy, while the peer with their connection was lost. */
+  *expiredWith(peer: MemberName): Generator<RecordId> {
+    if (this.#deps.health.removesInstances) return
     for (const replica of this.replicas.all()) {
-      if (replica.holder?.member !== peer || !isConfirmed(replica.name)) continue
-      const before = this.instanceOf(replica)
-      if (!before?.unheardConnection || this.ages.holderAgeOf(replica) >= DEAD_MS) continue
-      const fields = { healthy: before.down === undefined, unheardConnection: undefined }
-      const after = withInstanceFields(before, fields, clock.wall())
-      const { ref } = replica
-      changes.push({ kind: 'instance_put', ref, after, reason: 'recovered', origin: 'member' })
+      if (replica.holder?.member !== peer || this.ages.holderAgeOf(replica) >= DEAD_MS) continue
+      if (this.instanceOf(replica)?.unheardConnection !== undefined) yield replica.name
     }
-    registry.commit(changes)
   }
 
   #putReceived(record: ReplicaRecord, previous: ReplicaRecord | undefined): void {

@@ -14,7 +14,7 @@ import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
-import { HEARTBEAT_REPEAT_MS, REPORT_INTERVAL_MS } from '../../core/cluster/timing.ts'
+import { HEARTBEAT_REPEATS } from '../../core/cluster/timing.ts'
 
 /**
  * Maximum numbers of heartbeats and of expiry decisions per status report. They limit a report to
@@ -22,8 +22,6 @@ import { HEARTBEAT_REPEAT_MS, REPORT_INTERVAL_MS } from '../../core/cluster/timi
  */
 const HEARTBEATS_MAX = 25_000
 const DECISIONS_MAX = 8_000
-/** A heartbeat is in this many reports, even if a stall delays them. */
-const REPEATS = HEARTBEAT_REPEAT_MS / REPORT_INTERVAL_MS
 
 /** Builds the status reports that this member broadcasts every two seconds. */
 export class StatusReporter {
@@ -33,8 +31,8 @@ export class StatusReporter {
   readonly #heartbeats = new Map<RecordId, number>()
   /** How long those heartbeats had waited that were read late. */
   readonly #lateMs = new Map<RecordId, number>()
-  /** When the latest `REPEATS` reports were sent, oldest first. */
-  readonly #reportTimes: number[] = Array.from({ length: REPEATS }, () => -Infinity)
+  /** When the latest `HEARTBEAT_REPEATS` reports were sent, oldest first. */
+  readonly #reportTimes: number[] = Array.from({ length: HEARTBEAT_REPEATS }, () => -Infinity)
   #sequence = 0
 
   constructor(

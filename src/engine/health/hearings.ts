@@ -10,7 +10,12 @@
  * hearing of heartbeats to each other.
  */
 import { parseMemberName, type MemberName } from '../../core/cluster/ids.ts'
-import { DEAD_MS, REQUEST_WAIT_MAX_MS, TICK_GAP_MAX_MS } from '../../core/cluster/timing.ts'
+import {
+  DEAD_MS,
+  HEARTBEAT_REPEATS,
+  REQUEST_WAIT_MAX_MS,
+  TICK_GAP_MAX_MS,
+} from '../../core/cluster/timing.ts'
 import type { HearingReport } from '../../core/distro/messages.ts'
 import {
   ended,
@@ -32,12 +37,6 @@ const NEVER = -Infinity
 /** The age that a report gives for a loss that never happened. */
 const NEVER_AGE_MS = 2 ** 40
 
-/** The times from which a cluster member counts silence. See `Situation`. */
-export interface CountingTimes {
-  readonly countsFrom: number
-  readonly splitAt: number
-}
-
 /** Measures this server's hearing, and keeps those that its peers report. */
 export class Hearings {
   readonly load: LoadMonitor
@@ -53,6 +52,11 @@ export class Hearings {
   #reconnects = FULL_HEARING
   /** The last sample at which a peer hung. */
   #peerHungAt = NEVER
+  #isSplit = false
+  /** The last time at which a peer may have read heartbeats that this member has not learnt of. */
+  #splitAt = NEVER
+  /** The value of `#splitAt` at the peer's last report. */
+  #confirmedSplitAt = NEVER
   /** The latest time passed to `restartAt`. */
   #countsFrom = NEVER
   #sampledAt: number
@@ -74,14 +78,14 @@ export class Hearings {
   }
 
   /** `counting` is undefined on a standalone server. */
-  situation(counting: CountingTimes | undefined): Situation {
+  situation(counting: Pick<Situation, 'countsFrom'> | undefined): Situation {
     const now = this.#ports.clock.now()
     this.#recordStall(now)
     const countsFrom = Math.max(this.#countsFrom, counting?.countsFrom ?? NEVER)
     const cluster = counting && {
       self: this.#identity,
       hungAt: this.#peerHungAt,
-      splitAt: counting.splitAt,
+      splitAt: this.#isSplit ? now : this.#splitAt,
     }
     const hearings = { heartbeats: this.#heartbeats, reconnects: this.#reconnects }
     return { now, countsFrom, ...hearings, ...(cluster && { cluster }) }
@@ -112,6 +116,26 @@ export class Hearings {
     this.#reconnects = this.#withLag(this.#reconnects, reconnectsMs, period)
     if (isLoading) this.#reconnects = withGap(this.#reconnects, period)
     if (this.#ports.hangs?.hasHungPeer() === true) this.#peerHungAt = now
+  }
+
+  /** Whether the other of two servers runs behind a cut, so that its hearing is unknown. */
+  get isSplit(): boolean {
+    return this.#isSplit
+  }
+
+  setSplit(isSplit: boolean): void {
+    if (this.#isSplit) this.#splitAt = this.#ports.clock.now()
+    this.#isSplit = isSplit
+  }
+
+  /**
+   * Ends a split, because the peer has reported. A peer that resumes from a pause may reach the
+   * store first. None of its heartbeats is missing then, so the split excuses nothing.
+   */
+  endSplit(missedReports: number): void {
+    this.setSplit(false)
+    if (missedReports < HEARTBEAT_REPEATS) this.#splitAt = this.#confirmedSplitAt
+    else this.#confirmedSplitAt = this.#splitAt
   }
 
   /** Treats the peers as having heard nothing, until they report otherwise or count as dead. */

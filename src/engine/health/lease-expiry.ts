@@ -4,6 +4,7 @@ import {
   CLOSED_TIMES,
   DEPARTED_TIMES,
   recordReader,
+  recordSplitReader,
   isDisconnectedLease,
   DISCONNECTED_TIMES,
   type InstanceLease,
@@ -34,7 +35,7 @@ import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
 import { IsolationDetector } from './isolation-detector.ts'
 import { EmptyServices } from './empty-services.ts'
-import { Hearings, type CountingTimes } from './hearings.ts'
+import { Hearings } from './hearings.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'
 import { WaitingHeartbeats } from './waiting-heartbeats.ts'
@@ -97,6 +98,8 @@ export interface HealthOptions {
   readonly checks: ProbeOptions
 }
 
+type LeaseSubject = Pick<Instance, 'key' | 'times'>
+
 /** An instance's last contact and scheduled removal, in wall-clock time. */
 interface LeaseStatus {
   readonly lastSeenAt: Millis
@@ -112,7 +115,7 @@ interface LeaseStatus {
  * Adapts heartbeat expiry to a cluster. A heartbeat may arrive at any member, but only the member
  * that owns the service decides on expiry.
  */
-export interface ClusterExpiryPolicy extends CountingTimes {
+export interface ClusterExpiryPolicy extends Pick<Situation, 'countsFrom'> {
   /** False while this member lacks its peers' heartbeat information. */
   readonly isReady: boolean
   /** Records a heartbeat received by this member, to be reported to peers. */
@@ -219,10 +222,16 @@ export class LeaseExpiry {
   }
 
   /** Renews an instance's lease for a heartbeat from the source address `from`. */
-  recordHeartbeat(ref: ServiceRef, instance: Pick<Instance, 'key' | 'times'>, from: string): void {
-    const lease = this.#leases.renew(ref, instance.key, instance.times, this.#now, from)
-    recordReader(lease, this.hearings.self)
+  recordHeartbeat(ref: ServiceRef, instance: LeaseSubject, from: string): void {
+    this.#renewAsReader(ref, instance, this.#now, from)
     this.#context.cluster()?.recordHeartbeat(ref, instance.key)
+  }
+
+  #renewAsReader(ref: ServiceRef, { key, times }: LeaseSubject, at: Millis, from?: string): void {
+    const { self, isSplit } = this.hearings
+    if (!isSplit) return recordReader(this.#leases.renew(ref, key, times, at, from), self)
+    const silentMs = at - (this.#leases.find(ref, key)?.renewedAt ?? -Infinity)
+    recordSplitReader(this.#leases.renew(ref, key, times, at, from), self, silentMs)
   }
 
   /**
@@ -243,7 +252,7 @@ export class LeaseExpiry {
     if (leaseKindOf(instance) !== 'beating' || at <= (lease?.renewedAt ?? -Infinity)) return
     // The service's owner may have marked the instance shortly before this member would have.
     const wasSilent = !lease || this.#now - lease.renewedAt > times.unhealthyMs - HEARTBEAT_SKEW_MS
-    recordReader(this.#leases.renew(ref, key, times, millis(at), from), reader)
+    this.#renewAsReader(ref, instance, millis(at), from)
     // The client has registered the instance as unhealthy, and a report would make it healthy.
     if (!instance.healthy && !instance.down && !wasSilent) return
     cluster?.recordHeartbeat(ref, key, ageMs)
@@ -338,13 +347,15 @@ export class LeaseExpiry {
         ? this.#statusOf(departure.at, this.judgeDeparture(connection), false)
         : undefined
     }
+    const lastSeenAt = lease.lastHeartbeatAt ?? lease.renewedAt
+    if (this.hearings.isSplit && this.#context.cluster()?.isHeldByPeer(ref, key) === true)
+      return { ...this.#statusOf(lastSeenAt, undefined, false), rule: 'servers_cut' }
     // The owner may have marked the instance first, and an excuse may keep it despite its timeout.
     const isMarked = !healthy && down === undefined
     const isOverdue = this.#now - lease.renewedAt > times.unhealthyMs
     const isSilent = connection === undefined && (isMarked || isOverdue)
     const verdict =
       isSilent || !this.#isAlive(ref, instance) ? this.#judgeLocally(lease) : undefined
-    const lastSeenAt = lease.lastHeartbeatAt ?? lease.renewedAt
     return this.#statusOf(lastSeenAt, verdict, this.isIsolated && this.#isKeptInIsolation(lease))
   }
 
@@ -355,6 +366,7 @@ export class LeaseExpiry {
     if (!this.removesInstances) return { ...kept, rule: 'expiry_disabled' }
     const isLoading = this.#context.cluster()?.isReady === false || verdict.expiresAt === Infinity
     if (isLoading) return { ...kept, rule: 'loading' }
+    if (verdict.rule === 'servers_cut') return { ...kept, rule: verdict.rule }
     if (isIsolated) return { ...kept, rule: 'isolated' }
     return { ...kept, removedAt: toWall(verdict.expiresAt), rule: verdict.rule }
   }
@@ -427,12 +439,11 @@ export class LeaseExpiry {
     if (after.copiedFrom !== undefined) this.#leases.release(ref, after.key)
     const at = millis(this.#now - ageMs)
     if (kind === 'beating' && !NON_HEARTBEAT_REASONS.has(reason)) {
-      const lease = this.#leases.renew(ref, after.key, after.times, at)
       // A registration that has waited comes with the age of a heartbeat that the peers know.
       if (origin !== 'member' && reason !== 'restored' && ageMs === 0) {
-        recordReader(lease, this.hearings.self)
+        this.#renewAsReader(ref, after, at)
         this.#context.cluster()?.recordHeartbeat(ref, after.key)
-      }
+      } else this.#leases.renew(ref, after.key, after.times, at)
     }
     if (kind !== 'connected' || NON_HEARTBEAT_REASONS.has(reason)) return
     // An operator's update does not prolong an instance whose client has ended.

@@ -177,6 +177,18 @@ export class ClientConnections implements HolderStatus, Disposable {
     return { kind: 'connection', at, returnsHere: true, move: { wave: this.#wave } }
   }
 
+  /**
+   * Returns the last message of a client that has departed, or has been silent since a stall. For
+   * any other client, the open connection is the evidence, and the result is undefined.
+   */
+  lastEvidenceOf(connection: ConnectionId): ConnectionEvidence | undefined {
+    const at = this.#open.get(connection)?.lastSeenAt
+    if (at === undefined) return undefined
+    const departure = this.departureOf(connection)
+    if (departure !== undefined) return { ...departure, at }
+    return at < this.#stalledAt ? { kind: 'connection', at } : undefined
+  }
+
   /** Returns true if a connection has a registration that is not listed. */
   hasWaiting(connection: ConnectionId): boolean {
     return this.#registrations.hasWaiting(connection)
@@ -313,6 +325,7 @@ export class ClientConnections implements HolderStatus, Disposable {
    * left to `#closeDeparted`.
    */
   closeAll(closed: readonly ClosedConnection[]): void {
+    this.#deps.stalls.detect()
     const { departed = [], ended = [] } = Object.groupBy(closed, (entry) =>
       this.#isDeparture(entry) ? 'departed' : 'ended',
     )
@@ -449,7 +462,6 @@ export class ClientConnections implements HolderStatus, Disposable {
   /** Returns true if a client closed its connection for no reason that lies with this server. */
   #hasClientEnded(connection: ConnectionId, reason: DisconnectReason): boolean {
     if (reason !== 'disconnected' || this.#departed.has(connection)) return false
-    this.#deps.stalls.detect()
     return (this.#open.get(connection)?.lastSeenAt ?? Infinity) >= this.#stalledAt
   }
 

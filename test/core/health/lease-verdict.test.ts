@@ -55,6 +55,7 @@ test.each<[string, number, string, Evidence, LeaseTimes, object, boolean?]>([
   ['a short timeout', 33, 'report_delay', BOUND, times(5_000, 10_000, 30_000), {}],
   ['a start', 40, 'count_restarted', BOUND, HTTP, { countsFrom: 10_000 }],
   ['a split', 50, 'count_restarted', BOUND, HTTP, { splitAt: 20_000 }],
+  ['a lasting split', 130, 'servers_cut', BOUND, HTTP, { splitAt: 100_000 }],
   ['a split and another owner', 50, 'count_restarted', BOUND, HTTP, { splitAt: 20_000 }, true],
   ['a short split and another owner', 45, 'waits_for_owner', BOUND, HTTP, { splitAt: 9_000 }, true],
   ["the reader's short lag", 32, 'no_heartbeat', BOUND, HTTP, { a: { lagMs: 2_000 } }],

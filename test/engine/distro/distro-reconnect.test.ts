@@ -32,6 +32,7 @@ async function startWithPeer() {
   return {
     ...fixture,
     pass,
+    loseReports: (count: number): void => void (peer.sequence += count),
     restartPeer: (): void => {
       peer.start++
       report()
@@ -246,3 +247,15 @@ test.each(['lost its member', 'was moved'])(
     expect(cluster.isHealthy(1)).toBeUndefined()
   },
 )
+
+test.each([
+  [2, false],
+  [3, true],
+])('a split that has cost %i reports restarts the timeouts: %s', async (missed, isRestarted) => {
+  const { member, clock, pass, loseReports } = await startWithPeer()
+  const splitAt = clock.now()
+  member.health.hearings.setSplit(true)
+  loseReports(missed)
+  pass(4)
+  expect((member.health.situation.cluster?.splitAt ?? NaN) >= splitAt).toBe(isRestarted)
+})

@@ -107,8 +107,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "a member accepts the owner's expiry although it receives heartbeats",
     seed: 33,
     file: VERDICTS,
-    find: 'if (clock.now() + HEARTBEAT_SKEW_MS < (decision.isGone ? expiresAt : silentAt)) return false',
-    put: '',
+    find: 'clock.now() + HEARTBEAT_SKEW_MS >= (decision.isGone ? expiresAt : silentAt)',
+    put: 'true',
   },
   {
     name: 'clients are accepted before the initial sync',

@@ -62,4 +62,32 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
     find: 'known === undefined || isLost(known, now) ?',
     put: 'true ?',
   },
+  {
+    name: "a split keeps a server's own clients",
+    seed: 10_029,
+    file: 'src/core/health/lease-verdict.ts',
+    find: 'isOwn && evidence.isRoaming !== true',
+    put: 'false',
+  },
+  {
+    name: 'a split loses roaming clients',
+    seed: 10_001,
+    file: 'src/core/health/lease-verdict.ts',
+    find: 'isOwn && evidence.isRoaming !== true',
+    put: 'isOwn',
+  },
+  {
+    name: "a member's resumption counts as its clients' sign of life",
+    seed: 10_001,
+    file: 'src/engine/distro/record-ages.ts',
+    find: 'connections.lastEvidenceOf(connection)',
+    put: 'connections.departureOf(connection)',
+  },
+  {
+    name: 'an expired connection that stays recovers at any age',
+    seed: 11,
+    file: 'src/core/distro/merge-record.ts',
+    find: 'const isOld = checksAge &&',
+    put: 'const isOld = checksAge && !isRepeated &&',
+  },
 ]

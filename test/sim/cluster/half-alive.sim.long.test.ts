@@ -17,6 +17,10 @@ const REGRESSION_SEEDS = [
   7186,
   // A member that was cut off offers a connection that has ended to a third member.
   7285,
+  // One of two servers drops its own dead client during their cut.
+  10_029,
+  // Two servers stall in turn, so each reads only queued reports.
+  20_074,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -9,17 +9,21 @@ import { trace } from './run.ts'
 import { ClusterSimulation } from './simulation.ts'
 
 const FAULTS = ['stalls', 'no-store', 'full-disk', 'one-way-cut'] as const
-type Fault = (typeof FAULTS)[number]
+type Fault = (typeof FAULTS)[number] | 'cut' | 'long-pause'
 
 /** By this time, all members know their peers' heartbeats. */
 const FAULTS_FROM_MS = 80_000
 const QUIET_MS = 90_000
 const SLICE_MS = 5_000
+/** Only higher seeds draw a witness or a long pause, so that recorded seeds do not change. */
+const FIRST_SEEDS_MAX = 10_000
 
 export interface HalfAliveOutcome {
   readonly violation: string | undefined
   /** The number of observations of each kind to which no exemption applied. */
   readonly counts: ReadonlyMap<string, number>
+  /** The number of wrong answers that each exemption has excused. */
+  readonly excused: ReadonlyMap<string, number>
 }
 
 class HalfAliveScenario {
@@ -27,12 +31,16 @@ class HalfAliveScenario {
   readonly judge: LivenessJudge
   readonly #random: SimRandom
   readonly #quietAt: number
+  readonly #hasLongPause: boolean
   readonly #hosts: readonly [SimHost, ...SimHost[]]
 
   constructor(seed: number) {
     const random = (this.#random = new SimRandom(seed))
+    // The store never loses its quorum, so two members are two servers with a witness.
+    const hasWitness = seed > FIRST_SEEDS_MAX && random.fork('witness').coin(0.35)
+    this.#hasLongPause = seed > FIRST_SEEDS_MAX && random.fork('long pause').coin(0.15)
     const settings = {
-      size: random.fork('size').pick([1, 3, 3, 3, 3, 4, 5]),
+      size: hasWitness ? 2 : random.fork('size').pick([1, 3, 3, 3, 3, 4, 5]),
       wallErrorMs: 50,
       check: drawCheck(random.fork('check')),
       expiresInstances: random.fork('expiry').coin(0.7),
@@ -70,18 +78,26 @@ class HalfAliveScenario {
   }
 
   #drawFaults(random: SimRandom): readonly Fault[] {
+    if (this.#hasLongPause) return ['long-pause']
     if (this.#hosts.length === 1) return random.coin(0.6) ? ['stalls'] : []
+    if (this.#hosts.length === 2 && random.coin(0.3)) return ['cut']
     const drawn = FAULTS.filter((fault) => random.coin(fault === 'stalls' ? 0.6 : 0.25))
     return drawn.length > 0 ? drawn : [random.pick(FAULTS)]
   }
 
   #begin(fault: Fault, host: SimHost, random: SimRandom): void {
     const { clock } = this.sim
+    if (fault === 'long-pause') return this.#pause(host, random.between(60_000, 120_000))
     if (fault === 'stalls') return this.#stall(host, random)
-    if (fault === 'one-way-cut') return this.#cut(host, random)
+    if (fault === 'one-way-cut' || fault === 'cut') return this.#cut(host, random, fault === 'cut')
     this.sim.onTrace(`${fault} ${host.name}`)
     host.setStoreFault(fault)
     clock.at(this.#quietAt, () => host.setStoreFault(undefined))
+  }
+
+  #pause(host: SimHost, ms: number): void {
+    this.sim.onTrace(`pause ${host.name} ${ms}`)
+    if (host.isAwake) host.pause(ms)
   }
 
   /** Pauses a member again and again, in a fixed or an irregular rhythm. */
@@ -103,15 +119,16 @@ class HalfAliveScenario {
   }
 
   /** Blocks the messages to or from a member, for one peer or for all. */
-  #cut({ name }: SimHost, random: SimRandom): void {
+  #cut({ name }: SimHost, random: SimRandom, isMutual: boolean): void {
     const { network, names, clock } = this.sim
     const others = names.filter((other) => other !== name)
     const isInbound = random.coin(0.5)
     const chosen = random.between(0, others.length - 1)
     for (const other of random.coin(0.5) ? others : others.slice(chosen, chosen + 1)) {
       const [from, to] = isInbound ? [other, name] : [name, other]
-      this.sim.onTrace(`cut ${from} ${to}`)
+      this.sim.onTrace(`cut ${from} ${to}${isMutual ? ' and back' : ''}`)
       network.cut(from, to, this.#quietAt - clock.now())
+      if (isMutual) network.cut(to, from, this.#quietAt - clock.now())
     }
   }
 
@@ -154,8 +171,8 @@ export async function runSeed(seed: number, traced?: string): Promise<HalfAliveO
   const scenario = new HalfAliveScenario(seed)
   if (traced !== undefined) trace(scenario.sim, traced)
   await scenario.run()
-  const { violation, counts } = scenario.judge
-  return { violation, counts }
+  const { violation, counts, excused } = scenario.judge
+  return { violation, counts, excused }
 }
 
 /** `--seeds 1-200` searches for violations, and `--seeds 7 --trace 10.0.0.1` explains one. */
@@ -166,15 +183,23 @@ async function main(args: readonly string[]): Promise<number> {
   })
   const [first = 1, last = first] = values.seeds.split('-').map(Number)
   const totals = new Map<string, number>()
+  const exemptions = new Map<string, { answers: number; seeds: number[] }>()
   let failed = 0
   for (let seed = first; seed <= last; seed++) {
-    const { violation, counts } = await runSeed(seed, values.trace)
+    const { violation, counts, excused } = await runSeed(seed, values.trace)
     for (const [kind, count] of counts) totals.set(kind, (totals.get(kind) ?? 0) + count)
+    for (const [name, answers] of excused) {
+      const total = exemptions.getOrInsert(name, { answers: 0, seeds: [] })
+      total.answers += answers
+      total.seeds.push(seed)
+    }
     if (violation === undefined) continue
     failed++
     console.log(`seed ${seed}: ${violation}`)
   }
   console.log(`${last - first + 1} seeds, ${failed} failed. Observations:`, totals)
+  for (const [name, { answers, seeds }] of exemptions)
+    console.log(`Excused ${name}: ${answers} in ${seeds.length} seeds, such as ${seeds[0]}`)
   return failed > 0 ? 1 : 0
 }
 

@@ -21,7 +21,7 @@ import { SimPasswords } from '../passwords.ts'
 import { LOST, SimProber, SimTargets, type ProbeBehavior } from '../prober.ts'
 import type { SimStore } from '../store.ts'
 import type { SimNetwork } from './network.ts'
-import { LEAVING_MS } from '../../../src/core/cluster/timing.ts'
+import { DEAD_MS, LEAVING_MS } from '../../../src/core/cluster/timing.ts'
 import { knowsLiveness } from '../../../src/core/cluster/member-state.ts'
 
 /** Idle time after which a connection is probed and then closed, in ms. */
@@ -135,6 +135,11 @@ export class SimHost {
 
   get isAwake(): boolean {
     return this.member !== undefined && this.#deps.clock.now() >= this.#pausedUntil
+  }
+
+  /** Whether the member is down, or has been paused for so long that its peers take it for dead. */
+  get isAbsent(): boolean {
+    return !this.isStarted || (!this.isAwake && this.#deps.clock.now() - this.#pausedAt >= DEAD_MS)
   }
 
   /** A frozen or cut-off host seems hung only until the peer's next attempt to connect fails. */

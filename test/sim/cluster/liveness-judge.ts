@@ -35,6 +35,9 @@ const UNSAVED = 10
 /** The judge's period. */
 const STEP = 0.5
 
+/** Whether each reason for a wrong answer applies, by its name. The README explains them. */
+type Exemptions = Readonly<Record<string, boolean>>
+
 interface Death {
   readonly at: number
   /** The client's last request, in ms. A retry or a very short life can follow its death. */
@@ -47,6 +50,10 @@ interface Death {
   countsFrom: number
   /** When each member was first seen without the instance. */
   readonly leftAt: Map<SimHost, number>
+  /** When each member was last seen without the instance. */
+  readonly absentAt: Map<SimHost, number>
+  /** The members from which a cut has hidden the client's last sign of life. */
+  readonly uninformed: readonly SimHost[]
   /** The members that have been ready since the instance became overdue. */
   readonly able: Set<SimHost>
 }
@@ -60,6 +67,8 @@ interface CheckedView {
 export class LivenessJudge {
   violation: string | undefined
   readonly counts: Map<string, number> = new Map()
+  /** The number of wrong answers that each exemption has excused. */
+  readonly excused: Map<string, number> = new Map()
   readonly #sim: ClusterSimulation
   readonly #hosts: readonly SimHost[]
   readonly #deaths = new Map<ClusterClient, Death>()
@@ -69,12 +78,14 @@ export class LivenessJudge {
   readonly #cutAt = new Map<string, number>()
   /** When each member last could not exchange reports with a majority. */
   readonly #minorityAt = new Map<SimHost, number>()
-  /** When each member was last down. */
+  /** When each member was last absent. */
   readonly #downAt = new Map<SimHost, number>()
   /** When each member last missed the store's changes. */
   readonly #behindAt = new Map<SimHost, number>()
   /** When a member last heard all its peers, but reached none. Over TCP, it would hear none. */
   #muteAt = -Infinity
+  /** When the link between two servers was cut. */
+  #splitSince: number | undefined
 
   constructor(sim: ClusterSimulation) {
     this.#sim = sim
@@ -102,7 +113,7 @@ export class LivenessJudge {
   #update(): void {
     const now = this.#now
     for (const host of this.#hosts) {
-      if (!host.isStarted) this.#downAt.set(host, now)
+      if (host.isAbsent) this.#downAt.set(host, now)
       if (host.storeFault !== undefined) this.#behindAt.set(host, now)
       const lost = this.#hosts.filter((to) => !this.#reaches(host, to) || !this.#reaches(to, host))
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
@@ -110,6 +121,7 @@ export class LivenessJudge {
       if (2 * lost.length >= this.#hosts.length || isUnlinked) this.#minorityAt.set(host, now)
       const hearsAll = this.#hosts.every((peer) => this.#isOpen(peer, host))
       if (isUnlinked && hearsAll) this.#muteAt = now
+      if (isUnlinked && this.#hosts.length === 2) this.#splitSince ??= now
     }
     for (const client of this.#sim.clients) {
       const isOutdated = this.#deaths.get(client)?.sentAt !== Math.max(...client.sentAt.values())
@@ -159,6 +171,10 @@ export class LivenessJudge {
       heard: new Map(),
       countsFrom: this.#now,
       leftAt: new Map(),
+      absentAt: new Map(),
+      uninformed: this.#hosts.filter(
+        (host) => this.#isCutOff(host) || this.#isCutFrom(host, usedWithin(BOUND.heartbeat)),
+      ),
       able: new Set(),
     }
   }
@@ -169,7 +185,7 @@ export class LivenessJudge {
       !host.hasStalledWithin(STEADY * 1_000) &&
       this.#now - Math.max(this.#downAt.get(host) ?? 0, this.#minorityAt.get(host) ?? 0) > STEADY
     const restartsCount = (host: SimHost): boolean =>
-      !host.isStarted && (death.readers.includes(host) || !this.#peersLinkedTo(host).some(isSteady))
+      host.isAbsent && (death.readers.includes(host) || !this.#peersLinkedTo(host).some(isSteady))
     if (this.#hosts.some(restartsCount)) {
       death.countsFrom = this.#now
       death.heard.clear()
@@ -207,47 +223,66 @@ export class LivenessJudge {
     for (const target of this.#pending) this.#judgePending(host, target)
   }
 
+  /** Returns true if two servers knew a client before their cut, and have had no other fault. */
+  #isOnlySplit({ registeredAt = Infinity }: ClusterClient): boolean {
+    const since = (this.#splitSince ?? -Infinity) - REPAIR
+    const isUndisturbed = (host: SimHost): boolean =>
+      !host.hasStalledWithin((this.#now - since) * 1_000) &&
+      Math.max(this.#downAt.get(host) ?? 0, this.#behindAt.get(host) ?? 0) < since
+    return registeredAt / 1_000 < since && this.#hosts.every(isUndisturbed)
+  }
+
   #judgeLive(host: SimHost, client: ClusterClient, isServed: boolean): void {
-    const since = (client.registeredAt ?? Infinity) / 1_000
-    // No member can keep a client that it does not hear of, or that takes too long to return.
-    if (this.#now - since < REPAIR || client.isUnlucky || this.#isCutOff(host)) return
+    if (this.#now - (client.registeredAt ?? Infinity) / 1_000 < REPAIR) return
     const sinceAck = (this.#downAt.get(host) ?? 0) - (client.ackedAt ?? 0) / 1_000
-    if (this.#hosts.length === 1 && sinceAck > 0 && sinceAck < UNSAVED) return
     const from = (this.#now - 2 * REPAIR) * 1_000
     const used = this.#hosts.filter(({ name }) => (client.sentAt.get(name) ?? -Infinity) > from)
-    if (this.#isCutFrom(host, used)) return
-    this.#judge('live', isServed, () => `${describe(client)} lives, but left ${host.name}`)
+    const isCut = this.#isCutOff(host) || this.#isCutFrom(host, used)
+    this.#judge('live', isServed, () => `${describe(client)} lives, but left ${host.name}`, {
+      cut: isCut && !this.#isOnlySplit(client),
+      'slow-client': client.isUnlucky,
+      unsaved: this.#hosts.length === 1 && sinceAck > 0 && sinceAck < UNSAVED,
+    })
   }
 
   #judgeDead(host: SimHost, client: ClusterClient, death: Death, isServed: boolean): void {
-    // A member that cannot hear the others has no limit, and gets their records afterwards.
-    if (this.#isCutOff(host)) return void death.leftAt.delete(host)
-    // The client's member may have later evidence, which arrives when the cut heals.
-    if (this.#isCutFrom(host, death.readers)) death.leftAt.delete(host)
-    // So may a wave that this member has missed, as long as another member keeps the instance.
-    const isKept = (one: SimHost): boolean => !death.leftAt.has(one) && !this.#isCutOff(one)
-    if (client.isGrpc && this.#hasWave && this.#hosts.some(isKept)) death.leftAt.delete(host)
-    if (client.isGrpc && this.#hasLostHolder(client)) death.leftAt.delete(host)
-    // A mute member does not know that it was cut off, and briefly offers outdated records.
-    const isRepairing = this.#now > this.#muteAt && this.#now < this.#muteAt + REPAIR
-    if (client.isGrpc && isRepairing) death.leftAt.delete(host)
-    // A starting member takes over what a peer still keeps.
-    const downAt = this.#downAt.get(host) ?? 0
-    const wasKept = this.#hosts.some((one) => (death.leftAt.get(one) ?? Infinity) > downAt)
-    if (wasKept && (death.leftAt.get(host) ?? Infinity) < downAt) death.leftAt.delete(host)
     const now = this.#now
     const text = `${describe(client)} died at ${death.at} s`
-    const leftAt = death.leftAt.get(host)
-    if (leftAt === undefined) {
-      // A member may lack a registration that is still on its way.
-      if (!isServed && now - death.at > SLACK) death.leftAt.set(host, now)
-    } else if (Math.abs(downAt - leftAt) < UNSAVED) death.leftAt.delete(host)
-    else this.#judge('returned', !isServed, () => `${text}, but returned to ${host.name}`)
+    if (death.leftAt.has(host)) {
+      const exemptions = isServed ? this.#exemptionsOfReturn(host, client, death) : {}
+      this.#judge('returned', !isServed, () => `${text}, but returned to ${host.name}`, exemptions)
+    }
+    if (isServed) death.leftAt.delete(host)
+    // A member may lack a registration that is still on its way.
+    else if (now - death.at > SLACK) {
+      death.leftAt.getOrInsert(host, now)
+      death.absentAt.set(host, now)
+    }
     if (!this.#isOverdue(client, death)) return
     // A member gives its first verdict 0.1 s after a load.
-    if (death.able.has(host))
-      this.#judge('dead', !isServed, () => `${text}, but ${host.name} still serves it`)
-    death.able.add(host)
+    if (!death.able.has(host)) return void death.able.add(host)
+    const isOwn = !client.isGrpc && client.sentAt.size === 1 && client.sentAt.has(host.name)
+    this.#judge('dead', !isServed, () => `${text}, but ${host.name} still serves it`, {
+      cut: this.#isCutOff(host) && !(isOwn && this.#isOnlySplit(client)),
+    })
+  }
+
+  #exemptionsOfReturn(host: SimHost, client: ClusterClient, death: Death): Exemptions {
+    const { isGrpc } = client
+    const now = this.#now
+    const downAt = this.#downAt.get(host) ?? 0
+    const hasRestarted = (death.absentAt.get(host) ?? 0) < downAt
+    const keptUntil = (one: SimHost): number => death.leftAt.get(one) ?? Infinity
+    const isKept = this.#hosts.some((one) => keptUntil(one) > now && !this.#isCutOff(one))
+    const isValid = isGrpc ? now - death.at < BOUND.connection : !this.#isOverdue(client, death)
+    return {
+      'newer-evidence': death.uninformed.includes(host) && isValid,
+      'kept-by-wave': isGrpc && this.#hasWave && isKept,
+      'kept-by-peer': hasRestarted && this.#hosts.some((one) => keptUntil(one) > downAt),
+      unsaved: hasRestarted && downAt - keptUntil(host) < UNSAVED,
+      'lost-holder': isGrpc && this.#hasLostHolder(client),
+      mute: isGrpc && now > this.#muteAt && now < this.#muteAt + REPAIR,
+    }
   }
 
   /** Returns true if a client's member has restarted before a cut-off peer could compare records. */
@@ -283,17 +318,19 @@ export class LivenessJudge {
     const id = `${host.name} ${host.boot} ${instance.ip}`
     const before = this.#views.get(id)
     if (before?.isServed !== isServed) this.#views.set(id, { isServed, changedAt: now })
-    if (before === undefined || this.#isCutOff(host)) return
+    if (before === undefined) return
     const text = `${instance.ip} has been ${isWell ? 'up' : 'down'} since ${since.toFixed(1)} s`
     const countsFrom = Math.max(since, ...this.#downAt.values())
-    // A standalone server checks only while it runs.
+    // A server checks only while it runs, and there may be no other to take over.
     const elapsed =
-      this.#hosts.length > 1 ? now - countsFrom : host.awakeMsSince(countsFrom * 1_000) / 1_000
+      Math.max(...this.#hosts.map((one) => one.awakeMsSince(countsFrom * 1_000))) / 1_000
     const isDue = elapsed > BOUND.check + decisionMs(check) / 1_000
     // The result of an earlier check may still be on its way.
     const wasRight = before.isServed === isWell && before.changedAt > since + BOUND.heartbeat
     if (isDue || wasRight)
-      this.#judge('checked', isServed === isWell, () => `${text}, but not on ${host.name}`)
+      this.#judge('checked', isServed === isWell, () => `${text}, but not on ${host.name}`, {
+        cut: this.#isCutOff(host),
+      })
   }
 
   #judgePending(host: SimHost, { ref, instance, isWell, since }: CheckedInstance): void {
@@ -311,13 +348,28 @@ export class LivenessJudge {
       Math.min(this.#behindAt.get(one) ?? 0, this.#minorityAt.get(one) ?? 0),
     )
     const behindAt = this.#behindAt.get(host) ?? 0
-    const countsFrom = Math.max(since, behindAt, ...deafUntil, ...this.#downAt.values())
+    const countsFrom = Math.max(since, behindAt, ...this.#downAt.values())
     const isCurrent = this.#hosts.some((one) => (this.#behindAt.get(one) ?? 0) < since)
-    if (!isCurrent || this.#now - countsFrom < BOUND.check || this.#isCutOff(host)) return
-    this.#judge('passed', isServed, () => `${text}, but is still pending on ${host.name}`)
+    if (this.#now - countsFrom < BOUND.check) return
+    this.#judge('passed', isServed, () => `${text}, but is still pending on ${host.name}`, {
+      cut: this.#isCutOff(host),
+      'all-behind': !isCurrent,
+      'deaf-owner': this.#now - Math.max(...deafUntil) < BOUND.check,
+    })
   }
 
-  #judge(kind: string, isRight: boolean, describeWrong: () => string): void {
+  #judge(
+    kind: string,
+    isRight: boolean,
+    describeWrong: () => string,
+    exemptions: Exemptions = {},
+  ): void {
+    const exemption = Object.keys(exemptions).find((name) => exemptions[name])
+    if (exemption !== undefined) {
+      const name = `${kind}/${exemption}`
+      if (!isRight) this.excused.set(name, (this.excused.get(name) ?? 0) + 1)
+      return
+    }
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
     if (isRight || this.violation !== undefined) return
     this.violation = `${this.#now} s: ${kind}: ${describeWrong()}`

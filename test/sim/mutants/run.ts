@@ -32,7 +32,8 @@ const SHARED: Suite = {
 const HALF_ALIVE: Suite = {
   mutants: HALF_ALIVE_MUTANTS,
   simulator: 'test/sim/cluster/half-alive.ts',
-  seeds: seedsTo(200),
+  // Only the high seeds have a witness or a long pause.
+  seeds: [...seedsTo(100).map((seed) => 10_000 + seed), ...seedsTo(200)],
 }
 const ETCD: Suite = {
   mutants: ETCD_MUTANTS,

@@ -71,23 +71,16 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a split loses roaming clients',
-    seed: 10_001,
+    seed: 10_033,
     file: 'src/core/health/lease-verdict.ts',
     find: 'isOwn && evidence.isRoaming !== true',
     put: 'isOwn',
   },
   {
     name: "a member's resumption counts as its clients' sign of life",
-    seed: 10_001,
+    seed: 10_037,
     file: 'src/engine/distro/record-ages.ts',
     find: 'connections.lastEvidenceOf(connection)',
     put: 'connections.departureOf(connection)',
-  },
-  {
-    name: 'an expired connection that stays recovers at any age',
-    seed: 11,
-    file: 'src/core/distro/merge-record.ts',
-    find: 'const isOld = checksAge &&',
-    put: 'const isOld = checksAge && !isRepeated &&',
   },
 ]

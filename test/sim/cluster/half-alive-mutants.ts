@@ -83,4 +83,11 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
     find: 'connections.lastEvidenceOf(connection)',
     put: 'connections.departureOf(connection)',
   },
+  {
+    name: 'an expired connection that stays recovers at any age',
+    seed: 11,
+    file: 'src/core/distro/merge-record.ts',
+    find: 'const isOld = checksAge &&',
+    put: 'const isOld = checksAge && !isRepeated &&',
+  },
 ]

@@ -82,8 +82,6 @@ export class LivenessJudge {
   readonly #downAt = new Map<SimHost, number>()
   /** When each member last missed the store's changes. */
   readonly #behindAt = new Map<SimHost, number>()
-  /** When a member last heard all its peers, but reached none. Over TCP, it would hear none. */
-  #muteAt = -Infinity
   /** When the link between two servers was cut. */
   #splitSince: number | undefined
 
@@ -119,8 +117,6 @@ export class LivenessJudge {
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
       const isUnlinked = this.#hosts.length > 1 && this.#peersLinkedTo(host).length === 0
       if (2 * lost.length >= this.#hosts.length || isUnlinked) this.#minorityAt.set(host, now)
-      const hearsAll = this.#hosts.every((peer) => this.#isOpen(peer, host))
-      if (isUnlinked && hearsAll) this.#muteAt = now
       if (isUnlinked && this.#hosts.length === 2) this.#splitSince ??= now
     }
     for (const client of this.#sim.clients) {
@@ -186,7 +182,9 @@ export class LivenessJudge {
       this.#now - Math.max(this.#downAt.get(host) ?? 0, this.#minorityAt.get(host) ?? 0) > STEADY
     const restartsCount = (host: SimHost): boolean =>
       host.isAbsent && (death.readers.includes(host) || !this.#peersLinkedTo(host).some(isSteady))
-    if (this.#hosts.some(restartsCount)) {
+    const absentCount = this.#hosts.filter(({ isAbsent }) => isAbsent).length
+    const lacksMajority = absentCount > 1 && 2 * absentCount >= this.#hosts.length
+    if (lacksMajority || this.#hosts.some(restartsCount)) {
       death.countsFrom = this.#now
       death.heard.clear()
     }
@@ -281,7 +279,6 @@ export class LivenessJudge {
       'kept-by-peer': hasRestarted && this.#hosts.some((one) => keptUntil(one) > downAt),
       unsaved: hasRestarted && downAt - keptUntil(host) < UNSAVED,
       'lost-holder': isGrpc && this.#hasLostHolder(client),
-      mute: isGrpc && now > this.#muteAt && now < this.#muteAt + REPAIR,
     }
   }
 

@@ -28,6 +28,7 @@ import { OptWriter } from './opt.ts'
 import { DnsQuery, PARSE_RESULT } from '../message/query.ts'
 import { Resolver } from './resolver.ts'
 import type { NameAliases } from './name-variants.ts'
+import { withoutUpstreamError } from '../forward/upstream-error.ts'
 import { TRY_AGAIN } from '../update/outcome.ts'
 
 export interface ResponderSettings extends SelectionSettings {
@@ -356,7 +357,8 @@ export class Responder {
       const isAuthoritative = resolver.isAuthoritative && query.class === CLASS.IN
       const rcode = this.#isRecursionUnavailable() ? RCODE.SERVFAIL : resolver.rcode
       const isExplained =
-        rcode === RCODE.SERVFAIL && writeServfailReason(message, query, resolver.ede)
+        rcode === RCODE.SERVFAIL &&
+        writeServfailReason(message, query, withoutUpstreamError(resolver.ede))
       if (isExplained) this.#finish(RCODE.NOERROR, false, EDE.NONE)
       else this.#finish(rcode, isAuthoritative, resolver.ede)
     }

@@ -298,9 +298,12 @@ function reason(dns: ForwardFixture, name: string): string | undefined {
 }
 
 describe('when upstreams fail', () => {
-  test('_why gives the reason', () => {
+  test.each([
+    ['silence', undefined],
+    ['SERVFAIL', { flags: 0x8182 }],
+  ])('_why gives the reason after %s', (_, reply) => {
     const dns = createFixture()
-    dns.upstreamReply = () => undefined
+    dns.upstreamReply = () => reply
     expect(reason(dns, 'www.example.')).toContain('do not answer it')
     expect(reason(dns, 'www.example.')).toContain('have just failed')
   })

@@ -441,9 +441,9 @@ export function userName(): string {
 
 async function dataOf(response: RemoteResponse): Promise<unknown> {
   const text = await response.text()
-  const json = parseJson(text)
-  if (json === undefined && text !== '') throw foreignResponseError(response.status, response.url)
-  const { code, data } = asObject<RawEnvelope>(json)
+  const { code, data } = asObject<RawEnvelope>(parseJson(text))
+  const isEnvelope = code !== undefined || data !== undefined
+  if (!isEnvelope && text !== '') throw foreignResponseError(response.status, response.url)
   // Nacos rejects some requests with status 200 and an error code. Codes 0 and 200 mean success.
   if (typeof code === 'number' && code !== 0 && code !== 200) throw toError(response, text)
   return data

@@ -62,6 +62,12 @@ test.each([
   expect(await Promise.all(bodies)).toEqual(Array(sent).fill('serviceName=db'))
 })
 
+test("a proxy's empty JSON object is no result of a Nacos route", async () => {
+  const api = new ConfigApi(await serve((_, response) => void response.end('{}')), '')
+  await expect(api.find('app.yaml')).rejects.toThrow('is not from Cairn')
+  await expect(api.delete('config', { dataId: 'app.yaml' })).rejects.toThrow('is not from Cairn')
+})
+
 test('an https URL for a plain HTTP port suggests http', async () => {
   const url = (await serve((_, response) => void response.end())).replace('http:', 'https:')
   await expect(callRoute(url, 'GET /cluster')).rejects.toThrow(

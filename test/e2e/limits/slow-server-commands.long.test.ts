@@ -25,7 +25,9 @@ test('an import that would conflict with itself is not repeated', async () => {
 })
 
 test('cairn why says that an overloaded server may keep dead instances', async () => {
-  const body = JSON.stringify({ service: { name: 'web' }, isOverloaded: true })
+  const empty = { name: 'web.nacos.', type: 'A', rcode: 'NOERROR', answer: [], instances: [] }
+  const subject = { place: { kind: 'service' }, service: { name: 'web' } }
+  const body = JSON.stringify({ ...empty, ...subject, isOverloaded: true })
   const { stdout } = await runAgainst((_, response) => response.end(body), 'why', 'web')
   expect(stdout).toContain('overloaded, so dead instances may stay')
 })

@@ -133,7 +133,7 @@ export class ZoneKeys {
     name: string,
     limits: Partial<Omit<ZoneKey, 'secret'>>,
   ): Promise<boolean> {
-    return this.#write(grant, 'zone_key_changed', name, (before) => {
+    return this.#write(grant, 'zone_key_set', name, (before) => {
       if (before === undefined) throw new CairnError('not_found', `the key ${name} does not exist`)
       const after = { ...before, ...limits }
       checkKeyPatterns(after)

@@ -355,6 +355,7 @@ test('a key accepts only its own algorithm, and new limits keep its secret', asy
     [[], 'NOERROR'],
   ] as const) {
     await member.site.settle(member.site.records.keys.setLimits(ADMIN, 'all', { types }))
+    expect(Object.values(member.events.at(-1) ?? {})).toContain('zone_key_set')
     expect(await member.update(ADD)).toBe(rcode)
   }
 })

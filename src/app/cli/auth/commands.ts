@@ -239,6 +239,7 @@ const AUDIT_LABELS: ReadonlyMap<string, string> = new Map([
   ['zone_set', 'DNS zone added or changed'],
   ['zone_removed', 'DNS zone deleted'],
   ['zone_key_added', 'zone key added'],
+  ['zone_key_set', 'zones or limits of a zone key changed'],
   ['zone_key_changed', 'zone taken from its key'],
   ['zone_key_removed', 'zone key deleted'],
   ['records_unlocked', 'DNS records unlocked'],

@@ -12,8 +12,8 @@ import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
 import type { SyncRequest } from './request-throttle.ts'
 import type { DistroRecords } from './records.ts'
 
-/** Maximum number of expired records requested in one round. */
-const EXPIRED_NAMES_MAX = 25_000
+/** Maximum number of expired or unconfirmed records in one request. */
+const WANTED_NAMES_MAX = 25_000
 
 type VersionsMessage = Extract<DistroMessage, { readonly kind: 'versions' }>
 
@@ -48,7 +48,7 @@ export class AntiEntropy {
 
   #onDigest(from: MemberName, digest: number): void {
     // An expired record that stays is as good as missing, which no digest shows.
-    const names = this.#records.expiredWith(from).take(EXPIRED_NAMES_MAX).toArray()
+    const names = this.#records.expiredWith(from).take(WANTED_NAMES_MAX).toArray()
     if (names.length > 0) this.#send(from, { kind: 'want', names })
     if (digest === this.#records.replicas.digest) return
     this.#send(from, { kind: 'buckets', digests: this.#records.replicas.digests })
@@ -92,20 +92,27 @@ export class AntiEntropy {
     if (names.length > 0) this.#send(from, { kind: 'want', names })
   }
 
+  /**
+   * Sends records to a peer. The connection of a live third member may have ended while that member
+   * or this one was away, and the peer would take the instance back. Such a record waits until this
+   * member has a stable majority, and the third member has confirmed the record.
+   */
   sendRecords(to: MemberName, names: readonly RecordId[]): void {
-    const sent = names.filter((name) => this.#mayOffer(to, name))
+    const { replicas, ages } = this.#records
+    const isStable = this.#state.may('speak_for_cluster')
+    const sent: RecordId[] = []
+    const unconfirmed = new Map<MemberName, RecordId[]>()
+    for (const name of names) {
+      const replica = replicas.get(name)
+      const holder = replica?.stage === OPEN ? replica.holder : undefined
+      if (!replica || !holder || holder.member === to || !ages.isLivePeer(holder)) sent.push(name)
+      else if (ages.isUnconfirmed(replica, holder))
+        unconfirmed.getOrInsert(holder.member, []).push(name)
+      else if (isStable) sent.push(name)
+    }
+    for (const [member, wanted] of unconfirmed)
+      this.#send(member, { kind: 'want', names: wanted.slice(0, WANTED_NAMES_MAX) })
     this.repaired += sent.length
     for (const records of this.#records.pack(sent)) this.#send(to, { kind: 'records', records })
-  }
-
-  /**
-   * A member that has been away may have missed the end of a live peer's connection. Only that peer
-   * can correct such a record, and any other would take the instance back.
-   */
-  #mayOffer(to: MemberName, name: RecordId): boolean {
-    if (this.#state.may('speak_for_cluster')) return true
-    const { holder, stage } = this.#records.replicas.get(name) ?? {}
-    if (stage !== OPEN || holder === undefined || holder.member === to) return true
-    return !this.#records.ages.isLivePeer(holder)
   }
 }

@@ -130,6 +130,17 @@ export class RecordAges {
     return membership.timeSinceContact(holder.member, holder.start)
   }
 
+  /**
+   * Returns true if a peer is back from a long silence, and has given no sign of a record's client
+   * since. Contact with that peer proves nothing while it may still be waiting for the client.
+   */
+  isUnconfirmed({ ref, key }: ReplicaRecord, holder: MemberProcess): boolean {
+    const { clock, health, membership } = this.#deps
+    const returnedAt = membership.returnedAt(holder.member)
+    if (clock.now() - returnedAt > RECONNECT_MAX_MS) return false
+    return (health.findLease(ref, key)?.renewedAt ?? Infinity) < returnedAt
+  }
+
   /** Returns true for the process of another member that is not considered dead. */
   isLivePeer({ member, start }: MemberProcess): boolean {
     const { membership, self } = this.#deps

@@ -21,6 +21,8 @@ const REGRESSION_SEEDS = [
   10_029,
   // Two servers stall in turn, so each reads only queued reports.
   20_074,
+  // Two members pause, and the first to resume still has a dead client of the second.
+  30_125,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -106,6 +106,25 @@ const THREE_MEMBERS: Scenarios = {
     '79 a hears its connection',
     '86 healthy',
   ],
+  'a second paused member does not hand back a dead client of the first': [
+    '1 a accepts a connection',
+    '2 b stalls 80',
+    '3 a stalls 100',
+    '100 absent',
+    '103 a loses its connection',
+    '110 absent',
+    '120 absent',
+    '140 absent',
+  ],
+  'a second paused member passes on a live client of the first': [
+    '1 a accepts a connection',
+    '2 b stalls 80',
+    '3 a stalls 100',
+    '100 a is cut from the owner 100',
+    '107 absent',
+    '107 a hears its connection',
+    '119 healthy',
+  ],
   'a resumed member gives up a departed client that its peers have removed': [
     '1 c accepts a connection',
     '2 c stalls 73',
@@ -238,6 +257,10 @@ async function play(
         sim.network.cut(name, peer, seconds * 1_000)
         sim.network.cut(peer, name, seconds * 1_000)
       }
+    },
+    'is cut from the owner': ({ name }, seconds) => {
+      sim.network.cut(name, owner.name, seconds * 1_000)
+      sim.network.cut(owner.name, name, seconds * 1_000)
     },
     'sends its client away': (host) => host.close(CONNECTION, 'moved'),
     'hears its connection': (host) => host.isActive(CONNECTION),

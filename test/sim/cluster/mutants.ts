@@ -142,8 +142,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'instances of an exited member are removed immediately',
     seed: 46,
     file: MEMBERS,
-    find: 'return now - Math.max(at ??',
-    put: 'if (peer?.start !== start) return Infinity; return now - Math.max(at ??',
+    find: 'return now - lastSeenAt(',
+    put: 'if (peer?.start !== start) return Infinity; return now - lastSeenAt(',
   },
   {
     name: 'a deregistration of a not yet replicated instance is dropped',

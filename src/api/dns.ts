@@ -102,7 +102,7 @@ export interface DnsExplainResponse {
   readonly out: number
   readonly instances: readonly ExplainedInstance[]
 }
-export interface AnswerRecordJson {
+interface AnswerRecordJson {
   readonly name: string
   readonly type: string
   readonly ttl: number

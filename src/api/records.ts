@@ -96,7 +96,7 @@ export interface RecordExportResponse {
   readonly content: string
 }
 
-export interface PastRecordChangeJson extends RecordChangeJson {
+interface PastRecordChangeJson extends RecordChangeJson {
   readonly at: string
   readonly by: string | null
 }

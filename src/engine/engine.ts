@@ -388,7 +388,6 @@ export function createEngine(
       namespaces,
       configs,
       featureGate,
-      isClustered: features !== undefined,
     },
     settings,
   )

@@ -31,7 +31,7 @@ export const GRPC_TIMEOUTS: GrpcTimeouts = {
 }
 
 /** Global and per-client resource limits of the gRPC server. */
-export interface GrpcResourceLimits {
+interface GrpcResourceLimits {
   readonly messageBytesMax: number
   /**
    * Maximum total bytes of messages being received. The first 16 KiB of each message are exempt.

@@ -87,7 +87,6 @@ interface QuerySources {
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
   readonly anonymousAccess: AnonymousAccess
-  readonly isClustered: boolean
   readonly featureGate: FeatureGate | undefined
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined
@@ -151,7 +150,14 @@ export function createQueries(
     serviceQueries,
     notifier,
     hookAdmin,
-    records: new Records({ ...deps, onChange: createRecordHistory(historyWriter) }, recordSettings),
+    records: new Records(
+      {
+        ...deps,
+        isClustered: ports.features !== undefined,
+        onChange: createRecordHistory(historyWriter),
+      },
+      recordSettings,
+    ),
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),

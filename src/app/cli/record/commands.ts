@@ -17,7 +17,7 @@ import { askUpstream, warnOfUnknownTarget } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 
 /** The types that a new record outside zones is most likely to hide. */
-const COMMON_TYPES = ['A /AAAA', 'MX', 'TXT'] as const
+const COMMON_TYPES = ['A', 'AAAA', 'MX', 'TXT'] as const
 const SOURCE_NOTES: Readonly<Record<string, string>> = {
   file: 'zone file, read-only',
   derived: 'generated',

@@ -61,3 +61,8 @@ export function listUndescribedProblems({
   if (problems !== undefined) return []
   return [...(counts?.disk_full ? [DISK_FULL] : []), ...(counts?.broken_zone ? [ZONE_BROKEN] : [])]
 }
+
+/** A server of 0.9.0 ignores an import's `files`, and then misses the one file that it expects. */
+export function isSingleFileServer({ message }: Error): boolean {
+  return message === "Param 'content' is required."
+}

@@ -17,6 +17,7 @@ import type { Command } from './cli/parse-command.ts'
 import { DEFAULT_FILE } from './settings/files.ts'
 import { SystemClock } from '../adapters/clock/system-clock.ts'
 import { StartCheck } from '../engine/status/start-check.ts'
+import { keepHeapTrimmed } from '../adapters/libc/trim.ts'
 
 /** Time allowed for shutdown after draining. The process then exits with an error. */
 const STOP_MAX_MS = 10_000
@@ -115,6 +116,7 @@ export async function serve(command: ServeCommand, deps: ServeDeps): Promise<voi
     process.exit(exitCode)
   }
   deps.onStarted()
+  keepHeapTrimmed()
   printBanner(server, settings, command.file, build)
   const status = systemd?.status
   // Node writes the cache only on a clean exit, but the next start may follow a power failure.

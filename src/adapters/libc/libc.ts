@@ -267,6 +267,17 @@ export function openLibc(): Libc {
   }
 }
 
+/** Binds glibc's malloc_trim(3). Returns undefined without node:ffi, or with another C library. */
+export function openMallocTrim(): (() => void) | undefined {
+  try {
+    const signatures = { malloc_trim: { return: 'int32', arguments: ['uint64'] } } as const
+    const library = process.getBuiltinModule('node:ffi').dlopen(null, signatures)
+    return () => void library.functions.malloc_trim(0n)
+  } catch {
+    return undefined
+  }
+}
+
 /** Returns whether the canaries around all of this thread's blocks are intact. */
 export function areBlocksIntact(): boolean {
   return canaries.every((canary) => canary.every((byte) => byte === CANARY))

@@ -9,10 +9,11 @@ import { BASELINE, CAIRN, Comparison, showProgress } from './headline/comparison
 import { compareDns } from './headline/dns.ts'
 import { compareRegistries } from './headline/registry.ts'
 import { describeMachine, pinSelf } from './process.ts'
+import { compareRecords } from './headline/records.ts'
 
 const USAGE = `Usage: npm run bench -- [OPTION...]
 Measures the headline figures of docs/performance.md, and prints them as Markdown tables.
-Compares with the peers that are installed: knotd, unbound, coredns and haproxy.
+Compares with the peers that are installed: knotd, named, unbound, coredns and haproxy.
 
   --baseline DIR   also measures the build in DIR, such as another checkout's dist
   --nacos COMMAND  also measures Nacos. The shell command starts in an empty directory, stays in
@@ -27,6 +28,7 @@ const PARTS = {
   'DNS answers': compareDns,
   'Nacos clients': compareRegistries,
   'Health checks': compareChecks,
+  'Stored records': compareRecords,
 }
 
 function refuse(message: string): never {

@@ -2,9 +2,10 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { describeMachine, root, sleep } from './process.ts'
+import { describeMachine, root } from './process.ts'
 import { Fleet } from './scale/fleet.ts'
 import { ProbedServer, type ServerPlan } from './scale/server.ts'
+import { QUIET_SECONDS, settle } from './settled-memory.ts'
 
 const USAGE = `Memory and restart of the built server with many instances. Run \`npm run build\` first.
 
@@ -19,7 +20,7 @@ Steps, all by default:
   --runs N        Number of runs. The median of each figure is printed (1).
   --data DIR      Keep the filled data directory in DIR. Without the step \`fill\`, reuse it.
   --program PATH  The command of another build (dist/cairn).
-  --settle N      Seconds between the last registration and the reading of RSS (15).`
+  --settle N      RSS has settled when it has not fallen for N seconds (${QUIET_SECONDS}).`
 
 const STEPS: readonly string[] = ['fill', 'restart', 'reregister']
 
@@ -47,7 +48,7 @@ async function registerAll(server: ProbedServer, fleet: Fleet, count: number): P
   }
 }
 
-async function fill(plan: ServerPlan, settleMs: number): Promise<Figures> {
+async function fill(plan: ServerPlan, quietSeconds: number): Promise<Figures> {
   const server = await ProbedServer.start(plan)
   // The server stops first, so that it saves the instances as healthy.
   await using cleanup = new AsyncDisposableStack()
@@ -57,8 +58,7 @@ async function fill(plan: ServerPlan, settleMs: number): Promise<Figures> {
   const emptyBytes = await server.liveHeapBytes()
   const figures = await registerAll(server, fleet, plan.instances)
   figures['RSS at the end, MiB'] = server.rssMib
-  await sleep(settleMs)
-  figures['RSS after settling, MiB'] = server.rssMib
+  figures['RSS after settling, MiB'] = await settle(() => server.rssMib, quietSeconds)
   figures['longest stall while settling, ms'] = (await server.stalls()).stallMs
   figures['live heap per instance, B'] =
     ((await server.liveHeapBytes()) - emptyBytes) / plan.instances
@@ -115,7 +115,7 @@ async function main(): Promise<void> {
       runs: { type: 'string', default: '1' },
       data: { type: 'string' },
       program: { type: 'string', default: join(root, 'dist/cairn') },
-      settle: { type: 'string', default: '15' },
+      settle: { type: 'string', default: String(QUIET_SECONDS) },
       help: { type: 'boolean', default: false },
     },
   })
@@ -133,7 +133,7 @@ async function main(): Promise<void> {
     const figures: Figures = {}
     if (steps.has('fill')) {
       rmSync(data, { recursive: true, force: true })
-      Object.assign(figures, await fill(plan, Number(values.settle) * 1_000))
+      Object.assign(figures, await fill(plan, Number(values.settle)))
       replaceDirectory(saved, data)
     }
     if (steps.has('restart') || steps.has('reregister')) {

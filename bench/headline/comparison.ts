@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
-import { readMemoryMib } from '../built-server.ts'
 import { DISTURBED_MAX } from '../dns/meter.ts'
 import { formatTable, median, type Row } from '../dns/report.ts'
-import { findProgram, processTree, type BenchProcess } from '../process.ts'
+import { findProgram, type BenchProcess } from '../process.ts'
+import { QUIET_SECONDS, readTreeMib, settle } from '../settled-memory.ts'
 
 export const CAIRN = 'Cairn'
 export const BASELINE = 'Baseline'
@@ -112,11 +112,22 @@ export class Comparison {
     samples.getOrInsert(name, []).push(value)
   }
 
+  /** Records the memory under a load that is still running, or has just ended. */
   recordMemory(row: string, contenders: readonly Contender[]): void {
-    for (const { server } of contenders) {
-      const sizes = processTree(server.pid).map((pid) => readMemoryMib(pid, 'VmRSS'))
-      this.record(server, { row, value: sizes.reduce((sum, mib) => sum + mib, 0), unit: ' MiB' })
-    }
+    for (const { server } of contenders)
+      this.record(server, { row, value: readTreeMib(server.pid), unit: ' MiB' })
+  }
+
+  /** Resumes the servers of the rows, and records their memory once it has stopped falling. */
+  async recordSettledMemory(rows: Readonly<Record<string, readonly Contender[]>>): Promise<void> {
+    showProgress('Waiting until the memory has settled')
+    const quietSeconds = this.options.isTiny ? 0 : QUIET_SECONDS
+    const servers = Object.values(rows)
+      .flat()
+      .map(({ server }) => server)
+    for (const server of servers) server.resume()
+    await Promise.all(servers.map(({ pid }) => settle(() => readTreeMib(pid), quietSeconds)))
+    for (const [row, contenders] of Object.entries(rows)) this.recordMemory(row, contenders)
   }
 
   format(): string {

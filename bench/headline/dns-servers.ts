@@ -16,6 +16,8 @@ interface DnsServer extends Contender {
 
 export interface DnsContender extends DnsServer {
   readonly canForward: boolean
+  /** True for a build that has the peers' zone files instead of instances, to compare memory. */
+  readonly isForMemory: boolean
 }
 
 interface DnsSite extends DnsServerSetup {
@@ -34,16 +36,23 @@ export async function startDnsServers(
   stack.use(upstream.server)
   const site = { ...setup, folder, upstreamPort: upstream.dnsPort }
   const contenders: DnsContender[] = []
-  const add = async ({ server, dnsPort }: DnsServer, canForward = true): Promise<void> => {
+  const add = async (
+    { server, dnsPort }: DnsServer,
+    canForward = true,
+    isForMemory = false,
+  ): Promise<void> => {
     stack.use(server)
     await waitForLast(dnsPort, setup)
     if (canForward) await warm(dnsPort, setup.names)
     await waitForIdle(server.pid)
     server.pause()
-    contenders.push({ server, dnsPort, canForward })
+    contenders.push({ server, dnsPort, canForward, isForMemory })
     showProgress(`${server.name} serves DNS`)
   }
-  for (const [name, command] of builds) await add(await startCairn(name, command, site))
+  for (const [name, command] of builds) {
+    await add(await startCairn(name, command, site))
+    await add(await startCairnWithFiles(name, command, site), true, true)
+  }
   if (comparison.findPeer('Knot DNS', 'knotd')) {
     const { subject, dnsPort } = await startKnot(setup)
     await add({ server: subject, dnsPort }, false)
@@ -72,6 +81,14 @@ async function startCairn(name: string, command: string, site: DnsSite): Promise
   })
   await populate(cairn.httpPort, { services: site.names, instances: 'persistent' })
   return cairn
+}
+
+function startCairnWithFiles(name: string, command: string, site: DnsSite): Promise<DnsServer> {
+  return startBuild(name, command, {
+    folder: site.folder,
+    zones: Object.fromEntries(zonesOf(site).map((zone) => [`${zone.apex}zone`, writeZone(zone)])),
+    flags: ['--dns.zone=unused.', `--dns.forward=127.0.0.1:${site.upstreamPort}`],
+  })
 }
 
 /** Starts Unbound without validation, which Cairn does not do either. */

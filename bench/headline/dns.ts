@@ -5,7 +5,7 @@ import { writePackets } from '../dns/packets-file.ts'
 import { buildPackets, INSTANCES, questionsOf, type Mix } from '../dns/packets.ts'
 import { SERVER_CORE, sleep } from '../process.ts'
 import type { Comparison } from './comparison.ts'
-import { startDnsServers } from './dns-servers.ts'
+import { type DnsContender, startDnsServers } from './dns-servers.ts'
 
 interface DnsRow {
   readonly row: string
@@ -42,11 +42,12 @@ export async function compareDns(comparison: Comparison): Promise<void> {
   if (!native) comparison.note('Without a C compiler, the generator may not saturate a server.')
   const names = isTiny ? 100 : 2_000
   const setup = { names, instances: INSTANCES, workers: 1, cores: [SERVER_CORE] }
-  const contenders = await startDnsServers(
+  const all = await startDnsServers(
     comparison,
     { ...setup, hasStatic: true, withCounters: false },
     stack,
   )
+  const contenders = all.filter(({ isForMemory }) => !isForMemory)
   let unusedName = names + 1
   const takeNewNames = (count: number): Pick<DnsLoad, 'names' | 'firstName'> => {
     unusedName += count
@@ -86,6 +87,8 @@ export async function compareDns(comparison: Comparison): Promise<void> {
           figures.push({ row: `${row}: answers`, value: answered / seconds, unit: '/s' })
         } else if (isUncached && latency !== undefined) {
           figures.push({ row: `${row}: median latency`, value: latency.p50, unit: ' µs' })
+        } else if (rate !== undefined && latency !== undefined) {
+          figures.push({ row: `${row}: 99th percentile`, value: latency.p99, unit: ' µs' })
         }
         return {
           figures,
@@ -96,8 +99,18 @@ export async function compareDns(comparison: Comparison): Promise<void> {
       },
     })
     // The servers get different numbers of uncached names, so memory is read before those.
-    if (mix === 'cache' && !isUncached) comparison.recordMemory('Memory', contenders)
+    if (mix === 'cache' && !isUncached) await compareMemory(comparison, all)
   }
+}
+
+async function compareMemory(comparison: Comparison, all: readonly DnsContender[]): Promise<void> {
+  const hasInstances = ({ server, isForMemory }: DnsContender): boolean =>
+    comparison.options.builds.has(server.name) && !isForMemory
+  await comparison.recordSettledMemory({
+    'Memory with all names in zone files': all.filter((each) => !hasInstances(each)),
+    'Memory with the services as instances': all.filter(hasInstances),
+  })
+  for (const { server } of all) server.pause()
 }
 
 function ask(load: DnsLoad, native: NativeTools | undefined): Promise<DnsMeasurement> {

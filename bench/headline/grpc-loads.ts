@@ -73,10 +73,16 @@ export const LOADS: readonly GrpcLoad[] = [
     request: toggle,
   },
   {
-    row: 'Config publish, 300 per second',
-    rate: 300,
+    row: 'Config publish, 100 per second',
+    rate: 100,
     prepare: (client) => [publish(client)],
     request: (client, turn) => publish(client + turn * 37),
+  },
+  {
+    row: 'Config read, 1,000 per second',
+    rate: 1_000,
+    prepare: (client) => [publish(client)],
+    request: (client) => ['ConfigQueryRequest', configOf(client)],
   },
 ]
 

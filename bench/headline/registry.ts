@@ -17,7 +17,6 @@ const START = 'Time to start'
 const IDLE_MEMORY = 'Memory when idle'
 const HEARTBEAT = 'HTTP heartbeat at saturation'
 const PUSH = 'Push to all subscribers'
-const IDLE_MS = 30_000
 /** Both servers merge changes that follow each other within half a second. */
 const PUSH_PAUSE_MS = 600
 
@@ -42,10 +41,7 @@ export async function compareRegistries(comparison: Comparison): Promise<void> {
   const registries = await startRegistries(comparison, stack)
   for (const { server } of only.test(START) ? registries : [])
     comparison.record(server, { row: START, value: server.readyMs / 1_000, unit: ' s' })
-  if (only.test(IDLE_MEMORY)) {
-    await sleep(isTiny ? 0 : IDLE_MS)
-    comparison.recordMemory(IDLE_MEMORY, registries)
-  }
+  if (only.test(IDLE_MEMORY)) await comparison.recordSettledMemory({ [IDLE_MEMORY]: registries })
   for (const load of LOADS.filter(({ row }) => only.test(row))) {
     using connections = new DisposableStack()
     const connected = await connect(registries, load.prepare, isTiny, connections)

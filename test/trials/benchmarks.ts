@@ -19,7 +19,7 @@ interface TinyRun {
 const RUNS: readonly TinyRun[] = [
   {
     command: 'headline.bench.ts --tiny --rounds 1 --seconds 1 --dist dist --baseline dist',
-    figure: /Forwarded.* \d+ µs[^]*heartbeat.* \d+ µs[^]*HTTP checks.* \d+ MiB/,
+    figure: /Forwarded.* \d+ µs[^]*heartbeat.* \d+ µs[^]*HTTP checks.* \d+ MiB[^]*secondary.*\d%/,
   },
   {
     command: 'dns.bench.ts --names 100 --mix a --flight spread --rounds 1 --seconds 1',

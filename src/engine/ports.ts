@@ -429,6 +429,8 @@ export interface EnginePorts {
   readonly onRecordsServed?: ((entries: readonly DnsEntry[]) => void) | undefined
   /** Receives the stored zones and keys after they change, and the tree that DNS then serves. */
   readonly onUpdateAccess?: ((access: UpdateAccess, tree: RecordTree) => void) | undefined
+  /** Returns true if a second copy of the stored records is kept for transfers. */
+  readonly hasTransfers?: (() => boolean) | undefined
   readonly listSecondaries?: (() => readonly SecondarySerial[]) | undefined
   readonly telemetry: Telemetry
   readonly store: DurableStore

@@ -75,7 +75,9 @@ export function formatIPv4(v4: number): string {
 }
 
 export function ipv4ToBytes(v4: number): Uint8Array {
-  return Uint8Array.of(v4 >>> 24, v4 >>> 16, v4 >>> 8, v4)
+  const bytes = new Uint8Array(4)
+  for (let i = 0; i < 4; i++) bytes[i] = v4 >>> (24 - 8 * i)
+  return bytes
 }
 
 /** Parses an IP literal into 4 or 16 bytes. Returns undefined if the text is not an IP address. */

@@ -60,8 +60,7 @@ export class EntriesTable {
 
   *rowsFrom(from: string): Iterable<EntryRow> {
     for (const row of this.#rowsFrom.iterate(from)) {
-      const [key, revision, value, sum] = Object.values(row)
-      yield [String(key), Number(revision), String(value), Number(sum)]
+      yield [String(row[0]), Number(row[1]), String(row[2]), Number(row[3])]
     }
   }
 }

@@ -146,10 +146,11 @@ export class DnsSubsystem {
   /** What the engine needs to serve and transfer stored records. */
   get recordPorts(): Pick<
     EnginePorts,
-    'zoneTable' | 'onRecordsServed' | 'onUpdateAccess' | 'listSecondaries'
+    'zoneTable' | 'onRecordsServed' | 'onUpdateAccess' | 'listSecondaries' | 'hasTransfers'
   > {
     return {
       zoneTable: this.#table,
+      hasTransfers: () => this.#transfers !== undefined,
       listSecondaries: () => this.zoneDelivery.secondaries,
       onRecordsServed: (entries) => this.#transfers?.changeStored(entries),
       onUpdateAccess: (access, tree) => {

@@ -48,6 +48,7 @@ import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
 import { inspectStartFiles, inspectZonesDirectory } from './start-files.ts'
 import type { ReloaderOptions } from './reload.ts'
 import type { StartCheck } from '../../engine/status/start-check.ts'
+import { readHostFacts } from '../host-facts.ts'
 
 /** Time without a report after which a DNS worker counts as hung for the watchdog. */
 const WORKER_HUNG_MS = 10_000
@@ -493,6 +494,7 @@ function engineSettings(settings: Settings): EngineSettings {
   const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
   const records = {
     recordsMax: settings.dns.recordsMax,
+    memory: { ...readHostFacts(), serverBytes: settings.server.memoryBytes },
     isUnlocked: settings.access.unlockRecords,
     transferKeys: [...settings.dns.tsigKeys.keys()],
   }

@@ -18,6 +18,7 @@ export const ROOT: Uint8Array = new Uint8Array(1)
 /** Flag bit that `unescapeText` sets on an octet written as `\X` or `\DDD`. */
 const ESCAPED = 0x100
 
+const PLAIN_NAME = /^(?:[a-z\d_*-]{1,63}\.)+$/
 const DOT = 0x2e
 const BACKSLASH = 0x5c
 const UTF8 = new TextEncoder()
@@ -28,6 +29,7 @@ const UTF8 = new TextEncoder()
  * UTF-8.
  */
 export function parseName(text: string, origin: Uint8Array = ROOT): Uint8Array {
+  if (isPlainName(text)) return parsePlainName(text)
   if (text === '@') return origin
   if (text === '.') return ROOT
   if (text === '') throw badName(text, 'is empty')
@@ -43,6 +45,25 @@ export function parseName(text: string, origin: Uint8Array = ROOT): Uint8Array {
   const wire = new Uint8Array(prefixLength + tail.length)
   writeLabels(wire, octets, isAbsolute ? prefixLength - 1 : octets.length, text)
   wire.set(tail, prefixLength)
+  return wire
+}
+
+/** Returns true for a valid absolute name in lower case that needs no escapes. */
+export function isPlainName(text: string): boolean {
+  return text.length < DOMAIN_NAME_MAX && PLAIN_NAME.test(text)
+}
+
+/** Each character moves one place to the right, and each dot becomes the next label's length. */
+function parsePlainName(text: string): Uint8Array {
+  const wire = new Uint8Array(text.length + 1)
+  let lengthAt = 0
+  for (let i = 0; i < text.length; i++) {
+    const char = text.charCodeAt(i)
+    if (char === DOT) {
+      wire[lengthAt] = i - lengthAt
+      lengthAt = i + 1
+    } else wire[i + 1] = char
+  }
   return wire
 }
 

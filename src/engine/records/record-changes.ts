@@ -31,6 +31,7 @@ import { runSliced } from './run-sliced.ts'
 import type { ZoneKeys } from './zone-keys.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import { warnOfTransfers } from './transfer-warnings.ts'
+import type { ImportBudget } from '../../core/dns/stored/import-budget.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
@@ -90,6 +91,7 @@ interface RecordChangesDeps extends Pick<EnginePorts, 'listSecondaries'> {
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   readonly recordsMax: number
+  readonly createBudget: () => ImportBudget | undefined
 }
 
 /** The use cases that change stored records and zones. */
@@ -236,12 +238,12 @@ export class RecordChanges {
     grant: Grant<WriteRecords>,
     request: ImportInput & ImportOptions & DryRun,
   ): Promise<ImportOutcome> {
-    const { store, keys, recordsMax } = this.#deps
+    const { store, keys, recordsMax, createBudget } = this.#deps
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
     let imported: ReadonlySet<string> = new Set()
     function* plan(): Generator<undefined, RecordDraft> {
-      const content = yield* readImport(request, recordsMax)
+      const content = yield* readImport(request, { recordsMax, budget: createBudget() })
       const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin }
       const draft = yield* planImport(store.tree, content, request, context)
       for (const [apex, { file, line }] of request.owner === undefined ? [] : content.zones) {

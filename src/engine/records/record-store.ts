@@ -7,7 +7,7 @@ import {
   DNS_PREFIX,
   findSet,
   isSameEntry,
-  listClaims,
+  listClaimedNames,
   readDnsEntry,
   type DnsEntry,
   type NameEntry,
@@ -156,7 +156,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     const names: string[] = []
     let hasNewZone = false
     for (const { change, isLive } of entries) {
-      if (change.kind === 'head') this.tree.apply(change)
+      if (change.kind === 'head') this.#applyHead(change)
       if (change.kind !== 'name' && change.kind !== 'zone') continue
       const { entry, zone } = this.tree.nodes.get(change.name) ?? {}
       // A full sync repeats the entries that have not changed.
@@ -181,6 +181,12 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     if (hasNewZone) this.onZones?.()
   }
 
+  #applyHead(change: Extract<DnsEntry, { kind: 'head' }>): void {
+    const isRestore = change.entry?.restoredAt !== this.tree.head?.restoredAt
+    if (isRestore) this.#unserved.push(change)
+    this.tree.apply(change)
+  }
+
   /** Returns the reverse and short names that the change affects. */
   #followName(
     name: string,
@@ -194,9 +200,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     for (const change of isLive ? listSetChanges(name, before?.sets, after?.sets) : []) {
       this.#deps.onChange(describeSetChange(change), this.tree.head?.by)
     }
-    return [before, after].flatMap((entry) =>
-      listClaims(name, entry?.sets).map(([target]) => target),
-    )
+    return [before, after].flatMap((entry) => listClaimedNames(name, entry?.sets))
   }
 
   #followZone(

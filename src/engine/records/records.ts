@@ -20,6 +20,7 @@ import { ZoneKeys } from './zone-keys.ts'
 import { ZoneUpkeep } from './zone-upkeep.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { SecondarySerial } from '../../core/dns/transfer/secondary-serial.ts'
+import { ImportBudget, type ImportMemory } from '../../core/dns/stored/import-budget.ts'
 
 /** How often records that did not fit in the DNS table are compiled again. */
 const RETRY_MS = millis(10_000)
@@ -28,6 +29,8 @@ const FAULTS_MAX = 20
 
 export interface RecordSettings {
   readonly recordsMax: number
+  /** Without it, imports have no limit on memory. */
+  readonly memory?: ImportMemory
   /** The setting `access.unlock_records`. */
   readonly isUnlocked: boolean
   /** The names in `dns.tsig_keys`, each with a final dot. */
@@ -37,8 +40,9 @@ export interface RecordSettings {
 interface RecordsDeps
   extends
     Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'>,
-    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess' | 'listSecondaries'> {
+    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess' | 'listSecondaries' | 'hasTransfers'> {
   readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
+  readonly registry: { readonly snapshot: { readonly memory: number } }
   readonly stalls: StallDetector
   readonly durable: StoreClient
   readonly audit: Audit
@@ -75,7 +79,17 @@ export class Records implements Disposable {
     deps.anonymousAccess.entriesOnClose = (grant) => this.lock.entriesOnClose(grant)
     const parts = { ...deps, ...settings, store: this.store, lock: this.lock }
     const keys = (this.keys = new ZoneKeys(parts))
-    this.changes = new RecordChanges({ ...parts, keys, writer: new RecordWriter(parts) })
+    const { memory } = settings
+    const createBudget = (): ImportBudget | undefined =>
+      memory &&
+      new ImportBudget(
+        this.store.tree,
+        memory,
+        deps.registry.snapshot.memory,
+        deps.hasTransfers?.() === true,
+      )
+    const writer = new RecordWriter(parts)
+    this.changes = new RecordChanges({ ...parts, keys, writer, createBudget })
     const rejections = (this.#rejections = new UpdateRejections({ ...deps, keys }))
     this.updates = new DynamicUpdates({ ...parts, keys, rejections, changes: this.changes })
     keys.onChange = (name) => rejections.clear(name)

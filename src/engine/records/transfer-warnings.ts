@@ -17,7 +17,7 @@ export function warnOfTransfers(
     if (zone === undefined || !isLeaving) return []
     const message =
       zone === name
-        ? `secondaries serve their copy of ${name} until it expires; remove the zone there too`
+        ? `a secondary that has ${name} serves it until it expires; remove the zone there too`
         : `the names of ${name} leave the transfers of ${zone}; add the new zone to its secondaries`
     return { code: 'leaves_transfer', name, others: [zone], message } as const
   })

@@ -15,6 +15,7 @@ import {
   sameSerial,
   Secondary,
   serialOf,
+  tool,
 } from './knot.ts'
 
 const ZONE = 'corp.test.'
@@ -65,6 +66,53 @@ test.skipIf(!HAS_KNOT)('Knot follows a stored zone from its file to a restore', 
   const history = await runCairn(['record', 'history', `--server=${second.url}`], { folder })
   expect(history.stderr).toContain('may have undone')
   expect(await transfer()).toContain('*.apps.corp.test. 60 IN A 10.0.0.80')
+})
+
+function zoneText(serial: number): string {
+  return `$TTL 60\n@ SOA ns admin ${serial} 1d 1d 1w 5\n@ NS ns\nns A 10.0.0.1\nns AAAA fd00::1\n`
+}
+
+test.skipIf(!HAS_KNOT)('IXFR distrusts serials that a file or a secondary has used', async () => {
+  const [folder, otherFolder] = [makeDirectory(), makeDirectory()]
+  for (const each of [folder, otherFolder]) mkdirSync(join(each, 'zones'))
+  writeFileSync(join(otherFolder, 'zones', `${ZONE}zone`), zoneText(101))
+  await using ahead = await TestServer.start({}, otherFolder)
+  const flags = [
+    `--dns.secondaries=127.0.0.1:${ahead.dns}`,
+    `--dns.forward-zones=corp.test=127.0.0.1:${ahead.dns}`,
+  ]
+  await using server = await TestServer.start({ flags }, folder)
+  const output = async (line: string): Promise<string> => {
+    const { stdout, stderr } = await runCairn([...line.split(' '), `--server=${server.url}`], {
+      folder,
+    })
+    return stdout + stderr
+  }
+  const isWhole = async (serial: number): Promise<boolean> => {
+    const words = ['@127.0.0.1', '-p', String(server.dns), ZONE, `IXFR=${serial}`]
+    const text = await tool('kdig', words)
+    expect(text).toContain('SOA')
+    return /\sNS\s/.test(text)
+  }
+  expect(await output('record add ns.corp.test 10.0.0.1')).toContain('AAAA')
+  await run(server, `zone add ${ZONE} --serial 100 --yes`)
+  await eventually(async () => expect(await output(`zone show ${ZONE}`)).toContain('ahead'))
+  expect(await isWhole(1)).toBe(true)
+  for (const name of ['a', 'b']) await run(server, `record add ${name}.corp.test 10.0.0.2`)
+  expect([await isWhole(100), await isWhole(101)]).toEqual([false, true])
+
+  const file = join(folder, 'zones', `${ZONE}zone`)
+  // After a file with the zone's own serial, a jump tells the other members.
+  for (const [ofFile, afterwards] of [
+    [100, 102],
+    [102, 104],
+  ] as const) {
+    writeFileSync(file, zoneText(ofFile))
+    await eventually(async () => expect(String(await axfr(server.dns, ZONE))).toContain('fd00::1'))
+    rmSync(file)
+    await eventually(async () => expect(await serialOf(server.dns, ZONE)).toBe(afterwards))
+    expect(await isWhole(100)).toBe(true)
+  }
 })
 
 test.skipIf(!hasEtcd)('all members serve a record, with one serial, after --wait', async () => {

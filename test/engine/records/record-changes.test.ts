@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nameKey, parseName } from '../../../src/core/dns/name.ts'
+import { parseName } from '../../../src/core/dns/name.ts'
 import { parseMove } from '../../../src/core/dns/stored/shared-addresses.ts'
 import { planRestoredZones } from '../../../src/core/dns/stored/zone-plan.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
@@ -184,7 +184,7 @@ test('the transfer and export of a zone delegate to the stored zones below it', 
     'ns.lab.lan.\t60\tIN\tA\t10.0.0.53',
   ])
   expect(site.serialOf('lan.')).toBe(serial + 2)
-  expect(site.transferred.find(nameKey(parseName('lan.')))?.records).toHaveLength(3)
+  expect(site.transfer('lan.')).toHaveLength(4)
   expect((await site.import(await site.export('lan.'))).changes).toEqual([])
 })
 
@@ -271,7 +271,8 @@ test('a restart and a restore serve the stored state, and so do transfers', asyn
       value: changes.find((change) => change.key === key)?.value ?? value,
     })),
   )
-  for (const { dns, transferred, records } of [site, await Site.start({ store })]) {
+  for (const each of [site, await Site.start({ store })]) {
+    const { dns, records } = each
     expect(['old.lan', 'new.lan', 'other'].map((name) => dns.lookup(name))).toEqual([
       '10.0.0.1',
       'NXDOMAIN',
@@ -279,7 +280,7 @@ test('a restart and a restore serve the stored state, and so do transfers', asyn
     ])
     expect(dns.lookup('1.0.0.10.in-addr.arpa', 'PTR')).toBe('old.lan.')
     expect(records.store.tree.zones.get('lan.')?.serial).toBe(5)
-    expect(transferred.find(nameKey(parseName('lan.')))?.records).toHaveLength(2)
+    expect(each.transfer('lan.')).toHaveLength(3)
   }
 })
 

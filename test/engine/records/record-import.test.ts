@@ -451,3 +451,11 @@ test('one import prunes across its files, and an error in one changes nothing', 
     'wpad.lan. 10.0.0.3',
   ])
 })
+
+test('a file that was cut down to its comments prunes nothing, also among others', async () => {
+  const site = await Site.start()
+  const options = { owner: 'o', isPrune: true }
+  await site.import({ a: '10.0.0.1 a.lan', b: '10.0.0.2 b.lan' }, options)
+  await expect(site.import({ a: '10.0.0.1 a.lan', b: '# hosts' }, options)).rejects.toThrow('b:1')
+  expect(site.dns.lookup('b.lan')).toBe('10.0.0.2')
+})

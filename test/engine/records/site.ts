@@ -15,6 +15,7 @@ import type {
 import { DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { buildUnstarted, type EngineFixture } from '../build.ts'
 import { MemoryStore } from '../memory-store.ts'
+import type { ZoneRecord } from '../../../src/core/dns/zone-file/diagnostics.ts'
 
 export const WRITER: Grant<WriteRecords> = internalGrant({ action: 'write_records' })
 export const READER: Grant<ReadRecords> = internalGrant({ action: 'read_records' })
@@ -103,6 +104,16 @@ export class Site {
 
   export(apex?: string): Promise<string> {
     return this.settle(this.records.queries.export(READER, apex))
+  }
+
+  /** Returns the records of a full transfer, with the SOA first and only once. */
+  transfer(apex: string): readonly ZoneRecord[] {
+    const plan = this.transferred.plan(apex, {
+      address: '',
+      serial: undefined,
+      hasSecondaries: true,
+    })
+    return [...(plan?.records ?? [])].slice(0, -1)
   }
 
   serialOf(apex: string): number | undefined {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nameKey, parseName } from '../../../src/core/dns/name.ts'
+import { parseName } from '../../../src/core/dns/name.ts'
 import { readZone } from '../../../src/core/dns/zone-file/read-zone.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { DnsFixture, query } from '../../core/dns/answer/fixture.ts'
@@ -69,8 +69,9 @@ test('after each random change, a stored zone answers like its export served as 
             if (type === 'A') paths.compare(packet)
           }
         }
-        const { soa, records = [] } = site.transferred.find(nameKey(APEX)) ?? {}
-        expect(keysOf([soa, ...records])).toEqual(keysOf(readZone(text, 'export', APEX).records))
+        expect(keysOf(site.transfer('lan.'))).toEqual(
+          keysOf(readZone(text, 'export', APEX).records),
+        )
       }
       await site.removeZone('lan.')
       expect([site.dns.table.nameCount, site.records.store.tree.length]).toEqual([namesAtStart, 0])

@@ -205,6 +205,7 @@ export const TRIALS: readonly Trial[] = [
     needs: ['ansible-community', 'certbot', 'kea-dhcp-ddns', 'kea-dhcp4', 'micromamba', 'pebble'],
     command: () => ['updates/run.ts'],
   },
+  { name: 'transfers', isOnHost: true, command: () => ['transfers/run.ts'] },
   ...['clients', 'gray', 'maintainer'].map((name): Trial => ({
     name: `nacos-${name}`,
     isOnHost: true,

@@ -2,11 +2,9 @@ import { CairnError, InvariantError } from '../../../kernel/errors.ts'
 import { clientNetworkOf } from '../../../kernel/ip.ts'
 import { RCODE } from '../../../core/dns/protocol.ts'
 import { packError, packMessages, type PackOptions } from '../../../core/dns/transfer/messages.ts'
-import { planTransfer } from '../../../core/dns/transfer/plan.ts'
-import { readTransferRequest } from '../../../core/dns/transfer/request.ts'
+import { type TransferRequest, readTransferRequest } from '../../../core/dns/transfer/request.ts'
 import { findTsigKey, TsigSigner, type TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { WallSeconds } from '../../../core/dns/transfer/tsig-guard.ts'
-import type { TransferZones } from '../../../core/dns/transfer/zones.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
 import { concat } from '../../../kernel/bytes.ts'
 import {
@@ -16,6 +14,7 @@ import {
   type TransferKind,
   type TransferResult,
 } from './worker-messages.ts'
+import type { TransferPlan } from '../../../core/dns/transfer/plan.ts'
 
 /** Maximum number of queued transfers. One client may use half of the queue. */
 const WAITING_MAX = 128
@@ -25,7 +24,8 @@ const CHUNK_BYTES = 64 * 1024
 const WINDOW = 2
 
 export interface TransferServerOptions {
-  readonly zones: Pick<TransferZones, 'find'>
+  /** Returns undefined if the server does not have the zone. */
+  readonly plan: (request: TransferRequest, client: string) => TransferPlan | undefined
   readonly keys: readonly TsigKey[]
   readonly now: WallSeconds
   readonly telemetry: Pick<Telemetry, 'event'>
@@ -164,21 +164,18 @@ export class TransferServer {
   }
 
   #begin(transfer: Transfer): void {
-    const { zones, now } = this.#options
+    const { plan, now } = this.#options
     const request = readTransferRequest(transfer.request)
     // The DNS worker has already validated the request, so this should not happen.
     if (request === undefined) return this.#refuse(transfer, RCODE.FORMERR, 'failed')
     transfer.kind = request.kind
-    const version = zones.find(request.zone)
-    if (version === undefined) {
-      return this.#refuse(transfer, RCODE.NOTAUTH, 'not_authoritative')
-    }
     const signer = signerFor(request.tsig, this.#keys)
     // The key was deleted while the transfer waited.
     if (request.tsig && !signer) return this.#refuse(transfer, RCODE.NOTAUTH, 'failed')
-    const { result, records } = planTransfer(version, request.serial)
-    transfer.result = result
-    transfer.messages = packMessages(records, { request, signer, now })
+    const planned = plan(request, transfer.client)
+    if (planned === undefined) return this.#refuse(transfer, RCODE.NOTAUTH, 'not_authoritative')
+    transfer.result = planned.result
+    transfer.messages = packMessages(planned.records, { request, signer, now })
     for (let i = 0; i < WINDOW; i++) this.#send(transfer)
   }
 

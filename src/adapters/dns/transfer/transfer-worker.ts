@@ -9,12 +9,15 @@ import { TransferServer } from './transfer-server.ts'
 import type { FromTransferThread, ToTransferThread, TransferData } from './worker-messages.ts'
 import { readSerialsFile, writeSerialsFile } from './serials-file.ts'
 import { monitorSecondary } from './secondary-monitor.ts'
+import { planTransfer, type TransferPlan } from '../../../core/dns/transfer/plan.ts'
+import type { TransferRequest } from '../../../core/dns/transfer/request.ts'
 
 /** The zone transfer thread. Holds the records of zones and generates transfer messages. */
 class TransferWorker {
   readonly #zones: TransferZones
   readonly #stored = new TransferredZones()
   readonly #serialsFile: string
+  readonly #hasSecondaries: boolean
   readonly #server: TransferServer
   readonly #notifier: ZoneNotifier
   #isReportScheduled = false
@@ -22,21 +25,29 @@ class TransferWorker {
 
   constructor({ keys, secondaries, transfersMax, serialsFile }: TransferData) {
     this.#serialsFile = serialsFile
+    this.#hasSecondaries = secondaries.length > 0
     this.#zones = new TransferZones(readSerialsFile(serialsFile))
     const shared = {
       now: () => Math.floor(Date.now() / 1000),
       telemetry: { event: reportEvent },
       onCount: () => this.#reportCounts(),
     }
-    // A file precedes the stored zone of the same name.
-    const zones = { find: (key: string) => this.#zones.find(key) ?? this.#stored.find(key) }
-    this.#server = new TransferServer({ ...shared, zones, keys, transfersMax })
+    this.#server = new TransferServer({
+      ...shared,
+      plan: this.#plan.bind(this),
+      keys,
+      transfersMax,
+    })
     this.#notifier = new ZoneNotifier({ ...shared, secondaries })
     for (const each of secondaries) {
       void monitorSecondary(each, {
         listZones: () =>
           new Map([...this.#stored.served, ...this.#zones.served].map((own) => [own.zone, own])),
-        report: (secondary, serials) => post({ kind: 'serials', secondary, serials }),
+        report: (secondary, serials) => {
+          for (const { zone, state, serial } of serials)
+            if (state === 'ahead' && serial !== undefined) this.#stored.doubt(zone, serial)
+          post({ kind: 'serials', secondary, serials })
+        },
       })
     }
   }
@@ -66,7 +77,16 @@ class TransferWorker {
     }
   }
 
+  /** A file precedes the stored zone of the same name. */
+  #plan({ zone, serial }: TransferRequest, address: string): TransferPlan | undefined {
+    const file = this.#zones.find(zone)
+    if (file !== undefined) return planTransfer(file, serial)
+    const apex = formatName(Buffer.from(zone, 'latin1'))
+    return this.#stored.plan(apex, { address, serial, hasSecondaries: this.#hasSecondaries })
+  }
+
   #load(apex: Uint8Array, records: Uint8Array): void {
+    this.#stored.endJournal(formatName(lowerName(apex)))
     const change = this.#zones.load(apex, unpackRecords(records))
     if (change === 'newer') this.#notifier.onZoneChanged(lowerName(apex))
     if (change === 'stuck') reportEvent('warn', 'zone_serial_unchanged', { zone: formatName(apex) })

@@ -49,7 +49,7 @@ export type TransferKind = 'axfr' | 'ixfr'
 export const TRANSFER_RESULTS = [
   /** The whole zone was sent. */
   'full',
-  /** Never occurs. The metric keeps the series for existing queries. */
+  /** Only the changes since the client's version were sent. */
   'delta',
   /** The client was up to date. */
   'current',

@@ -2,6 +2,7 @@ import type { EntryChange } from '../../store/write.ts'
 import { TYPE } from '../protocol.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import {
+  listClaimedNames,
   findSet,
   HEAD_KEY,
   isSameEntry,
@@ -82,10 +83,10 @@ export class RecordDraft {
 
   /** Returns the names that have their PTR or their short name at `target`. */
   listClaimants(target: string): readonly string[] {
-    const stored = this.tree.nodes.get(target)?.claims?.keys() ?? []
+    const stored = this.tree.nodes.get(target)?.claims?.map(({ name }) => name) ?? []
     return [...new Set([...stored, ...(this.#claimants.get(target) ?? [])])].filter(
       (name) =>
-        !this.#names.has(name) || listClaims(name, this.setsOf(name)).some(([at]) => at === target),
+        !this.#names.has(name) || listClaimedNames(name, this.setsOf(name)).includes(target),
     )
   }
 

@@ -38,6 +38,14 @@ export interface ImportedRecord {
   readonly isFallback?: boolean | undefined
 }
 
+export interface ImportLimits {
+  readonly recordsMax: number
+  /** Its methods throw if the import does not fit into the memory. */
+  readonly budget:
+    | { addText(length: number): void; addRecord(record: ImportedRecord): void }
+    | undefined
+}
+
 /** The content of a hosts file or zone file, and what is wrong with it. */
 export class ImportedFile {
   readonly format: 'hosts' | 'dnsmasq' | 'zone'
@@ -54,7 +62,7 @@ export class ImportedFile {
   /** What each line stands for, if the lines were converted from another format. */
   subjects: readonly string[] = []
   readonly #name: string | undefined
-  readonly #recordsMax: number
+  readonly #limits: ImportLimits
   readonly #skipped = new Map<
     string,
     { line: number; what: string; advice: string; count: number }
@@ -62,24 +70,14 @@ export class ImportedFile {
   #repeatCount = 0
 
   /** Without a name, messages begin with the word "line". */
-  constructor(format: ImportedFile['format'], recordsMax: number, name?: string) {
+  constructor(format: ImportedFile['format'], limits: ImportLimits, name?: string) {
     this.format = format
-    this.#recordsMax = recordsMax
+    this.#limits = limits
     this.#name = name
   }
 
-  add({
-    name,
-    type,
-    ttl,
-    value,
-    line,
-    isReverse,
-    hasShortName,
-    owner,
-    note,
-    isFallback,
-  }: ImportedRecord): void {
+  add(record: ImportedRecord): void {
+    const { name, type, ttl, value, line, isReverse, hasShortName, owner, note } = record
     const sets = this.names.getOrInsertComputed(name, () => [])
     let set = sets.find((other) => other.type === type)
     if (set === undefined)
@@ -91,7 +89,7 @@ export class ImportedFile {
           reverse: undefined,
           short: undefined,
           owner,
-          isFallback,
+          isFallback: record.isFallback,
           file: this,
           line,
         }),
@@ -103,7 +101,7 @@ export class ImportedFile {
     if (isReverse === true && set.reverse?.includes(value) !== true)
       (set.reverse ??= []).push(value)
     if (set.values.includes(value)) {
-      if (++this.#repeatCount <= this.#recordsMax + SET_VALUES_MAX) return
+      if (++this.#repeatCount <= this.#limits.recordsMax + SET_VALUES_MAX) return
       throw new CairnError('too_large', `${this.#locate(line)}: the file repeats too many records`)
     }
     if (set.values.push(value) > SET_VALUES_MAX) {
@@ -112,10 +110,16 @@ export class ImportedFile {
         `${this.#locate(line)}: a set has at most ${SET_VALUES_MAX} values`,
       )
     }
-    if (++this.recordCount > this.#recordsMax) {
-      const limit = `${this.#recordsMax} records (dns.records_max)`
+    if (++this.recordCount > this.#limits.recordsMax) {
+      const limit = `${this.#limits.recordsMax} records (dns.records_max)`
       throw new CairnError('too_large', `the file has more than ${limit}`)
     }
+    this.#limits.budget?.addRecord(record)
+  }
+
+  /** Counts characters that a reader makes beyond those of the file. Throws if they do not fit. */
+  reserve(length: number): void {
+    this.#limits.budget?.addText(length)
   }
 
   /** Runs `read`, and records its error for the line. A denial or a limit ends the import. */

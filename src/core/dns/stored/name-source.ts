@@ -27,8 +27,13 @@ export interface NameSource {
  * Decides which zone answers a name. The service zone contains no other zone. Otherwise the longest
  * name wins, and at one name a file precedes a stored zone, which precedes a reverse zone.
  */
-export function findNameSource(name: string, stored: Apexes, others: OtherZones): NameSource {
-  const suffixes = [...listSuffixes(name), '.']
+export function findNameSource(
+  name: string,
+  stored: Apexes,
+  others: OtherZones,
+  ancestry: readonly string[] = listSuffixes(name),
+): NameSource {
+  const suffixes = [...ancestry, '.']
   const service = suffixes.find((apex) => others.services.has(apex))
   if (service !== undefined) return { kind: 'generated', apex: service }
   for (const apex of suffixes) {

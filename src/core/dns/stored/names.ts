@@ -49,7 +49,9 @@ export function isWildcard(name: string): boolean {
 
 /** Returns the name without its first label. Returns undefined for a name of one label. */
 export function parentOf(name: string): string | undefined {
-  const parent = name.replace(FIRST_LABEL, '')
+  const dot = name.indexOf('.')
+  const mayBeEscaped = name[dot - 1] === '\\'
+  const parent = mayBeEscaped ? name.replace(FIRST_LABEL, '') : name.slice(dot + 1)
   return parent === '' || parent === name ? undefined : parent
 }
 
@@ -66,7 +68,8 @@ export function listSuffixes(name: string): readonly string[] {
 export function reverseNameOf(address: string): string {
   const octets = parseIpBytes(address)
   if (octets === undefined) throw invalid(`${shorten(address)} is not an address`)
-  return formatName(reverseName(octets))
+  if (octets.length > 4) return formatName(reverseName(octets))
+  return [octets[3], octets[2], octets[1], octets[0], 'in-addr.arpa.'].join('.')
 }
 
 /** Returns the first label of a name as a name of its own. */

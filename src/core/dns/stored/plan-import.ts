@@ -5,7 +5,7 @@ import { hasSameRecords, RecordDraft } from './draft.ts'
 import { replacesType } from './edits.ts'
 import { findSet, hasShortName, withSerial, type RecordSet } from './storage-format.ts'
 import { listSuffixes } from './names.ts'
-import { findClaimant, isComplete, type RecordTree } from './record-tree.ts'
+import { listFollowingSets, isComplete, type RecordTree } from './record-tree.ts'
 import { checkChange, checkPermission, type RuleContext } from './rules.ts'
 import { distinctValues } from './values.ts'
 import { putZone, type ZoneContext } from './zone-plan.ts'
@@ -95,9 +95,10 @@ function* prune(draft: RecordDraft, content: ImportContent, owner: string | unde
   const isZonesOnly =
     content.zones.size > 0 &&
     content.files.every(({ zones, names }) => zones.size > 0 || names.size === 0)
+  // A file that was cut off by mistake would lose all its records.
   for (const file of content.files) {
-    if (file.names.size + file.zones.size === 0 && file.format !== 'dnsmasq')
-      file.note(1, 'this file has no records, so those that it had are pruned')
+    if (file.names.size + file.zones.size + file.skippedLines === 0)
+      file.errors.add({ line: 1, column: 1 }, 'this file is empty; omit it to prune its records')
   }
   for (const { name, entry } of draft.tree.nodes.values()) {
     yield undefined
@@ -128,7 +129,7 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
     return
   const node = draft.tree.nodes.get(name)
   // PTRs, as in the export of a reverse zone, and short names must keep following their records.
-  const following = findSet(node?.claims?.get(findClaimant(node) ?? ''), type)
+  const following = findSet(node && listFollowingSets(node), type)
   const isFollowing = following?.values.join() === set.values.join()
   if (isFollowing && draft.listClaimants(name).length > 0) return
   // Only stored sets give way: a file that has both an alias and an address is invalid.

@@ -54,11 +54,17 @@ export function createLineRepair(
   }
 }
 
+/** Parsed JSON can be this much larger than the lines of a text of its length. */
+const JSON_GROWTH = 4
+/** What a converted line and its subject count for beside the line's length, in characters. */
+const LINE_OVERHEAD = 32
+
 /**
  * Converts the output of `aws route53 list-resource-record-sets` to the lines of a zone file.
  * Adds an error to `file` for each set without a counterpart.
  */
 export function convertRoute53(text: string, file: ImportedFile): readonly string[] {
+  file.reserve(text.length * JSON_GROWTH)
   const { ResourceRecordSets: sets, NextToken, IsTruncated } = asObject(parseJson(text))
   if (!Array.isArray(sets)) throw invalid('this JSON is not a list of Route 53 record sets')
   if (NextToken !== undefined || IsTruncated === true) throw invalid('the list is incomplete')
@@ -68,11 +74,14 @@ export function convertRoute53(text: string, file: ImportedFile): readonly strin
   for (const { Name, Type, TTL, ResourceRecords, ...others } of asObjects(sets)) {
     const name = unescapeOctal(asString(Name))
     const obstacle = findRoute53Obstacle(others)
-    const records = asObjects(ResourceRecords).map(
-      ({ Value }) =>
-        `${name} ${Number(TTL)} IN ${asString(Type)} ${unescapeOctal(asString(Value))}`,
-    )
+    const records = asObjects(ResourceRecords)
+      .values()
+      .map(
+        ({ Value }) =>
+          `${name} ${Number(TTL)} IN ${asString(Type)} ${unescapeOctal(asString(Value))}`,
+      )
     for (const record of obstacle === undefined ? records : ['']) {
+      file.reserve(record.length + LINE_OVERHEAD)
       lines.push(record.replaceAll(/[\r\n]/g, ' '))
       subjects.push(`${name.slice(0, 255)} ${asString(Type).slice(0, 10)}`)
     }

@@ -7,7 +7,13 @@ import type { SourceRecord } from '../zone-file/diagnostics.ts'
 import { EntryReader, type ZoneParseContext } from '../zone-file/entry-reader.ts'
 import { mayHaveShortName } from './edits.ts'
 import { ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
-import { checkErrors, importError, listNotes, ImportedFile } from './imported-file.ts'
+import {
+  type ImportLimits,
+  checkErrors,
+  importError,
+  listNotes,
+  ImportedFile,
+} from './imported-file.ts'
 import { checkOwnerName, listSuffixes, parseZoneName, toNameText } from './names.ts'
 import { convertRoute53, createLineRepair, findWindowsZone } from './provider-exports.ts'
 import { isDnsmasqFile, readDnsmasq } from './read-dnsmasq.ts'
@@ -45,16 +51,17 @@ export interface ImportInput {
 /** Returns the content of hosts files, dnsmasq.conf and zone files, each with its errors. */
 export function* readImport(
   { sources, domain }: ImportInput,
-  recordsMax: number,
+  limits: ImportLimits,
 ): Generator<undefined, ImportContent> {
   const files: ImportedFile[] = []
   for (const { text, name, origin } of sources) {
+    limits.budget?.addText(text.length)
     const content = text.replace(/^\uFEFF/, '')
     const isJson = /^\s*\{/.test(content)
     const lines = isJson ? [] : content.split(/\r\n?|\n/, LINES_MAX + 1)
     if (lines.length > LINES_MAX) throw invalid(`the file has more than ${LINES_MAX} lines`)
     const format = isHostsFile(lines) ? 'hosts' : isDnsmasqFile(lines) ? 'dnsmasq' : 'zone'
-    const file = new ImportedFile(format, recordsMax, name)
+    const file = new ImportedFile(format, limits, name)
     file.recordCount = files.at(-1)?.recordCount ?? 0
     files.push(file)
     if (format === 'hosts') yield* readHosts(lines, domain, file)
@@ -123,6 +130,7 @@ function* readZoneLines(
       throw invalid('$INCLUDE cannot be imported: join the files, as named-compilezone does')
     },
     checkSize: () => {
+      file.reserve(records.at(-1)?.rdata.length ?? 0)
       if (++generated <= GENERATED_LINES_MAX) return
       throw new CairnError('too_large', `$GENERATE may make ${GENERATED_LINES_MAX} records at most`)
     },

@@ -1,10 +1,9 @@
-import { parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import {
+  listShortSets,
   findSet,
   hasShortName,
-  listClaims,
+  listClaimedNames,
   withSerial,
   type DnsEntry,
   type HeadEntry,
@@ -13,7 +12,7 @@ import {
   type ZoneEntry,
 } from './storage-format.ts'
 import { listSuffixes, parentOf } from './names.ts'
-import { isAddressType, toRdata } from './values.ts'
+import { isAddressType } from './values.ts'
 
 /** A name that has records or a zone, or an ancestor of such a name. */
 export interface NameNode {
@@ -23,10 +22,10 @@ export interface NameNode {
   entry: NameEntry | undefined
   zone: ZoneEntry | undefined
   /**
-   * The names that have their PTR or their short name here, each with those records. There are
+   * The names that have their PTR or their short name here, in alphabetical order. There are
    * several only between two writes of an import.
    */
-  claims: Map<string, readonly RecordSet[]> | undefined
+  claims: readonly NameNode[] | undefined
 }
 
 /** The size that a record counts for beside its name and value, in characters. */
@@ -136,17 +135,6 @@ export class RecordTree {
     return found
   }
 
-  /** Returns the records of a zone for a transfer, with the SOA first. */
-  listZoneRecords(apex: string): readonly ZoneRecord[] {
-    const own = this.listZone(apex).map((node) => [node.name, listServedSets(node)] as const)
-    return [...own, ...this.listDelegations(apex)].flatMap(([name, sets]) => {
-      const owner = parseName(name)
-      return sets.flatMap(({ type, ttl, values }) =>
-        values.map((value) => ({ owner, type, ttl, rdata: toRdata(type, value) })),
-      )
-    })
-  }
-
   #putName(name: string, entry: NameEntry | undefined): void {
     const node = this.#ensure(name)
     const before = node.entry?.sets
@@ -158,15 +146,15 @@ export class RecordTree {
     const shortCount = (this.#shortCounts.get(domain) ?? 0) + growth
     if (shortCount > 0) this.#shortCounts.set(domain, shortCount)
     else this.#shortCounts.delete(domain)
-    for (const [claimed] of listClaims(name, before)) {
+    for (const claimed of listClaimedNames(name, before)) {
       const target = this.#ensure(claimed)
-      target.claims?.delete(name)
-      if (target.claims?.size === 0) target.claims = undefined
+      const others = target.claims?.filter((other) => other !== node)
+      target.claims = others?.length === 0 ? undefined : others
       this.#prune(target)
     }
-    for (const [claimed, sets] of listClaims(name, entry?.sets)) {
+    for (const claimed of listClaimedNames(name, entry?.sets)) {
       const target = this.#ensure(claimed)
-      target.claims = (target.claims ?? new Map<string, readonly RecordSet[]>()).set(name, sets)
+      target.claims = target.claims?.concat(node).toSorted(compareNames) ?? [node]
     }
     this.#prune(node)
   }
@@ -233,13 +221,27 @@ export function findClaimant({ claims, entry, zone, parent }: NameNode): string 
   if (parent === undefined && (entry ?? zone) !== undefined) return undefined
   if (findSet(entry?.sets, TYPE.PTR) ?? findSet(entry?.sets, TYPE.CNAME)) return undefined
   // Every member must choose the same name.
-  return [...claims.keys()].toSorted()[0]
+  return claims[0]?.name
+}
+
+/** Returns the PTR or the short name's records. They are derived, so that they take no memory. */
+export function listFollowingSets(node: NameNode): readonly RecordSet[] | undefined {
+  const claimant = findClaimant(node)
+  if (claimant === undefined) return undefined
+  const sets = node.claims?.[0]?.entry?.sets ?? []
+  if (node.parent === undefined) return listShortSets(sets)
+  const addresses = findSet(sets, node.name.endsWith('.ip6.arpa.') ? TYPE.AAAA : TYPE.A)
+  return addresses && [{ type: TYPE.PTR, ttl: addresses.ttl, values: [claimant] }]
+}
+
+function compareNames(a: NameNode, b: NameNode): number {
+  return a.name < b.name ? -1 : 1
 }
 
 /** Returns what DNS serves at a name: its records, and those that Cairn derives. */
 export function listServedSets(node: NameNode): readonly RecordSet[] {
   const own = node.entry === undefined || isStaged(node) ? [] : node.entry.sets
-  const following = node.claims?.get(findClaimant(node) ?? '')
+  const following = listFollowingSets(node)
   const sets = following === undefined ? own : [...own, ...following]
   if (!isComplete(node.zone)) return sets
   const { soa, serial, ttl, servers } = node.zone

@@ -7,12 +7,14 @@ import type { RecordEdit } from './edits.ts'
 import { findSet, type NameEntry } from './storage-format.ts'
 import { listSuffixes } from './names.ts'
 import { findClaimant, type RecordTree } from './record-tree.ts'
-import { inferType, isAddressType, parseValue } from './values.ts'
+import { inferType, parseValue } from './values.ts'
 
 const ALIASES_MAX = 32
 
 export function listAddresses(entry: NameEntry | undefined): readonly string[] {
-  return entry?.sets.flatMap(({ type, values }) => (isAddressType(type) ? values : [])) ?? []
+  const v4 = findSet(entry?.sets, TYPE.A)?.values ?? []
+  const v6 = findSet(entry?.sets, TYPE.AAAA)?.values
+  return v6 === undefined ? v4 : [...v4, ...v6]
 }
 
 /** Returns a name and those to which it leads through aliases, short names and wildcards. */

@@ -4,6 +4,7 @@
  */
 import { invalid } from '../../../kernel/errors.ts'
 import {
+  isObject,
   asString,
   asStrings,
   objectsIn,
@@ -12,7 +13,7 @@ import {
   type JsonObject,
 } from '../../../kernel/json.ts'
 import type { EntryChange } from '../../store/write.ts'
-import { parseName } from '../name.ts'
+import { isPlainName, parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { reverseNameOf, shortNameOf, toNameText } from './names.ts'
 import { toRdata } from './values.ts'
@@ -96,6 +97,7 @@ export function toEntryChange(key: string, entry: object | undefined): EntryChan
 }
 
 export function isSameEntry(a: object | undefined, b: object | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
   return a === b || JSON.stringify(a) === JSON.stringify(b)
 }
 
@@ -109,10 +111,20 @@ export function listClaims(
       (address) => [reverseNameOf(address), [{ type: TYPE.PTR, ttl, values: [name] }]] as const,
     ),
   )
-  const copies = sets.flatMap(({ short, type, ttl, values }) =>
-    short ? { type, ttl, values } : [],
-  )
+  const copies = listShortSets(sets)
   return copies.length === 0 ? pointers : [...pointers, [shortNameOf(name), copies]]
+}
+
+/** Returns the names of `listClaims`, at a fraction of its cost. */
+export function listClaimedNames(name: string, sets: readonly RecordSet[] = []): readonly string[] {
+  const names: string[] = []
+  for (const { reverse } of sets) if (reverse) names.push(...reverse.map(reverseNameOf))
+  if (hasShortName(sets)) names.push(shortNameOf(name))
+  return names
+}
+
+export function listShortSets(sets: readonly RecordSet[]): readonly RecordSet[] {
+  return sets.filter(({ short }) => short).map(({ type, ttl, values }) => ({ type, ttl, values }))
 }
 
 export function hasShortName(sets: readonly RecordSet[] = []): boolean {
@@ -137,6 +149,7 @@ export function serialIn(soa: string): number {
 
 function readName(key: string, prefix: string): string {
   const name = key.slice(prefix.length)
+  if (isPlainName(name)) return name
   if (name === '.' || toNameText(parseName(name)) !== name) throw invalid('invalid name in the key')
   return name
 }
@@ -151,18 +164,41 @@ function readHead(json: JsonObject): HeadEntry {
   }
 }
 
-function readNameEntry(json: JsonObject): NameEntry {
-  const sets = objectsIn(json['sets']).map(readSet)
-  if (sets.length === 0) throw invalid('a name has no records')
-  return { ...json, sets, since: requireNumber(json['since']) }
+/** Returns true if the entry is as Cairn writes it, so that it needs no copy. */
+function isRegularEntry(json: JsonObject): json is JsonObject & NameEntry {
+  const { sets, since } = json
+  return Number.isInteger(since) && Array.isArray(sets) && sets.every(isRegularSet)
 }
 
-/** Parses every value, so that compiling the set cannot fail. */
+function isRegularSet(json: unknown): boolean {
+  if (!isObject(json)) return false
+  const { type, ttl, values, reverse, short, note } = json
+  if (!Number.isInteger(type) || !Number.isInteger(ttl) || !isStrings(values)) return false
+  if (reverse !== undefined && !isStrings(reverse)) return false
+  return (short === undefined || short === true) && note === undefined
+}
+
+function isStrings(json: unknown): boolean {
+  return Array.isArray(json) && json.every((item) => typeof item === 'string')
+}
+
+/** Parses every value, so that compiling the entry cannot fail. */
+function readNameEntry(json: JsonObject): NameEntry {
+  const entry = isRegularEntry(json)
+    ? json
+    : { ...json, sets: objectsIn(json['sets']).map(readSet), since: requireNumber(json['since']) }
+  if (entry.sets.length === 0) throw invalid('a name has no records')
+  for (const { type, values, reverse = [] } of entry.sets) {
+    if (values.length === 0) throw invalid('a record set has no values')
+    for (const value of values) toRdata(type, value)
+    for (const address of reverse) reverseNameOf(address)
+  }
+  return entry
+}
+
 function readSet(json: JsonObject): RecordSet {
   const type = requireNumber(json['type'])
   const values = asStrings(json['values'])
-  if (values.length === 0) throw invalid('a record set has no values')
-  for (const value of values) toRdata(type, value)
   const short = json['short'] === true || undefined
   const set = {
     ...json,
@@ -172,10 +208,7 @@ function readSet(json: JsonObject): RecordSet {
     short,
     note: asString(json['note']) || undefined,
   }
-  if (json['reverse'] === undefined) return set
-  const reverse = asStrings(json['reverse'])
-  for (const address of reverse) reverseNameOf(address)
-  return { ...set, reverse }
+  return json['reverse'] === undefined ? set : { ...set, reverse: asStrings(json['reverse']) }
 }
 
 function readZoneEntry(json: JsonObject): ZoneEntry {

@@ -174,7 +174,7 @@ export class StoredTable implements OtherZones {
   #compile(name: string): void {
     const { writer } = this.#table
     const node = this.#tree.nodes.get(name)
-    const source = findNameSource(name, this.#zones, this)
+    const source = findNameSource(name, this.#zones, this, node && listAncestry(node))
     const slot = this.#zones.get(name)
     // The zone has been deleted, and a later job removes it from the table.
     if (slot !== undefined && !isComplete(node?.zone)) return
@@ -197,7 +197,7 @@ export class StoredTable implements OtherZones {
       return contentOf(name, this.#looseZone(), flags, sets)
     }
     if (all.length === 0 && !isServedName(node)) return undefined
-    if (this.reverse.size > 0 && listSuffixes(apex).some((suffix) => this.reverse.has(suffix))) {
+    if (apex.endsWith('.arpa.') && listSuffixes(apex).some((suffix) => this.reverse.has(suffix))) {
       flags |= BLOCK_FLAG.AMONG_INSTANCES
     }
     if (kind === 'reverse') return contentOf(name, this.reverse.get(apex) ?? 0, flags, sets)
@@ -245,6 +245,13 @@ export class StoredTable implements OtherZones {
     writer.retire(slot.block)
     slot.block = block
   }
+}
+
+/** Like `listSuffixes`, but these strings already exist, and V8 has their hashes. */
+function listAncestry(node: NameNode): readonly string[] {
+  const names: string[] = []
+  for (let at: NameNode | undefined = node; at !== undefined; at = at.parent) names.push(at.name)
+  return names
 }
 
 /** Returns true for the types that have a meaning only inside a zone. */

@@ -2,7 +2,7 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import { parseSeconds } from '../../../kernel/seconds.ts'
-import { latin1, ROOT } from '../name.ts'
+import { isPlainName, parseName, latin1, ROOT } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { canonicalRdata } from '../rdata/rdata-names.ts'
 import { formatRdata, parseRdata } from '../rdata/rdata.ts'
@@ -76,6 +76,7 @@ export function parseValue(type: number, text: string): string {
 export function toRdata(type: number, value: string): Uint8Array {
   const address = type === TYPE.A ? parseIpBytes(value) : undefined
   if (address?.length === 4) return address
+  if ((type === TYPE.PTR || type === TYPE.CNAME) && isPlainName(value)) return parseName(value)
   const errors = new ZoneDiagnostics('')
   const [entry, extra] = tokenize(value, errors)
   const problem = errors.list()[0]?.message ?? (extra && 'it has several lines')

@@ -102,7 +102,9 @@ export function refreshZone(draft: RecordDraft, apex: string, context: ZoneConte
   const ofFile = context.findFileSerial(apex)
   const isBehind = ofFile !== undefined && !isNewerSerial(zone.serial, ofFile)
   if (!isBehind && zone.servers.join() === servers.join()) return
-  draft.putZone(apex, { ...zone, servers, serial: nextSerial(zone.serial, ofFile) })
+  // A jump tells the members without the file that a serial has had two meanings.
+  const serial = nextSerial(ofFile === zone.serial ? nextSerial(ofFile) : zone.serial, ofFile)
+  draft.putZone(apex, { ...zone, servers, serial })
 }
 
 /** What a rescue knows in place of the current serials, which only lost members may have had. */

@@ -154,11 +154,12 @@ export class NameIndex {
 
   /** Shows readers `block` for a name. Returns the block of the previous cover, or 0. */
   cover(key: Uint8Array, block: number): number {
-    const existing = this.#findEntry(key)
-    if (this.#beneath.has(existing)) return this.#show(existing, block)
-    const entry = existing === 0 ? this.reserve(key) : existing
-    const hidden = this.#show(entry, block)
-    this.#beneath.set(entry, existing === 0 ? NO_NAME : hidden)
+    const view = this.#viewOf(key)
+    const hash = this.finder.hash(view, 0, key.length)
+    const entry = this.finder.findEntry(view, 0, key.length, hash)
+    if (this.#beneath.has(entry)) return this.#show(entry, block)
+    if (entry === 0) this.#beneath.set(this.#insert(key, hash, block), NO_NAME)
+    else this.#beneath.set(entry, this.#show(entry, block))
     return 0
   }
 

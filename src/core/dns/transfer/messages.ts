@@ -150,7 +150,8 @@ class MessagePacker {
     }
     this.#owner = this.#at <= POINTER_MAX ? owner : undefined
     this.#ownerAt = this.#at
-    this.#append(owner.subarray(0, owner.length - this.#zoneBytes))
+    // `subarray` would move the array off V8's heap, which costs more than this copy.
+    this.#append(owner.slice(0, owner.length - this.#zoneBytes))
     this.#addPointer(QNAME)
   }
 

@@ -5,17 +5,17 @@ import { isNewerSerial, soaSerial } from './serial.ts'
 export interface ZoneVersion {
   readonly soa: ZoneRecord
   /** All records except the SOA. */
-  readonly records: readonly ZoneRecord[]
+  readonly records: Iterable<ZoneRecord>
 }
 
 export interface TransferPlan {
-  /** Whether to send the whole zone, or just the SOA because the client is up to date. */
-  readonly result: 'full' | 'current'
+  /** Whether to send the whole zone, its changes, or just the SOA to a client that has it. */
+  readonly result: 'full' | 'delta' | 'current'
   readonly records: Iterable<ZoneRecord>
 }
 
 /**
- * Decides which records a zone transfer sends. `serial` is the client's serial for IXFR, or
+ * Plans a transfer without a journal. `serial` is the client's serial for IXFR, or
  * undefined for AXFR. IXFR gets the whole zone too (RFC 1995 §4): a file can be saved twice with
  * one serial, so the client's serial does not tell which records the client has.
  */

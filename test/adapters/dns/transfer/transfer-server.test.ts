@@ -6,6 +6,7 @@ import { TYPE } from '../../../../src/core/dns/protocol.ts'
 import { TransferZones } from '../../../../src/core/dns/transfer/zones.ts'
 import type { ZoneRecord } from '../../../../src/core/dns/zone-file/diagnostics.ts'
 import { query } from '../../../core/dns/answer/fixture.ts'
+import { planTransfer } from '../../../../src/core/dns/transfer/plan.ts'
 
 const APEX = parseName('big.test.')
 const turn = (): Promise<unknown> => new Promise((done) => setImmediate(done))
@@ -40,7 +41,10 @@ class Harness {
       event: (level: string, name: string): void => void this.events.push(`${level} ${name}`),
     }
     this.server = new TransferServer({
-      zones,
+      plan: ({ zone, serial }) => {
+        const version = zones.find(zone)
+        return version && planTransfer(version, serial)
+      },
       keys: [],
       now: () => 0,
       telemetry,

@@ -126,7 +126,7 @@ export interface ReportedCheck {
   readonly state: typeof UP | typeof DOWN | typeof UNKNOWN
   /** Why the last check failed, if the state is `DOWN`. */
   readonly failure?: string | undefined
-  /** True if the state is `UNKNOWN`, and the sender has no failure of the instance. */
+  /** True if the state is `UNKNOWN`, and the sender knows that its side has found no failure. */
   readonly isPresumedUp?: boolean | undefined
 }
 

@@ -8,6 +8,7 @@ import {
   type DistroMessage,
 } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
+import { knowsLiveness } from '../../core/cluster/member-state.ts'
 import { DEAD_MS, STABLE_MS } from '../../core/cluster/timing.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -184,7 +185,7 @@ export class CheckResultSync {
    * failures.
    */
   *fullReport(): Iterable<CheckResultMessage> {
-    const { state, probes } = this.#deps
+    const { state, probes, clock } = this.#deps
     if (!state.may('speak_for_cluster')) return
     const hasNewOwners = !state.may('trust_owners')
     const undecided = Iterator.from(probes.undecided())
@@ -193,10 +194,12 @@ export class CheckResultSync {
       .toArray()
     const isComplete = undecided.length <= UNDECIDED_MAX && this.#syncedAt >= this.#returnedAt
     const listed = new Map<string, readonly [name: RecordId, result: ReportedCheck]>()
+    // A member that was absent, and has found no majority's results, knows less than its peers.
+    const isPresumedUp = knowsLiveness(state.current, clock.now())
     for (const { ref, key } of isComplete ? undecided : []) {
       const path = instanceRecordKey(ref, key)
       // The next loop replaces the entries of the instances that this member regards as unhealthy.
-      listed.set(path, [recordIdOf(ref, key), { ...unknownResult(path), isPresumedUp: true }])
+      listed.set(path, [recordIdOf(ref, key), { ...unknownResult(path), isPresumedUp }])
     }
     for (const [path, target] of this.#down) {
       if (!hasNewOwners && !this.#isOwner(target.ref)) continue

@@ -162,11 +162,14 @@ test.each([
   },
 )
 
-test('an owner marks the undecided instances that it returns as healthy', async () => {
+test.each([
+  ['an owner marks the undecided instances that it returns as healthy', true],
+  ['an owner that has just started beside no majority marks no instance as healthy', false],
+])('%s', async (_, isWarm) => {
   const fixture = await startClustered()
   const { clock, sent } = fixture
   using member = fixture.member
-  becomeStable(fixture, 'trust_owners')
+  becomeStable(fixture, isWarm ? 'vouch_for_records' : 'trust_owners')
   await new Promise(setImmediate)
   const dead = instance(2, { kind: 'persistent', ...DEAD })
   put(member, [HOST, dead], 'restored')
@@ -178,7 +181,7 @@ test('an owner marks the undecided instances that it returns as healthy', async 
   expect(own).not.toEqual([])
   expect(
     new Set(listed.filter(({ isPresumedUp }) => isPresumedUp).map(({ path }) => path)),
-  ).toEqual(new Set(own.map((service) => instanceRecordKey(service, HOST.key))))
+  ).toEqual(new Set(isWarm ? own.map((service) => instanceRecordKey(service, HOST.key)) : []))
 })
 
 test.each([

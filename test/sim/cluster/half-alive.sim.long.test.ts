@@ -23,6 +23,8 @@ const REGRESSION_SEEDS = [
   20_074,
   // Two members pause, and the first to resume still has a dead client of the second.
   30_125,
+  // A host fails while two of four members pause, and its owner restarts.
+  50_008,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -92,6 +92,6 @@ describe.skipIf(!hasEtcd)(`the data of a rescue ${NO_ETCD}`, () => {
     writeFileSync(join(directory, 'replica.db'), 'x'.repeat(9_000))
     using second = await openSurvivingData(directory, dirsOf('s'))
     expect(second.copies).toMatchObject([{ position: { revision: 2 } }])
-    expect([...second.warnings].join()).toContain('replica.db has lost data')
+    expect([...second.warnings].join()).toMatch(/replica.db has lost data.*is not used/)
   })
 })

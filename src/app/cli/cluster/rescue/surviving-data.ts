@@ -80,16 +80,21 @@ async function openReplica(
   warnings: Set<string>,
 ): Promise<(StoreCopy & Disposable) | undefined> {
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) === 0) return undefined
+  const lossWarning = `warning: ${path} has lost data, as after a power loss or on a faulty disk`
   let isDamaged = false
   const onLoss = (): void => {
     isDamaged = true
-    warnings.add(`warning: ${path} has lost data, as after a power loss or on a faulty disk`)
+    warnings.add(lossWarning)
   }
   // A running server keeps its replica locked. The copy needs no name once it is open.
   using scratch = makeScratchDirectory(join(tmpdir(), 'cairn-backup-'))
   await copyStore(path, join(scratch.path, REPLICA_DB_FILE))
   const file = new EntriesFile(join(scratch.path, REPLICA_DB_FILE), 'replica', { onLoss })
   if (file.revision === 0) {
+    if (warnings.has(lossWarning)) {
+      const advice = 'prefer another member, or copy the file before the rescue'
+      warnings.add(`warning: that replica is not used, even if it has later changes; ${advice}`)
+    }
     file.close()
     return undefined
   }

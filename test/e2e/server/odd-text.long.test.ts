@@ -143,8 +143,10 @@ async function writeOverGrpc(client: GrpcClient, service: object, text: string):
     ConfigPublishRequest: { ...config, content: text, additionMap },
     ConfigBatchListenRequest: { listen: true, configListenContexts: [{ ...config, md5: text }] },
   }
-  for (const [type, body] of Object.entries(requests))
-    expect((await client.request(type, body)).json).toMatchObject({ resultCode: 200 })
+  for (const [type, body] of Object.entries(requests)) {
+    const { json } = await client.request(type, body)
+    expect(json, `${type}: ${JSON.stringify(json)}`).toMatchObject({ resultCode: 200 })
+  }
 }
 
 test('reading commands print no control character, and suggest the right service', async () => {

@@ -229,7 +229,7 @@ test.each([
   ],
   [
     'config put a --file a',
-    'unknown flag --file; FILE is an argument: cairn config set DATAID [FILE]',
+    '--file does not apply to config; FILE is an argument: cairn config set DATAID [FILE]',
   ],
   ['key add --user a', '--user does not apply to key; USER is an argument: cairn key add USER'],
   [
@@ -306,7 +306,7 @@ test.each([
   ['cairn config set a.yaml ""', 4, ''],
   ['cairn server --config ""', 3, ''],
   ['cairn zone k', 2, 'key'],
-  ['cairn zone key ""', 3, 'list add delete'],
+  ['cairn zone key ""', 3, 'list add set delete'],
   ['cairn zone key add c', 4, 'names ZONE c'],
   ['cairn zone key delete d', 4, 'names ZONEKEY d'],
   ['cairn zone key add lan dhcp --t', 6, '--types --transfer'],

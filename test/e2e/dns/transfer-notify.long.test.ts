@@ -6,6 +6,8 @@ import { query } from '../../core/dns/answer/fixture.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 
+const NOTIFY = 4
+
 interface ReceivedMessage {
   readonly message: Buffer
   readonly from: RemoteInfo
@@ -18,7 +20,8 @@ class FakeSecondary implements AsyncDisposable {
 
   async listen(): Promise<number> {
     this.#socket.on('message', (message, from) => {
-      this.received.push({ message, from })
+      // The server also sends SOA queries.
+      if (message.readUInt16BE(2) >> 11 === NOTIFY) this.received.push({ message, from })
     })
     this.#socket.bind(0, '127.0.0.1')
     await once(this.#socket, 'listening')

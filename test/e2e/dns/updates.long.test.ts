@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram'
 import { expect, test } from 'vitest'
 import type { NewZoneKeyResponse } from '../../../src/api/records.ts'
 import { DnsClient } from '../../support/dns-client.ts'
@@ -39,10 +40,15 @@ async function countUpdates(server: TestServer): Promise<Record<string, number>>
   return Object.fromEntries(Array.from(rows, ([, result, count]) => [result, Number(count)]))
 }
 
+/** Over UDP, an update that fails for a temporary reason would get no response. */
+async function askOverTcp(port: number, message: ReturnType<typeof encodeUpdate>): Promise<string> {
+  return (await sendOverTcp(port, [message])).map(rcodeOf).join()
+}
+
 /** Repeats an update that a busy host has made the server discard. */
 async function update(server: TestServer, key: TestKey, ...lines: string[]): Promise<string> {
   for (let attempt = 1; ; attempt++) {
-    const code = await sendUpdate(server.dns, encodeUpdate('lan', lines, key))
+    const code = await askOverTcp(server.dns, encodeUpdate('lan', lines, key))
     if (code !== 'SERVFAIL' || attempt === 1_000) return code
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
@@ -123,11 +129,14 @@ test('an update that has waited through a pause of the server is discarded', asy
   await using server = await TestServer.start()
   const key = await addKey(server, 'dhcp')
   server.signal('SIGSTOP')
-  const response = sendUpdate(server.dns, encodeUpdate('lan', [ADD], key))
+  const responses: Buffer[] = []
+  await using socket = createSocket('udp4', (response) => responses.push(response))
+  socket.send(encodeUpdate('lan', [ADD], key), server.dns, '127.0.0.1')
   await new Promise((resolve) => setTimeout(resolve, 3_000))
   server.signal('SIGCONT')
-  expect(await response).toBe('SERVFAIL')
+  await eventually(async () => expect(Object.values(await countUpdates(server))).toContain(1))
   expect(await update(server, key, 'lacks pc.dyn.lan')).toBe('NOERROR')
+  expect(responses).toEqual([])
 })
 
 test('a restore lists the key that it revives, which then works', async () => {
@@ -152,7 +161,7 @@ test.skipIf(!hasEtcd)('one claim wins, and no acknowledged update dies with a me
   for (let i = 0; i < 50; i++) {
     const name = `claim${i}.lan`
     const claims = servers.map(({ dns: port }, k) =>
-      sendUpdate(port, encodeUpdate('lan', [`lacks ${name}`, `add ${name} 60 A 10.0.0.${k}`], key)),
+      askOverTcp(port, encodeUpdate('lan', [`lacks ${name}`, `add ${name} 60 A 10.0.0.${k}`], key)),
     )
     const codes = await Promise.all(claims)
     // A busy host may discard an update, but never lets two win.
@@ -185,5 +194,5 @@ test.skipIf(!hasEtcd)('one claim wins, and no acknowledged update dies with a me
   }
 
   await cluster.etcd.kill()
-  expect(await sendUpdate(b.dns, encodeUpdate('lan', ['delete pc.dyn.lan'], key))).toBe('SERVFAIL')
+  expect(await askOverTcp(b.dns, encodeUpdate('lan', ['delete pc.dyn.lan'], key))).toBe('SERVFAIL')
 })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseCommandLine, type CommandLine } from '../../../src/app/cli/argv.ts'
-import { TestServer } from '../../support/server.ts'
+import { eventually, TestServer } from '../../support/server.ts'
 import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import type { CommandContext } from '../../../src/app/cli/command-types.ts'
@@ -144,8 +144,11 @@ async function writeOverGrpc(client: GrpcClient, service: object, text: string):
     ConfigBatchListenRequest: { listen: true, configListenContexts: [{ ...config, md5: text }] },
   }
   for (const [type, body] of Object.entries(requests)) {
-    const { json } = await client.request(type, body)
-    expect(json, `${type}: ${JSON.stringify(json)}`).toMatchObject({ resultCode: 200 })
+    // A server that a busy host has paused asks for the request again.
+    await eventually(async () => {
+      const { json } = await client.request(type, body)
+      expect(json, `${type}: ${JSON.stringify(json)}`).toMatchObject({ resultCode: 200 })
+    })
   }
 }
 

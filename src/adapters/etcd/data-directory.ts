@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { asOwner } from '../files/server-user.ts'
+import { syncDirectory } from '../files/sync-directory.ts'
 
 /** The subdirectory in which etcd keeps all its files. */
 const MEMBER = 'member'
@@ -29,6 +30,8 @@ export function swapStagedDir(dataDir: string, prefix: string): string | undefin
     const aside = existsSync(join(alias, MEMBER)) ? mkdtempSync(join(alias, prefix)) : undefined
     if (aside !== undefined) renameSync(join(alias, MEMBER), join(aside, MEMBER))
     renameSync(join(stagedDirOf(alias), MEMBER), join(alias, MEMBER))
+    if (aside !== undefined) syncDirectory(aside)
+    syncDirectory(alias)
     rmSync(stagedDirOf(alias), { recursive: true })
     return aside && join(dataDir, basename(aside))
   })

@@ -1,10 +1,11 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, rmSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { CairnError } from '../../kernel/errors.ts'
 import { EntriesTable, entryChecksum } from './entries-table.ts'
 import { MARKER_SUFFIX } from './revision-marker.ts'
 import type { Durability, OnLoss } from './worker-messages.ts'
+import { syncDirectory } from '../files/sync-directory.ts'
 
 /** SQLite application ID ("Carn"), by which `file` and SQLite tools identify the format. */
 const APPLICATION_ID = 0x4361726e
@@ -159,21 +160,6 @@ function createPrivateFile(path: string): void {
   // Otherwise a power failure could lose the new directory.
   if (createdDir !== undefined) syncDirectory(dirname(createdDir))
 }
-
-function syncDirectory(path: string): void {
-  const fd = openSync(path, 'r')
-  try {
-    fsyncSync(fd)
-  } catch (error) {
-    // Node's permission model forbids this call. SQLite still syncs its own writes.
-    const isForbidden = error instanceof Error && 'code' in error && error.code === FORBIDDEN
-    if (!isForbidden) throw error
-  } finally {
-    closeSync(fd)
-  }
-}
-
-const FORBIDDEN = 'ERR_ACCESS_DENIED'
 
 function codeOf(error: unknown): number | undefined {
   if (!(error instanceof Error && 'errcode' in error)) return undefined

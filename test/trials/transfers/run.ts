@@ -148,7 +148,8 @@ const EVENTS: Record<string, () => Promise<unknown>> = {
   'a rescue': async () => {
     members = [A]
     await Promise.all([second[Symbol.asyncDispose](), a.killEtcd(), b.killEtcd()])
-    await eventually(() => a.do('cluster rescue --discard'))
+    // The rescue learns the serials from both secondaries.
+    assert.doesNotMatch(await eventually(() => a.do('cluster rescue --discard')), /is unknown/)
     a.startEtcd()
   },
 }

@@ -61,7 +61,10 @@ export async function monitorSecondary(
   }
 }
 
-async function askSoa({ address, port }: Secondary, zone: string): Promise<SoaResult> {
+export async function askSoa(
+  { address, port }: Pick<Secondary, 'address' | 'port'>,
+  zone: string,
+): Promise<SoaResult> {
   const [apex, id] = [parseName(zone), randomInt(0x1_0000)]
   const { promise, resolve } = Promise.withResolvers<SoaResult>()
   using _timer = setTimeout(resolve, TIMEOUT_MS, 'silent')

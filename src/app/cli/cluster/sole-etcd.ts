@@ -30,6 +30,7 @@ import { etcdFile } from './join.ts'
 
 /** How long to wait for etcd to create its files and elect itself. */
 const START_MAX_MS = 120_000
+const STOP_MAX_MS = 60_000
 const POLL_INTERVAL_MS = 200
 /** Leads a process to its working directory, even if it may not enter the directories above. */
 const OWN_DIRECTORY = '/proc/self/cwd'
@@ -93,6 +94,8 @@ export async function createSoleEtcd(
     await fill?.(client)
   } finally {
     etcd.kill('SIGTERM')
+    // Every acknowledged write is in etcd's log, so a kill loses nothing.
+    using _ = globalThis.setTimeout(() => etcd.kill('SIGKILL'), STOP_MAX_MS)
     await exited
   }
   activateStagedData(host)

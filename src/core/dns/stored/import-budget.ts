@@ -11,16 +11,16 @@ import { findSet } from './storage-format.ts'
 
 const MIB = 2 ** 20
 const PROGRAM_BYTES = 170 * MIB
-/** The room that records have even on a server whose memory is otherwise spoken for. */
+/** The room that records have even on a server whose memory is fully used. */
 const ROOM_MIN = 16 * MIB
-/** Some hundred records, which a full server takes as it takes single changes. */
+/** An import of a few hundred records is always accepted, like a single change. */
 const SMALL_IMPORT_BYTES = MIB
 /** As with the defaults of other limits, a lower `server.memory` has no further effect. */
 const SETTING_MIN = 512 * MIB
 /** What stays: for each name, ancestors included, for each record, and for each character. */
-const HELD = { name: 450, record: 300, character: 4 } as const
+const RETAINED = { name: 450, record: 300, character: 4 } as const
 /** What the import needs while it runs: per character, per record read, and per changed name. */
-const PASSING = { character: 4, record: 700, name: 600 } as const
+const TEMPORARY = { character: 4, record: 700, name: 600 } as const
 /** The transfer thread has a second tree, but no second table. */
 const TRANSFER_FACTOR = 1.7
 /** The registry's estimate counts neither garbage nor the DNS table. */
@@ -38,10 +38,10 @@ export class ImportBudget {
   readonly #tree: RecordTree
   /** An import that adds no name may exceed the setting, as the stored records may. */
   readonly #room: Readonly<Record<'growing' | 'repeated', number>>
-  readonly #factor: number
+  readonly #copies: number
   readonly #newNames = new Set<string>()
-  #held: number
-  #passing = 0
+  #retainedBytes: number
+  #temporaryBytes = 0
   #recordCount = 0
 
   constructor(
@@ -59,28 +59,31 @@ export class ImportBudget {
     const allowed = Math.max(serverBytes, Math.min(memoryBytes, SETTING_MIN))
     this.#tree = tree
     this.#room = { growing: roomIn(allowed), repeated: roomIn(Math.max(allowed, memoryBytes)) }
-    this.#factor = hasTransfers ? TRANSFER_FACTOR : 1
-    this.#held =
-      tree.nodes.size * HELD.name + tree.recordCount * HELD.record + tree.length * HELD.character
+    this.#copies = hasTransfers ? TRANSFER_FACTOR : 1
+    this.#retainedBytes =
+      tree.nodes.size * RETAINED.name +
+      tree.recordCount * RETAINED.record +
+      tree.length * RETAINED.character
   }
 
   addText(length: number): void {
-    this.#passing += length * PASSING.character
+    this.#temporaryBytes += length * TEMPORARY.character
     this.#check()
   }
 
   addRecord({ name, type, ttl, value, note, isReverse, hasShortName }: ImportedRecord): void {
-    this.#passing += PASSING.record + (name.length + value.length) * PASSING.character
+    this.#temporaryBytes += TEMPORARY.record + (name.length + value.length) * TEMPORARY.character
     const stored = findSet(this.#tree.nodes.get(name)?.entry?.sets, type)
     const names = [name]
     if (isReverse === true) names.push(reverseNameOf(value))
     if (hasShortName === true) names.push(shortNameOf(name))
     for (const each of names) this.#addName(each)
     const isStored = stored?.values.includes(value) === true
-    if (!isStored || stored.ttl !== ttl) this.#passing += names.length * PASSING.name
+    if (!isStored || stored.ttl !== ttl) this.#temporaryBytes += names.length * TEMPORARY.name
     if (!isStored) {
-      this.#held +=
-        HELD.record + lengthOf(name, [{ type, ttl, values: [value], note }]) * HELD.character
+      this.#retainedBytes +=
+        RETAINED.record +
+        lengthOf(name, [{ type, ttl, values: [value], note }]) * RETAINED.character
     }
     this.#check()
     this.#recordCount++
@@ -90,13 +93,17 @@ export class ImportBudget {
   #addName(name: string | undefined): void {
     if (name === undefined || this.#tree.nodes.has(name) || this.#newNames.has(name)) return
     this.#newNames.add(name)
-    this.#held += HELD.name
+    this.#retainedBytes += RETAINED.name
     this.#addName(parentOf(name))
   }
 
   #check(): void {
     const room = this.#room[this.#newNames.size === 0 ? 'repeated' : 'growing']
-    if (this.#passing <= Math.max(room - this.#held * this.#factor, SMALL_IMPORT_BYTES)) return
+    if (
+      this.#temporaryBytes <=
+      Math.max(room - this.#retainedBytes * this.#copies, SMALL_IMPORT_BYTES)
+    )
+      return
     throw new CairnError(
       'too_large',
       `the server's memory (server.memory) suffices for only about ${this.#recordCount} of these ` +

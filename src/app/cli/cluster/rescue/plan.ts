@@ -1,6 +1,5 @@
 // Unlike other restores, a rescue cannot compare its data with the cluster's last state. It
 // therefore warns of everything that a lost change may have ended.
-import { Resolver } from 'node:dns/promises'
 import { BACKUP_RESTORED } from '../../../../core/auth/audit-records.ts'
 import { OPERATOR_ACCOUNT } from '../../../../core/auth/ids.ts'
 import { planRestoredAudit } from '../../../../core/auth/restore-audit.ts'
@@ -17,14 +16,12 @@ import { listRevivedKeys } from '../../../../core/dns/stored/zone-keys.ts'
 import type { RescueSerials } from '../../../../core/dns/stored/zone-plan.ts'
 import { listNames } from '../../../../core/problems/list-names.ts'
 import type { EntryChange } from '../../../../core/store/write.ts'
-import { formatAddress } from '../../../../kernel/address.ts'
 import { millis } from '../../../../kernel/brand.ts'
 import { tryParse } from '../../../../kernel/try-parse.ts'
 import { BackupSummary } from '../../backup/summary.ts'
 import { planRestoredDns } from '../../backup/restored-zones.ts'
 import type { StoreCopy } from './surviving-data.ts'
-
-const SOA_QUERY = { timeout: 1_000, tries: 2 } as const
+import { askSoa } from '../../../../adapters/dns/transfer/secondary-monitor.ts'
 
 type Secondaries = readonly { readonly address: string; readonly port: number }[]
 
@@ -56,20 +53,21 @@ export async function planRescue(copy: StoreCopy, secondaries: Secondaries): Pro
 }
 
 async function askSerials({ zones }: BackupSummary, servers: Secondaries): Promise<RescueSerials> {
-  const resolvers = servers.map(({ address, port }) => {
-    const resolver = new Resolver(SOA_QUERY)
-    resolver.setServers([formatAddress(address, port)])
-    return resolver
-  })
   const names = [...zones].flatMap(([key, value]) => {
     const entry = tryParse(() => readDnsEntry({ key, value }))
     return entry?.kind === 'zone' ? [entry.name] : []
   })
   const answers = names.map(async (name) => {
-    const soas = resolvers.map((resolver) => resolver.resolveSoa(name).catch(() => undefined))
-    return [name, (await Promise.all(soas)).map((soa) => soa?.serial)] as const
+    return [name, await Promise.all(servers.map((server) => askSerial(server, name)))] as const
   })
   return { secondaries: new Map(await Promise.all(answers)), seconds: Math.ceil(Date.now() / 1000) }
+}
+
+/** Asks twice, because a datagram can be lost. */
+async function askSerial(server: Secondaries[number], zone: string): Promise<number | undefined> {
+  const first = await askSoa(server, zone)
+  const result = first === 'silent' ? await askSoa(server, zone) : first
+  return typeof result === 'string' ? undefined : result.serial
 }
 
 function* describeLostContents(copy: StoreCopy, contents: ReadonlySet<string>): Iterable<string> {

@@ -92,7 +92,7 @@ function* describeData(data: SurvivingData, { settings }: ClusterHost): Iterable
   yield `There is no quorum${others.length === 0 ? '' : ` without ${others.join(', ')}`}.`
   const [newest, other] = data.copies
   if (newest === undefined) {
-    yield 'This member has no data. If no other member has any, restore a backup after the rescue.'
+    yield 'This member has no data. If the others have none, restore a backup after the rescue.'
     return
   }
   yield `This member has ${describeCopy(newest, data)}.`

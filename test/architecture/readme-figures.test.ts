@@ -6,7 +6,7 @@ const SOURCES = [
   'A at saturation',
   'From a zone file, 10,000 per second',
   'Forwarded, 1,000 per second',
-  'Memory',
+  'Memory with all names in zone files',
   'Memory under those registrations',
 ]
 const FIGURE = /[\d.]+ (?:MiB|µs)/

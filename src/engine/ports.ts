@@ -425,6 +425,7 @@ export interface EnginePorts {
   readonly zones: ZonePublisher
   /** The table into which stored records are compiled. Absent if the engine serves no DNS. */
   readonly zoneTable?: ZoneTable | undefined
+  readonly upstream?: UpstreamDns | undefined
   /** Receives whole writes of records and zones once DNS serves them, for zone transfers. */
   readonly onRecordsServed?: ((entries: readonly DnsEntry[]) => void) | undefined
   /** Receives the stored zones and keys after they change, and the tree that DNS then serves. */
@@ -469,4 +470,16 @@ export interface QueueReading {
   readonly cpuShare: number
   /** True if that share is so small that the host, not the number of requests, causes any wait. */
   readonly isStarved: boolean
+}
+
+/** The DNS servers to which outside names are forwarded. */
+export interface UpstreamDns {
+  /** Returns the domains that have a forwarding rule, with `.` for the default servers. */
+  listDomains(): readonly string[]
+  /** Resolves to the types of the name's own records in the answer that `client` would get. */
+  ask(
+    name: string,
+    type: number,
+    client: string,
+  ): Promise<readonly number[] | 'denied' | 'refused' | 'unknown'>
 }

@@ -147,6 +147,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     'forward',
     'answer',
   ),
+  'src/core/risks/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/nacos/': {
@@ -167,6 +168,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/dns/transfer/secondary-serial.ts',
       'src/core/dns/stored/change-warning.ts',
       'src/core/registry/route-summary.ts',
+      'src/core/risks/risk.ts',
     ],
   },
   'src/engine/ports.ts': { imports: [KERNEL, 'src/core/'] },

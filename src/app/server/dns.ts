@@ -37,6 +37,7 @@ import { readDnsStats } from './dns/metrics-source.ts'
 import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
 import type { Systemd } from './systemd.ts'
+import { createUpstreamPort } from './dns/upstream-port.ts'
 
 /**
  * How often to check that the other cluster members are reachable. While one is unreachable, this
@@ -146,10 +147,16 @@ export class DnsSubsystem {
   /** What the engine needs to serve and transfer stored records. */
   get recordPorts(): Pick<
     EnginePorts,
-    'zoneTable' | 'onRecordsServed' | 'onUpdateAccess' | 'listSecondaries' | 'hasTransfers'
+    | 'zoneTable'
+    | 'upstream'
+    | 'onRecordsServed'
+    | 'onUpdateAccess'
+    | 'listSecondaries'
+    | 'hasTransfers'
   > {
     return {
       zoneTable: this.#table,
+      upstream: createUpstreamPort(this.forwarding, this.workers),
       hasTransfers: () => this.#transfers !== undefined,
       listSecondaries: () => this.zoneDelivery.secondaries,
       onRecordsServed: (entries) => this.#transfers?.changeStored(entries),

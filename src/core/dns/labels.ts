@@ -216,7 +216,7 @@ export function canonicalLabels(
 ): readonly string[] | undefined {
   const first = labels[0]
   if (first === undefined || labels.some((label) => label.startsWith('_'))) return undefined
-  if (labels.length === 1 && isReserved(first)) return [first]
+  if (labels.length === 1 && isReservedLabel(first)) return [first]
   const [services, group, namespace] = splitForm(labels)
   const canonical = [
     ...encodeServiceOctets(joinDecoded(services)),
@@ -309,10 +309,10 @@ function encodeOctets(octets: Uint8Array, role?: LabelRole): string {
 }
 
 function isReservedFor(label: string, role: LabelRole | undefined): boolean {
-  return role === 'group' ? label === 'default' : role === 'service' && isReserved(label)
+  return role === 'group' ? label === 'default' : role === 'service' && isReservedLabel(label)
 }
 
-function isReserved(label: string): boolean {
+export function isReservedLabel(label: string): boolean {
   return looksLikeIpLabel(label) || looksLikeHashLabel(label) || looksLikeNameServerLabel(label)
 }
 

@@ -74,3 +74,11 @@ function metadataAfter({ settings, instances }: RegistryService, canary: CanaryD
   else metadata.set(SPLIT_KEY, split)
   return metadata
 }
+
+/** Returns a service as it will be when the drains that have begun are finished. */
+export function withFinishedDrains(service: RegistryService): RegistryService {
+  const { list } = service.instances
+  if (list.every(({ drain }) => drain === undefined)) return service
+  const instances = Instances.of(list.map((one) => (one.drain ? { ...one, enabled: false } : one)))
+  return { ...service, instances }
+}

@@ -42,6 +42,7 @@ import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
+import { LocalNames } from './local-names.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {
@@ -68,6 +69,7 @@ export interface Queries {
   readonly hookAdmin: WebhookAdmin | undefined
   /** The stored DNS records and zones. */
   readonly records: Records
+  readonly localNames: LocalNames
 }
 
 interface QuerySources {
@@ -144,20 +146,18 @@ export function createQueries(
   const deps = { ...ports, ...sources, queries, nameStatuses, gaps, answers, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceQueries = new ServiceQueries(deps)
+  const isClustered = ports.features !== undefined
+  const onChange = createRecordHistory(historyWriter)
+  const records = new Records({ ...deps, isClustered, onChange }, recordSettings)
+  const localNames = new LocalNames({ ...deps, store: records.store })
   return {
     nameStatuses,
     recentChanges,
     serviceQueries,
     notifier,
     hookAdmin,
-    records: new Records(
-      {
-        ...deps,
-        isClustered: ports.features !== undefined,
-        onChange: createRecordHistory(historyWriter),
-      },
-      recordSettings,
-    ),
+    records,
+    localNames,
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),

@@ -25,16 +25,15 @@ export interface ChangeHints {
 
 /** Call it before the change, and its result afterwards. Lists only readable names. */
 export function watchChange(
-  { tree, holders }: Pick<RecordStore, 'tree' | 'holders'>,
+  { tree, holders, aliases }: Pick<RecordStore, 'tree' | 'holders' | 'aliases'>,
   grant: Grant<WriteRecords>,
   name: string,
 ): () => ChangeHints {
   const addressesOf = (at: string): readonly string[] => listAddresses(tree.nodes.get(at)?.entry)
   const exists = (at: string): boolean =>
     (tree.nodes.get(at)?.entry ?? tree.nodes.get(at)?.claims) !== undefined
-  const listOthers = (target: string): readonly string[] =>
-    holders
-      .namesOf(target)
+  const listOthers = (names: IteratorObject<string>): readonly string[] =>
+    names
       .take(LISTED_MAX)
       .filter((other) => other !== name && grant.mayAccessRecords('read', other, false))
       .toArray()
@@ -42,7 +41,7 @@ export function watchChange(
   const listShared = (addresses: ReadonlySet<string>): readonly SharedAddress[] =>
     Array.from(addresses.values().take(LISTED_MAX), (address) => ({
       address,
-      names: listOthers(address),
+      names: listOthers(holders.namesOf(address)),
     })).filter(({ names }) => names.length > 0)
   const before = new Set(addressesOf(name))
   const existing = [...new Set([name, shortNameOf(name)])].filter(exists)
@@ -60,7 +59,9 @@ export function watchChange(
       lacks: (['reverse', 'short'] as const).filter((part) => hosts.some((set) => !set[part])),
       leftBehind: listShared(before.difference(reached)),
       sharedWith: listShared(new Set(addressesOf(name)).difference(before)),
-      brokenAliases: existing.filter((at) => !exists(at)).flatMap(listOthers),
+      brokenAliases: existing
+        .filter((at) => !exists(at))
+        .flatMap((at) => listOthers(aliases.aliasesOf(at))),
       isNewName,
       isNewDomain: isNewName && isUnusedDomain,
     }

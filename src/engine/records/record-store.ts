@@ -25,6 +25,7 @@ import type { EngineClock } from '../ports.ts'
 import type { EntryConsumer, StoreClient } from '../store/store-client.ts'
 import { TimeSlicer } from '../time/time-slicer.ts'
 import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
+import { aliasTargetOf, TargetIndex } from '../../core/risks/target-index.ts'
 
 /** The names compiled per event-loop iteration, a few ms of work. One write fits in a slice. */
 const SLICE_STEPS = 256
@@ -54,6 +55,8 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
   readonly prefix: string = DNS_PREFIX
   readonly tree: RecordTree = new RecordTree()
   readonly holders: AddressHolders = new AddressHolders()
+  /** The stored names that are aliases, by their target. */
+  readonly aliases: TargetIndex<string>
   /** Undefined if the engine serves no DNS. */
   readonly table: StoredTable | undefined
   /** Resolves when DNS has the records that were stored at the start. */
@@ -81,6 +84,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
       this.onZones?.()
     }
     this.table = deps.zoneTable && new StoredTable(deps.zoneTable, this.tree, follow)
+    this.aliases = new TargetIndex(this.others.services)
     this.#slicer = new TimeSlicer(deps.clock, () => this.#runSlice())
     deps.durable.addConsumer(this)
     deps.durable.onReload(follow)
@@ -162,7 +166,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
       // A full sync repeats the entries that have not changed.
       if (isSameEntry(change.kind === 'name' ? entry : zone, change.entry)) continue
       this.tree.apply(change)
-      if (change.kind === 'name') this.holders.replace(change.name, entry, change.entry)
+      if (change.kind === 'name') this.#index(change.name, entry, change.entry)
       if (this.#deps.onRecordsServed !== undefined) this.#unserved.push(change)
       if (!this.#hasStarted) continue
       const node = this.tree.nodes.get(change.name)
@@ -179,6 +183,12 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     this.table?.updateNames(names)
     this.#publish()
     if (hasNewZone) this.onZones?.()
+  }
+
+  #index(name: string, before: NameEntry | undefined, after: NameEntry | undefined): void {
+    this.holders.replace(name, before, after)
+    this.aliases.delete(aliasTargetOf(before?.sets), name)
+    this.aliases.add(aliasTargetOf(after?.sets), name)
   }
 
   #applyHead(change: Extract<DnsEntry, { kind: 'head' }>): void {

@@ -43,6 +43,11 @@ export class DnsForwarding implements Disposable {
     return this.#routing?.isEnabled === true
   }
 
+  /** The domains of all routes. */
+  get suffixes(): readonly string[] {
+    return this.#routing?.routes.map(({ suffix }) => suffix) ?? []
+  }
+
   get upstreams(): readonly string[] {
     const servers = this.#routing?.routes.flatMap((route) => route.servers) ?? []
     return [...new Set(servers.map(({ address, port }) => formatAddress(address, port)))]

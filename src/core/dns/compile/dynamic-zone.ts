@@ -118,6 +118,11 @@ export class DynamicZone {
     return this.#ancestors
   }
 
+  /** Returns the services that have or want a lower-case `service.group.namespace`. */
+  listClaimants(folded: string): readonly ServiceRef[] {
+    return this.#claimsOf({ folded }).map(({ ref, declaredBy }) => declaredBy ?? ref)
+  }
+
   /**
    * Adds or updates a service in the zone, or removes it if `service` is undefined. `previous` is
    * the result of the last call for that service. Throws if the zone table is full, in which case a
@@ -336,7 +341,7 @@ export class DynamicZone {
 }
 
 /** An extra name that a remote registry declares never takes a name from a local service. */
-function doesYield(service: RegistryService, label: string | undefined): boolean {
+export function doesYield(service: RegistryService, label: string | undefined): boolean {
   if (label === undefined) return service.yields === true
   return !routingOf(service.settings).names.has(label)
 }

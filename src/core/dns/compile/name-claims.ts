@@ -52,7 +52,7 @@ function findPosition(claims: readonly NameClaim[], claim: NameClaim): number {
  * breaks ties. Health does not rank extra names, so such a name never moves between services during
  * an outage. The order depends only on the services, so all cluster members agree.
  */
-function compareClaims(a: NameClaim, b: NameClaim): number {
+export function compareClaims(a: NameClaim, b: NameClaim): number {
   if (a.declaredBy !== undefined && b.declaredBy !== undefined) {
     return (
       Number(a.yields) - Number(b.yields) ||

@@ -1,4 +1,4 @@
-import type { RegistryService } from '../../registry/state.ts'
+import type { RegistryService, ServiceRef } from '../../registry/state.ts'
 import { BLOCK_FLAG } from '../table/layout.ts'
 import { DynamicZone, type PublishedService } from './dynamic-zone.ts'
 import type { ZoneId } from './host-node.ts'
@@ -39,6 +39,10 @@ export class DnsView {
    */
   get unpublished(): number {
     return this.#zones[0]?.unpublished ?? 0
+  }
+
+  listClaimants(fullName: string): readonly ServiceRef[] {
+    return this.#zones[0]?.listClaimants(fullName) ?? []
   }
 
   /**

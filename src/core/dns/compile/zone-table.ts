@@ -1,4 +1,4 @@
-import type { COMPLETENESS } from '../table/layout.ts'
+import { type COMPLETENESS, BLOCK, BLOCK_FLAG } from '../table/layout.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import {
   serviceId,
@@ -317,6 +317,22 @@ export class ZoneTable {
     const own = this.#services.get(serviceId(ref))?.inZones[0]
     const entry = label === undefined ? own : own?.extraNames?.get(label)
     return entry === undefined || entry.nameEntries.length > 0
+  }
+
+  /** Returns the services that have or want a lower-case `service.group.namespace`. */
+  listClaimants(fullName: string): readonly ServiceRef[] {
+    return this.#views.flatMap((view) => view.listClaimants(fullName))
+  }
+
+  /** Returns true if any view has exactly this name, and generates it from the registry. */
+  isGenerated(name: Uint8Array): boolean {
+    const { memory } = this.#writer
+    const finder = new NameFinder(memory)
+    return this.#views.some((_, view) => {
+      const block = finder.find(new DataView(name.with(-1, view).buffer), 0, name.length)
+      const flags = block === 0 ? 0 : memory.view.getInt32(block + BLOCK.FLAGS, true)
+      return (flags & BLOCK_FLAG.DYNAMIC) !== 0
+    })
   }
 
   /**

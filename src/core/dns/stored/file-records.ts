@@ -1,10 +1,11 @@
 /** Reads the records of a zone file back from its compiled image, to list them. */
 import { blockAt, keyAt, nodeCount, type ZoneImage } from '../compile/zone-image.ts'
-import { formatName, sameName } from '../name.ts'
+import { formatName, parseName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { formatRdata } from '../rdata/rdata.ts'
 import { KEY_MARK, NEGATIVE_SOA, NODE, RRSET } from '../table/layout.ts'
 import { findSet, serialIn, type RecordSet } from './storage-format.ts'
+import { compareOctets } from '../compile/denial-chain.ts'
 
 /** Offsets in a compiled record, whose owner is a compression pointer. */
 const TTL_AT = 6
@@ -24,10 +25,19 @@ export function* listFileRecords(
 
 /** Returns undefined if the file has never loaded. */
 export function findFileSerial(image: ZoneImage): number | undefined {
-  for (let node = 0; node < nodeCount(image); node++) {
-    if (!sameName(keyAt(image, node), image.apex)) continue
-    const soa = findSet(readSets(blockAt(image, node)), TYPE.SOA)?.values[0]
-    return soa === undefined ? undefined : serialIn(soa)
+  const soa = findSet(findFileSets(image, formatName(image.apex)), TYPE.SOA)?.values[0]
+  return soa === undefined ? undefined : serialIn(soa)
+}
+
+/** Returns the records of a lower-case name, or undefined if the file has no such name. */
+export function findFileSets(image: ZoneImage, name: string): readonly RecordSet[] | undefined {
+  const key = parseName(name)
+  for (let low = 0, high = nodeCount(image); low < high;) {
+    const node = (low + high) >> 1
+    const order = compareOctets(keyAt(image, node), key)
+    if (order === 0) return readSets(blockAt(image, node))
+    if (order < 0) low = node + 1
+    else high = node
   }
   return undefined
 }

@@ -39,12 +39,7 @@ function findWildcard(tree: RecordTree, name: string): string | undefined {
   return wildcards.find((wildcard) => tree.nodes.get(wildcard)?.entry !== undefined)
 }
 
-function listTargets(entry: NameEntry | undefined): readonly string[] {
-  const alias = findSet(entry?.sets, TYPE.CNAME)
-  return alias?.values.map((target) => target.toLowerCase()) ?? listAddresses(entry)
-}
-
-/** The names that have each address, and the aliases of each name. */
+/** The names that have each address. */
 export class AddressHolders {
   /** Most addresses have one name, which a string holds in less memory than a set. */
   readonly #names = new Map<string, string | Set<string>>()
@@ -55,12 +50,12 @@ export class AddressHolders {
   }
 
   replace(name: string, before: NameEntry | undefined, after: NameEntry | undefined): void {
-    for (const target of listTargets(before)) {
+    for (const target of listAddresses(before)) {
       const names = this.#names.get(target)
       if (typeof names === 'object' && names.size > 1) names.delete(name)
       else this.#names.delete(target)
     }
-    for (const target of listTargets(after)) {
+    for (const target of listAddresses(after)) {
       const names = this.#names.get(target)
       if (typeof names === 'object') names.add(name)
       else this.#names.set(target, names === undefined ? name : new Set([names, name]))

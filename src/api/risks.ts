@@ -1,0 +1,1 @@
+export type { Risk, RiskReport } from '../core/risks/risk.ts'

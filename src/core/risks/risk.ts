@@ -1,0 +1,45 @@
+/** A change for the worse of one DNS name. Names have no final dot. */
+export interface Risk {
+  readonly kind:
+    | 'no_healthy_instance'
+    | 'empty_share'
+    | 'site_unserved'
+    | 'site_on_canary'
+    | 'alias_without_target'
+    | 'alias_loop'
+    | 'hides_answer'
+    | 'hides_domain'
+    | 'delegation_unresolved'
+    | 'name_in_use'
+  readonly name: string
+  /** The name at which an alias ends, or the wildcard or zone file that would be hidden. */
+  readonly target?: string | undefined
+  /** For `empty_share`, the part of the split. `*` stands for the remaining instances. */
+  readonly selector?: string | undefined
+  readonly percent?: number | undefined
+  readonly site?: string | undefined
+  /** The record types that the name would lose. */
+  readonly types?: readonly string[] | undefined
+  /** For `name_in_use`, the time of the last lookup. */
+  readonly lastAskedAt?: string | undefined
+  /** For `name_in_use`, the number of known clients. */
+  readonly clients?: number | undefined
+  /** For `name_in_use`, the client that asked last. Only administrators get it. */
+  readonly lastClient?: string | undefined
+  /** True if the risk ends when new instances pass their checks. */
+  readonly isTemporary?: true | undefined
+}
+
+/** What a change would break. */
+export interface RiskReport {
+  /** The first 1,000 risks of names that the caller may read. */
+  readonly risks: readonly Risk[]
+  /** The number of other risks. */
+  readonly unlistedRisks: number
+  /** The number of names that would disappear while Cairn cannot tell whether they are in use. */
+  readonly unobservedNames: number
+  /** The number of outside names about which no upstream server was asked, or none answered. */
+  readonly uncheckedNames: number
+  /** The new zones about which no upstream server answered. */
+  readonly uncheckedZones: readonly string[]
+}

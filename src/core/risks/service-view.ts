@@ -1,0 +1,161 @@
+import { isPublishableHost, parseNonIPv4Host } from '../dns/compile/address.ts'
+import { usesMixedCnames } from '../dns/compile/cname-targets.ts'
+import { compareClaims, extraNameRef } from '../dns/compile/name-claims.ts'
+import { doesYield } from '../dns/compile/dynamic-zone.ts'
+import { routeOf } from '../dns/compile/service-block.ts'
+import {
+  canonicalLabels,
+  encodeLabel,
+  hashLabel,
+  looksLikeHashLabel,
+  makeAliases,
+  readableNames,
+  type LabelAliases,
+} from '../dns/labels.ts'
+import { parentOf, toNameText } from '../dns/stored/names.ts'
+import {
+  findService,
+  serviceId,
+  type RegistryService,
+  type ServiceRef,
+  type Snapshot,
+} from '../registry/state.ts'
+import { chooseForRoute } from '../routing/candidates.ts'
+import { withFinishedDrains } from '../routing/impact.ts'
+import { serviceRoutingOf } from '../routing/imported-routes.ts'
+import { instanceStatusOf, isHealthy } from '../routing/instance-status.ts'
+import { splitServiceName } from './target-index.ts'
+
+/** A real namespace or group precedes an alias of the same label. */
+const NO_ALIASES = makeAliases(new Map(), new Map(), true)
+
+export interface ServiceSources {
+  readonly snapshot: Snapshot
+  readonly labelAliases: LabelAliases
+  /** Returns the services that compete for a canonical `service.group.namespace`. */
+  readonly listClaimants: (fullName: string) => readonly ServiceRef[]
+}
+
+/** A service as a change would leave it. `after` is undefined if it would not exist. */
+export interface ServiceChange {
+  readonly ref: ServiceRef
+  readonly after: RegistryService | undefined
+}
+
+/** What DNS has for one name of a service. A drain that has begun counts as finished. */
+export interface ServiceAnswer {
+  readonly kind: 'service'
+  readonly service: RegistryService
+  readonly extraName: string | undefined
+  readonly isUp: boolean
+  /** The host names with which the name answers as a CNAME. */
+  readonly targets: readonly string[]
+}
+
+type Holder = Pick<ServiceAnswer, 'service' | 'extraName'>
+
+/** Resolves names in the service zone, as they would be after some services have changed. */
+export class ServiceView {
+  readonly #sources: ServiceSources
+  readonly #changed = new Map<string, ServiceChange>()
+  /** The changed services, by their full names and hash labels. */
+  readonly #claimants = new Map<string, ServiceRef[]>()
+  readonly #answers = new Map<string, ServiceAnswer | undefined>()
+
+  constructor(sources: ServiceSources) {
+    this.#sources = sources
+  }
+
+  /** Call it before the first lookup. */
+  put(change: ServiceChange): void {
+    const { ref, after } = change
+    this.#changed.set(serviceId(ref), change)
+    for (const key of [hashLabel(ref), ...listLabels(after).map((it) => fullNameOf(ref, it))]) {
+      this.#claimants.getOrInsert(key, []).push(ref)
+    }
+  }
+
+  find(ref: ServiceRef): RegistryService | undefined {
+    const change = this.#changed.get(serviceId(ref))
+    return change === undefined ? findService(this.#sources.snapshot, ref) : change.after
+  }
+
+  isChanged(label: string): boolean {
+    return this.#claimants.has(label)
+  }
+
+  lookup(name: string, apex: string): ServiceAnswer | undefined {
+    return this.#answers.getOrInsertComputed(name, () => {
+      const { prefixes, labels } = splitServiceName(name, apex)
+      const holder = this.#findHolder(labels)
+      const cluster = prefixes.find((prefix) => prefix.startsWith('_c-'))?.slice(3)
+      return holder && this.#answer(holder, cluster, apex)
+    })
+  }
+
+  #answer(
+    { service, extraName }: Holder,
+    cluster: string | undefined,
+    apex: string,
+  ): ServiceAnswer {
+    const { chosen } = chooseForRoute(
+      withFinishedDrains(service),
+      routeOf(service, extraName),
+      false,
+    )
+    const hosts = chosen
+      .filter((one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip))
+      .filter((one) => cluster === undefined || encodeLabel(one.cluster, 'cluster') === cluster)
+      .map(({ ip }) => hostTargetOf(ip))
+    const isOwn = (host: string): boolean =>
+      host.endsWith(`.${apex}`) &&
+      this.#findHolder(splitServiceName(host, apex).labels)?.service === service
+    const isAlias = !hosts.includes(undefined) || usesMixedCnames(service.settings)
+    const targets = [...new Set(isAlias ? hosts : [])].flatMap((host) =>
+      host === undefined || parentOf(host) === undefined || isOwn(host) ? [] : host,
+    )
+    return { kind: 'service', service, extraName, isUp: hosts.length > 0, targets }
+  }
+
+  #findHolder(labels: readonly string[]): Holder | undefined {
+    for (const aliases of [NO_ALIASES, this.#sources.labelAliases]) {
+      const key = canonicalLabels(labels, aliases)?.join('.')
+      if (key === undefined) continue
+      const refs = [...this.#sources.listClaimants(key), ...(this.#claimants.get(key) ?? [])]
+      const services = new Set(refs.flatMap((ref) => this.find(ref) ?? []))
+      const holders = [...services].flatMap((service) =>
+        listLabels(service)
+          .filter((it) => (looksLikeHashLabel(key) ? !it : fullNameOf(service.ref, it) === key))
+          .map((extraName) => ({ service, extraName })),
+      )
+      const [first] = holders.toSorted((a, b) => compareClaims(toClaim(a), toClaim(b)))
+      if (first !== undefined) return first
+    }
+    return undefined
+  }
+}
+
+/** Returns the labels of a service's names. Its own name has the label undefined. */
+export function listLabels(service: RegistryService | undefined): readonly (string | undefined)[] {
+  return service === undefined ? [] : [undefined, ...serviceRoutingOf(service).names.keys()]
+}
+
+/** Returns an instance's host as a DNS name, or undefined if it is an address or invalid. */
+export function hostTargetOf(host: string): string | undefined {
+  if (/^[\d.]+$/.test(host)) return undefined
+  const parsed = parseNonIPv4Host(host)
+  return parsed.family === 'name' && parsed.target ? toNameText(parsed.target) : undefined
+}
+
+function fullNameOf(ref: ServiceRef, label: string | undefined): string {
+  return readableNames({ ...ref, name: label ?? ref.name }, 0).full?.join('.') ?? ''
+}
+
+function toClaim({ service, extraName }: Holder): Parameters<typeof compareClaims>[0] {
+  return {
+    ref: extraName === undefined ? service.ref : extraNameRef(service.ref, extraName),
+    declaredBy: extraName === undefined ? undefined : service.ref,
+    isLive: chooseForRoute(service, routeOf(service, extraName), true).chosen.length > 0,
+    yields: doesYield(service, extraName),
+  }
+}

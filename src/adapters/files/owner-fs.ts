@@ -49,6 +49,11 @@ export function linkSync(from: string, to: string): void {
   inOneDirectory(from, to, fs.linkSync)
 }
 
+/** Copies a file to a new name in its directory. */
+export function copyFileSync(from: string, to: string): void {
+  inOneDirectory(from, to, fs.copyFileSync)
+}
+
 function inOneDirectory(from: string, to: string, action: typeof renameSync): void {
   assert(dirname(from) === dirname(to), 'both names are in one directory')
   asOwner(dirname(from), (alias) => action(join(alias, basename(from)), join(alias, basename(to))))

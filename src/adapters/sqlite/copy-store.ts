@@ -1,6 +1,6 @@
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { openToRead } from '../files/owner-fs.ts'
+import { copyFileSync, openToRead } from '../files/owner-fs.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { assertUnusedDirectory } from './missing-store.ts'
 import { MARKER_SUFFIX } from './revision-marker.ts'
@@ -24,6 +24,12 @@ export async function copyStore(from: string, to: string): Promise<void> {
     const advice = 'stop the server, or back it up with --server URL'
     throw new StoreChangedError('unavailable', `${from} changed while it was copied: ${advice}`)
   }
+}
+
+/** Copies the files of a store to another name in the server's directory, as the server's user. */
+export function duplicateStore(from: string, to: string): void {
+  for (const suffix of SUFFIXES)
+    if (existsSync(from + suffix)) copyFileSync(from + suffix, to + suffix)
 }
 
 function versionOf(path: string): string {

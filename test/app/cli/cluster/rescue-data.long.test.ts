@@ -93,5 +93,7 @@ describe.skipIf(!hasEtcd)(`the data of a rescue ${NO_ETCD}`, () => {
     using second = await openSurvivingData(directory, dirsOf('s'))
     expect(second.copies).toMatchObject([{ position: { revision: 2 } }])
     expect([...second.warnings].join()).toMatch(/replica.db has lost data.*is not used/)
+    expect(first.damagedReplica).toBeUndefined()
+    expect(second.damagedReplica).toBe(join(directory, 'replica.db'))
   })
 })

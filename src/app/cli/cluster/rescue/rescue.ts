@@ -11,6 +11,7 @@ import { BACKUP_SCHEDULE_KEY } from '../../../../adapters/etcd/keys.ts'
 import { TXN } from '../../../../adapters/etcd/proto/kv.ts'
 import { queryRaft } from '../../../../adapters/etcd/raft-status.ts'
 import { restoreEtcd } from '../../../../adapters/etcd/restore.ts'
+import { duplicateStore } from '../../../../adapters/sqlite/copy-store.ts'
 import type { EntryChange } from '../../../../core/store/write.ts'
 import { CairnError } from '../../../../kernel/errors.ts'
 import { readIdentity } from '../../../cluster/member-certificates.ts'
@@ -57,6 +58,7 @@ export async function rescue(discard: boolean, host: ClusterHost): Promise<void>
     return
   }
   await saveBackups(data, host)
+  if (data.damagedReplica !== undefined) saveDamagedReplica(data.damagedReplica, host)
   if (data.isStaged) activateStagedData(host)
   // The former members have certificates from the old CA, so they cannot rejoin on their own.
   const file = await issueSoleMember(self, await createAuthority(new Date()), host)
@@ -118,6 +120,13 @@ async function saveBackups(data: SurvivingData, host: ClusterHost): Promise<void
     await writeBackup(frameEntries(copy.entries()), path, { recipients })
     host.print(sanitizeForTerminal(`Saved ${describeCopy(copy, data)} as ${path}`))
   }
+}
+
+/** Keeps the files for a repair by hand, because the server replaces them after the rescue. */
+function saveDamagedReplica(path: string, host: ClusterHost): void {
+  const saved = `${path}.replaced-${formatFileTimestamp(new Date())}`
+  duplicateStore(path, saved)
+  host.print(sanitizeForTerminal(`Saved the damaged replica as ${saved}`))
 }
 
 /** Reads the newest copy again, because its backup may be encrypted. */

@@ -26,6 +26,8 @@ export interface SurvivingData extends Disposable {
   readonly etcd: EtcdDatabase | undefined
   /** True if `etcd` is the data that an interrupted rescue has completed, but not put in place. */
   readonly isStaged: boolean
+  /** The path of a replica that is too damaged to be used. It may have the latest changes. */
+  readonly damagedReplica: string | undefined
   /** The damage that was found. Reading the entries can add to it. */
   readonly warnings: ReadonlySet<string>
 }
@@ -40,12 +42,22 @@ export async function openSurvivingData(
   const active = stack.use(openEtcd(etcdDirs.active, warnings))
   // A restore writes the store's ID last, so staged data that has one is complete.
   const etcd = active ?? stack.use(openEtcd(etcdDirs.staged, warnings))
-  const replica = stack.use(await openReplica(join(dataDir, REPLICA_DB_FILE), etcd, warnings))
+  const path = join(dataDir, REPLICA_DB_FILE)
+  const opened = await openReplica(path, etcd, warnings)
+  const replica = opened === 'damaged' ? undefined : stack.use(opened)
+  const damagedReplica = opened === 'damaged' ? path : undefined
   const copies = [etcd, replica].filter((copy) => copy !== undefined)
   if (etcd !== undefined && replica !== undefined && isReplicaNewer(replica, etcd)) copies.reverse()
   const kept = stack.move()
   const isStaged = etcd !== active
-  return { copies, etcd, isStaged, warnings, [Symbol.dispose]: () => kept.dispose() }
+  return {
+    copies,
+    etcd,
+    isStaged,
+    damagedReplica,
+    warnings,
+    [Symbol.dispose]: () => kept.dispose(),
+  }
 }
 
 function isReplicaNewer(replica: StoreCopy, etcd: StoreCopy): boolean {
@@ -78,7 +90,7 @@ async function openReplica(
   path: string,
   etcd: StoreCopy | undefined,
   warnings: Set<string>,
-): Promise<(StoreCopy & Disposable) | undefined> {
+): Promise<(StoreCopy & Disposable) | 'damaged' | undefined> {
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) === 0) return undefined
   const lossWarning = `warning: ${path} has lost data, as after a power loss or on a faulty disk`
   let isDamaged = false
@@ -91,12 +103,11 @@ async function openReplica(
   await copyStore(path, join(scratch.path, REPLICA_DB_FILE))
   const file = new EntriesFile(join(scratch.path, REPLICA_DB_FILE), 'replica', { onLoss })
   if (file.revision === 0) {
-    if (warnings.has(lossWarning)) {
-      const advice = 'prefer another member, or copy the file before the rescue'
-      warnings.add(`warning: that replica is not used, even if it has later changes; ${advice}`)
-    }
     file.close()
-    return undefined
+    if (!warnings.has(lossWarning)) return undefined
+    const advice = 'a rescue saves its files, but prefer another member'
+    warnings.add(`warning: that replica is not used, even if it has later changes; ${advice}`)
+    return 'damaged'
   }
 
   function* readArchive(): Generator<StoreEntry, void> {

@@ -1,5 +1,5 @@
 import type { MemberName, MemberProcess } from './ids.ts'
-import { SUSPECT_MS, DEAD_MS, SIGHTING_AGE_MAX_MS, LONG_SILENCE_MS } from './timing.ts'
+import { SUSPECT_MS, DEAD_MS, SIGHTING_AGE_MAX_MS } from './timing.ts'
 
 /**
  * Size of the deduplication window for report sequence numbers. Reports older than the window are
@@ -18,8 +18,6 @@ interface PeerState {
   readonly received: Set<number>
   /** Monotonic time at which the member's last report or reply arrived, directly or relayed. */
   at: number
-  /** When a process of the member was last seen again after `LONG_SILENCE_MS`. */
-  returnedAt?: number
   /**
    * Maps the `start` number of each of the member's earlier processes to the time at which that
    * process was last seen.
@@ -91,7 +89,6 @@ export class FailureDetector {
     peer.received.add(sequence)
     peer.received.delete(sequence - WINDOW)
     peer.last = Math.max(peer.last, sequence)
-    recordReturn(peer, start, now)
     peer.at = now
     return true
   }
@@ -101,7 +98,6 @@ export class FailureDetector {
     const peer = this.#peers.get(name)
     if (peer === undefined || start < peer.start) return
     switchProcess(peer, start)
-    recordReturn(peer, start, now)
     peer.at = now
   }
 
@@ -113,13 +109,7 @@ export class FailureDetector {
     const peer = this.#peers.get(member)
     const at = now - silentMs
     if (peer === undefined || at <= (peer.reported.get(start) ?? -Infinity)) return
-    recordReturn(peer, start, at)
     setNewest(peer.reported, start, at)
-  }
-
-  /** Returns when a member's last long silence ended, or -Infinity if it has had none. */
-  returnedAt(name: MemberName): number {
-    return this.#peers.get(name)?.returnedAt ?? -Infinity
   }
 
   /**
@@ -178,12 +168,6 @@ export function livenessAfter(silentMs: number): MemberLiveness {
 function lastSeenAt(peer: PeerState | undefined, start: number): number {
   const at = peer?.start === start ? peer.at : peer?.ended.get(start)
   return Math.max(at ?? -Infinity, peer?.reported.get(start) ?? -Infinity)
-}
-
-/** Notes whether a contact at the time `at`, which is not yet recorded, ends a long silence. */
-function recordReturn(peer: PeerState, start: number, at: number): void {
-  const silentMs = at - lastSeenAt(peer, start)
-  if (silentMs >= LONG_SILENCE_MS && silentMs < Infinity) peer.returnedAt = at
 }
 
 /**

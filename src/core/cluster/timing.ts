@@ -118,8 +118,8 @@ export const HEARTBEAT_SKEW_MS = 3_000
 export const NON_OWNER_DELAY_MS = 15_000
 /** Live updates from peers are rejected if the record would expire within this time. */
 export const EXPIRY_MARGIN_MS = 5_000
-/** After this silence of a member, some peer may have expired the instances of its connections. */
-export const LONG_SILENCE_MS: number = EXPIRED_AGE_MS - EXPIRY_MARGIN_MS
+/** Peers still know of any end of a connection whose record was received within this time. */
+export const CONFIRMED_MS: number = EXPIRED_AGE_MS - EXPIRY_MARGIN_MS
 /**
  * How long this member keeps including an "instance is unhealthy" decision in its periodic status
  * reports to peers.

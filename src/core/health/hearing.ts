@@ -1,4 +1,4 @@
-import { DEAD_MS } from '../cluster/timing.ts'
+import { DEAD_MS, SUSPECT_MS } from '../cluster/timing.ts'
 import { DEFAULT_LEASE_TIMES } from '../registry/lease-times.ts'
 
 /** Beyond this number, the two oldest gaps become one, which can only shorten a silence. */
@@ -49,7 +49,10 @@ export function ended(hearing: Hearing): Hearing {
 export function heardMs(hearing: Hearing, at: number, now: number): number {
   const start = Math.max(at, hearing.since)
   const { lagMs, gaps } = isLost(hearing, now) ? ended(hearing) : hearing
-  let ms = now - start - lagMs
+  // A peer whose reports are overdue may have read a heartbeat since the last one.
+  const unreportedMs = now - hearing.reportedAt
+  const isSuspect = unreportedMs >= SUSPECT_MS && !isLost(hearing, now)
+  let ms = now - start - lagMs - (isSuspect ? unreportedMs : 0)
   for (const { from, to } of gaps) {
     ms -= Math.max(0, Math.min(to, now) - Math.max(from, start))
   }

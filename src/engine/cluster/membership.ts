@@ -186,11 +186,6 @@ export class Membership {
     return this.#members.timeSinceSeen(name, start, this.#ports.clock.now())
   }
 
-  /** Returns when a peer's last long silence ended, or -Infinity if it has had none. */
-  returnedAt(name: MemberName): number {
-    return this.#members.returnedAt(name)
-  }
-
   /** Returns true if a peer's process has ended or is unreachable, so its clients must move. */
   isLost({ member, start }: MemberProcess): boolean {
     return this.#members.isLost(member, start, this.#ports.clock.now())

@@ -93,9 +93,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Sends records to a peer. The connection of a live third member may have ended while that member
-   * or this one was away, and the peer would take the instance back. Such a record waits until this
-   * member has a stable majority, and the third member has confirmed the record.
+   * Sends records to a peer. This member may have missed the end of a third member's connection,
+   * and the peer would take the instance back. Such a record waits until this member has a stable
+   * majority, and the third member has confirmed the record.
    */
   sendRecords(to: MemberName, names: readonly RecordId[]): void {
     const { replicas, ages } = this.#records
@@ -106,8 +106,7 @@ export class AntiEntropy {
       const replica = replicas.get(name)
       const holder = replica?.stage === OPEN ? replica.holder : undefined
       if (!replica || !holder || holder.member === to || !ages.isLivePeer(holder)) sent.push(name)
-      else if (ages.isUnconfirmed(replica, holder))
-        unconfirmed.getOrInsert(holder.member, []).push(name)
+      else if (ages.isUnconfirmed(replica)) unconfirmed.getOrInsert(holder.member, []).push(name)
       else if (isStable) sent.push(name)
     }
     for (const [member, wanted] of unconfirmed)

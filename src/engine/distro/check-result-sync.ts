@@ -8,7 +8,7 @@ import {
   type DistroMessage,
 } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import { knowsLiveness } from '../../core/cluster/member-state.ts'
+import { contactOf, knowsLiveness } from '../../core/cluster/member-state.ts'
 import { DEAD_MS, STABLE_MS } from '../../core/cluster/timing.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -186,7 +186,7 @@ export class CheckResultSync {
    */
   *fullReport(): Iterable<CheckResultMessage> {
     const { state, probes, clock } = this.#deps
-    if (!state.may('speak_for_cluster')) return
+    if (!state.may('speak_for_cluster') && !this.#ownsWhileUnfit) return
     const hasNewOwners = !state.may('trust_owners')
     const undecided = Iterator.from(probes.undecided())
       .filter(({ ref }) => this.#isOwner(ref))
@@ -216,6 +216,13 @@ export class CheckResultSync {
     for (const [part, batch] of found.entries()) {
       yield { kind: 'found', ...stamp, part, parts: isComplete ? parts : 0, found: batch, owners }
     }
+  }
+
+  /** Whether no member is fit. If all keep stalling, none of them ever has a stable majority. */
+  get #ownsWhileUnfit(): boolean {
+    const { state, membership, self, clock } = this.#deps
+    const isOwner = !state.may('own_services') && membership.owners.includes(self.member)
+    return isOwner && contactOf(state.current, clock.now()) === 'regaining'
   }
 
   #isOwner(ref: ServiceRef): boolean {

@@ -9,7 +9,7 @@ import type { ClientConnections } from '../naming/connections.ts'
 import type { NamingLimits } from '../naming/quota.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Membership } from '../cluster/membership.ts'
-import { DEAD_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
+import { CONFIRMED_MS, DEAD_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
 import type { WireRecord } from '../../core/distro/messages.ts'
 import {
@@ -131,14 +131,12 @@ export class RecordAges {
   }
 
   /**
-   * Returns true if a peer is back from a long silence, and has given no sign of a record's client
-   * since. Contact with that peer proves nothing while it may still be waiting for the client.
+   * Returns true if a connection may have ended, and expired on all peers, since this member last
+   * received its record. Contact with the connection's member is no evidence against that.
    */
-  isUnconfirmed({ ref, key }: ReplicaRecord, holder: MemberProcess): boolean {
-    const { clock, health, membership } = this.#deps
-    const returnedAt = membership.returnedAt(holder.member)
-    if (clock.now() - returnedAt > RECONNECT_MAX_MS) return false
-    return (health.findLease(ref, key)?.renewedAt ?? Infinity) < returnedAt
+  isUnconfirmed({ ref, key }: ReplicaRecord): boolean {
+    const { clock, health } = this.#deps
+    return clock.now() - (health.findLease(ref, key)?.renewedAt ?? Infinity) > CONFIRMED_MS
   }
 
   /** Returns true for the process of another member that is not considered dead. */

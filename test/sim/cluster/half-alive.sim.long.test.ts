@@ -25,6 +25,12 @@ const REGRESSION_SEEDS = [
   30_125,
   // A host fails while two of four members pause, and its owner restarts.
   50_008,
+  // A client moves from a paused member to one that pauses before its next report.
+  51_032,
+  // Two servers keep stalling, and one misses the other's failed check.
+  51_090,
+  // A member hears its peers but reaches none, and so cannot ask for the end of a connection.
+  51_150,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

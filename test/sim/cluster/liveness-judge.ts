@@ -80,6 +80,8 @@ export class LivenessJudge {
   readonly #minorityAt = new Map<SimHost, number>()
   /** When each member was last absent. */
   readonly #downAt = new Map<SimHost, number>()
+  /** When each member last had no process. */
+  readonly #stoppedAt = new Map<SimHost, number>()
   /** When each member last missed the store's changes. */
   readonly #behindAt = new Map<SimHost, number>()
   /** When the link between two servers was cut. */
@@ -112,6 +114,7 @@ export class LivenessJudge {
     const now = this.#now
     for (const host of this.#hosts) {
       if (host.isAbsent) this.#downAt.set(host, now)
+      if (!host.isStarted) this.#stoppedAt.set(host, now)
       if (host.storeFault !== undefined) this.#behindAt.set(host, now)
       const lost = this.#hosts.filter((to) => !this.#reaches(host, to) || !this.#reaches(to, host))
       for (const { name } of lost) this.#cutAt.set(`${host.name} ${name}`, now)
@@ -232,7 +235,7 @@ export class LivenessJudge {
 
   #judgeLive(host: SimHost, client: ClusterClient, isServed: boolean): void {
     if (this.#now - (client.registeredAt ?? Infinity) / 1_000 < REPAIR) return
-    const sinceAck = (this.#downAt.get(host) ?? 0) - (client.ackedAt ?? 0) / 1_000
+    const sinceAck = (this.#stoppedAt.get(host) ?? 0) - (client.ackedAt ?? 0) / 1_000
     const from = (this.#now - 2 * REPAIR) * 1_000
     const used = this.#hosts.filter(({ name }) => (client.sentAt.get(name) ?? -Infinity) > from)
     const isCut = this.#isCutOff(host) || this.#isCutFrom(host, used)
@@ -269,15 +272,16 @@ export class LivenessJudge {
     const { isGrpc } = client
     const now = this.#now
     const downAt = this.#downAt.get(host) ?? 0
-    const hasRestarted = (death.absentAt.get(host) ?? 0) < downAt
+    const stoppedAt = this.#stoppedAt.get(host) ?? 0
+    const missingAt = death.absentAt.get(host) ?? 0
     const keptUntil = (one: SimHost): number => death.leftAt.get(one) ?? Infinity
     const isKept = this.#hosts.some((one) => keptUntil(one) > now && !this.#isCutOff(one))
     const isValid = isGrpc ? now - death.at < BOUND.connection : !this.#isOverdue(client, death)
     return {
       'newer-evidence': death.uninformed.includes(host) && isValid,
       'kept-by-wave': isGrpc && this.#hasWave && isKept,
-      'kept-by-peer': hasRestarted && this.#hosts.some((one) => keptUntil(one) > downAt),
-      unsaved: hasRestarted && downAt - keptUntil(host) < UNSAVED,
+      'kept-by-peer': missingAt < downAt && this.#hosts.some((one) => keptUntil(one) > downAt),
+      unsaved: missingAt < stoppedAt && stoppedAt - keptUntil(host) < UNSAVED,
       'lost-holder': isGrpc && this.#hasLostHolder(client),
     }
   }
@@ -285,7 +289,7 @@ export class LivenessJudge {
   /** Returns true if a client's member has restarted before a cut-off peer could compare records. */
   #hasLostHolder({ sentAt }: ClusterClient): boolean {
     return this.#hosts.some((holder) => {
-      const downAt = this.#downAt.get(holder) ?? 0
+      const downAt = this.#stoppedAt.get(holder) ?? 0
       const isRecent = sentAt.has(holder.name) && this.#now - downAt < BOUND.connection
       return isRecent && this.#minorityAt.values().some((at) => at > downAt - REPAIR)
     })
@@ -319,14 +323,15 @@ export class LivenessJudge {
     const text = `${instance.ip} has been ${isWell ? 'up' : 'down'} since ${since.toFixed(1)} s`
     const countsFrom = Math.max(since, ...this.#downAt.values())
     // A server checks only while it runs, and there may be no other to take over.
-    const elapsed =
+    const awake =
       Math.max(...this.#hosts.map((one) => one.awakeMsSince(countsFrom * 1_000))) / 1_000
-    const isDue = elapsed > BOUND.check + decisionMs(check) / 1_000
+    const bound = BOUND.check + decisionMs(check) / 1_000
     // The result of an earlier check may still be on its way.
     const wasRight = before.isServed === isWell && before.changedAt > since + BOUND.heartbeat
-    if (isDue || wasRight)
+    if (now - countsFrom > bound || wasRight)
       this.#judge('checked', isServed === isWell, () => `${text}, but not on ${host.name}`, {
         cut: this.#isCutOff(host),
+        'all-paused': !wasRight && awake <= bound,
       })
   }
 

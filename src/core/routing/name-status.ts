@@ -32,6 +32,8 @@ export interface StatusContext {
   readonly vacancy?: Vacancy | undefined
   /** The statuses so far. A name that is down gets no grace period for new instances. */
   readonly before?: readonly NameStatus[] | undefined
+  /** The names that were up before they began to wait for first checks, by their extra names. */
+  readonly wereServing?: ReadonlySet<string | undefined> | undefined
   /** The instances that have left since `before`. */
   readonly departed?: readonly Instance[] | undefined
   /** The instances that have expired since `before`, because their heartbeats stopped. */
@@ -197,12 +199,16 @@ function judgeWholeName(
   if (isDubboConsumers(service.ref)) return { status: 'stopped', reasons: ['dubbo_consumers'] }
   const before = context.before?.find((name) => name.extraName === extraName)
   const graceFrom = before?.status === 'down' ? Infinity : context.now - FIRST_CHECK_GRACE_MS
+  const wasServing = context.wereServing?.has(extraName) === true
+  const areStarting = (pending: readonly Instance[]): boolean =>
+    pending.every(({ since }) => since > graceFrom) &&
+    (!wasServing || pending.some(({ failure }) => failure === undefined))
   const { vacancy } = context
   const isLost = vacancy !== undefined && isOutage(vacancy) && isVacant(service)
   const reason =
     isLost || service.instances.size === 0
       ? reasonOfVacancy(vacancy)
-      : findOutageReason(service, plan, graceFrom)
+      : findOutageReason(service, plan, areStarting)
   // A withdrawn instance does not explain the loss of the last one that served the route.
   if (reason === 'drained' && !route.isByRole && route.isImported !== true && !isVacant(service)) {
     const hasLostInstance = !selectableBy(plan, context.departed ?? []).every(isWithdrawn)
@@ -252,14 +258,11 @@ function findDegradations(
   return reasons
 }
 
-/**
- * Explains why a name of a service with instances has no healthy answer. Instances that have been
- * pending since `graceFrom` or later are still starting.
- */
+/** Explains why a name of a service with instances has no healthy answer. */
 function findOutageReason(
   service: RegistryService,
   plan: RoutePlan<Instance>,
-  graceFrom: number,
+  areStarting: (pending: readonly Instance[]) => boolean,
 ): StatusReason {
   const { route, roleOf, statusOf, excluded } = plan
   const { list } = service.instances
@@ -287,7 +290,7 @@ function findOutageReason(
       (instance) => excluded.get(instance) === INSTANCE_STATUS.PENDING || instance.pending === true,
     )
   ) {
-    return active.every(({ since }) => since > graceFrom) ? 'starting' : 'never_healthy'
+    return areStarting(active) ? 'starting' : 'never_healthy'
   }
   if (lacksRoles(service, route)) return 'roles_unknown'
   if (isPrimaryDrained) return 'primary_drained'

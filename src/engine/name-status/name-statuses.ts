@@ -13,6 +13,7 @@ import { causeOfChange } from '../../core/routing/cause.ts'
 import {
   deriveStatuses,
   isOrdinary,
+  isUp,
   isVacant,
   isWithdrawn,
   severityOf,
@@ -51,6 +52,8 @@ const SETTLE_MS = 15_000
 /** For this long after a start, a member may still expire instances that left in its absence. */
 const CATCH_UP_MS = 120_000
 const HOSTS = { isPublishable: isPublishableHost }
+const OWN_NAME: ReadonlySet<undefined> = new Set([undefined])
+const NO_NAMES: ReadonlySet<string | undefined> = new Set()
 
 type Removal = AppliedChange & { readonly kind: 'instance_removed' }
 type Problem = Exclude<Severity, 'ok'>
@@ -97,6 +100,10 @@ export class NameStatuses implements Disposable {
   readonly #vanished = new Map<string, ServiceRef>()
   /** The services with a name in the grace period for first checks. */
   readonly #starting = new Map<string, ServiceRef>()
+  /** Of those names, the ones that were up before. See `StatusContext.wereServing`. */
+  readonly #wereServing = new Map<string, ReadonlySet<string | undefined>>()
+  /** The services that have lost a healthy instance since their last evaluation. */
+  readonly #lostHealthy = new Set<string>()
   readonly #dirty = new Map<string, ServiceRef>()
   /** The instances that services have lost since their last evaluation, where that matters. */
   readonly #departed = new Map<string, Instance[]>()
@@ -155,7 +162,7 @@ export class NameStatuses implements Disposable {
   statusesOf(ref: ServiceRef): ServiceStatuses<DatedStatus> {
     const id = serviceId(ref)
     if (this.#dirty.has(id)) return this.#evaluate(id, ref)
-    return this.#entries.get(id)?.statuses ?? this.#derive(ref, undefined)
+    return this.#entries.get(id)?.statuses ?? this.#derive(ref)
   }
 
   /** Returns the address of the last instance of a service that has recently lost it. */
@@ -210,6 +217,7 @@ export class NameStatuses implements Disposable {
       }
       if (service !== undefined && change.kind === 'instance_removed') {
         this.#recordExpiry(service, change)
+        if (change.before.healthy) this.#lostHealthy.add(serviceId(ref))
       }
       if (service !== undefined && hasInstances) {
         this.#vacancies.delete(ref)
@@ -293,12 +301,15 @@ export class NameStatuses implements Disposable {
     return false
   }
 
-  #derive(ref: ServiceRef, before: StatusContext['before']): ServiceStatuses {
+  #derive(
+    ref: ServiceRef,
+    past: Pick<StatusContext, 'before' | 'wereServing'> = {},
+  ): ServiceStatuses {
     const { registry, clock, lateness, cutOff, gaps } = this.#deps
     return deriveStatuses(findService(registry.snapshot, ref) ?? emptyService(ref), {
       now: clock.wall(),
       vacancy: this.#vacancies.find(ref),
-      before,
+      ...past,
       departed: this.#departed.get(serviceId(ref)),
       expired: this.#expired.get(serviceId(ref)),
       saved: this.#saved.size === 0 ? undefined : this.#saved.get(serviceId(ref))?.[1],
@@ -318,7 +329,11 @@ export class NameStatuses implements Disposable {
     const before: readonly DatedStatus[] = this.#entries.get(id)?.statuses ?? []
     const saved = this.#saved.get(id)?.[1] ?? []
     const isResuming = this.#resuming.delete(id)
-    const derived = this.#derive(ref, before.length > 0 ? before : saved)
+    const earlier = before.length > 0 ? before : saved
+    const wereServing = this.#findServingNames(id, service, earlier)
+    const derived = this.#derive(ref, { before: earlier, wereServing })
+    setIf(this.#wereServing, id, wereServing, derived.some(isStarting))
+    this.#lostHealthy.delete(id)
     this.#departed.delete(id)
     this.#expired.delete(id)
     if (saved.length > 0 && this.#startedAt !== undefined && !isVacant(service)) {
@@ -347,17 +362,38 @@ export class NameStatuses implements Disposable {
     return statuses
   }
 
+  #findServingNames(
+    id: string,
+    service: RegistryService | undefined,
+    before: readonly NameStatus[],
+  ): ReadonlySet<string | undefined> {
+    // A service without a problem has no stored status, so its instances tell whether it was up.
+    if (before.length === 0) {
+      const wasUp =
+        this.#lostHealthy.has(id) || service?.instances.list.some(({ healthy }) => healthy)
+      return wasUp === true ? OWN_NAME : NO_NAMES
+    }
+    const waiting = this.#wereServing.get(id) ?? NO_NAMES
+    const served = before.filter(
+      (name) => isUp(name) || (isStarting(name) && waiting.has(name.extraName)),
+    )
+    return new Set(served.map(({ extraName }) => extraName))
+  }
+
   #index(id: string, entry: Entry, isKept: boolean, isGone: boolean): void {
     const { ref, statuses } = entry
     const severity = severityOf(worstStatusOf(statuses))
-    const isStarting = statuses.some(({ reasons }) => reasons[0] === 'starting')
     setIf(this.#entries, id, entry, isKept)
     for (const [problem, refs] of Object.entries(this.#classes)) {
       setIf(refs, id, ref, problem === severity)
     }
     setIf(this.#vanished, id, ref, isGone && severity === 'down')
-    setIf(this.#starting, id, ref, isStarting)
+    setIf(this.#starting, id, ref, statuses.some(isStarting))
   }
+}
+
+function isStarting({ reasons }: NameStatus): boolean {
+  return reasons[0] === 'starting'
 }
 
 /** Dates a problem. It keeps the time of the first of `earlier` that has the same status. */

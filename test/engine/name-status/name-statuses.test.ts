@@ -133,6 +133,30 @@ test('a new service is down only if no instance passes a check within a minute',
   expect(fixture.text()).toBe('down never_healthy')
 })
 
+test.each([
+  ['at once', 0],
+  ['in two steps', 2_000],
+])('a name whose instances are replaced %s is down when each new one has failed', (_, waitMs) => {
+  const fixture = new StatusFixture()
+  const failed = { ...PENDING, failure: 'refused' }
+  fixture.put(ONE)
+  for (const i of [2, 3]) fixture.put(instance(i, PENDING))
+  if (waitMs > 0) fixture.clock.pass(waitMs)
+  fixture.remove(ONE, 'deregistered')
+  fixture.put(instance(2, failed))
+  fixture.clock.pass(3_000)
+  expect(fixture.text()).toBe('stopped starting')
+  fixture.put(instance(3, failed))
+  expect(fixture.text()).toBe('down never_healthy')
+})
+
+test('a stopped service that starts again may fail its first checks', () => {
+  const fixture = vanished('deregistered')
+  fixture.clock.pass(2_000)
+  fixture.put(instance(1, { ...PENDING, failure: 'refused' }))
+  expect(fixture.text()).toBe('stopped starting')
+})
+
 test('an outage begins when the last healthy instance leaves, not when another failed', () => {
   const fixture = new StatusFixture()
   fixture.put(ONE)

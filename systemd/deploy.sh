@@ -129,6 +129,8 @@ check_back() { output=$(sh -c "$(cat)" $lib.old/check-settings.sh 2>&1) || fail 
 # Prints the number of lines of the export, the first of which is its header.
 count_records() { output=$($lib/cairn record export 2>&1) || fail "$output"; emit "$output" | wc -l; }
 
+aliases() { $lib/cairn record list --type ALIAS -o json; }
+
 zone_keys() { $lib/cairn zone key list -o json; }
 
 members() { $lib/cairn cluster status -o json || true; }
@@ -307,7 +309,7 @@ what=$1
 shift
 case "$what" in
 look | lock | put | check_back | members | add_etcd | follow | exchange) "$what" "$@" ;;
-found | token | join | trust_ca | finish_ca | add_keepalived | float | count_records | zone_keys) "$what" "$@" ;;
+found | token | join | trust_ca | finish_ca | add_keepalived | float | count_records | aliases | zone_keys) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;
 *) fail "unknown action: $what" ;;

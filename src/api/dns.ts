@@ -16,6 +16,8 @@ export interface DnsExplainResponse {
   readonly source?: string | undefined
   /** The facts of `source`, for programs. */
   readonly sourceDetails?: AnswerSource | undefined
+  /** The target of the ALIAS that answers. `place` and `service` then describe the target. */
+  readonly aliasTarget?: string | undefined
   /** The number of records omitted because the caller may not read their service. */
   readonly hidden?: number | undefined
   /**

@@ -25,6 +25,8 @@ export interface RecordSetJson {
   readonly zone: string | null
   /** False if another zone hides the set, or if the import of its zone has not finished. */
   readonly isServed: boolean
+  /** True for the static addresses of a name with an ALIAS, which only secondaries serve. */
+  readonly isBesideAlias?: boolean
   readonly mayChange: boolean
 }
 

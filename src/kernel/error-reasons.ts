@@ -9,6 +9,8 @@ export type ErrorReason =
   | 'alias_in_use'
   | 'alias_reserved'
   | 'alias_taken'
+  | 'alias_needs_address'
+  | 'alias_target'
   | 'bad_address'
   | 'bad_alias'
   | 'bad_dns_name'
@@ -54,6 +56,7 @@ export type ErrorReason =
   | 'records_locked'
   | 'replica'
   | 'reverse_taken'
+  | 'second_alias'
   | 'second_cname'
   | 'setting_limit'
   | 'soa_denied'
@@ -62,6 +65,7 @@ export type ErrorReason =
   | 'tls_required'
   | 'user_exists'
   | 'write_refused'
+  | 'wildcard_alias'
   | 'zone_denied'
 
 /** Returns the content of `VALUES_HEADER`, which is empty if the values are too long. */

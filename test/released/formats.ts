@@ -3,7 +3,7 @@ import * as auth from '../../src/core/auth/storage-format.ts'
 import * as config from '../../src/core/config/storage-format.ts'
 import { decodeClusterQuery, encodeClusterQuery } from '../../src/core/distro/cluster-query.ts'
 import { decodeDistroMessage, encodeDistroMessage } from '../../src/core/distro/messages.ts'
-import { readDnsEntry } from '../../src/core/dns/stored/storage-format.ts'
+import { readDnsEntry, toNameChange } from '../../src/core/dns/stored/storage-format.ts'
 import { readZoneKey } from '../../src/core/dns/stored/zone-keys.ts'
 import * as history from '../../src/core/history/query.ts'
 import * as notify from '../../src/core/notify/storage-format.ts'
@@ -94,6 +94,7 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
 
 function reencodeDnsEntry(key: string, value: string): string | undefined {
   const read = readDnsEntry({ key, value })
+  if (read.kind === 'name') return toNameChange(read.name, read.entry).value
   return read.kind === 'other' ? undefined : JSON.stringify(read.entry)
 }
 

@@ -99,6 +99,14 @@ export const TYPE = {
   KEYDATA: 65_533,
 } as const
 
+/** Types of stored sets that no message carries. Their codes exceed 16 bits, so no query matches. */
+export const PSEUDO_TYPE = {
+  /** The one value names the service whose addresses the name has. */
+  ALIAS: 0x1_0001,
+  /** Each value is the JSON of a set that this version cannot read. */
+  UNREADABLE: 0x1_0002,
+} as const
+
 export const CLASS = { IN: 1, CH: 3, NONE: 254, ANY: 255 } as const
 
 export const OPCODE = { QUERY: 0, NOTIFY: 4, UPDATE: 5 } as const

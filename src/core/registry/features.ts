@@ -17,7 +17,7 @@ export const LEVELS = {
   V0_8: 6,
   /** Members understand that a peer gives up its services for a time, and serve stored records. */
   V0_9: 7,
-  /** Members use zone keys of any algorithm and length. */
+  /** Members use zone keys of any algorithm and length, and serve ALIAS records. */
   V0_10: 8,
 } as const
 

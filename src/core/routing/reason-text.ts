@@ -4,6 +4,7 @@ import type { InstanceReason, NoCnameCause } from './reasons.ts'
 export const NO_CNAME_TEXT: Readonly<Record<NoCnameCause, string>> = {
   mixed: 'host name, but other instances have IP addresses: set dns.cname=true to return it too',
   addresses_only: 'host name, but this query returns only the IP addresses of a mixed service',
+  alias: 'host name, but an ALIAS returns only IP addresses',
   single_label: 'a single-label host name cannot be a CNAME target: register the full name',
   own_name: 'the host is a name of this service, so a CNAME would point to itself',
 }

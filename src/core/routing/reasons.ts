@@ -34,7 +34,7 @@ export const INSTANCE_REASONS = [
 export type InstanceReason = (typeof INSTANCE_REASONS)[number]
 
 /** Details of the reason `no_address`: why a host name is not returned as a CNAME. */
-export type NoCnameCause = 'mixed' | 'addresses_only' | 'single_label' | 'own_name'
+export type NoCnameCause = 'mixed' | 'addresses_only' | 'single_label' | 'own_name' | 'alias'
 
 /** All causes for which an instance is out of service or was removed. */
 export const INSTANCE_CAUSES = [

@@ -140,6 +140,7 @@ export class DynamicUpdates {
     const update = readUpdate(signed.message)
     const limits = {
       types: types.map(parseRecordType),
+      others: this.#deps.store.others,
       mayChange: (name: string, isBelow: boolean) => grant.mayAccessRecords('write', name, isBelow),
     }
     const edits = (tree: RecordTree): readonly RecordEdit[] => {

@@ -20,7 +20,7 @@ import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { AdminAction, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { EnginePorts, EngineClock } from '../ports.ts'
+import type { EngineClock } from '../ports.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import { watchChange, type ChangeHints } from './change-hints.ts'
 import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
@@ -32,6 +32,7 @@ import type { ZoneKeys } from './zone-keys.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import { warnOfTransfers } from './transfer-warnings.ts'
 import type { ImportBudget } from '../../core/dns/stored/import-budget.ts'
+import { checkNewAlias, warnOfAlias, type AliasGuardDeps } from './alias-guards.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
@@ -83,7 +84,7 @@ interface PlanHooks {
   readonly checkName?: (draft: RecordDraft, name: string) => void
 }
 
-interface RecordChangesDeps extends Pick<EnginePorts, 'listSecondaries'> {
+interface RecordChangesDeps extends AliasGuardDeps {
   readonly store: RecordStore
   readonly writer: RecordWriter
   readonly lock: RecordLock
@@ -137,7 +138,8 @@ export class RecordChanges {
     }
     const edits = store.tree.hasShortNames(name) ? withDefaults : typed
     const readHints = watchChange(store, grant, name)
-    return { ...(await this.change(grant, { ...request, edits })), warnings, hints: readHints() }
+    const outcome = await this.change(grant, { ...request, edits })
+    return { ...outcome, warnings: [...warnings, ...(outcome.warnings ?? [])], hints: readHints() }
   }
 
   /** Replaces or deletes an address in all names that have it and that the caller may read. */
@@ -168,7 +170,8 @@ export class RecordChanges {
         .toArray()
         .flat()
         .map((edit) => withFreeReverse(tree, edit))
-    return { ...(await this.change(grant, { ...options, edits })), warnings: [...dropped.values()] }
+    const outcome = await this.change(grant, { ...options, edits })
+    return { ...outcome, warnings: [...dropped.values(), ...(outcome.warnings ?? [])] }
   }
 
   /** Creates or changes a zone. A new zone adopts the records below it. */
@@ -265,6 +268,7 @@ export class RecordChanges {
     return {
       others: this.#deps.store.others,
       mayChange: (name, isBelow) => grant.mayAccessRecords('write', name, isBelow),
+      checkNewAlias: (draft, name) => checkNewAlias(this.#deps, draft, name),
     }
   }
 
@@ -312,21 +316,28 @@ export class RecordChanges {
 
 /** Describes a draft, and appends its steps to `steps`. */
 function* summarize(
-  { listSecondaries }: RecordChangesDeps,
+  deps: RecordChangesDeps,
   draft: RecordDraft,
   steps: PlanStep[],
 ): Generator<undefined, RecordOutcome> {
   const changes = Array.from(draft.zones, ([apex, zone]) => describeZoneChange(apex, zone))
   const counts = { added: 0, changed: 0, removed: 0 }
+  const warnings = new Map<string, ChangeWarning>()
   for (const step of listSteps(draft)) {
     steps.push(step)
     if (step.kind !== 'name') continue
     for (const change of listSetChanges(step.name, step.before?.sets, step.after?.sets)) {
       counts[change.before === undefined ? 'added' : change.after ? 'changed' : 'removed']++
       if (changes.length < LISTED_MAX) changes.push(describeSetChange(change))
+      const warning = warnOfAlias(deps, draft, change)
+      if (warning && warnings.size < LISTED_MAX) warnings.set(change.name, warning)
     }
     yield undefined
   }
-  if (draft.zones.size === 0) return { changes, counts }
-  return { changes, counts, warnings: warnOfTransfers(draft, listSecondaries?.()) }
+  if (draft.zones.size + warnings.size === 0) return { changes, counts }
+  return {
+    changes,
+    counts,
+    warnings: [...warnOfTransfers(draft, deps.listSecondaries?.()), ...warnings.values()],
+  }
 }

@@ -1,6 +1,11 @@
 import { formatName } from '../../core/dns/name.ts'
-import { TYPE } from '../../core/dns/protocol.ts'
-import { findSet, type RecordSet, type ZoneEntry } from '../../core/dns/stored/storage-format.ts'
+import { PSEUDO_TYPE, TYPE } from '../../core/dns/protocol.ts'
+import {
+  findAliasTarget,
+  findSet,
+  type RecordSet,
+  type ZoneEntry,
+} from '../../core/dns/stored/storage-format.ts'
 import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
 import { hidesRecords } from '../../core/dns/stored/name-source.ts'
 import { listSuffixes } from '../../core/dns/stored/names.ts'
@@ -48,6 +53,7 @@ export interface ListedSet extends RecordSet {
   /** The zone of the record. Empty outside zones. */
   readonly zone: string
   readonly isServed: boolean
+  readonly isBesideAlias: boolean
 }
 
 export interface RecordPage {
@@ -141,7 +147,9 @@ export class RecordQueries {
     const { tree, others } = this.#deps.store
     for (const node of only === undefined ? tree.nodes.values() : [tree.nodes.get(only)]) {
       if (node === undefined) continue
-      const sets = isStaged(node) ? (node.entry?.sets ?? []) : listServedSets(node)
+      const own = node.entry?.sets ?? []
+      const unreadable = findSet(own, PSEUDO_TYPE.UNREADABLE) ?? []
+      const sets = isStaged(node) ? own : listServedSets(node).concat(unreadable)
       yield { name: node.name, sets, node }
     }
     for (const [file, image] of others.files) {
@@ -154,11 +162,20 @@ export class RecordQueries {
     const source = this.#deps.store.sourceOf(name)
     const isServed =
       node === undefined ? source.apex === file : !hidesRecords(source) && !isStaged(node)
+    const hasAlias = findAliasTarget(node && listServedSets(node)) !== undefined
     return sets.map((set) => {
       const kind = node === undefined ? 'file' : isDerived(node, set) ? 'derived' : 'stored'
       const follows =
         node && kind === 'derived' && !needsZone(set.type) ? findClaimant(node) : undefined
-      return { ...set, name, source: kind, follows, zone: file ?? source.apex, isServed }
+      return {
+        ...set,
+        name,
+        source: kind,
+        follows,
+        zone: file ?? source.apex,
+        isServed: isServed && set.type !== PSEUDO_TYPE.UNREADABLE,
+        isBesideAlias: hasAlias && isAddressType(set.type),
+      }
     })
   }
 

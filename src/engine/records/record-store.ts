@@ -1,7 +1,7 @@
 import { ownServerName } from '../../core/dns/compile/members.ts'
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { formatName, ROOT } from '../../core/dns/name.ts'
-import { TYPE } from '../../core/dns/protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../../core/dns/protocol.ts'
 import { listSetChanges } from '../../core/dns/stored/draft.ts'
 import {
   DNS_PREFIX,
@@ -20,7 +20,7 @@ import { AddressHolders } from '../../core/dns/stored/shared-addresses.ts'
 import { StoredTable } from '../../core/dns/stored/stored-table.ts'
 import type { ZoneContext } from '../../core/dns/stored/zone-plan.ts'
 import type { EntryChange } from '../../core/store/write.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { EngineClock } from '../ports.ts'
 import type { EntryConsumer, StoreClient } from '../store/store-client.ts'
 import { TimeSlicer } from '../time/time-slicer.ts'
@@ -37,7 +37,10 @@ const NO_ZONES: Pick<StoredTable, 'services' | 'reverse' | 'files'> = {
 }
 
 export interface RecordStoreDeps {
-  readonly durable: Pick<StoreClient, 'addConsumer' | 'onReload' | 'isReloading'>
+  readonly durable: Pick<
+    StoreClient,
+    'addConsumer' | 'onReload' | 'isReloading' | 'reportUnreadable'
+  >
   readonly clock: Pick<EngineClock, 'after' | 'wall'>
   readonly zoneTable?: ZoneTable | undefined
   readonly onRecordsServed?: ((entries: readonly DnsEntry[]) => void) | undefined
@@ -153,7 +156,10 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
   }
 
   read(entry: EntryChange, isLive: boolean): ReadEntry {
-    return { change: readDnsEntry(entry), isLive }
+    const change = readDnsEntry(entry)
+    if (change.kind === 'name' && findSet(change.entry?.sets, PSEUDO_TYPE.UNREADABLE))
+      this.#deps.durable.reportUnreadable(entry.key, invalid('a record set cannot be read'))
+    return { change, isLive }
   }
 
   apply(entries: readonly ReadEntry[]): void {

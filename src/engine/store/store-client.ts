@@ -253,6 +253,11 @@ export class StoreClient implements Disposable {
     return this.#unreadable.decodeAll(entries, read)
   }
 
+  /** Counts an entry of which a consumer can read only a part, until the entry changes. */
+  reportUnreadable(key: string, error: CairnError): void {
+    this.#unreadable.add(key, error)
+  }
+
   /** Starts watching the store. Resolves when all existing entries have been applied. */
   async start(): Promise<void> {
     await new Promise<void>((resolve) => {

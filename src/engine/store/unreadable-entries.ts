@@ -28,7 +28,7 @@ export class UnreadableEntries {
       try {
         readable.push(read(entry))
       } catch (error) {
-        if (entry.value !== undefined) this.#add(entry.key, error)
+        if (entry.value !== undefined) this.add(entry.key, error)
       }
     }
     return readable
@@ -44,7 +44,7 @@ export class UnreadableEntries {
     for (const key of this.#keys) if (isArchived(key)) this.#keys.delete(key)
   }
 
-  #add(key: string, error: unknown): void {
+  add(key: string, error: unknown): void {
     if (this.#keys.has(key)) return
     this.#keys.add(key)
     // Other error messages quote the value, which may contain a password.

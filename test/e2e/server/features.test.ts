@@ -278,3 +278,14 @@ test('a stored record is served, and why names it', async () => {
   const saved = await runCairn(['record', 'export', '--from-backup', backup])
   expect(saved.stdout).toContain('10.9.0.5 ; cairn: reverse')
 })
+
+test('an ALIAS follows its service, and commands take its name', async () => {
+  const cairn = async (line: string): Promise<string> =>
+    (await runCairn([...line.split(' '), `--server=${server().url}`])).stdout
+  await cairn('record add store.example ALIAS store.nacos')
+  expect(await cairn('why store.example')).toContain("the ALIAS's service does not exist")
+  await define('store', { instances: ['10.9.1.1:80'], check: { type: 'none' } })
+  await expectAnswer('store.example', '10.9.1.1')
+  expect(await cairn('why store.example')).toMatch(/ALIAS of: store\.nacos\.[^]*10\.9\.1\.1:80/)
+  expect(await cairn('instance list store.example')).toContain('10.9.1.1:80')
+})

@@ -1,7 +1,7 @@
 import type { DnsEntry } from '../../../src/core/dns/stored/storage-format.ts'
 import { parseEdits, type RecordEdit } from '../../../src/core/dns/stored/edits.ts'
 import { parseRecordName } from '../../../src/core/dns/stored/names.ts'
-import { typeNumber } from '../../../src/core/dns/rdata/type-names.ts'
+import { storedTypeNumber } from '../../../src/core/dns/rdata/type-names.ts'
 import { TransferredZones } from '../../../src/core/dns/stored/transferred-zones.ts'
 import type { ReadRecords, WriteRecords } from '../../../src/engine/auth/actions.ts'
 import { internalGrant, type Grant } from '../../../src/engine/auth/authorizer.ts'
@@ -29,7 +29,7 @@ type SiteOptions = Parameters<typeof buildUnstarted>[0] & {
 /** Parses `add NAME [TYPE] VALUE|VALUE`, the form of a command. */
 export function editsOf(line: string, more: Partial<RecordEdit> = {}): readonly RecordEdit[] {
   const [action, name = '', ...rest] = line.split(' ')
-  const type = /^[A-Z]+$/.test(rest[0] ?? '') ? typeNumber(rest.shift() ?? '') : undefined
+  const type = /^[A-Z]+$/.test(rest[0] ?? '') ? storedTypeNumber(rest.shift() ?? '') : undefined
   const values = rest.length === 0 ? [] : rest.join(' ').split('|')
   const verb = action as RecordEdit['action']
   return parseEdits({ action: verb, name: parseRecordName(name), type, values, ...more })

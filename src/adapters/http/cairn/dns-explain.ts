@@ -183,6 +183,7 @@ function explanationToJson(
     rcode,
     hint,
     ...(explanation.source && sourceFields(explanation.source)),
+    aliasTarget: explanation.aliasTarget,
     hidden,
     meant,
     meantNamespace: meant && explanation.otherNamespace,
@@ -201,11 +202,12 @@ function explanationToJson(
 function routingToJson(
   deps: Pick<HttpDeps, 'serviceDetails' | 'dns'>,
   grant: Grant<ReadOwnAccount>,
-  { service, extraName, name, rcode, splitShares }: VisibleExplanation,
+  { service, extraName, name: asked, aliasTarget, rcode, splitShares }: VisibleExplanation,
 ): Pick<DnsExplainResponse, 'status' | 'route' | 'invalidMetadata'> {
   const { serviceDetails } = deps
   const suffix = `.${deps.dns().zone}.`
-  const isUnknown = rcode === 'NXDOMAIN' && name.endsWith(suffix)
+  const name = aliasTarget ?? asked
+  const isUnknown = (rcode === 'NXDOMAIN' || aliasTarget !== undefined) && name.endsWith(suffix)
   const vanished = isUnknown
     ? serviceDetails.findVanished(name.slice(0, -suffix.length))
     : undefined

@@ -5,7 +5,7 @@ import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
 import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
 import type { RecordTree } from '../../../core/dns/stored/record-tree.ts'
 import { parseMove } from '../../../core/dns/stored/shared-addresses.ts'
-import { parseRecordType, parseTtl } from '../../../core/dns/stored/values.ts'
+import { parseStoredType, parseTtl } from '../../../core/dns/stored/values.ts'
 import type { ParamName } from '../../../core/nacos/param-names.ts'
 import {
   booleanParam,
@@ -80,7 +80,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
       search: optionalParam(params, 'search').toLowerCase(),
       name: parseOptional(params, 'name', checkName),
       zone: parseOptional(params, 'zone', parseZoneName),
-      type: parseOptional(params, 'type', parseRecordType),
+      type: parseOptional(params, 'type', parseStoredType),
       after: optionalParam(params, 'after'),
       limit: parseListLimit(params, LIST_LIMIT),
     }),
@@ -98,6 +98,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
             set.follows && grant.mayAccessRecords('read', set.follows, false) ? set.follows : null,
           zone: set.zone || null,
           isServed,
+          ...(set.isBesideAlias && { isBesideAlias: true }),
           mayChange,
         }
         return {
@@ -125,7 +126,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
     ...(!isDelete && { bytesMax: Math.min(SET_BYTES_MAX, deps.limits.bodyBytesMax) }),
     parse: ({ params }) => ({
       name: checkName(requiredParam(params, 'name')),
-      type: parseOptional(params, 'type', parseRecordType),
+      type: parseOptional(params, 'type', parseStoredType),
       text: (isDelete ? optionalParam : requiredParam)(params, 'values'),
       ...(!isDelete && {
         ttl: parseOptional(params, 'ttl', parseTtl),

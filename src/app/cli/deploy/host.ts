@@ -179,6 +179,12 @@ export class DeployHost implements Disposable {
     return code === 0 ? Number(stdout) > 1 : undefined
   }
 
+  /** Returns the names that have an ALIAS, or undefined if the server does not tell. */
+  async listAliases(): Promise<readonly string[] | undefined> {
+    const { code, stdout } = await this.#runScript(['aliases'])
+    return code === 0 ? asObjects(parseJson(stdout)).map(({ name }) => String(name)) : undefined
+  }
+
   /** Returns the server's zone keys, or undefined if it does not tell. */
   async listZoneKeys(): Promise<readonly Unvalidated<ZoneKeyJson>[] | undefined> {
     const { code, stdout } = await this.#runScript(['zone_keys'])

@@ -7,7 +7,7 @@ import { formatSettingsErrors } from '../../settings/show.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
-import { describeLostKeys, describeLostRecords } from './lost-records.ts'
+import { describeLostAliases, describeLostKeys, describeLostRecords } from './lost-records.ts'
 import { installEtcd, makeCluster, replaceCa } from './cluster.ts'
 import {
   applyFloatingAddress,
@@ -77,7 +77,10 @@ export async function runDeploy(
   ]
   if (unaddressed.length > 0) return stop(unaddressed, jobs)
   const plan =
-    formatDeployPlan(jobs) + (await describeLostRecords(jobs)) + (await describeLostKeys(jobs))
+    formatDeployPlan(jobs) +
+    (await describeLostRecords(jobs)) +
+    (await describeLostKeys(jobs)) +
+    (await describeLostAliases(jobs))
   if (args.isDryRun) {
     if (!args.isJson) write(plan)
     return finish([], jobs, [])

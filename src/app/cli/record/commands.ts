@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { RecordSetJson } from '../../../api/records.ts'
-import { typeNumber } from '../../../core/dns/rdata/type-names.ts'
+import { storedTypeNumber, typeNumber } from '../../../core/dns/rdata/type-names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -71,6 +71,7 @@ function toRow(set: RecordSetJson, value: string, isTable: boolean): OutputRow {
     owner && `owner ${owner}`,
     set.follows ? `follows ${set.follows}` : SOURCE_NOTES[source],
     !isServed && 'not served',
+    set.isBesideAlias === true && 'only for secondaries',
     comment && `# ${comment}`,
   ]
   return { ...record, note: notes.filter(Boolean).join(', ') }
@@ -105,7 +106,8 @@ function requireName({ positionals: [name = ''] }: RecordArgs): string {
 function parseRecord(args: RecordArgs): Record<'name' | 'type' | 'values', string> {
   const [, first = '', ...rest] = args.positionals
   // A single word that is also a type, such as `mx`, is a host name.
-  const hasType = typeNumber(first) !== undefined && (rest.length > 0 || args.verb === 'delete')
+  const readType = rest.length > 0 || first === first.toUpperCase() ? storedTypeNumber : typeNumber
+  const hasType = readType(first) !== undefined && (rest.length > 0 || args.verb === 'delete')
   const values = args.positionals.slice(hasType ? 2 : 1)
   // An empty variable in a script must not widen a deletion to the whole set.
   if (values.some((value) => value.trim() === '' || value.includes('\n'))) {

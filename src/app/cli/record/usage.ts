@@ -137,10 +137,12 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
   },
   notes: `  Names are absolute, but one label is completed with the domain of your hosts.
   An address implies the type A or AAAA, and a host name CNAME. Quote a value
-  that has spaces.
+  that has spaces. An ALIAS gives a name the addresses of a service, also beside
+  other records and at the name of a zone.
     cairn record add nas.corp.example 10.0.0.5 --reverse
     cairn record add '*.apps.corp.example' ingress.nacos
     cairn record add corp.example MX '10 mail.corp.example'
+    cairn record add shop.example ALIAS shop.nacos
     cairn record move 10.0.0.5 10.0.0.6
     cairn record import /etc/hosts --domain corp.example
 `,

@@ -175,7 +175,11 @@ export async function describeCreations(
 
 async function explain(url: string, name: string): Promise<DnsExplainResponse | undefined> {
   try {
-    return await requestExplanation(url, { name, type: 'SRV', forward: 'false' })
+    const found = await requestExplanation(url, { name, type: 'SRV', forward: 'false' })
+    if (found.place.kind !== 'records') return found
+    // An ALIAS leads to its service only for addresses.
+    const address = await requestExplanation(url, { name, type: 'A', forward: 'false' })
+    return address.service === undefined ? found : address
   } catch (error) {
     // A service name need not be a valid DNS name.
     if (hasCode(error, 'invalid_argument', 'permission_denied')) return undefined

@@ -51,6 +51,7 @@ export async function runWhy(
     const rows = formatRows(rowsOf(explanation, address, isTable), args.output, INSTANCE_HEADINGS)
     const details = [
       ...(explanation.source === undefined ? [] : [`Source: ${explanation.source}`]),
+      ...(explanation.aliasTarget === undefined ? [] : [`ALIAS of: ${explanation.aliasTarget}`]),
       ...(address === undefined ? [] : [addressLine(address)]),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),

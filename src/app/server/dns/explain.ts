@@ -5,7 +5,7 @@ import { explainUserInput } from '../../../core/dns/explain/explain-input.ts'
 import { joinHints, withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
 import { followCnames } from '../../../core/dns/explain/follow-cnames.ts'
 import { suggestName } from '../../../core/dns/explain/name-suggestion.ts'
-import { EDE } from '../../../core/dns/protocol.ts'
+import { EDE, TYPE } from '../../../core/dns/protocol.ts'
 import { SERVFAIL_HINTS } from '../../../core/dns/explain/servfail-hints.ts'
 import { buildQueryPacket } from '../../../core/dns/explain/build-query.ts'
 import { isSubdomain, lowerName, parseName } from '../../../core/dns/name.ts'
@@ -20,6 +20,7 @@ import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { describeSource } from './record-source.ts'
 import type { RecordStore } from '../../../engine/records/record-store.ts'
 import type { DnsForwarding } from './forwarding.ts'
+import { toNameText } from '../../../core/dns/stored/names.ts'
 
 interface ExplainDeps {
   readonly explainer: Explainer
@@ -55,6 +56,7 @@ export function createExplainHandler(
   )
   const explainOne: Explain = (question, grant) => {
     const explanation = explainVisible(deps, question, grant)
+    if (explanation.aliasTarget !== undefined) return explainAlias(explanation, grant)
     const isUnknownYet = explanation.location.kind === 'not_ready'
     if (!isUnexplained(explanation) && !isUnknownYet) return explanation
     const miss = suggestName(question.name, dns.zone, snapshot(), {
@@ -99,6 +101,19 @@ export function createExplainHandler(
       return addForwarded(deps, target, question, grant)
     })
   }
+}
+
+/** DNS does not reveal an ALIAS's target, so only readers of the record or the service see it. */
+function explainAlias(explanation: Explanation, grant: Grant<ReadOwnAccount>): Explanation {
+  const { name, service, answers, rcode, location } = explanation
+  const owner = answers.findLast(({ type }) => type === TYPE.CNAME)?.data ?? name
+  const isShown =
+    grant.mayAccessRecords('read', toNameText(parseName(owner)), false) ||
+    (service !== undefined && isReadable(explanation, grant))
+  const shown = { ...explanation, aliasTarget: isShown ? explanation.aliasTarget : undefined }
+  if (service !== undefined || rcode === 'SERVFAIL' || location.kind === 'records') return shown
+  const hint = "the ALIAS's service does not exist, or a view hides it from this client"
+  return { ...shown, hint, location: { ...location, kind: 'none' } }
 }
 
 /** Says so if the answer comes from an earlier version of a zone than its file holds. */

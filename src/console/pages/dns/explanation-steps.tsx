@@ -17,7 +17,7 @@ export function explanationSteps(explanation: DnsExplainResponse): readonly Expl
   const [ttl] = answer.map((record) => record.ttl)
   return [
     ...addressSteps(explanation),
-    ...aliasSteps(answer),
+    ...aliasSteps(explanation),
     ...(service === undefined ? placeSteps(explanation) : [serviceStep(service)]),
     ...routingSteps(explanation),
     ...(decided === undefined ? typeSteps(explanation) : choiceSteps(explanation, decided)),
@@ -55,7 +55,7 @@ function routingSteps({
 }
 
 function choiceSteps(
-  { name, type, in: answered, out }: DnsExplainResponse,
+  { name, type, aliasTarget = name, in: answered, out }: DnsExplainResponse,
   { candidates, because, area, local, isProtected }: NonNullable<DnsExplainResponse['decided']>,
 ): readonly ExplanationStep[] {
   const texts = dnsTexts()
@@ -75,7 +75,7 @@ function choiceSteps(
     type === 'SRV' ? texts.srv : because === undefined ? undefined : texts.selectionReasons[because]
   const more =
     isAll || because === 'cname' || name.startsWith('_') ? undefined : (
-      <code>_all.{name.slice(0, -1)}</code>
+      <code>_all.{aliasTarget.slice(0, -1)}</code>
     )
   steps.push({
     title: isAll ? texts.allSelected(candidates) : texts.selected(answered, candidates),
@@ -98,10 +98,16 @@ function addressSteps({ name, type }: DnsExplainResponse): readonly ExplanationS
   return [{ title: texts.isAddress(search), detail: link }]
 }
 
-function aliasSteps(answer: DnsExplainResponse['answer']): readonly ExplanationStep[] {
-  return answer
-    .filter(({ type }) => type === 'CNAME')
-    .map(({ name, data }) => ({ title: dnsTexts().alias(withoutDot(name), withoutDot(data)) }))
+function aliasSteps({
+  name: asked,
+  answer,
+  aliasTarget,
+}: DnsExplainResponse): readonly ExplanationStep[] {
+  const cnames = answer.filter(({ type }) => type === 'CNAME')
+  const last = aliasTarget ? [{ name: cnames.at(-1)?.data ?? asked, data: aliasTarget }] : []
+  return [...cnames, ...last].map(({ name, data }) => ({
+    title: dnsTexts().alias(withoutDot(name), withoutDot(data)),
+  }))
 }
 
 /**
@@ -156,7 +162,7 @@ function placeStep(explanation: DnsExplainResponse): ExplanationStep {
     return { title: texts.noZone, detail: texts.servicesEnd(me.value?.zone ?? '') }
   }
   if (kind !== 'none') return { title: texts.nameKinds[kind](withoutDot(zone)) }
-  const isServiceZone = name.endsWith(`.${me.value?.zone}.`)
+  const isServiceZone = (explanation.aliasTarget ?? name).endsWith(`.${me.value?.zone}.`)
   return {
     title: isServiceZone ? texts.noService : texts.nameKinds.none(withoutDot(zone)),
     detail: hint,

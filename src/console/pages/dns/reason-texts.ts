@@ -71,12 +71,14 @@ export const noCnameTexts = defineTexts<
   {
     mixed: 'has a host name, but other instances have IP addresses and dns.cname=true is not set',
     addresses_only: 'host name, but this query returns only the IP addresses of a mixed service',
+    alias: 'host name, but an ALIAS returns only IP addresses',
     single_label: 'a single-label host name cannot be a CNAME target',
     own_name: 'host is a name of this service, so a CNAME would point to itself',
   },
   {
     mixed: '注册的是主机名，但其他实例有 IP，且未设置 dns.cname=true',
     addresses_only: '注册的是主机名，而此查询只返回混合服务的 IP',
+    alias: '注册的是主机名，而 ALIAS 只返回 IP',
     single_label: '单标签主机名不能作为 CNAME 目标',
     own_name: '主机名是本服务自己的域名，CNAME 会指向自身',
   },

@@ -57,7 +57,9 @@ export async function saveRecord(
   form: ApiParams,
   refetch: () => void,
 ): Promise<void> {
-  const expected = JSON.stringify({ [String(form['type'])]: null, ...expectationOf(from) })
+  // An ALIAS may already have static addresses beside it.
+  const absent = from.type === 'ALIAS' ? {} : { [String(form['type'])]: null }
+  const expected = JSON.stringify({ ...absent, ...expectationOf(from) })
   const params = { ...form, name: from.name, expected, wait: true }
   const response = await explained(callRoute('PUT /record', params))
   report(response, recordTexts().saved(displayName(from.name)))

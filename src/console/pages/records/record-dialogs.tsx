@@ -7,12 +7,13 @@ import { namespaceId } from '../../foundation/router.ts'
 import { addRecord, fetchSet, labelOf, saveRecord } from './actions.ts'
 import { recordTexts } from './texts.ts'
 
-const TYPES = ['', 'A', 'AAAA', 'CNAME', 'MX', 'TXT', 'SRV', 'PTR', 'NS', 'CAA', 'HTTPS']
+const TYPES = ['', 'A', 'AAAA', 'CNAME', 'ALIAS', 'MX', 'TXT', 'SRV', 'PTR', 'NS', 'CAA', 'HTTPS']
 /** The types to which an existing set can change in one step. */
 const CONVERSIONS: Readonly<Record<string, readonly string[]>> = {
-  A: ['CNAME'],
-  AAAA: ['CNAME'],
-  CNAME: ['A', 'AAAA'],
+  A: ['CNAME', 'ALIAS'],
+  AAAA: ['CNAME', 'ALIAS'],
+  CNAME: ['A', 'AAAA', 'ALIAS'],
+  ALIAS: ['A', 'AAAA', 'CNAME'],
 }
 const EXAMPLES: Readonly<Record<string, string>> = {
   A: '10.0.0.5',
@@ -23,7 +24,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   HTTPS: '1 . alpn=h2',
 }
 /** The types for which the form has each checkbox. */
-const BOX_TYPES = { reverse: ['', 'A', 'AAAA'], short: ['', 'A', 'AAAA', 'CNAME'] }
+const BOX_TYPES = { reverse: ['', 'A', 'AAAA'], short: ['', 'A', 'AAAA', 'CNAME', 'ALIAS'] }
 const SERVICES_MAX = 50
 
 interface Props {
@@ -97,6 +98,7 @@ export function EditRecordDialog({ set, onClose, refetch }: Props & { set: Recor
       save={(values) => edit.save({ reverse: '', short: '', ...values }, write).then(refetch)}
       onClose={onClose}
     >
+      {set.isBesideAlias === true && <p class="note warn">{texts.replacesAlias}</p>}
       <SetFields types={[type, ...(CONVERSIONS[type] ?? [])]} initial={fieldsOf(edit.loaded)} />
     </FormDialog>
   )
@@ -127,7 +129,7 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
           ))}
         </select>
       </label>
-      {type === '' || type === 'CNAME' ? (
+      {type === '' || type === 'CNAME' || type === 'ALIAS' ? (
         <TargetField value={values} onInput={setValues} />
       ) : (
         <label class="asked">
@@ -144,6 +146,7 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
           />
         </label>
       )}
+      {type === 'ALIAS' && <p class="quiet">{texts.aliasEffect}</p>}
       {isExisting && type === 'CNAME' && type !== initial['type'] && (
         <p class="note warn">{texts.replacesAddresses}</p>
       )}

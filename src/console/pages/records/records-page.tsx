@@ -108,11 +108,15 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
     owner !== null && texts.owner(owner),
     source !== 'stored' && texts[source],
     !isServed && texts.notServed,
+    set.isBesideAlias === true && texts.besideAlias,
   ]
   return (
     <tr>
       <td>
-        <a class="name" href={linkTo(['dns'], { name, type })}>
+        <a
+          class="name"
+          href={linkTo(['dns'], { name, type: /^(?:ALIAS|UNREADABLE)$/.test(type) ? 'A' : type })}
+        >
           {displayName(name)}
         </a>
       </td>

@@ -55,7 +55,11 @@ const NOT_AUTHORITATIVE: number = BLOCK_FLAG.CUT | BLOCK_FLAG.OCCLUDED | BLOCK_F
 
 /** Flags of a name that only the general `Responder` answers. */
 const FULL_PATH_NAME: number =
-  NOT_AUTHORITATIVE | BLOCK_FLAG.CNAME | BLOCK_FLAG.BY_ROLE | BLOCK_FLAG.WILDCARD_ONLY
+  NOT_AUTHORITATIVE |
+  BLOCK_FLAG.CNAME |
+  BLOCK_FLAG.BY_ROLE |
+  BLOCK_FLAG.WILDCARD_ONLY |
+  BLOCK_FLAG.ALIAS
 /** Flags of a closest encloser below which only the general `Responder` answers. */
 const FULL_PATH_ENCLOSER: number =
   NOT_AUTHORITATIVE | BLOCK_FLAG.DNAME | BLOCK_FLAG.WILDCARD | BLOCK_FLAG.MONGODB

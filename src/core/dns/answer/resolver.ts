@@ -1,4 +1,4 @@
-import { EDE, isZoneCutType, RCODE, TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, EDE, isZoneCutType, RCODE, TYPE } from '../protocol.ts'
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
 import type { LocalZones } from '../forward/local-zones.ts'
@@ -178,7 +178,7 @@ export class Resolver {
       hasForwarded ||= isForwarded
       const target = isForwarded
         ? this.#resolveForwarded(query, owner, length, hop)
-        : this.#resolveLocal(query.type, owner, length, hop)
+        : this.#resolveLocal(query, owner, length, hop)
       if (target === 0) return
       if (hop >= HOPS_MAX || this.#isLoop(target, hop)) {
         // A recursive client expects the end of the chain, and this chain has none.
@@ -216,7 +216,8 @@ export class Resolver {
    * Answers one name of the CNAME chain. Returns the message offset of the next name, or 0 at the
    * end.
    */
-  #resolveLocal(type: number, owner: number, length: number, hop: number): number {
+  #resolveLocal(query: DnsQuery, owner: number, length: number, hop: number): number {
+    const { type } = query
     this.isAuthentic = false
     const { result, block, apex } = this.#lookup
     switch (result) {
@@ -240,8 +241,13 @@ export class Resolver {
         return this.#resolveDname(type, owner)
       default:
         if (hop === 0) this.isAuthoritative = true
-        if (this.#lookup.isNode(block)) return this.#resolveNode(block, type, owner, length)
-        return this.#resolveService(block, type, owner, length)
+        if (!this.#lookup.isNode(block)) return this.#resolveService(apex, type, owner, length)
+        if (
+          this.#lookup.hasFlag(block, BLOCK_FLAG.ALIAS) &&
+          (type === TYPE.A || type === TYPE.AAAA)
+        )
+          return this.#resolveAlias(query, owner, length)
+        return this.#resolveNode(block, type, owner, length)
     }
   }
 
@@ -351,6 +357,43 @@ export class Resolver {
     return nodes.writeSet(block, alias, owner) > 0 ? start + RDATA_OFFSET : 0
   }
 
+  /**
+   * Answers with the addresses of an ALIAS's target. A missing target gives NODATA, because
+   * NXDOMAIN would deny the name's other records and all names below it (RFC 8020).
+   */
+  #resolveAlias(query: DnsQuery, owner: number, length: number): number {
+    const lookup = this.#lookup
+    const nodes = this.#nodes
+    const { apex } = lookup
+    this.#lookUpAlias(query, lookup.block)
+    const { result, block } = lookup
+    if (result === LOOKUP_RESULT.NOT_READY) return this.#failNotReady()
+    const start = this.#message.at
+    const exists = result === LOOKUP_RESULT.NAME && lookup.hasFlag(block, BLOCK_FLAG.DYNAMIC)
+    if (exists && !lookup.isNode(block)) this.#resolveService(apex, query.type, owner, length)
+    else {
+      // The service zone also has the names of members and of instances' hosts.
+      const set = exists ? nodes.findSet(block, query.type) : 0
+      if (set !== 0) nodes.writeSet(block, set, owner)
+      else nodes.writeNegative(apex, owner, length)
+    }
+    // The zone's own negative TTL may be hours, but the service can return at once.
+    if (this.#message.authorities > 0) this.#clearNegativeTtl(start)
+    return 0
+  }
+
+  /** Looks up the lower-case target of a node's ALIAS, overwriting the query's key buffer. */
+  #lookUpAlias({ key, keyView }: DnsQuery, node: number): void {
+    const table = this.#table
+    const record = this.#nodes.recordsOf(node, this.#nodes.findSet(node, PSEUDO_TYPE.ALIAS))
+    const length = table.getUint16(record + RDLENGTH_OFFSET)
+    for (let i = 0; i < length; i++) key[i] = table.getUint8(record + RDATA_OFFSET + i)
+    let labels = -1
+    for (let at = 0; at < length; at += 1 + (key[at] ?? 0)) this.#labelAt[++labels] = at
+    this.#lookup.run(key, keyView, length, this.#labelAt, labels)
+    this.#lookup.selectors.isForAlias = true
+  }
+
   #writeNoData(block: number, owner: number, length: number): void {
     const { result, apex, encloserAt } = this.#lookup
     this.#nodes.writeNegative(apex, owner, length)
@@ -435,7 +478,9 @@ export class Resolver {
     return 0
   }
 
-  #resolveService(block: number, type: number, owner: number, length: number): number {
+  /** Answers from the service that was looked up last. A denial has the SOA of `apex`. */
+  #resolveService(apex: number, type: number, owner: number, length: number): number {
+    const { block } = this.#lookup
     const isByRole = this.#lookup.hasFlag(block, BLOCK_FLAG.BY_ROLE)
     if (isByRole && this.#lacksRoles(block)) return this.#failRolesUnknown()
     const hasToken = this.#lookup.selectors.tokenLength > 0
@@ -447,7 +492,7 @@ export class Resolver {
       if (this.#lookup.isIncomplete && this.#services.mayLackInstances(effectiveType))
         return isByRole ? this.#failRolesUnknown() : this.#failNotReady()
       const start = this.#message.at
-      this.#nodes.writeNegative(this.#lookup.apex, owner, length)
+      this.#nodes.writeNegative(apex, owner, length)
       // Resolvers share a negative answer among all subnets (RFC 7871 §7.4).
       if (isByRole || this.#services.isLocal) this.#clearNegativeTtl(start)
     }

@@ -15,7 +15,7 @@ import type { TableMemory } from '../table/memory.ts'
 import { parseQueryType } from './query-type.ts'
 import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import { buildQueryPacket } from './build-query.ts'
-import { locateName, type NameLocation } from './name-location.ts'
+import { formatKey, locateName, type NameLocation } from './name-location.ts'
 import type { ForwardingDetails } from './forwarded.ts'
 import { rcodeName } from './rcode-name.ts'
 import { readAnswerRecords, type FormattedRecord } from './read-answer.ts'
@@ -122,6 +122,8 @@ export interface Explanation {
    * fields describe that service; `followCnames` adds the records of the target.
    */
   readonly cnameTarget?: string | undefined
+  /** Present if an ALIAS answers. The location and the service are then those of this target. */
+  readonly aliasTarget?: string | undefined
   /** The service that the name belongs to, or undefined. */
   readonly service: { readonly name: string; readonly namespace: string } | undefined
   /** The label, if the name is one of the service's extra names. */
@@ -197,6 +199,9 @@ export class Explainer {
       answers,
       location,
       cnameTarget: isCname ? answers.at(-1)?.data : undefined,
+      aliasTarget: responder.lookup.selectors.isForAlias
+        ? formatKey(responder.query.key)
+        : undefined,
       service: location.kind === 'service' ? this.#serviceOf(block) : undefined,
       extraName: location.kind === 'service' ? readExtraName(this.#memory, block) : undefined,
       selection: hasSelection ? this.#summarizeSelection(type) : undefined,

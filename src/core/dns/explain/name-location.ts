@@ -1,6 +1,6 @@
 import { LOOKUP_RESULT, type NameLookup } from '../answer/lookup.ts'
 import { formatName } from '../name.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { typeName } from '../rdata/type-names.ts'
 import { hasCnames } from '../selection/cnames.ts'
 import { BLOCK, BLOCK_FLAG, BLOCK_KIND, NODE, RRSET, SECTION, SERVICE } from '../table/layout.ts'
@@ -65,7 +65,7 @@ export function locateName(
     zone:
       apex === 0 || lookup.isLoose
         ? undefined
-        : suffixOf(key, view.getInt32(apex + NODE.NAME_LENGTH, true)),
+        : formatKey(key, view.getInt32(apex + NODE.NAME_LENGTH, true)),
     types,
   }
 }
@@ -75,7 +75,10 @@ function typesOfNode(view: DataView, block: number): readonly string[] {
   const types = Array.from({ length: count }, (_, i) => {
     return view.getInt32(block + NODE.RRSETS + i * RRSET.SIZE + RRSET.TYPE, true)
   })
-  return types.filter((type) => type <= TYPE_MAX && type !== TYPE.RRSIG).map(typeName)
+  return types
+    .flatMap((type) => (type === PSEUDO_TYPE.ALIAS ? [TYPE.A, TYPE.AAAA] : type))
+    .filter((type) => type <= TYPE_MAX && type !== TYPE.RRSIG)
+    .map(typeName)
 }
 
 function typesOfService(view: DataView, { block, selectors }: NameLookup): readonly string[] {
@@ -95,9 +98,9 @@ function hasTxt(view: DataView, block: number): boolean {
   return view.getUint16(block + view.getInt32(block + SERVICE.TXT_OFFSET, true) - 2) > 1
 }
 
-/** Formats the last `octets` octets of a wire name. */
-function suffixOf(key: Uint8Array, octets: number): string {
+/** Formats the last `octets` octets of a wire name, by default all. */
+export function formatKey(key: Uint8Array, octets?: number): string {
   let end = 0
   while ((key[end] ?? 0) > 0) end += 1 + (key[end] ?? 0)
-  return formatName(key.slice(end + 1 - octets, end + 1))
+  return formatName(key.slice(octets === undefined ? 0 : end + 1 - octets, end + 1))
 }

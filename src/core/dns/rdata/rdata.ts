@@ -4,10 +4,12 @@ import { takeHex, upperHex } from './binary-fields.ts'
 import { RDATA_SCHEMAS } from './rdata-schemas.ts'
 import { typeName, typeNumber } from './type-names.ts'
 import { joinOctets, RdataReader } from './wire.ts'
+import { PSEUDO_TYPE } from '../protocol.ts'
+import { domainName } from './basic-fields.ts'
 
 const SCHEMAS_BY_TYPE: ReadonlyMap<number, readonly FieldCodec[]> = new Map(
   Object.entries(RDATA_SCHEMAS).map(([name, schema]) => [typeNumber(name) ?? 0, schema]),
-)
+).set(PSEUDO_TYPE.ALIAS, [domainName('target')])
 
 /**
  * Marker of the generic RDATA syntax `\# length hex…`, which is valid for every type (RFC 3597 §5).

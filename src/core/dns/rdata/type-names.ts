@@ -1,8 +1,8 @@
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 
 const NUMBERS: ReadonlyMap<string, number> = new Map(Object.entries(TYPE))
 const NAMES: ReadonlyMap<number, string> = new Map(
-  Object.entries(TYPE).map(([name, number]) => [number, name]),
+  Object.entries({ ...TYPE, ...PSEUDO_TYPE }).map(([name, number]) => [number, name]),
 )
 
 /**
@@ -16,6 +16,12 @@ export function typeNumber(text: string): number | undefined {
   const match = /^TYPE(\d{1,5})$/.exec(upper)
   const number = Number(match?.[1] ?? Number.NaN)
   return number <= 0xffff ? number : undefined
+}
+
+/** Like `typeNumber`, but also knows the types that only stored records have. */
+export function storedTypeNumber(text: string): number | undefined {
+  const upper = text.toUpperCase()
+  return upper === 'ALIAS' || upper === 'UNREADABLE' ? PSEUDO_TYPE[upper] : typeNumber(text)
 }
 
 export function typeName(type: number): string {

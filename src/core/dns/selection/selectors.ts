@@ -44,9 +44,12 @@ export class Selectors {
   wantsBalancers = false
   /** True if the name starts with `_why`, which requests an explanation instead of records. */
   isWhy = false
+  /** True if the name is the target of an ALIAS, which returns only addresses. */
+  isForAlias = false
 
   reset(): void {
     this.isWhy = false
+    this.isForAlias = false
     this.answers = 0
     this.clusterLength = 0
     this.tokenLength = 0

@@ -7,7 +7,8 @@ import {
   HEAD_KEY,
   isSameEntry,
   listClaims,
-  NAME_PREFIX,
+  compareTypes,
+  toNameChange,
   toEntryChange,
   ZONE_PREFIX,
   type NameEntry,
@@ -92,7 +93,7 @@ export class RecordDraft {
 
   /** Replaces all records of a name. */
   put(name: string, unsorted: readonly RecordSet[]): void {
-    const sets = unsorted.toSorted((a, b) => a.type - b.type)
+    const sets = unsorted.toSorted(compareTypes)
     const current = this.setsOf(name)
     if (listSetChanges(name, current, sets).length === 0) return
     this.#addedRecords += countValues(sets) - countValues(current)
@@ -139,7 +140,7 @@ export class RecordDraft {
     }
     return [
       toEntryChange(HEAD_KEY, { ...this.tree.head, number: this.number, by }),
-      ...this.#names.entries().map(([name, { after }]) => toEntryChange(NAME_PREFIX + name, after)),
+      ...this.#names.entries().map(([name, { after }]) => toNameChange(name, after)),
       ...zones.entries().map(([apex, zone]) => toEntryChange(ZONE_PREFIX + apex, zone)),
     ]
   }

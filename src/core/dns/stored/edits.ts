@@ -1,6 +1,6 @@
 /** The changes of single record sets, which commands, the console and dynamic updates share. */
 import { invalid } from '../../../kernel/errors.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import type { RecordDraft } from './draft.ts'
 import { findSet, hasShortName, serialIn, withSerial, type RecordSet } from './storage-format.ts'
 import {
@@ -53,7 +53,7 @@ export function parseEdits(typed: RecordEdit): readonly RecordEdit[] {
       throw invalid('only A and AAAA records can have a reverse record')
     }
     if (typed.hasShortName === true && !mayHaveShortName(each)) {
-      throw invalid('only A, AAAA and CNAME records can have a short name')
+      throw invalid('only A, AAAA, CNAME and ALIAS records can have a short name')
     }
     return { ...typed, type: each, values: texts.map((text) => parseValue(each, text)) }
   })
@@ -82,7 +82,7 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
 }
 
 export function mayHaveShortName(type: number): boolean {
-  return isAddressType(type) || type === TYPE.CNAME
+  return isAddressType(type) || type === TYPE.CNAME || type === PSEUDO_TYPE.ALIAS
 }
 
 /** Replaces a zone's SOA with its serial. Only a dynamic update has such an edit. */
@@ -93,9 +93,13 @@ function setSoa(draft: RecordDraft, { name, values: [soa], ttl }: RecordEdit): v
   draft.putZone(name, { ...zone, ...fields })
 }
 
-/** A name changes between addresses and an alias in one step, so that it always resolves. */
+/**
+ * A name changes between addresses and an alias in one step, so that it always resolves. An ALIAS
+ * keeps the addresses for secondaries.
+ */
 export function replacesType(type: number, other: number): boolean {
-  return type === TYPE.CNAME ? isAddressType(other) : isAddressType(type) && other === TYPE.CNAME
+  if (isAddressType(other)) return type === TYPE.CNAME
+  return type !== other && mayHaveShortName(type) && mayHaveShortName(other)
 }
 
 function withValues(before: RecordSet | undefined, type: number, edit: RecordEdit): RecordSet {

@@ -2,9 +2,14 @@
 import { typeName } from '../rdata/type-names.ts'
 import type { RecordSet } from './storage-format.ts'
 import { toNote } from './values.ts'
+import { PSEUDO_TYPE } from '../protocol.ts'
+import { GENERIC_ALIAS_TYPE, toGenericAlias } from './alias-format.ts'
 
 /** Begins the export of all records, which may have several zones and names outside them. */
 export const ALL_RECORDS_HEADER = '; cairn: all records'
+
+/** Follows the generic form of an ALIAS, and precedes its target. */
+export const ALIAS_COMMENT = ' ; ALIAS '
 
 /** Cannot match inside a value, because a string ends with a quote. */
 const ANNOTATION = new RegExp(
@@ -33,9 +38,14 @@ export function formatSet(name: string, set: RecordSet, isGenerated: boolean): s
         ? ''
         : ` note=${encodeURI(note).replaceAll('%20', ' ').replaceAll(';', '%3B')}`,
     ].join('')
-    return `${name}\t${ttl}\tIN\t${typeName(type)}\t${value}${words && ` ; cairn:${words}`}\n`
+    return `${name}\t${ttl}\tIN\t${formatData(type, value)}${words && ` ; cairn:${words}`}\n`
   })
   return lines.join('')
+}
+
+function formatData(type: number, value: string): string {
+  if (type !== PSEUDO_TYPE.ALIAS) return `${typeName(type)}\t${value}`
+  return `${typeName(GENERIC_ALIAS_TYPE)}\t${toGenericAlias(value)}${ALIAS_COMMENT}${value}`
 }
 
 export function readAnnotation(line: string): Annotation {

@@ -7,12 +7,13 @@ import { findSet, hasShortName, withSerial, type RecordSet } from './storage-for
 import { listSuffixes } from './names.ts'
 import { listFollowingSets, isComplete, type RecordTree } from './record-tree.ts'
 import { checkChange, checkPermission, type RuleContext } from './rules.ts'
-import { distinctValues } from './values.ts'
+import { isAddressType, distinctValues } from './values.ts'
 import { putZone, type ZoneContext } from './zone-plan.ts'
 import { checkErrors } from './imported-file.ts'
 import type { ImportContent } from './combine-files.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { warnOfShortName, whyNoReverse, whyNoShortName } from './new-host.ts'
+import { GENERIC_ALIAS_TYPE, mayBeAliasTarget, readGenericAlias } from './alias-format.ts'
 
 export interface ImportOptions {
   readonly owner?: string | undefined
@@ -32,6 +33,7 @@ export function* planImport(
 ): Steps<RecordDraft> {
   const draft = new RecordDraft(tree)
   const rules = { ...context, imported: content.zones }
+  yield* recognizeAliases(draft, content, rules)
   if (options.isPrune === true) yield* prune(draft, content, options.owner)
   for (const [name, sets] of content.names) {
     checkPermission(name, [], rules)
@@ -60,6 +62,21 @@ export function* planImport(
   }
   checkErrors(content.files)
   return draft
+}
+
+/** Finds the aliases of an export that has lost its comments, as by passing through BIND. */
+function* recognizeAliases(draft: RecordDraft, content: ImportContent, rules: RuleContext): Steps {
+  for (const [name, sets] of content.names) {
+    for (const [i, set] of sets.entries()) {
+      const target = readGenericAlias(set)
+      if (
+        mayBeAliasTarget(target, rules.others) &&
+        !findSet(draft.setsOf(name), GENERIC_ALIAS_TYPE)
+      )
+        sets[i] = { ...set, type: PSEUDO_TYPE.ALIAS, values: [target] }
+    }
+    yield undefined
+  }
 }
 
 /**
@@ -132,10 +149,12 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   const following = findSet(node && listFollowingSets(node), type)
   const isFollowing = following?.values.join() === set.values.join()
   if (isFollowing && draft.listClaimants(name).length > 0) return
+  // A file may have static addresses beside its ALIAS.
+  const givesWay = (other: RecordSet): boolean =>
+    replacesType(type, other.type) && !(isAddressType(type) && other.type === PSEUDO_TYPE.ALIAS)
   // Only stored sets give way: a file that has both an alias and an address is invalid.
   const replaced = sets.filter(
-    (other) =>
-      other === before || (replacesType(type, other.type) && node?.entry?.sets.includes(other)),
+    (other) => other === before || (givesWay(other) && node?.entry?.sets.includes(other)),
   )
   const foreign = isSame ? undefined : replaced.find((other) => other.owner !== owner)
   if (foreign !== undefined && options.isForce !== true) {

@@ -10,14 +10,14 @@ const UNDOTTED_SOA = /^([\w-]+(?:\.[\w-]+)+)(?=\s+(?:\d+\s+)?(?:IN\s+)?SOA\s)/i
 /** Windows marks dynamic records with their age. */
 const WINDOWS_AGE = /^([^\s";]*\s+)\[AGE:\d+\]/i
 const WINDOWS_HEADER = /^;\s+Database file \S+ for (?:.{1,80} in zone (\S+)|(\S+) zone)\.$/
-const FOREIGN_TYPE = /^[^\s";]*\s+(?:\d+\s+)?(?:(?:IN|AWS)\s+)?(ALIAS|ANAME|WINSR?)\s/i
+const FOREIGN_TYPE = /^[^\s";]*\s+(?:\d+\s+)?(?:IN\s+)?(AWS\s+ALIAS|ANAME|WINSR?)\s/i
 /** dig prints the signature of each message of a transfer. */
 const TRANSFER_SIGNATURE = /^\S+\s+0\s+ANY\s+TSIG\s/
 /** Older exports of Cloudflare have `$ORIGIN .`, and still write the zone's name as `@`. */
 const UNNAMED_SOA = /^@(?=\s+(?:\d+\s+)?IN\s+SOA\s)/
 const NO_MULTIVALUE = 'merge the values of a multivalue answer into one set, or use a service'
-const NO_ALIAS = 'has no counterpart: use a CNAME, or addresses at the name of the zone'
-const NO_POLICY = 'a routing policy has no counterpart: use a CNAME to a service with weights'
+const NO_ALIAS = 'has no counterpart: use a CNAME, addresses, or an ALIAS to a service'
+const NO_POLICY = 'a routing policy has no counterpart: use an alias of a service with weights'
 
 /** Returns the zone that the header of an export from Windows names. */
 export function findWindowsZone(lines: readonly string[]): string | undefined {

@@ -1,12 +1,12 @@
 /** Reads the files of an import. The readers are generators, which the caller runs in slices. */
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseName } from '../name.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { formatRdata } from '../rdata/rdata.ts'
 import type { SourceRecord } from '../zone-file/diagnostics.ts'
 import { EntryReader, type ZoneParseContext } from '../zone-file/entry-reader.ts'
 import { mayHaveShortName } from './edits.ts'
-import { ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
+import { ALIAS_COMMENT, ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
 import {
   type ImportLimits,
   checkErrors,
@@ -20,6 +20,7 @@ import { isDnsmasqFile, readDnsmasq } from './read-dnsmasq.ts'
 import { isHostsFile, readHosts } from './read-hosts.ts'
 import { checkStorableType, DEFAULT_RECORD_TTL, isAddressType } from './values.ts'
 import { combineFiles, type ImportContent } from './combine-files.ts'
+import { GENERIC_ALIAS_TYPE } from './alias-format.ts'
 
 /** The origin of a file that names none. A name that ends with it was relative. */
 const NO_ORIGIN = 'no-origin.invalid.'
@@ -126,6 +127,7 @@ function* readZoneLines(
     errors: file.errors,
     warnings: file.notes,
     records,
+    allowsAlias: true,
     include: () => {
       throw invalid('$INCLUDE cannot be imported: join the files, as named-compilezone does')
     },
@@ -154,7 +156,9 @@ function* readZoneLines(
 }
 
 function addRecord(file: ImportedFile, record: SourceRecord, text: string): void {
-  const { type, ttl, position } = record
+  const { ttl, position } = record
+  const isExportedAlias = record.type === GENERIC_ALIAS_TYPE && text.includes(ALIAS_COMMENT)
+  const type = isExportedAlias ? PSEUDO_TYPE.ALIAS : record.type
   const { line } = position
   const name = checkOwnerName(toNameText(record.owner))
   const value = formatRdata(type, record.rdata)
@@ -174,7 +178,7 @@ function addRecord(file: ImportedFile, record: SourceRecord, text: string): void
     name,
     type,
     ttl,
-    value,
+    value: type === PSEUDO_TYPE.ALIAS ? value.toLowerCase() : value,
     line,
     owner,
     note,

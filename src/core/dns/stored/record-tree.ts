@@ -1,4 +1,4 @@
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import {
   listShortSets,
   findSet,
@@ -238,9 +238,14 @@ function compareNames(a: NameNode, b: NameNode): number {
   return a.name < b.name ? -1 : 1
 }
 
+/** Takes a name's sorted sets. */
+export function listReadable(sets: readonly RecordSet[]): readonly RecordSet[] {
+  return sets.at(-1)?.type === PSEUDO_TYPE.UNREADABLE ? sets.slice(0, -1) : sets
+}
+
 /** Returns what DNS serves at a name: its records, and those that Cairn derives. */
 export function listServedSets(node: NameNode): readonly RecordSet[] {
-  const own = node.entry === undefined || isStaged(node) ? [] : node.entry.sets
+  const own = node.entry === undefined || isStaged(node) ? [] : listReadable(node.entry.sets)
   const following = listFollowingSets(node)
   const sets = following === undefined ? own : [...own, ...following]
   if (!isComplete(node.zone)) return sets

@@ -1,16 +1,20 @@
 /** Decides whether a changed name is permitted and valid. Removing records is always valid. */
 import { CairnError, invalid, type ErrorDetail } from '../../../kernel/errors.ts'
 import { parseName } from '../name.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { typeName } from '../rdata/type-names.ts'
 import { checkName } from '../zone-file/check-zone.ts'
 import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
 import { listSetChanges, type RecordDraft } from './draft.ts'
-import { findSet, hasShortName, type RecordSet } from './storage-format.ts'
+import { findAliasTarget, findSet, hasShortName, type RecordSet } from './storage-format.ts'
 import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
 import { isWildcard, listSuffixes, parentOf, reverseNameOf, shortNameOf } from './names.ts'
 import { needsZone } from './stored-table.ts'
 import { SET_VALUES_MAX, toRdata } from './values.ts'
+import { GENERIC_ALIAS_TYPE, mayBeAliasTarget } from './alias-format.ts'
+import { listReadable } from './record-tree.ts'
+import { asObject, parseJson } from '../../../kernel/json.ts'
+import { shorten } from '../rdata/token-reader.ts'
 
 export interface RuleContext {
   readonly others: OtherZones
@@ -18,6 +22,8 @@ export interface RuleContext {
   readonly mayChange: (name: string, isBelow: boolean) => boolean
   /** The zones that the change imports. These may be unfinished, or hidden by their own file. */
   readonly imported?: Pick<ReadonlySet<string>, 'has'>
+  /** Throws if the site could not serve a new ALIAS. */
+  readonly checkNewAlias?: (draft: RecordDraft, name: string, target: string) => void
 }
 
 /** Why a record cannot be stored. */
@@ -46,6 +52,8 @@ export function checkChange(draft: RecordDraft, name: string, context: RuleConte
     checkSets(draft, name)
     checkRedirection(draft, name)
     checkUnclaimed(draft, name)
+    checkUnreadable(draft, name, grown)
+    checkAlias(draft, name, findAliasTarget(grown), context)
   }
   if (hasShortName(after?.sets) && !hasShortName(before?.sets)) {
     if (!context.mayChange(shortNameOf(name), false)) {
@@ -138,7 +146,7 @@ export function checkSets(draft: RecordDraft, name: string): void {
     throw invalid(`${name} cannot be an alias of itself`)
   }
   const owner = parseName(name)
-  const records = sets.flatMap(({ type, ttl, values }) => {
+  const records = listReadable(sets).flatMap(({ type, ttl, values }) => {
     if (values.length > SET_VALUES_MAX) throw invalid(`a set has at most ${SET_VALUES_MAX} values`)
     return values.map((value) => {
       return { owner, type, ttl, rdata: toRdata(type, value), position: NO_POSITION }
@@ -197,6 +205,49 @@ function checkPlace(
   const what = set ? `${typeName(set.type)} records need` : 'a wildcard in a reverse zone needs'
   if (set !== undefined || (kind === 'reverse' && isWildcard(name))) {
     throw invalid(`${name}: ${what} a stored zone; see cairn help zone add`)
+  }
+}
+
+/** `newTarget` is undefined unless the change adds the ALIAS or its target. */
+function checkAlias(
+  draft: RecordDraft,
+  name: string,
+  newTarget: string | undefined,
+  context: RuleContext,
+): void {
+  const sets = draft.setsOf(name)
+  const alias = findSet(sets, PSEUDO_TYPE.ALIAS)
+  if (alias === undefined) return
+  const delegation = draft.zoneAt(name) === undefined ? findSet(sets, TYPE.NS) : undefined
+  const rival = delegation ?? findSet(sets, GENERIC_ALIAS_TYPE)
+  if (rival !== undefined)
+    throw invalid(`${name} cannot have both ALIAS and ${typeName(rival.type)} records`)
+  if (alias.values.length > 1) {
+    const message = `${name} can have only one ALIAS: use cairn record set to replace it`
+    throw invalid(message, { reason: 'second_alias', values: [name] })
+  }
+  if (newTarget === undefined) return
+  if (isWildcard(name))
+    throw invalid('a wildcard cannot have an ALIAS: use a CNAME', { reason: 'wildcard_alias' })
+  if (!mayBeAliasTarget(newTarget, context.others)) {
+    const shown = shorten(newTarget)
+    const message = `an ALIAS needs a service's full DNS name without a prefix, not ${shown}`
+    throw invalid(`${message} For other names, use a CNAME or addresses`, {
+      reason: 'alias_target',
+      values: [shown],
+    })
+  }
+  context.checkNewAlias?.(draft, name, newTarget)
+}
+
+/** The version that can read a set must not find a second one of its type. */
+function checkUnreadable(draft: RecordDraft, name: string, grown: readonly RecordSet[]): void {
+  for (const json of findSet(draft.setsOf(name), PSEUDO_TYPE.UNREADABLE)?.values ?? []) {
+    const type = Number(asObject(parseJson(json))['type'])
+    const isAlias = type === GENERIC_ALIAS_TYPE && findAliasTarget(grown) !== undefined
+    if (!isAlias && findSet(grown, type) === undefined) continue
+    const problem = `${name} has ${typeName(type)} records that this version cannot read`
+    throw new CairnError('conflict', `${problem}: upgrade, or delete its type UNREADABLE`)
   }
 }
 

@@ -4,7 +4,7 @@ import { parseIpBytes } from '../../../kernel/ip.ts'
 import { TYPE } from '../protocol.ts'
 import { shorten } from '../rdata/token-reader.ts'
 import type { RecordEdit } from './edits.ts'
-import { findSet, type NameEntry } from './storage-format.ts'
+import { findAliasTarget, findSet, type NameEntry } from './storage-format.ts'
 import { listSuffixes } from './names.ts'
 import { findClaimant, type RecordTree } from './record-tree.ts'
 import { inferType, parseValue } from './values.ts'
@@ -103,6 +103,8 @@ export function planMove(
     ]
   }
   if (followAliases(tree, to.value.toLowerCase()).has(name)) return []
+  if (findAliasTarget(tree.nodes.get(name)?.entry?.sets) !== undefined)
+    throw invalid(`${name} has an ALIAS, which a CNAME would replace: change that name first`)
   if (values.length > 1) throw invalid(`${name} has other addresses, which an alias would replace`)
   return [{ action: 'set', name, type: to.type, values: [to.value] }]
 }

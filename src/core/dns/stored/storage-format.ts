@@ -7,16 +7,18 @@ import {
   isObject,
   asString,
   asStrings,
-  objectsIn,
+  parseJson,
   parseRecordJson,
   requireNumber,
   type JsonObject,
 } from '../../../kernel/json.ts'
 import type { EntryChange } from '../../store/write.ts'
 import { isPlainName, parseName } from '../name.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { reverseNameOf, shortNameOf, toNameText } from './names.ts'
 import { toRdata } from './values.ts'
+import { GENERIC_ALIAS_TYPE, readGenericAlias, toGenericAlias } from './alias-format.ts'
+import { tryParse } from '../../../kernel/try-parse.ts'
 
 export const DNS_PREFIX = 'dns/'
 /** Every write of records or zones changes this key, so that these writes have one order. */
@@ -96,6 +98,11 @@ export function toEntryChange(key: string, entry: object | undefined): EntryChan
   return { key, value: entry && JSON.stringify(entry) }
 }
 
+export function toNameChange(name: string, entry: NameEntry | undefined): EntryChange {
+  const stored = entry && { ...entry, sets: entry.sets.flatMap(toStoredSets) }
+  return toEntryChange(NAME_PREFIX + name, stored)
+}
+
 export function isSameEntry(a: object | undefined, b: object | undefined): boolean {
   if (a === undefined || b === undefined) return a === b
   return a === b || JSON.stringify(a) === JSON.stringify(b)
@@ -124,7 +131,10 @@ export function listClaimedNames(name: string, sets: readonly RecordSet[] = []):
 }
 
 export function listShortSets(sets: readonly RecordSet[]): readonly RecordSet[] {
-  return sets.filter(({ short }) => short).map(({ type, ttl, values }) => ({ type, ttl, values }))
+  // A short name must not serve the static addresses that an ALIAS hides.
+  return sets
+    .filter(({ type, short }) => short ?? (type === PSEUDO_TYPE.ALIAS && hasShortName(sets)))
+    .map(({ type, ttl, values }) => ({ type, ttl, values }))
 }
 
 export function hasShortName(sets: readonly RecordSet[] = []): boolean {
@@ -136,6 +146,11 @@ export function findSet(
   type: number,
 ): RecordSet | undefined {
   return sets?.find((set) => set.type === type)
+}
+
+/** Returns the target of a name's ALIAS, in lower case. */
+export function findAliasTarget(sets: readonly RecordSet[] | undefined): string | undefined {
+  return findSet(sets, PSEUDO_TYPE.ALIAS)?.values[0]
 }
 
 /** Returns an SOA's value with another serial. */
@@ -175,25 +190,58 @@ function isRegularSet(json: unknown): boolean {
   const { type, ttl, values, reverse, short, note } = json
   if (!Number.isInteger(type) || !Number.isInteger(ttl) || !isStrings(values)) return false
   if (reverse !== undefined && !isStrings(reverse)) return false
-  return (short === undefined || short === true) && note === undefined
+  return (
+    (short === undefined || short === true) && note === undefined && type !== GENERIC_ALIAS_TYPE
+  )
 }
 
 function isStrings(json: unknown): boolean {
   return Array.isArray(json) && json.every((item) => typeof item === 'string')
 }
 
-/** Parses every value, so that compiling the entry cannot fail. */
+/** A set that cannot be read is kept as it is, and leaves the name's other sets alone. */
 function readNameEntry(json: JsonObject): NameEntry {
-  const entry = isRegularEntry(json)
-    ? json
-    : { ...json, sets: objectsIn(json['sets']).map(readSet), since: requireNumber(json['since']) }
-  if (entry.sets.length === 0) throw invalid('a name has no records')
-  for (const { type, values, reverse = [] } of entry.sets) {
-    if (values.length === 0) throw invalid('a record set has no values')
+  const stored: readonly unknown[] = Array.isArray(json['sets']) ? json['sets'] : []
+  if (stored.length === 0) throw invalid('a name has no records')
+  if (isRegularEntry(json) && json.sets.every(isCompilable)) return json
+  const sets: RecordSet[] = []
+  const unreadable: string[] = []
+  for (const item of stored) {
+    const set = isObject(item) ? tryParse(() => readSet(item)) : undefined
+    if (set !== undefined && isCompilable(set)) sets.push(fromStoredSet(set))
+    else unreadable.push(JSON.stringify(item))
+  }
+  if (unreadable.length > 0) sets.push({ type: PSEUDO_TYPE.UNREADABLE, ttl: 0, values: unreadable })
+  return { ...json, sets: sets.toSorted(compareTypes), since: requireNumber(json['since']) }
+}
+
+export function compareTypes(a: RecordSet, b: RecordSet): number {
+  return a.type - b.type
+}
+
+function isCompilable({ type, values, reverse = [] }: RecordSet): boolean {
+  const parse = (): true => {
     for (const value of values) toRdata(type, value)
     for (const address of reverse) reverseNameOf(address)
+    return true
   }
-  return entry
+  return type === (type & 0xffff) && values.length > 0 && tryParse(parse) === true
+}
+
+/** `alias` repeats the target, so a set whose values 0.9.0 has changed is no ALIAS any more. */
+function fromStoredSet({ alias, ...set }: RecordSet & { readonly alias?: unknown }): RecordSet {
+  const target = readGenericAlias(set)
+  if (target === undefined || target !== alias) return set
+  return { ...set, type: PSEUDO_TYPE.ALIAS, values: [target] }
+}
+
+function toStoredSets(set: RecordSet): readonly unknown[] {
+  const { type, values } = set
+  if (type === PSEUDO_TYPE.UNREADABLE) return values.map((value) => parseJson(value))
+  if (type !== PSEUDO_TYPE.ALIAS) return [set]
+  return [
+    { ...set, type: GENERIC_ALIAS_TYPE, values: values.map(toGenericAlias), alias: values[0] },
+  ]
 }
 
 function readSet(json: JsonObject): RecordSet {

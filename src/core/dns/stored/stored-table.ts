@@ -11,12 +11,12 @@ import type { ZoneTable } from '../compile/zone-table.ts'
 import { formatName, parseName, ROOT } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { BLOCK_FLAG } from '../table/layout.ts'
-import { findSet, type RecordSet } from './storage-format.ts'
+import { findAliasTarget, findSet, type RecordSet } from './storage-format.ts'
 import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
 import { listSuffixes } from './names.ts'
 import { isComplete, isServedName, isStaged, listServedSets } from './record-tree.ts'
 import type { NameNode, RecordTree } from './record-tree.ts'
-import { toRdata } from './values.ts'
+import { isAddressType, toRdata } from './values.ts'
 
 /** One step of a job takes some microseconds. */
 type Job = Generator<undefined, void>
@@ -276,8 +276,16 @@ function contentOf(
   flags: number,
   sets: readonly RecordSet[],
 ): NodeContent {
-  const compiled = sets.map(({ type, ttl, values }) => {
+  // The addresses beside an ALIAS are only for secondaries and older releases.
+  const hasAlias = findAliasTarget(sets) !== undefined
+  const served = hasAlias ? sets.filter(({ type }) => !isAddressType(type)) : sets
+  const compiled = served.map(({ type, ttl, values }) => {
     return { type, ttl, rdatas: values.map((value) => toRdata(type, value)) }
   })
-  return { owner: parseName(name), zone, flags, sets: compiled }
+  return {
+    owner: parseName(name),
+    zone,
+    flags: hasAlias ? flags | BLOCK_FLAG.ALIAS : flags,
+    sets: compiled,
+  }
 }

@@ -1,5 +1,5 @@
 import { parseName } from '../name.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { planTransfer, type TransferPlan } from '../transfer/plan.ts'
 import type { ServedZone } from '../transfer/secondary-watch.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
@@ -204,12 +204,12 @@ function findSoa(apex: string, sets: readonly RecordSet[] | undefined): ZoneReco
   return { owner: parseName(apex), type, ttl, rdata: toRdata(type, values[0] ?? '') }
 }
 
-/** Yields all records except the SOA. */
+/** Yields all records except the SOA. An expanded ALIAS would freeze health and bypass views. */
 function* toRecords(names: Iterable<NamedSets>): Iterable<ZoneRecord> {
   for (const [name, sets] of names) {
     const owner = parseName(name)
     for (const { type, ttl, values } of sets) {
-      if (type === TYPE.SOA) continue
+      if (type === TYPE.SOA || type === PSEUDO_TYPE.ALIAS) continue
       for (const value of values) yield { owner, type, ttl, rdata: toRdata(type, value) }
     }
   }

@@ -3,11 +3,11 @@ import { invalid } from '../../../kernel/errors.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import { parseSeconds } from '../../../kernel/seconds.ts'
 import { isPlainName, parseName, latin1, ROOT } from '../name.ts'
-import { TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { canonicalRdata } from '../rdata/rdata-names.ts'
 import { formatRdata, parseRdata } from '../rdata/rdata.ts'
 import { shorten, TokenReader } from '../rdata/token-reader.ts'
-import { isMetaType, typeName, typeNumber } from '../rdata/type-names.ts'
+import { storedTypeNumber, isMetaType, typeName, typeNumber } from '../rdata/type-names.ts'
 import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
 import { tokenize } from '../zone-file/tokenize.ts'
 
@@ -34,6 +34,11 @@ export function parseRecordType(text: string): number {
   return type
 }
 
+/** Like `parseRecordType`, but also knows the types that only stored records have. */
+export function parseStoredType(text: string): number {
+  return storedTypeNumber(text) ?? parseRecordType(text)
+}
+
 /** Throws unless a record of this type can be stored at a name. */
 export function checkStorableType(type: number): void {
   const name = typeName(type)
@@ -54,7 +59,7 @@ export function parseTtl(text: string): number {
 export function inferType(value: string): number {
   const octets = parseIpBytes(value)
   if (octets !== undefined) return octets.length === 4 ? TYPE.A : TYPE.AAAA
-  if (typeNumber(value) !== undefined && value === value.toUpperCase()) {
+  if (storedTypeNumber(value) !== undefined && value === value.toUpperCase()) {
     throw invalid(`a value must follow the type ${value}`)
   }
   if (HOST_NAME.test(value) || ADDRESS_LIKE.test(value)) return TYPE.CNAME
@@ -68,6 +73,8 @@ export function parseValue(type: number, text: string): string {
     if (parseIpBytes(text)) throw invalid(`"${shown}" is an address, not a host name`)
     throw invalid(`"${shown}" is not a valid address`, { reason: 'bad_address', values: [shown] })
   }
+  if (type === PSEUDO_TYPE.UNREADABLE) throw invalid('UNREADABLE sets can only be deleted whole')
+  if (type === PSEUDO_TYPE.ALIAS) return formatRdata(type, toRdata(type, text)).toLowerCase()
   const isPlainText = type === TYPE.TXT && !/^(?:"|\\# )/.test(text)
   return formatRdata(type, isPlainText ? encodeText(text) : toRdata(type, text))
 }

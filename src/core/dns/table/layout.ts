@@ -143,6 +143,8 @@ export const BLOCK_FLAG = {
   MONGODB: 0x2000,
   /** A stored name in a generated reverse zone, where instances have the unclaimed addresses. */
   AMONG_INSTANCES: 0x4000,
+  /** A stored name with a set of `PSEUDO_TYPE.ALIAS`, which answers A and AAAA queries. */
+  ALIAS: 0x8000,
 } as const
 
 /** The flags of a name below which the service registry can add names. */

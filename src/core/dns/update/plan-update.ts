@@ -2,18 +2,19 @@
  * Decides what a dynamic update changes (RFC 2136 §3). As in BIND, the changes are checked before
  * the prerequisites, so that a forbidden update is refused whatever the zone contains.
  */
-import { CLASS, RCODE, TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, CLASS, RCODE, TYPE } from '../protocol.ts'
 import { isMetaType, typeName } from '../rdata/type-names.ts'
 import type { RecordEdit } from '../stored/edits.ts'
-import { serialIn } from '../stored/storage-format.ts'
+import { findAliasTarget, serialIn } from '../stored/storage-format.ts'
 import { checkOwnerName, isWildcard, listSuffixes } from '../stored/names.ts'
 import type { RecordTree } from '../stored/record-tree.ts'
 import { checkPermission, type RuleContext } from '../stored/rules.ts'
-import { checkStorableType, TTL_MAX, valueKey } from '../stored/values.ts'
+import { isAddressType, checkStorableType, TTL_MAX, valueKey } from '../stored/values.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import { UpdateError } from './outcome.ts'
 import type { DnsUpdate, UpdateRecord } from './read-update.ts'
 import { WorkingCopy } from './working-copy.ts'
+import { mayBeAliasTarget, readGenericAlias } from '../stored/alias-format.ts'
 
 /**
  * An update is atomic, so it must fit into one write (`CHANGES_PER_WRITE_MAX`). Each name takes one
@@ -21,7 +22,7 @@ import { WorkingCopy } from './working-copy.ts'
  */
 const NAMES_MAX = 90
 
-export interface KeyLimits extends Pick<RuleContext, 'mayChange'> {
+export interface KeyLimits extends Pick<RuleContext, 'mayChange' | 'others'> {
   /** Empty for all types. */
   readonly types: readonly number[]
 }
@@ -56,7 +57,20 @@ export function planUpdate(
   }
   const edits = copy.toEdits()
   if (edits.some(({ type }) => type === TYPE.SOA)) checkSerial(tree, copy, zone)
+  for (const edit of edits) checkAliasUntouched(tree, edit, limits)
   return edits
+}
+
+/** A client of updates cannot see an ALIAS, and a new address beside one would have no effect. */
+function checkAliasUntouched(tree: RecordTree, edit: RecordEdit, { others }: KeyLimits): void {
+  const { action, name, type = 0 } = edit
+  const isRefused =
+    isAddressType(type) || type === PSEUDO_TYPE.ALIAS
+      ? findAliasTarget(tree.nodes.get(name)?.entry?.sets) !== undefined
+      : action === 'add' && mayBeAliasTarget(readGenericAlias(edit), others)
+  if (!isRefused) return
+  const reason = `an update cannot change an ALIAS or its addresses (${name}): use cairn record`
+  throw new UpdateError(RCODE.REFUSED, reason)
 }
 
 /** Serials wrap (RFC 1982), so several higher ones in a row can end below the zone's. */

@@ -158,6 +158,7 @@ export class ReasonEvaluator {
     if (family === ROW_FAMILY.SINGLE_LABEL) return 'single_label'
     if (family === ROW_FAMILY.OWN_NAME) return 'own_name'
     if (family !== ROW_FAMILY.NAME) return undefined
+    if (this.#selectors.isForAlias) return 'alias'
     return hasCnames(this.#table, this.#choice.section) ? 'addresses_only' : 'mixed'
   }
 

@@ -1,5 +1,5 @@
 import { CairnError } from '../../../kernel/errors.ts'
-import { CLASS, TYPE } from '../protocol.ts'
+import { PSEUDO_TYPE, CLASS, TYPE } from '../protocol.ts'
 import { TokenReader, shorten, zoneSyntaxError, type ZoneToken } from '../rdata/token-reader.ts'
 import { parseSeconds } from '../../../kernel/seconds.ts'
 import { isMetaType, typeNumber } from '../rdata/type-names.ts'
@@ -33,6 +33,8 @@ export interface ZoneParseContext {
   readonly warnings: ZoneDiagnostics
   readonly include: IncludeLoader
   readonly records: SourceRecord[]
+  /** True in an import. A served zone file cannot have an ALIAS. */
+  readonly allowsAlias?: boolean
   /**
    * Adds a file's text or a generated line to the zone's total size, before it is parsed. Throws
    * `too_large` if the zone exceeds its size limits.
@@ -178,7 +180,7 @@ export class EntryReader {
     if (!isOwnerBlank) scope.owner = { wire: tokens.name('owner', scope.origin) }
     const owner = scope.owner.wire
     const explicitTtl = this.#readTtlAndClass(tokens)
-    const type = takeType(tokens)
+    const type = takeType(tokens, this.#context)
     const rdata = parseRdata(type, tokens, scope.origin)
     const ttl = explicitTtl ?? this.#inheritedTtl(type, rdata, position)
     scope.lastTtl = ttl
@@ -251,9 +253,13 @@ function checkClass(text: string): void {
   throw zoneSyntaxError(`class ${upper} is not supported; use IN`)
 }
 
-function takeType(tokens: TokenReader): number {
+function takeType(tokens: TokenReader, { allowsAlias }: ZoneParseContext): number {
   const { text } = tokens.take('record type')
   const type = typeNumber(text)
+  if (type === undefined && text.toUpperCase() === 'ALIAS') {
+    if (allowsAlias === true) return PSEUDO_TYPE.ALIAS
+    throw zoneSyntaxError('an ALIAS works only as a stored record: see cairn help record import')
+  }
   if (type === undefined) throw zoneSyntaxError(`unknown record type "${shorten(text)}"`)
   if (isMetaType(type) || type === TYPE.ANY)
     throw zoneSyntaxError(`type ${text.toUpperCase()} is valid only in queries`)

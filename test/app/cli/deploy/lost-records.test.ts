@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import {
+  describeLostAliases,
   describeLostKeys,
   describeLostRecords,
 } from '../../../../src/app/cli/deploy/lost-records.ts'
@@ -28,4 +29,15 @@ test.each([
   const machine = { listZoneKeys: () => Promise.resolve(keys) }
   const job = { action: 'back', facts: { installed: '0.10.0', before }, machine }
   expect(await describeLostKeys([job as unknown as DeployJob])).toMatch(warning)
+})
+
+test.each([
+  ['0.9.0', ['shop.example.'], /ALIAS records of shop.example/],
+  ['0.9.0', [], /^$/],
+  ['0.9.0', undefined, /that may exist/],
+  ['0.10.0', undefined, /^$/],
+])('a rollback to %s with the aliases %j warns %s', async (before, names, warning) => {
+  const machine = { listAliases: () => Promise.resolve(names) }
+  const job = { action: 'back', facts: { installed: '0.10.0', before }, machine }
+  expect(await describeLostAliases([job as unknown as DeployJob])).toMatch(warning)
 })

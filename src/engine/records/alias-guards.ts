@@ -1,0 +1,54 @@
+/** What an ALIAS needs beyond the rules for records: members and secondaries that can serve it. */
+import { PSEUDO_TYPE } from '../../core/dns/protocol.ts'
+import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
+import type { RecordDraft, SetChange } from '../../core/dns/stored/draft.ts'
+import { listSuffixes } from '../../core/dns/stored/names.ts'
+import { findAliasTarget } from '../../core/dns/stored/storage-format.ts'
+import { isAddressType } from '../../core/dns/stored/values.ts'
+import { LEVELS } from '../../core/registry/features.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
+import type { EnginePorts } from '../ports.ts'
+
+export interface AliasGuardDeps extends Pick<EnginePorts, 'listSecondaries' | 'hasTransfers'> {
+  readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
+}
+
+/** Throws if a member or a listed secondary could not answer for the name. */
+export function checkNewAlias(deps: AliasGuardDeps, draft: RecordDraft, name: string): void {
+  deps.featureGate?.checkOperation('add an ALIAS record', LEVELS.V0_10)
+  const zone = findZoneWithoutAddress(draft, name)
+  if (zone === undefined) return
+  if (deps.listSecondaries?.().some((at) => at.zone === zone && at.state !== 'absent') !== true)
+    return
+  const detail = { reason: 'alias_needs_address', values: [name, zone] } as const
+  throw new CairnError('conflict', describeMissingAddress(name, zone), detail)
+}
+
+/** Warns of addresses that an ALIAS hides, and of an ALIAS that leaves secondaries without any. */
+export function warnOfAlias(
+  deps: AliasGuardDeps,
+  draft: RecordDraft,
+  { name, type, after }: SetChange,
+): ChangeWarning | undefined {
+  const target = findAliasTarget(draft.setsOf(name))
+  if (target === undefined || !(isAddressType(type) || type === PSEUDO_TYPE.ALIAS)) return undefined
+  if (isAddressType(type) && after !== undefined) {
+    const message = `${name} follows ${target} by its ALIAS, so only secondaries serve its addresses`
+    return { code: 'beside_alias', name, others: [target], message }
+  }
+  const zone = findZoneWithoutAddress(draft, name)
+  if (zone === undefined || deps.hasTransfers?.() !== true) return undefined
+  const message = describeMissingAddress(name, zone)
+  return { code: 'alias_not_transferred', name, others: [zone], message }
+}
+
+/** Returns the name's stored zone, unless the name has a static address. */
+function findZoneWithoutAddress(draft: RecordDraft, name: string): string | undefined {
+  if (draft.setsOf(name).some(({ type }) => isAddressType(type))) return undefined
+  return listSuffixes(name).find((apex) => draft.zoneAt(apex) !== undefined)
+}
+
+function describeMissingAddress(name: string, zone: string): string {
+  return `secondaries of ${zone} get no ALIAS, so they need a static address: add one to ${name}`
+}

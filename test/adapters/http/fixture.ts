@@ -251,6 +251,7 @@ export class HttpFixture implements AsyncDisposable {
       load: this.member.load,
       checkTests: this.member.checkTests,
       hostQueries: this.member.hostQueries,
+      localNames: this.member.localNames,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,
       dnsBarrier: this.member.dnsBarrier,

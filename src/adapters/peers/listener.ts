@@ -66,8 +66,9 @@ export class PeerListener {
       ALPNProtocols: [PEER_PROTOCOL, REQUEST_PROTOCOL],
     })
     this.#tls.on('secureConnection', (socket) => this.#onSecureConnection(socket))
-    this.#tls.on('tlsClientError', (_error, socket) => {
-      deps.onRejected('certificate', socket.remoteAddress ?? '')
+    this.#tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+      const cause = error.code === 'ERR_TLS_HANDSHAKE_TIMEOUT' ? 'timeout' : 'certificate'
+      deps.onRejected(cause, socket.remoteAddress ?? '')
       socket.destroy()
     })
   }

@@ -46,7 +46,7 @@ export class PeerNetwork implements Peers, PeerFeatures, PeerHangs, Disposable {
   readonly #options: PeerNetworkOptions
   readonly #peers = new Map<MemberName, ClusterPeer>()
   readonly #listener: PeerListener
-  readonly #rejections = { crowd: 0, certificate: 0, name: 0 }
+  readonly #rejections = { crowd: 0, certificate: 0, name: 0, timeout: 0 }
   #identity: PeerIdentity
   #info: PeerInfo
   #isRejectionLogged = false

@@ -2,9 +2,9 @@ import type { MemberName } from './ids.ts'
 
 /**
  * Why a peer connection was rejected: too many unauthenticated connections (`crowd`), an untrusted
- * certificate, or a name that belongs to no other member.
+ * certificate, a name that belongs to no other member, or a handshake that did not finish in time.
  */
-export type PeerRejectionReason = 'crowd' | 'certificate' | 'name'
+export type PeerRejectionReason = 'crowd' | 'certificate' | 'name' | 'timeout'
 
 /** Statistics on the traffic between this member and its peers, for metrics. */
 export interface PeerStats {

@@ -175,6 +175,13 @@ describe.skipIf(!hasOpenssl)('non-members are rejected without affecting members
     await expectDelivery(all)
   })
 
+  test('a handshake that times out is no fault of a certificate', async () => {
+    await using all = await RealPeers.start(['a'], ['b'])
+    const socket = connectTcp({ port: all.ports[0] ?? 0, host: '127.0.0.1' })
+    await new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume())
+    expect(all.members[0]?.read().refused).toMatchObject({ timeout: 1, certificate: 0 })
+  })
+
   test('a connection flood causes few handshakes and does not lock out a member', async () => {
     await using all = await RealPeers.start(['a'], ['b'])
     const [port = 0] = all.ports

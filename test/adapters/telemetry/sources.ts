@@ -137,7 +137,7 @@ export async function someSources(changes: Partial<MetricSources> = {}): Promise
           },
         },
       ],
-      refused: { crowd: 1, certificate: 2, name: 3 },
+      refused: { crowd: 1, certificate: 2, name: 3, timeout: 4 },
       certificateExpiry: 1_800_000_000,
     }),
     certificates: () => ({ 'http.tls_cert': 1_800_000_000 }),

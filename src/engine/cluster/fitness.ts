@@ -1,4 +1,6 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
+import type { Sighting } from '../../core/cluster/members.ts'
+import { DEAD_MS, REPORT_INTERVAL_MS } from '../../core/cluster/timing.ts'
 import type { FitnessReport } from '../../core/distro/messages.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
@@ -13,11 +15,13 @@ export interface FitnessDeps {
 }
 
 /**
- * Hands over the services of a member that keeps stalling, or that misses the store's changes.
- * Every status report says whether its sender is fit, so a later report revokes the notice.
+ * Hands over the services of a member that keeps stalling, misses the store's changes, or hears no
+ * peer. Every status report shows whether its sender is fit, so a later report revokes the notice.
  */
 export class Fitness {
   readonly #deps: FitnessDeps
+  /** The number of reports in a row in which each peer has heard nobody. */
+  readonly #deafReports = new Map<MemberName, number>()
   #isSyncing = false
 
   constructor(deps: FitnessDeps) {
@@ -33,9 +37,13 @@ export class Fitness {
   }
 
   /** Takes a peer's latest report. */
-  onReport(peer: MemberName, report: FitnessReport): void {
+  onReport(peer: MemberName, report: FitnessReport, heard: readonly Sighting[]): void {
     const { membership, durable } = this.#deps
-    membership.setUnfit(peer, report.isUnfit)
+    // Such a peer lists no check results. The first reports after a start or a cut look the same.
+    const isDeaf = heard.every(({ silentMs }) => silentMs >= DEAD_MS)
+    const count = isDeaf ? (this.#deafReports.get(peer) ?? 0) + 1 : 0
+    this.#deafReports.set(peer, count)
+    membership.setUnfit(peer, report.isUnfit || count * REPORT_INTERVAL_MS > DEAD_MS)
     if (report.revision > durable.appliedRevision && !this.#isSyncing)
       void this.#catchUp(report.revision)
   }

@@ -487,7 +487,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (last !== undefined && last.start !== start) hearings.recordRestart(origin)
     hearings.recordReport(origin, report)
     hearings.endSplit(last?.start === start ? sequence - last.sequence - 1 : Infinity)
-    if (report.fitness !== undefined) this.#fitness.onReport(origin, report.fitness)
+    if (report.fitness !== undefined) this.#fitness.onReport(origin, report.fitness, report.members)
   }
 
   /**

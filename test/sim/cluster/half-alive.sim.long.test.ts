@@ -31,6 +31,8 @@ const REGRESSION_SEEDS = [
   51_090,
   // A member hears its peers but reaches none, and so cannot ask for the end of a connection.
   51_150,
+  // A service moves to a member that is heard, but hears nobody.
+  52_431,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

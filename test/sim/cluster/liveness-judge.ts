@@ -344,11 +344,6 @@ export class LivenessJudge {
         !isServed,
         () => `${text}, and ${host.name} serves it unchecked`,
       )
-    // An owner that is heard, but hears neither peers nor store, cannot learn that it is behind.
-    // Over TCP, it would not be heard either.
-    const deafUntil = this.#hosts.map((one) =>
-      Math.min(this.#behindAt.get(one) ?? 0, this.#minorityAt.get(one) ?? 0),
-    )
     const behindAt = this.#behindAt.get(host) ?? 0
     const countsFrom = Math.max(since, behindAt, ...this.#downAt.values())
     const isCurrent = this.#hosts.some((one) => (this.#behindAt.get(one) ?? 0) < since)
@@ -356,7 +351,6 @@ export class LivenessJudge {
     this.#judge('passed', isServed, () => `${text}, but is still pending on ${host.name}`, {
       cut: this.#isCutOff(host),
       'all-behind': !isCurrent,
-      'deaf-owner': this.#now - Math.max(...deafUntil) < BOUND.check,
     })
   }
 

@@ -69,8 +69,7 @@ async function findOtherNames(
   const { hosts } = list
   const others = hosts.map(({ ip }) => ip).filter((other) => other !== host)
   if (others.length === 0) return []
-  const addresses = await resolveAll([host, ...others], url)
-  const unknown = [...addresses].flatMap(([name, found]) => (found.length === 0 ? [name] : []))
+  const { addresses, unknown } = await resolveAll([host, ...others], url)
   if (unknown.length > 0) {
     const more = unknown.length > NAMES_MAX ? ` and ${unknown.length - NAMES_MAX} more` : ''
     const names = sanitizeForTerminal(unknown.slice(0, NAMES_MAX).join(', ')) + more
@@ -88,7 +87,7 @@ async function findOtherNames(
 async function resolveAll(
   hosts: readonly string[],
   url: string,
-): Promise<ReadonlyMap<string, readonly string[]>> {
+): Promise<{ addresses: ReadonlyMap<string, readonly string[]>; unknown: readonly string[] }> {
   const resolver = new HostResolver({ now: () => millis(performance.now()) })
   const addresses = new Map<string, readonly string[]>(hosts.map((host) => [host, []]))
   await forEachConcurrent(hosts, LOOKUPS_MAX, async (host) => {
@@ -96,10 +95,17 @@ async function resolveAll(
     const own = isOwnName(host, found) ? readOwnAddresses() : []
     addresses.set(host, [...found, ...own].map(canonicalHost))
   })
+  const unknown: string[] = []
   for (const [name, found] of addresses) {
-    if (found.length === 0 && name.includes('.')) addresses.set(name, await askServer(name, url))
+    if (found.length > 0) continue
+    const types = name.includes('.') ? ['A', 'AAAA'] : []
+    const answers = await Promise.all(types.map((type) => askServer(name, type, url)))
+    const known = answers.flatMap((answer) => answer ?? [])
+    addresses.set(name, known)
+    // The address family whose lookup has failed may have the shared address.
+    if (known.length === 0 || answers.includes(undefined)) unknown.push(name)
   }
-  return addresses
+  return { addresses, unknown }
 }
 
 /** Returns true if `name` is this host's, and resolves only to loopback, as Debian sets it up. */
@@ -114,14 +120,16 @@ function readOwnAddresses(): readonly string[] {
   return infos.filter(({ internal }) => !internal).map(({ address }) => address)
 }
 
-async function askServer(name: string, url: string): Promise<readonly string[]> {
-  const explanations = await Promise.all(
-    ['A', 'AAAA'].map((type) =>
-      requestExplanation(url, { name, type, tcp: 'true', limit: '1' }).catch(() => undefined),
-    ),
-  )
-  return explanations
-    .flatMap((explanation) => explanation?.answer ?? [])
+/** Returns undefined if the lookup fails. */
+async function askServer(
+  name: string,
+  type: string,
+  url: string,
+): Promise<readonly string[] | undefined> {
+  const question = { name, type, tcp: 'true', limit: '1' }
+  const explanation = await requestExplanation(url, question).catch(() => undefined)
+  if (explanation === undefined || explanation.rcode === 'SERVFAIL') return undefined
+  return explanation.answer
     .map(({ data }) => canonicalHost(data))
     .filter((data) => isIP(data) !== 0)
 }

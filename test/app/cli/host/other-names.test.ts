@@ -73,6 +73,17 @@ test('the server resolves a name that the host of the command cannot', async () 
   expect(output).toContain('cannot resolve web09;')
 })
 
+test('a drain reports a name of which only one address family resolves', async () => {
+  await using http = new HttpFixture()
+  const drain = await serve(http, { web: '10.0.0.1', api: '10-0-0-1.nacos' })
+  http.server.server.prependListener('request', ({ url, socket }) => {
+    if (url?.includes('type=AAAA')) socket.destroy()
+  })
+  const output = await drain('10.0.0.1')
+  expect(output).toContain('cannot resolve 10-0-0-1.nacos;')
+  expect(output).toContain('run: cairn host drain 10-0-0-1.nacos')
+})
+
 test("a drain finds the host's own name, which resolves to loopback there", async () => {
   await using http = new HttpFixture()
   const drain = await serve(http, { web: '10.0.0.2 10.0.0.3', api: 'web03.lan blocked.example' })

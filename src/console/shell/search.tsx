@@ -1,4 +1,5 @@
 import { useEffect, useId, useState } from 'preact/hooks'
+import { me } from '../api/me.ts'
 import { Icon } from '../components/icon.tsx'
 import { fallbackSearchLink, useSearchHits, type SearchHit } from './search-results.ts'
 import { isPhone } from '../foundation/is-mobile.ts'
@@ -51,8 +52,8 @@ export function SearchBox() {
         aria-activedescendant={isShown ? `${id}${index}` : undefined}
         autocomplete="off"
         spellcheck={false}
-        aria-label={texts.search}
-        placeholder={isPhone.value ? texts.searchShort : texts.search}
+        aria-label={texts.search(me.value?.zone ?? 'nacos')}
+        placeholder={isPhone.value ? texts.searchShort : texts.search(me.value?.zone ?? 'nacos')}
         value={text}
         onInput={({ currentTarget }) => {
           setText(currentTarget.value)
@@ -85,7 +86,12 @@ function reveal(option: HTMLElement | null): void {
 
 function List({ id, hits, activeIndex, onChoose }: ListProps) {
   return (
-    <ul id={id} class="find-out" role="listbox" aria-label={shellTexts().search}>
+    <ul
+      id={id}
+      class="find-out"
+      role="listbox"
+      aria-label={shellTexts().search(me.value?.zone ?? 'nacos')}
+    >
       {hits.map(({ href, icon, name, what }, i) => (
         <li
           key={href + icon}

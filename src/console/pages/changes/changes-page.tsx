@@ -23,7 +23,8 @@ export function ChangesPage() {
   const texts = changesTexts()
   const at = selectedTime()
   const note = at === '' ? texts.all : texts.upToThen
-  const isRecords = currentRoute.value.query.get('what') === 'record'
+  const what = currentRoute.value.query.get('what') ?? ''
+  const isRecords = what === 'record'
   return (
     <>
       <PageHeader
@@ -32,6 +33,7 @@ export function ChangesPage() {
       />
       <section class="panel">
         <Filters />
+        {what === '' && me.value?.mayReadRecords === true && <RecordChanges at={at} isBrief />}
         {isRecords ? <RecordChanges at={at} /> : <LoadedChanges key={at} at={at} />}
       </section>
     </>

@@ -1,23 +1,27 @@
 import type { RecordHistoryResponse } from '../../../api/records.ts'
 import { useQuery } from '../../api/use-query.ts'
+import { Button } from '../../components/button.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
-import { currentRoute } from '../../foundation/router.ts'
+import { currentRoute, updateRouteQuery } from '../../foundation/router.ts'
 import { changesTexts } from './texts.ts'
 
 /** No event announces a change of records. */
 const POLL_MS = 5_000
 const LIMIT = 500
+/** Dynamic updates would push all other changes off the page. */
+const BRIEF_ROWS = 5
 
 /** Lists the changes of DNS records, which belong to no namespace and can be very frequent. */
-export function RecordChanges({ at }: { at: string }) {
+export function RecordChanges({ at, isBrief = false }: { at: string; isBrief?: boolean }) {
   const params = { limit: LIMIT, at: at || undefined }
   const query = useQuery('GET /records/history', params, POLL_MS)
+  if (isBrief) return query.value ? <ChangeTable {...query.value} isBrief /> : null
   return <QueryResult query={query}>{(history) => <ChangeTable {...history} />}</QueryResult>
 }
 
-function ChangeTable({ changes, restoredAt }: RecordHistoryResponse) {
+function ChangeTable({ changes, restoredAt, isBrief }: RecordHistoryResponse & { isBrief?: true }) {
   const texts = changesTexts()
   const { query } = currentRoute.value
   const author = (query.get('who') ?? '').toLowerCase()
@@ -25,6 +29,7 @@ function ChangeTable({ changes, restoredAt }: RecordHistoryResponse) {
   const rows = changes.filter(
     ({ name, by }) => name.includes(search) && (by ?? '').toLowerCase().includes(author),
   )
+  if (isBrief && rows.length === 0) return null
   const heads = [texts.time, texts.change, texts.before, texts.after, texts.changedBy]
   return (
     <>
@@ -37,7 +42,7 @@ function ChangeTable({ changes, restoredAt }: RecordHistoryResponse) {
         <p class="empty-page">{changes.length === 0 ? texts.empty : texts.noMatches}</p>
       ) : (
         <DataTable caption={texts.subjects.record} heads={heads}>
-          {rows.map(({ at, name, type, from, to, by }) => (
+          {rows.slice(0, isBrief && BRIEF_ROWS).map(({ at, name, type, from, to, by }) => (
             <tr key={`${at} ${name} ${type} ${to}`}>
               <td class="quiet nowrap">
                 <Time at={at} seconds withClock />
@@ -50,7 +55,16 @@ function ChangeTable({ changes, restoredAt }: RecordHistoryResponse) {
           ))}
         </DataTable>
       )}
-      {changes.length >= LIMIT && <p class="foot">{texts.onlyLast(changes.length)}</p>}
+      {isBrief && (
+        <p class="foot">
+          <Button
+            variant="small"
+            text={texts.moreRecords}
+            onClick={() => updateRouteQuery({ what: 'record' })}
+          />
+        </p>
+      )}
+      {!isBrief && changes.length >= LIMIT && <p class="foot">{texts.onlyLast(changes.length)}</p>}
     </>
   )
 }

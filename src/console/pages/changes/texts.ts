@@ -29,6 +29,7 @@ export const changesTexts = defineTexts(
     emptyBefore: 'No changes recorded before this time.',
     noMatches: 'No matching changes.',
     onlyLast: (count: number) => `Only the last ${number(count)} changes were searched.`,
+    moreRecords: 'Show the whole history of records',
     loadOlder: 'Load older changes',
   },
   {
@@ -58,6 +59,7 @@ export const changesTexts = defineTexts(
     emptyBefore: '没有此时间之前的记录。',
     noMatches: '没有匹配的变更。',
     onlyLast: (count) => `仅查询了最近 ${number(count)} 项变更。`,
+    moreRecords: '查看记录的完整历史',
     loadOlder: '加载更早的变更',
   },
 )

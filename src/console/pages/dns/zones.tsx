@@ -12,11 +12,13 @@ const POLL_MS = 5_000
 
 /**
  * Lists the zones that this server is authoritative for: the zone generated from registered
- * services, and each zone loaded from a file, with its errors.
+ * services, the stored zones, and each zone loaded from a file, with its errors.
  */
 export function ZonesPanel() {
   const texts = zoneTexts()
   const query = useQuery('GET /dns/zones', {}, POLL_MS)
+  const { value: all } = useQuery(me.value?.mayReadRecords ? 'GET /zones' : undefined, {}, 'once')
+  const stored = all?.zones.filter(({ source, state }) => source === 'stored' && state === 'served')
   const { zone = '', namespaces = [] } = me.value ?? {}
   const services = namespaces.reduce((sum, entry) => sum + entry.services, 0)
   return (
@@ -31,6 +33,9 @@ export function ZonesPanel() {
                 <ZoneStatus errors={0} records={services} />
               </td>
             </tr>
+            {stored?.map((entry) => (
+              <Row key={entry.zone} {...entry} errors={0} mistakes={[]} />
+            ))}
             {zones.map((entry) => (
               <Row key={entry.zone} {...entry} />
             ))}

@@ -117,7 +117,9 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           class="name"
           href={linkTo(['dns'], { name, type: /^(?:ALIAS|UNREADABLE)$/.test(type) ? 'A' : type })}
         >
-          {displayName(name)}
+          {displayName(name)
+            .split(/(?<=\.)/)
+            .flatMap((label, i) => [label, <wbr key={i} />])}
         </a>
       </td>
       <td>{type}</td>

@@ -18,6 +18,7 @@ import { sortableHeading } from '../../components/table.tsx'
 import { describeReasons } from '../../components/status-texts.ts'
 import { number } from '../../i18n.ts'
 import { ServiceSelectionBar } from './selection-bar.tsx'
+import { OutagesElsewhere } from './outages-elsewhere.tsx'
 import { CreateService } from './create-service.tsx'
 import { ServiceFilters } from './filters.tsx'
 import {
@@ -60,6 +61,7 @@ export function ServicesPage() {
           {mayWriteServices.value && <CreateService />}
         </div>
       </PageHeader>
+      <OutagesElsewhere />
       <section class="panel">
         <ServiceFilters services={result.value?.services ?? []} />
         <QueryResult query={result}>{(list) => <List {...list} />}</QueryResult>

@@ -66,6 +66,7 @@ export const bulkTexts = defineTexts(
 export const servicesTexts = defineTexts(
   {
     title: 'Services',
+    downElsewhere: 'Services are down in other namespaces:',
     summary: (
       services: number,
       instances: number,
@@ -106,6 +107,7 @@ export const servicesTexts = defineTexts(
   },
   {
     title: '服务管理',
+    downElsewhere: '其他命名空间中有服务故障：',
     summary: (services, instances, { down, degraded }) =>
       `${number(services)} 个服务，${number(instances)} 个实例` +
       (down + degraded > 0 ? `；${number(down)} 个服务故障，${number(degraded)} 个降级` : ''),

@@ -24,6 +24,8 @@ import type { ServiceRef, Snapshot } from '../core/registry/state.ts'
 import type { WebhookTransport } from '../core/notify/webhook.ts'
 import type { Metadata } from '../core/registry/instance.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
+import type { MemberObservation } from '../core/dns/usage/name-use.ts'
+import type { UsageTable } from '../core/dns/usage/usage-table.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
 export interface EngineClock {
@@ -433,6 +435,8 @@ export interface EnginePorts {
   /** Returns true if a second copy of the stored records is kept for transfers. */
   readonly hasTransfers?: (() => boolean) | undefined
   readonly listSecondaries?: (() => readonly SecondarySerial[]) | undefined
+  /** Absent if the engine serves no DNS. */
+  readonly usage?: UsageSource | undefined
   readonly telemetry: Telemetry
   readonly store: DurableStore
   readonly copy: EphemeralStore
@@ -451,6 +455,14 @@ export interface EnginePorts {
   readonly features?: PeerFeatures
   /** Absent for a standalone server. */
   readonly hangs?: PeerHangs
+}
+
+/** The lookups that this member's DNS threads have recorded. */
+export interface UsageSource {
+  readonly table: UsageTable
+  observe(): MemberObservation
+  /** Erases the addresses, also on the disk. Never rejects. */
+  forgetClients(): Promise<void>
 }
 
 /** The queues in which requests wait before the engine sees them. */

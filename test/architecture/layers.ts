@@ -125,7 +125,9 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/dns/update/': dns('rdata', 'message', 'transfer', 'stored'),
   'src/core/dns/query-log/': dns('message'),
   'src/core/dns/top-names/': dns(),
+  'src/core/dns/usage/': dns('table', 'message'),
   'src/core/dns/answer/': dns(
+    'usage',
     'rdata',
     'table',
     'message',

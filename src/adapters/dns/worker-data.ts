@@ -11,6 +11,7 @@ import type {
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
 import type { FromUpdateGate, ToUpdateGate } from './update-relay.ts'
+import type { UsageMemory } from '../../core/dns/usage/usage-table.ts'
 
 /** Startup data of a DNS worker. Must be structured-cloneable. */
 export interface DnsWorkerData {
@@ -31,6 +32,8 @@ export interface DnsWorkerData {
   readonly descriptors: SharedArrayBuffer
   /** Buffer of `EMPTY_ANSWERS_BYTES`, which all workers share. */
   readonly emptyAnswers?: SharedArrayBuffer
+  /** The table of lookups, which all workers share. */
+  readonly usage?: UsageMemory
   readonly seed: number
   readonly responder: Omit<ResponderSettings, 'nameAliases' | 'transfer' | 'rrl'>
   /** TSIG keys and the access rules for zone transfers. */

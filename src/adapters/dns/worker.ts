@@ -55,6 +55,7 @@ import type {
   ToWorker,
   DnsWorkerData,
 } from './worker-data.ts'
+import { UsageTable } from '../../core/dns/usage/usage-table.ts'
 
 /** Interval at which the worker reports liveness and the zone serial that it sees. */
 const ALIVE_MS = 250
@@ -114,17 +115,18 @@ class DnsWorker {
     const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
     const updates = (this.updates = openUpdateGate(data, counters))
     const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
-    const settings = { ...data.responder, nameAliases: this.aliases, transfer, ...hooks }
+    const usage = data.usage && new UsageTable(data.usage, data.worker)
+    const settings = { ...data.responder, nameAliases: this.aliases, transfer, usage, ...hooks }
     const rng = (this.#rng = new SeededRng(data.seed))
     this.setQueryLog(data.queryLog)
     const keeper = (this.#keeper = openKeeper(data))
     const { io, openEngine } = prepareEngine(data, keeper)
     const forwarding = (this.#forwarding = openForwarding(data, table, reader, io))
-    const createResponder = (output: Uint8Array): Responder =>
-      new Responder(table, settings, rng, output, forwarding.forwardedNames)
+    const createResponder = (output: Uint8Array, own = settings): Responder =>
+      new Responder(table, own, rng, output, forwarding.forwardedNames)
     this.#createForwardHandler = () => {
       const output = new Uint8Array(TCP_OUTPUT_BYTES)
-      const responder = createResponder(output)
+      const responder = createResponder(output, { ...settings, usage: undefined })
       return new ForwardStatusHandler({ responder, output, reader, forwarding })
     }
     const tcpOutput = new Uint8Array(TCP_OUTPUT_BYTES)
@@ -157,17 +159,24 @@ class DnsWorker {
     this.#dot = secure?.openDot(tcp(2))
     const doh = { ...handlerDeps, settings: data.tcp, output: tcpOutput }
     this.#doh = secure?.openDoh(doh)
+    this.#alive = this.#startReports(table, usage)
+  }
+
+  /** Keeps this thread's clocks and gauges current. */
+  #startReports(table: TableMemory, usage: UsageTable | undefined): NodeJS.Timeout {
+    const counters = this.#counters
     const reportAlive = (): void => {
       this.#cookies.unixSeconds = Math.floor(Date.now() / 1_000)
+      if (usage !== undefined) usage.now = this.#cookies.unixSeconds
       counters.set('alive_ms', performance.timeOrigin + performance.now())
       this.#udp.reportLosses()
-      forwarding.updateGauges()
-      counters.set('updates_waiting', updates.waiting)
+      this.#forwarding.updateGauges()
+      counters.set('updates_waiting', this.updates.waiting)
       counters.set('serial_seen', Atomics.load(table.words, TABLE_HEADER.SERIAL >> 2) >>> 0)
     }
     // Report immediately, so that a server that has just started is ready.
     reportAlive()
-    this.#alive = setInterval(reportAlive, ALIVE_MS)
+    return setInterval(reportAlive, ALIVE_MS)
   }
 
   /**

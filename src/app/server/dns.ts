@@ -38,6 +38,7 @@ import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
 import type { Systemd } from './systemd.ts'
 import { createUpstreamPort } from './dns/upstream-port.ts'
+import { UsageKeeper } from './dns/usage-keeper.ts'
 
 /**
  * How often to check that the other cluster members are reachable. While one is unreachable, this
@@ -52,6 +53,7 @@ export interface DnsSubsystemOptions {
   readonly telemetry: Telemetry
   readonly observeDelay: (seconds: number) => void
   readonly systemd: Systemd | undefined
+  readonly lastRanAt: number | undefined
 }
 
 /**
@@ -65,6 +67,7 @@ export class DnsSubsystem {
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly network: HostNetwork
+  readonly usage: UsageKeeper
   readonly #follower: NetworkFollower
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
@@ -82,7 +85,10 @@ export class DnsSubsystem {
   #complete: keyof typeof COMPLETENESS = 'always'
   #hasLoadedZones = false
 
-  constructor({ settings, build, clock, telemetry, observeDelay, systemd }: DnsSubsystemOptions) {
+  constructor(options: DnsSubsystemOptions) {
+    const { settings, build, clock, telemetry, observeDelay, systemd } = options
+    const path = resolve(settings.server.dataDir, 'name-usage')
+    this.usage = new UsageKeeper({ ...options, path, settings: settings.dns })
     const memory = makeTable(settings)
     this.#aliases = makeNameAliases(settings.dns.groupAliases, settings.dns.namespaceAliases)
     const { aliases } = this.#aliases
@@ -125,7 +131,7 @@ export class DnsSubsystem {
       ports: dnsPorts(settings),
       memory,
       telemetry,
-      shared: { ...shared, emptyAnswers },
+      shared: { ...shared, emptyAnswers, usage: this.usage.memory },
       systemd,
       logSample: settings.log.dnsSample,
       seed: () => randomBytes(4).readInt32LE(0),
@@ -182,6 +188,7 @@ export class DnsSubsystem {
     this.#hasLoadedZones = true
     this.#follower.update()
     await this.workers.start()
+    void this.usage.start()
     this.#follower.start()
     await this.#zones.watch()
     this.#transfers?.start()
@@ -249,7 +256,7 @@ export class DnsSubsystem {
     this.history[Symbol.dispose]()
     await this.#savedZones.settled
     await this.workers.stop(leaveStored)
-    await this.#transfers?.stop()
+    await Promise.all([this.#transfers?.stop(), this.usage.stop()])
   }
 
   get certificateExpiries(): CertificateExpiries | undefined {

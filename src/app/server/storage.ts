@@ -47,6 +47,8 @@ export interface Storage {
   readonly isNew: boolean
   /** The time since the saved instances were last known to be current. Infinite if any are lost. */
   readonly downtimeMs: number
+  /** When a server last ran in this data directory, in Unix ms. */
+  readonly lastRanAt: number | undefined
   /** The wall-clock times of the latest restarts after a crash. */
   readonly crashes: readonly number[]
   /** The database files, without `.db`, whose last write failed for lack of space. */
@@ -123,7 +125,7 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
     const read = (): ReturnType<Storage['read']> => [durable.read(), ['copy', copy.usage()]]
     const { store, shared } = durable
     const downtimeMs = isIntact && clockState ? Math.abs(Date.now() - clockState.time) : Infinity
-    const facts = { isNew, downtimeMs, crashes, fullFiles }
+    const facts = { isNew, downtimeMs, lastRanAt: clockState?.time, crashes, fullFiles }
     return { ...facts, store, shared, copy, history, expiryClock, read, stop }
   } catch (error) {
     for (const result of await Promise.allSettled(opening)) {

@@ -285,6 +285,13 @@ export class ServiceSubscriptions {
     return this.#byService.get(serviceId(ref))?.subscriptions.size ?? 0
   }
 
+  /** Returns the `serviceId` of each service that has a subscriber. */
+  listSubscribed(): readonly string[] {
+    return [...this.#byService].flatMap(([id, { subscriptions }]) =>
+      subscriptions.size > 0 ? id : [],
+    )
+  }
+
   /** Returns up to `limit` connected subscribers that may not know that an instance is hidden. */
   listUnconfirmed(ref: ServiceRef, key: InstanceKey, limit: number): readonly NamingClient[] {
     const watched = this.#byService.get(serviceId(ref))

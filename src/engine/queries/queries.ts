@@ -43,6 +43,7 @@ import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { LocalNames } from './local-names.ts'
+import { NameUsage } from './name-usage.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {
@@ -70,6 +71,7 @@ export interface Queries {
   /** The stored DNS records and zones. */
   readonly records: Records
   readonly localNames: LocalNames
+  readonly nameUsage: NameUsage
 }
 
 interface QuerySources {
@@ -150,6 +152,7 @@ export function createQueries(
   const onChange = createRecordHistory(historyWriter)
   const records = new Records({ ...deps, isClustered, onChange }, recordSettings)
   const localNames = new LocalNames({ ...deps, store: records.store })
+  const nameUsage = new NameUsage({ ...deps, records })
   return {
     nameStatuses,
     recentChanges,
@@ -158,6 +161,7 @@ export function createQueries(
     hookAdmin,
     records,
     localNames,
+    nameUsage,
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),

@@ -42,6 +42,11 @@ export class RecordLock implements Disposable {
     return !isUnlocked && (this.#isExposed || this.#isDue || durable.has(LOCK_KEY))
   }
 
+  /** True if the network can reach this server without authentication. */
+  get isExposed(): boolean {
+    return this.#isExposed
+  }
+
   /** Reports whether the network can reach this server without authentication. */
   async observe(isExposed: boolean): Promise<void> {
     this.#isExposed = isExposed

@@ -252,6 +252,7 @@ export class HttpFixture implements AsyncDisposable {
       checkTests: this.member.checkTests,
       hostQueries: this.member.hostQueries,
       localNames: this.member.localNames,
+      nameUsage: this.member.nameUsage,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,
       dnsBarrier: this.member.dnsBarrier,

@@ -8,6 +8,7 @@ import { describeDnsLocality } from './dns/locality.ts'
 import { describeDnsTls } from './dns/tls.ts'
 import { describeDnsTransfer } from './dns/transfer.ts'
 import { describeDnsTransport } from './dns/transport.ts'
+import { describeDnsCallers } from './dns/callers.ts'
 
 export function describeDns(
   define: DefineSetting,
@@ -20,6 +21,7 @@ export function describeDns(
   })
   return {
     ...describeDnsAnswers(define, name),
+    ...describeDnsCallers(define),
     ...describeDnsTransport(define, host, port, memory),
     ...describeDnsTransfer(define),
     ...describeDnsForward(define, memory),

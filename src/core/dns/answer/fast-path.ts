@@ -23,6 +23,7 @@ import { isCanonicalName, type NameAliases } from './name-variants.ts'
 import type { ResponderSettings } from './responder.ts'
 import { ResponseSummary } from './response-summary.ts'
 import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
+import { LookupRecorder } from '../usage/lookup-recorder.ts'
 
 /**
  * Header flags. RD is copied from the query, and RA is set if the client may recurse. AA applies to
@@ -74,6 +75,7 @@ export interface FastPathDeps {
     | 'nameAliases'
     | 'audiences'
     | 'emptyAnswers'
+    | 'usage'
     | 'forwardedDomains'
   >
   readonly rng: Rng
@@ -113,6 +115,7 @@ export class FastPath {
   readonly #forwardedDomains: ResponderSettings['forwardedDomains']
   readonly #views: ViewMatcher | undefined
   readonly #emptyAnswers: EmptyAnswers | undefined
+  readonly #lookups: LookupRecorder | undefined
   /** True if the last query was for a name that is neither local nor cached. */
   #isMiss = false
 
@@ -135,6 +138,7 @@ export class FastPath {
     this.#cache = cache
     this.#forwardedDomains = settings.forwardedDomains
     this.#emptyAnswers = settings.emptyAnswers
+    this.#lookups = settings.usage && new LookupRecorder(settings.usage, table, client)
     const { audiences: views = [] } = settings
     // Queries with an ECS option take the full path.
     this.#views =
@@ -188,6 +192,7 @@ export class FastPath {
     const table = this.#table
     const flags = table.getInt32(block + BLOCK.FLAGS, true)
     if ((flags & FULL_PATH_NAME) !== 0 || !this.#isComplete(flags)) return 0
+    this.#lookups?.record(block, query.type)
     const isNode = table.getInt32(block + BLOCK.KIND, true) === BLOCK_KIND.NODE
     if (!isNode) return this.#services.write(packet, base, query, block)
     if ((flags & BLOCK_FLAG.LOOSE) !== 0 && isZoneCutType(query.type)) return 0

@@ -11,6 +11,8 @@ import type { NodeAnswer } from './node-answer.ts'
 import type { DnsQuery } from '../message/query.ts'
 import type { ServiceAnswer } from './service-answer.ts'
 import { isSameNameAt, readLowerName } from './wire-name.ts'
+import { startsWithWhy } from '../selection/selectors.ts'
+import type { LookupRecorder } from '../usage/lookup-recorder.ts'
 
 /** Maximum number of CNAMEs followed in one response. A longer chain is cut off. */
 export const HOPS_MAX = 16
@@ -40,6 +42,7 @@ export interface ResolverDeps {
   /** True to end a chain at the CNAME of a service instead of resolving its target. */
   readonly stopsAtServices: boolean
   readonly monotonicNow: (() => number) | undefined
+  readonly lookups: LookupRecorder | undefined
 }
 
 /**
@@ -69,6 +72,9 @@ export class Resolver {
   readonly #localZones: LocalZones
   readonly #stopsAtServices: boolean
   readonly #monotonicNow: (() => number) | undefined
+  readonly #lookups: LookupRecorder | undefined
+  /** The type of the current query. Undefined for `_why`, which is no use of a name. */
+  #usedType: number | undefined
   /** Message offsets of the names in the CNAME chain. */
   readonly #owners = new Int32Array(HOPS_MAX + 2)
   readonly #labelAt = new Uint8Array(129)
@@ -101,6 +107,7 @@ export class Resolver {
     this.#localZones = deps.localZones
     this.#stopsAtServices = deps.stopsAtServices
     this.#monotonicNow = deps.monotonicNow
+    this.#lookups = deps.lookups
   }
 
   /** Writes the answer records to the message, and sets `rcode`, `isAuthoritative` and `ede`. */
@@ -118,6 +125,7 @@ export class Resolver {
     this.#targetSet.count = 0
     this.#targetSet.isGlue = false
     const { key, keyView, labelAt } = query
+    this.#usedType = startsWithWhy(key) ? undefined : query.type
     this.#lookup.run(key, keyView, query.nameLength, labelAt, query.labelCount)
     this.qnameResult = this.#lookup.result
     const isOfParent = query.type === TYPE.DS || (isZoneCutType(query.type) && this.#lookup.isLoose)
@@ -172,7 +180,10 @@ export class Resolver {
     for (let hop = 0; ; hop++) {
       this.#owners[hop] = owner
       if (query.type === TYPE.DS) this.#lookup.toParentSide(query.key, length)
+      // A delegation is in use even if a rule forwards its names.
+      if (this.#lookup.result === LOOKUP_RESULT.DELEGATED) this.#recordUse()
       this.#applyForwardingRule(query, length)
+      this.#recordUse()
       const isForwarded =
         this.#forwarded?.isEnabled === true && this.#lookup.result === LOOKUP_RESULT.NOT_LOCAL
       hasForwarded ||= isForwarded
@@ -188,6 +199,17 @@ export class Resolver {
       owner = target
       length = this.#lookUpTarget(query, target)
     }
+  }
+
+  /** Records a lookup of the name, wildcard, delegation or DNAME that has just been found. */
+  #recordUse(): void {
+    const { result, block } = this.#lookup
+    const isFound =
+      result === LOOKUP_RESULT.NAME ||
+      result === LOOKUP_RESULT.WILDCARD ||
+      result === LOOKUP_RESULT.DELEGATED ||
+      result === LOOKUP_RESULT.DNAME
+    if (isFound && this.#usedType !== undefined) this.#lookups?.record(block, this.#usedType)
   }
 
   /** Applies a rule for a domain inside a local zone. Only recursive queries are affected. */

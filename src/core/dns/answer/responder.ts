@@ -30,6 +30,8 @@ import { Resolver } from './resolver.ts'
 import type { NameAliases } from './name-variants.ts'
 import { withoutUpstreamError } from '../forward/upstream-error.ts'
 import { TRY_AGAIN } from '../update/outcome.ts'
+import { LookupRecorder } from '../usage/lookup-recorder.ts'
+import type { UsageTable } from '../usage/usage-table.ts'
 
 export interface ResponderSettings extends SelectionSettings {
   /** Maximum size of a UDP response in bytes (512 … 4096), also advertised in EDNS. */
@@ -66,6 +68,8 @@ export interface ResponderSettings extends SelectionSettings {
   readonly monotonicNow?: () => number
   /** Receives the service names that are queried in vain. Absent unless real clients are served. */
   readonly emptyAnswers?: EmptyAnswers | undefined
+  /** Receives the lookups of local names. Absent unless real clients are served. */
+  readonly usage?: UsageTable | undefined
 }
 
 /**
@@ -195,6 +199,7 @@ export class Responder {
       localZones: new LocalZones(memory),
       stopsAtServices,
       monotonicNow: settings.monotonicNow,
+      lookups: settings.usage && new LookupRecorder(settings.usage, table, client),
     })
   }
 

@@ -1,5 +1,7 @@
 import type { Arena, BlockGrowth } from '../table/arena.ts'
 import type { TableMemory } from '../table/memory.ts'
+import { BLOCK } from '../table/layout.ts'
+import { highWordOf, lowWordOf, type NameId } from '../table/name-id.ts'
 
 const UTF8 = new TextEncoder()
 /** Maximum length of a character-string, whose length prefix is one octet. */
@@ -46,6 +48,12 @@ export class BlockBuilder {
   /** Sets the bits of `flag` in the 32-bit integer at offset `at`. */
   addFlag(at: number, flag: number): void {
     this.setInt32(at, this.#view.getInt32(at, true) | flag)
+  }
+
+  /** Makes DNS threads record the lookups of this block. */
+  setNameId(id: NameId): void {
+    this.setInt32(BLOCK.NAME_ID, lowWordOf(id))
+    this.setInt32(BLOCK.NAME_ID + 4, highWordOf(id))
   }
 
   setFloat64(at: number, value: number): void {

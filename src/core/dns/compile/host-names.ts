@@ -91,6 +91,12 @@ export class HostNames {
     this.#publishAll(touched)
   }
 
+  /** Returns the services of the first instances at an address, once for each instance. */
+  listServicesAt(ip: string): readonly ServiceRef[] {
+    const references = this.#hosts.get(addressIdOf(ip) ?? '')?.references ?? []
+    return firstHostReferences(references, TXT_RECORDS_MAX).map(({ ref }) => ref)
+  }
+
   /**
    * Updates the list of instances at an IP address after one was added, removed or replaced.
    * Returns the address's `Host` if its records may have changed. Returns undefined if the instance

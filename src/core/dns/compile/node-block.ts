@@ -10,6 +10,7 @@ import {
   SIGNATURES,
 } from '../table/layout.ts'
 import type { BlockBuilder } from './block-builder.ts'
+import { recordNameId } from '../table/name-id.ts'
 
 /** An RRset to compile: all records of one owner and type, with a single TTL (RFC 2181 §5.2). */
 export interface NodeRrset {
@@ -29,6 +30,8 @@ export interface NodeContent {
   readonly zone: number
   readonly flags: number
   readonly sets: readonly NodeRrset[]
+  /** The lower-case name for which lookups of the node count, if any. */
+  readonly observedName?: Uint8Array
 }
 
 /**
@@ -47,6 +50,7 @@ export function buildNode(builder: BlockBuilder, node: NodeContent): void {
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.NODE)
   builder.setInt32(BLOCK.FLAGS, node.flags)
   builder.setInt32(BLOCK.ZONE, node.zone)
+  if (node.observedName && sets.length > 0) builder.setNameId(recordNameId(node.observedName))
   builder.setInt32(NODE.NAME_LENGTH, node.owner.length)
   builder.setInt32(NODE.RRSET_COUNT, sets.length)
   for (const [i, set] of sets.entries()) buildSet(builder, NODE.RRSETS + i * RRSET.SIZE, set)

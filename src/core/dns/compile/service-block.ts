@@ -45,6 +45,7 @@ import { buildRoutingNotes } from './routing-notes.ts'
 import { buildServiceTxt } from './service-txt.ts'
 import { buildSrvs } from './srv-table.ts'
 import { serviceRoutingOf } from '../../routing/imported-routes.ts'
+import { serviceNameId } from '../table/name-id.ts'
 
 /** Length of `_c-`, the prefix of the label that restricts a query to one cluster. */
 const CLUSTER_PREFIX_LENGTH = 3
@@ -92,6 +93,7 @@ export function buildServiceBlock(
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.SERVICE)
   builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC | roleFlags(service, route))
   builder.setInt32(BLOCK.ZONE, options.zone)
+  builder.setNameId(serviceNameId(service.ref, name))
   const ttl = route.isByRole ? 0 : effectiveTtl(service, options)
   builder.setInt32(SERVICE.TTL, ttl)
   // Clients sort addresses, so a split holds only if an answer has just one.

@@ -60,6 +60,10 @@ export class DnsView {
     })
   }
 
+  listServicesAt(ip: string): readonly ServiceRef[] {
+    return this.#hosts.listServicesAt(ip)
+  }
+
   /** Updates the host names of a service's instances. Call after `publish`. */
   publishHosts(before: RegistryService | undefined, after: RegistryService | undefined): void {
     this.#hosts.update(before, after)

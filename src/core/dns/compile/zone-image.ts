@@ -78,9 +78,9 @@ export function blockAt({ bytes, spots }: ZoneImage, node: number): Uint8Array {
  * Converts a parsed zone node to the input of `buildNode`. The zone number is left 0 and set when
  * the compiled zone is installed.
  */
-function contentOf({ owner, flags, sets }: DraftNode): Parameters<typeof buildNode>[1] {
+function contentOf({ owner, key, flags, sets }: DraftNode): Parameters<typeof buildNode>[1] {
   const list = Array.from(sets, ([type, { ttl, rdatas }]) => ({ type, ttl, rdatas }))
-  return { owner, zone: 0, flags, sets: list }
+  return { owner, zone: 0, flags, sets: list, observedName: key }
 }
 
 class ImagePacker {

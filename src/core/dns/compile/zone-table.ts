@@ -301,6 +301,12 @@ export class ZoneTable {
     return true
   }
 
+  /** Returns up to `limit` services that have an instance at an address, in any view. */
+  listServicesAt(ip: string, limit: number): readonly ServiceRef[] {
+    const refs = this.#views.flatMap((view) => view.listServicesAt(ip))
+    return [...new Map(refs.map((ref) => [serviceId(ref), ref])).values()].slice(0, limit)
+  }
+
   #viewOf({ namespace }: ServiceRef): DnsView {
     const [publicView] = this.#views
     return this.#viewsByNamespace.size === 0

@@ -224,6 +224,11 @@ export function findClaimant({ claims, entry, zone, parent }: NameNode): string 
   return claims[0]?.name
 }
 
+/** Returns the name for which a lookup counts. A short name counts for its record. */
+export function observedNameOf(node: NameNode): string {
+  return (node.parent === undefined ? findClaimant(node) : undefined) ?? node.name
+}
+
 /** Returns the PTR or the short name's records. They are derived, so that they take no memory. */
 export function listFollowingSets(node: NameNode): readonly RecordSet[] | undefined {
   const claimant = findClaimant(node)

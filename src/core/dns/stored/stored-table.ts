@@ -14,7 +14,13 @@ import { BLOCK_FLAG } from '../table/layout.ts'
 import { findAliasTarget, findSet, type RecordSet } from './storage-format.ts'
 import { findNameSource, hidesRecords, type NameSource, type OtherZones } from './name-source.ts'
 import { listSuffixes } from './names.ts'
-import { isComplete, isServedName, isStaged, listServedSets } from './record-tree.ts'
+import {
+  isComplete,
+  isServedName,
+  isStaged,
+  listServedSets,
+  observedNameOf,
+} from './record-tree.ts'
 import type { NameNode, RecordTree } from './record-tree.ts'
 import { isAddressType, toRdata } from './values.ts'
 
@@ -182,7 +188,11 @@ export class StoredTable implements OtherZones {
     const content = node && !hidesRecords(source) ? this.#contentOf(node, source) : undefined
     if (content === undefined) return writer.uncover(parseName(name))
     if (slot !== undefined) this.#setApex(slot, content)
-    writer.cover(content)
+    const observed = node === undefined ? name : observedNameOf(node)
+    writer.cover({
+      ...content,
+      observedName: observed === name ? content.owner : parseName(observed),
+    })
   }
 
   #contentOf(node: NameNode, { kind, apex }: NameSource): NodeContent | undefined {

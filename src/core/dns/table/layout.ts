@@ -101,7 +101,13 @@ export const ENTRY = { BLOCK: 0, KEY_LENGTH: 4, KEY: 8 } as const
 export const BLOCK_KIND = { NODE: 1, SERVICE: 2, CHAIN: 3 } as const
 
 /** Offsets of the header fields that every table block starts with. */
-export const BLOCK = { KIND: 0, FLAGS: 4, ZONE: 8 } as const
+export const BLOCK = {
+  KIND: 0,
+  FLAGS: 4,
+  ZONE: 8,
+  /** The low and high word of a `NameId`, or 0. A chain block lacks this field. */
+  NAME_ID: 12,
+} as const
 
 export const BLOCK_FLAG = {
   APEX: 1,
@@ -177,9 +183,9 @@ export const KEY_MARK = {
  */
 export const NODE = {
   /** Length of the owner name in octets. Used to locate an apex at the end of a longer name. */
-  NAME_LENGTH: 12,
-  RRSET_COUNT: 16,
-  RRSETS: 24,
+  NAME_LENGTH: 20,
+  RRSET_COUNT: 24,
+  RRSETS: 32,
 } as const
 
 /**
@@ -211,28 +217,28 @@ export const CHAIN = {
 
 /** Layout of a service block, which holds the weighted instances to return, per cluster. */
 export const SERVICE = {
-  TTL: 12,
+  TTL: 20,
   /** Maximum number of addresses per response; 0 means auto and −1 means all. */
-  ANSWERS: 16,
-  SECTION_COUNT: 20,
+  ANSWERS: 24,
+  SECTION_COUNT: 28,
   /**
    * Offset of the TXT record. It is followed by a 16-bit length and that many bytes of
    * character-strings about routing, which only `_why` shows.
    */
-  TXT_OFFSET: 24,
-  TXT_BYTES: 28,
+  TXT_OFFSET: 32,
+  TXT_BYTES: 36,
   /** The service's `LOCALITY` mode. */
-  LOCALITY: 32,
+  LOCALITY: 40,
   /** Number of instance rows, which include instances that DNS does not return. */
-  ROW_COUNT: 36,
-  ROWS: 40,
+  ROW_COUNT: 44,
+  ROWS: 48,
   /**
    * Holds the index of the section (set of instances) that answers `_all` queries. That section
    * contains both local and failover instances, and follows the `SECTION_COUNT` regular sections.
    * The index is 0 if the service needs no such section.
    */
-  ALL: 44,
-  SECTIONS: 48,
+  ALL: 52,
+  SECTIONS: 56,
 } as const
 
 /** Size of the deadline that follows the sections of a `BY_ROLE` block, with its padding. */

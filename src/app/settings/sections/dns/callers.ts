@@ -1,0 +1,17 @@
+import type { DefineSetting } from '../../define-setting.ts'
+import { choice, integer } from '../../value-types.ts'
+
+/** Declares the settings of the table behind `cairn callers`. */
+export function describeDnsCallers(define: DefineSetting) {
+  return {
+    callers: define('dns.callers', choice(['memory', 'disk', 'none']), 'memory', {
+      doc: 'Where the addresses that ask for a name are kept for 35 days: memory, disk or none.',
+    }),
+    callersMax: define('dns.callers_max', integer(1, 10_000_000), 200_000, {
+      doc: 'Maximum pairs of a name and an address that has asked for it. Each takes 40 bytes.',
+    }),
+    askedNamesMax: define('dns.asked_names_max', integer(1, 10_000_000), 500_000, {
+      doc: 'Maximum names whose last lookup is kept. Each takes 32 bytes.',
+    }),
+  }
+}

@@ -1,0 +1,67 @@
+/** What the members know of the lookups of names. All times are Unix ms. */
+import type { ServiceRef } from '../../registry/state.ts'
+
+/** A name is in use if it was asked for within this time. */
+export const IN_USE_MS = 86_400_000
+
+/** A service, its extra name `label`, or the name of a record in lower case with a final dot. */
+export type UsedName = string | { readonly ref: ServiceRef; readonly label?: string | undefined }
+
+export interface Caller {
+  readonly address: string
+  readonly lastAskedAt: number
+  readonly hostName: string | undefined
+  /** Some of the services that have an instance at the address. */
+  readonly services: readonly ServiceRef[]
+}
+
+/** The use of a name within `IN_USE_MS`. */
+export interface NameUse {
+  readonly state: 'in_use' | 'not_asked' | 'unknown'
+  /** May be older than `IN_USE_MS`. */
+  readonly lastAskedAt: number | undefined
+  readonly clientCount: number
+  /** True if `clientCount` may be too low. */
+  readonly hasMoreClients: boolean
+  /** Undefined unless the caller may see addresses. */
+  readonly latestClient: Caller | undefined
+}
+
+/** A time in which a server was down, or whose lookups it has lost in a crash. */
+export interface ObservationGap {
+  readonly from: number
+  readonly to: number
+  readonly member?: string | undefined
+}
+
+/** Peer messages and the saved file hold this type. */
+export interface MemberObservation {
+  readonly since: number
+  readonly gaps: readonly ObservationGap[]
+  /** The time since which addresses are known. Undefined if none are kept. */
+  readonly clientsSince: number | undefined
+}
+
+/** The time that all members have observed. */
+export interface Observation extends MemberObservation {
+  readonly silent: readonly string[]
+  /** The members whose release records no lookups. */
+  readonly outdated: readonly string[]
+}
+
+/** Returns why lookups since `from` may have gone unnoticed, or undefined if all are known. */
+export function explainUnknown(observation: Observation, from: number): string | undefined {
+  const { since, gaps, silent, outdated } = observation
+  if (silent.length > 0) return `member ${silent[0]} did not answer`
+  if (outdated.length > 0) return `member ${outdated[0]} runs a release that records no lookups`
+  if (since > from) return 'lookups have not been observed for long enough'
+  const gap = gaps.find(({ to }) => to > from)
+  const server = gap?.member === undefined ? 'the server' : `member ${gap.member}`
+  return gap && `${server} was down, or has lost lookups in a crash`
+}
+
+/** Returns text such as `10.0.0.41 (app1.lan: billing, cart)`. */
+export function formatCaller({ address, hostName, services }: Caller): string {
+  const label = [hostName, services.map(({ name }) => name).join(', ')].filter(Boolean).join(': ')
+  return label === '' ? address : `${address} (${label})`
+}

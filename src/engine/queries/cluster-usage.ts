@@ -1,0 +1,185 @@
+import type { MemberName } from '../../core/cluster/ids.ts'
+import type { NameId } from '../../core/dns/table/name-id.ts'
+import type { MemberObservation, Observation } from '../../core/dns/usage/name-use.ts'
+import { itemsOf, parseNameRow, parseObservation } from '../../core/dns/usage/usage-format.ts'
+import { CLIENT_SECONDS, type NameRow } from '../../core/dns/usage/usage-table.ts'
+import { LEVELS } from '../../core/registry/features.ts'
+import { millis } from '../../kernel/brand.ts'
+import { parseIpBytes } from '../../kernel/ip.ts'
+import { parseRecordJson, type JsonObject } from '../../kernel/json.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
+import type { EnginePorts } from '../ports.ts'
+import type { ServiceSubscriptions } from '../push/subscriptions.ts'
+import { runSliced } from '../records/run-sliced.ts'
+
+const TOPIC = 'name-usage'
+const TIMEOUT_MS = millis(2_000)
+/** These limits keep each reply far below the size of a peer message. */
+const IDS_PER_REQUEST = 2_000
+const ROWS_PER_REQUEST = 10_000
+const CLIENTS_PER_REPLY = 40_000
+
+/** A peer message. Times are Unix seconds. */
+type UsageRequest =
+  /** Some names, with the clients that have asked at `from` or later. */
+  | { readonly kind: 'names'; readonly ids: readonly NameId[]; readonly from: number }
+  /** A page of all names without clients, or of the names that one address may have asked for. */
+  | { readonly kind: 'scan'; readonly page: number; readonly address: string | undefined }
+  | { readonly kind: 'forget' }
+
+interface UsageReply extends MemberObservation {
+  readonly member: string | undefined
+  readonly rows: readonly NameRow[]
+  readonly hasMore: boolean
+  /** In the first page of a scan, the `serviceId` of each service that has a subscriber. */
+  readonly subscribed: readonly string[]
+}
+
+export interface CollectedUsage {
+  /** For each name, one row from each member that has seen a lookup. */
+  readonly rows: ReadonlyMap<NameId, readonly NameRow[]>
+  readonly subscribed: ReadonlySet<string>
+  readonly observation: Observation
+}
+
+export interface ClusterUsageDeps extends Pick<EnginePorts, 'usage' | 'features' | 'clock'> {
+  readonly queries: ClusterQueries | undefined
+  readonly subscriptions: Pick<ServiceSubscriptions, 'listSubscribed'>
+}
+
+/** Collects rows from the lookup tables of all members. */
+export class ClusterUsage {
+  readonly #deps: ClusterUsageDeps
+
+  constructor(deps: ClusterUsageDeps) {
+    this.#deps = deps
+    deps.queries?.handle(TOPIC, (text) =>
+      this.#answer(parseRecordJson(text)).then((reply) => JSON.stringify(reply)),
+    )
+  }
+
+  read(ids: readonly NameId[], fromMs: number): Promise<CollectedUsage> {
+    const from = Math.floor(fromMs / 1_000)
+    return this.#collect(Math.ceil(ids.length / IDS_PER_REQUEST), (page) => {
+      const start = page * IDS_PER_REQUEST
+      return { kind: 'names', ids: ids.slice(start, start + IDS_PER_REQUEST), from }
+    })
+  }
+
+  scan(address?: string): Promise<CollectedUsage> {
+    return this.#collect(1, (page) => ({ kind: 'scan', page, address }))
+  }
+
+  forgetClients(): Promise<CollectedUsage> {
+    return this.#collect(1, () => ({ kind: 'forget' }))
+  }
+
+  /** Asks for at least `pages` pages, and for more while a member has more. */
+  async #collect(pages: number, build: (page: number) => UsageRequest): Promise<CollectedUsage> {
+    const { queries, features, clock } = this.#deps
+    const others = queries?.others ?? []
+    const outdated = others.filter(
+      (name) => (features?.featureLevelOf(name) ?? Infinity) < LEVELS.V0_10,
+    )
+    const silent: MemberName[] = []
+    const rows = new Map<NameId, NameRow[]>()
+    const subscribed = new Set<string>()
+    let replies: readonly UsageReply[] = []
+    for (let page = 0; page < (pages || 1) || replies.some(({ hasMore }) => hasMore); page++) {
+      const request = build(page)
+      const to = others.filter((name) => !outdated.includes(name) && !silent.includes(name))
+      const [remote, own] = await Promise.all([
+        queries?.query(TOPIC, JSON.stringify(request), { to, timeoutMs: TIMEOUT_MS }),
+        this.#answer(request),
+      ])
+      silent.push(...(remote?.silent ?? []))
+      replies = [own, ...(remote?.answers.map(parseReply) ?? [])]
+      for (const reply of replies) {
+        for (const row of reply.rows) rows.getOrInsertComputed(row[0], () => []).push(row)
+        for (const id of reply.subscribed) subscribed.add(id)
+      }
+    }
+    return {
+      rows,
+      subscribed,
+      observation: { ...intersect(replies, clock.wall()), silent, outdated },
+    }
+  }
+
+  async #answer({ kind, ids, from, page, address }: JsonObject): Promise<UsageReply> {
+    const { usage, clock, queries, subscriptions } = this.#deps
+    if (kind === 'forget') await usage?.forgetClients()
+    // Observe first: the saved rows are in the table before the observation includes their time.
+    const observed = usage?.observe() ?? { since: clock.wall(), gaps: [], clientsSince: undefined }
+    const start = Number(page) * ROWS_PER_REQUEST
+    const steps =
+      kind === 'scan'
+        ? this.#scan(start, typeof address === 'string' ? address : undefined)
+        : this.#read(itemsOf(ids).map(Number), Number(from))
+    return {
+      ...observed,
+      member: queries?.self,
+      rows: await runSliced(clock, steps),
+      hasMore: kind === 'scan' && start + ROWS_PER_REQUEST < (usage?.table.names.allocated ?? 0),
+      subscribed: page === 0 && address === undefined ? subscriptions.listSubscribed() : [],
+    }
+  }
+
+  *#read(ids: readonly NameId[], from: number): Generator<undefined, readonly NameRow[]> {
+    const rows: NameRow[] = []
+    let room = CLIENTS_PER_REPLY
+    for (const id of ids) {
+      const row = this.#deps.usage?.table.read(id, from)
+      if (row === undefined) continue
+      const [, time, , clients] = row
+      room -= clients.length
+      if (room >= 0 || clients.length <= 1) rows.push(row)
+      else rows.push([id, time, time, [clients.reduce((a, b) => (b[1] > a[1] ? b : a))]])
+      yield undefined
+    }
+    return rows
+  }
+
+  *#scan(start: number, address: string | undefined): Generator<undefined, readonly NameRow[]> {
+    const table = this.#deps.usage?.table
+    if (table === undefined) return []
+    const octets = parseIpBytes(address ?? '')
+    const rows: NameRow[] = []
+    for (const name of table.names.list(start, start + ROWS_PER_REQUEST)) {
+      const row = table.readRow(name, Infinity)
+      const [id, time, missedAt] = row
+      const askedAt = octets === undefined ? 0 : table.clientTimeOf(name, octets)
+      if (address !== undefined && askedAt > 0) rows.push([id, time, 0, [[address, askedAt]]])
+      else if (address === undefined || missedAt > 0) rows.push(row)
+      yield undefined
+    }
+    return rows
+  }
+}
+
+/** Returns the time that all of the members have observed. */
+function intersect(replies: readonly UsageReply[], now: number): MemberObservation {
+  const since = Math.max(...replies.map((reply) => reply.since))
+  const starts = replies.map((reply) => reply.clientsSince ?? Infinity)
+  const clientsSince = Math.max(now - CLIENT_SECONDS * 1_000, ...starts)
+  const gaps = replies.flatMap((reply) =>
+    reply.gaps.map(({ from, to }) => ({ from, to, member: reply.member })),
+  )
+  return {
+    since,
+    gaps: gaps.filter(({ to }) => to > since).toSorted((a, b) => a.from - b.from),
+    clientsSince: clientsSince === Infinity ? undefined : clientsSince,
+  }
+}
+
+function parseReply(text: string): UsageReply {
+  const json = parseRecordJson(text)
+  const { member, rows, hasMore, subscribed } = json
+  return {
+    ...parseObservation(json),
+    member: String(member),
+    rows: itemsOf(rows).map(parseNameRow),
+    hasMore: hasMore === true,
+    subscribed: itemsOf(subscribed).map(String),
+  }
+}

@@ -25,6 +25,7 @@ const RUNS: readonly TinyRun[] = [
     command: 'dns.bench.ts --names 100 --mix a --flight spread --rounds 1 --seconds 1',
     figure: /\| cairn +\| \d+\.\d[^]*\| cairn-dgram +\| \d+\.\d/,
   },
+  { command: 'answers.bench.ts', figure: /ALIAS to a service.*: [1-9]/ },
   { command: 'grpc.bench.ts 100', figure: /µs CPU per push.*\| [1-9]/ },
   { command: 'idle.bench.ts --runs 1 --seconds 11 --dist dist', figure: /RSS, MiB: [1-9]/ },
   { command: 'scale.bench.ts --instances 1000 --settle 1', figure: /RSS.* [1-9]/ },

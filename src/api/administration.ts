@@ -22,6 +22,8 @@ export interface Me {
   readonly dns: { readonly address: string; readonly port: number }
   /** False if `grpc.port` is `off`. */
   readonly hasGrpc: boolean
+  /** The caller's address as the server sees it. Since 0.10.0. */
+  readonly clientAddress?: string
   /** Whether the caller may read the service in `serviceName`. Absent without that parameter. */
   readonly mayReadService?: boolean
   /** The console's address for single sign-on. Absent unless `oidc.issuer` is set. */

@@ -125,6 +125,8 @@ export interface InstanceJson {
   readonly isHostDrained?: true | undefined
   /** Present if no member can run the check, so that the instance keeps its last health. */
   readonly isUnchecked?: true | undefined
+  /** Present if the declared check does not run on the instance, as without `health.check`. */
+  readonly isCheckSkipped?: true | undefined
   readonly error: string | null
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.
@@ -364,6 +366,8 @@ export interface ServiceChecksResponse extends CheckSettingJson {
     readonly downBy?: 'operator' | 'checks' | undefined
     /** Present if no member can run the check, so that the instance keeps its last health. */
     readonly isUnchecked?: true | undefined
+    /** Present if the declared check does not run on the instance, as without `health.check`. */
+    readonly isCheckSkipped?: true | undefined
     /** True until the instance's first check passes. */
     readonly pending?: true | undefined
     /** The error code of the last failed check, if checks made the instance unhealthy. */

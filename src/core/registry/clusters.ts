@@ -78,6 +78,12 @@ export function checkerOf(
   return { checker: check, checkPort: undefined }
 }
 
+/** Returns true if somebody has chosen a check for a cluster, other than `none`. */
+export function hasDeclaredCheck(settings: CheckSettings, name: ClusterName): boolean {
+  const checker = ownCheckerOf(settings.clusters.get(name)) ?? settings.check
+  return checker !== undefined && checker.type !== 'NONE'
+}
+
 /** Returns true if the service or one of its clusters has a check that can read database roles. */
 export function hasRoleCheck({ check, clusters }: CheckSettings): boolean {
   const checkers = [check, ...clusters.values().map(({ checker }) => checker)]

@@ -27,7 +27,7 @@ import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { serviceId, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { CheckGaps } from './check-gaps.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
@@ -46,6 +46,7 @@ import { ProberStartup } from './prober-startup.ts'
 import { NO_OPINION, SecondOpinions, type OpinionQueries } from './second-opinions.ts'
 import { SingleCheck, untriedResult } from './single-check.ts'
 import type { SwitchStore } from './switches.ts'
+import { hasDeclaredCheck } from '../../core/registry/clusters.ts'
 
 /** How often running health checks are examined for timeouts. */
 const SWEEP_MS = 50
@@ -233,6 +234,12 @@ export class ProbeDriver implements Disposable {
     if (target === undefined) return undefined
     const nextInMs = Math.max(0, target.dueAt - this.#deps.clock.now())
     return { check: target.check, results: target.log.results, nextInMs }
+  }
+
+  /** Returns true if a check is declared for an instance's cluster, but does not run on it. */
+  isSkipped({ ref, settings }: RegistryService, { key, cluster }: Instance): boolean {
+    const isRun = this.#deps.switches.current.healthCheckEnabled && this.#targets.find(ref, key)
+    return !isRun && hasDeclaredCheck(settings, cluster)
   }
 
   /**

@@ -16,6 +16,7 @@ import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { Action, ReadService, WriteService } from '../auth/actions.ts'
+import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { CheckGaps } from '../health/check-gaps.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'
@@ -61,6 +62,7 @@ export interface InstanceView {
   readonly part: number | undefined
   readonly role: InstanceRole | undefined
   readonly isUnchecked: boolean
+  readonly isCheckSkipped: boolean
   readonly client: InstanceJson['client']
 }
 
@@ -98,6 +100,7 @@ interface InstanceExpiry extends Pick<InstanceView, 'instance' | 'removedAt'> {
 interface Deps {
   readonly answers: AnswerPolicy
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
+  readonly probes: Pick<ProbeDriver, 'isSkipped'>
   readonly registry: Pick<Registry, 'snapshot'>
   readonly zones: Pick<ZonePublisher, 'hasNames' | 'whenPublished'>
   readonly naming: Pick<Naming, 'find'>
@@ -272,7 +275,8 @@ export class ServiceDetails {
     const role = allRolesOf(service)?.get(instance.key)
     const client = this.#clientOf(service.ref, instance)
     const isUnchecked = this.#deps.gaps.isUnchecked(service.ref, instance.key)
-    return { instance, state, reason, error, lastSeenAt, removedAt, role, isUnchecked, client }
+    const checking = { isUnchecked, isCheckSkipped: this.#deps.probes.isSkipped(service, instance) }
+    return { instance, state, reason, error, lastSeenAt, removedAt, role, client, ...checking }
   }
 
   #clientOf(ref: ServiceRef, instance: Instance): InstanceJson['client'] {

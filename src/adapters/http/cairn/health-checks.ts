@@ -95,6 +95,7 @@ function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
         instances: Array.from(listed, (instance) => ({
           ...instanceToJson(instance, roles?.get(instance.key), statuses.get(instance.key)),
           isUnchecked: deps.probes.gaps.isUnchecked(service.ref, instance.key) || undefined,
+          isCheckSkipped: deps.probes.isSkipped(service, instance) || undefined,
         })),
       })
     },

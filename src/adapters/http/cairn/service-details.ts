@@ -124,6 +124,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
     isUnchecked: view.isUnchecked || undefined,
+    isCheckSkipped: view.isCheckSkipped || undefined,
     isDrained: isDisabledByDrain(view.instance) || undefined,
     isHostDrained: isHostDrained(view.instance) || undefined,
     drain: instanceDrainToJson(drain),

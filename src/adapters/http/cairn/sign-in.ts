@@ -165,6 +165,7 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     zone,
     dns: { address, port },
     hasGrpc: deps.hasGrpc,
+    clientAddress: grant.address,
     mayReadRecords: grant.mayAccessSomeRecords('read'),
     mayWriteRecords: grant.mayAccessSomeRecords('write'),
     ...(deps.sso !== undefined && { ssoUrl: deps.sso.consoleUrl }),

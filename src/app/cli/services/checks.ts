@@ -76,12 +76,13 @@ export async function describeChecking(url: string, service: Form): Promise<read
     (await callRoute(url, 'GET /service/checks', service).catch(ignore)) ?? {}
   const checked = instances.filter(({ checks }) => checks.results.length > 0)
   const hasOwner = typeof owner === 'string' && checked.length > 0
-  const lines = [...(hasOwner ? [`Checked by member ${owner}`] : []), ...findingLines(checked)]
+  const lines = [...(hasOwner ? [`Checked by member ${owner}`] : []), ...findingLines(instances)]
   return lines.map((line) => sanitizeForTerminal(line))
 }
 
 function findingLines(instances: readonly CheckedInstance[]): readonly string[] {
-  const findings = instances.flatMap(({ ip, checks }) => {
+  const findings = instances.flatMap(({ ip, checks, isCheckSkipped }) => {
+    if (isCheckSkipped === true) return [{ host: ip, cause: 'does not run' }]
     const [last] = checks.results
     const isUntried = last?.result === 'untried'
     const cause = isUntried ? describeResult(last) : describeMembers(last ?? {})

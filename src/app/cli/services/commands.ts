@@ -7,7 +7,7 @@ import { runDrain } from './drain.ts'
 import { instanceParams } from './instance-params.ts'
 import { showHistory } from './history.ts'
 import { listServices, listServicesByStatus } from './list.ts'
-import { localAddressFor } from './local-address.ts'
+import { localAddressFor, warnOfTranslation } from './local-address.ts'
 import { runOverride, setInstance, stringifyFields } from './override.ts'
 import { addService, runPolicy, setService } from './policy.ts'
 import { runPrimary } from './primary.ts'
@@ -87,6 +87,8 @@ function resolving(handler: VerbHandler): VerbHandler {
     const resolved = await resolveService(args, context)
     if (args.address?.ip !== '') return handler(resolved, context)
     const address = { ...args.address, ip: await localAddressFor(context) }
+    if (args.verb === 'register' || args.verb === 'add')
+      await warnOfTranslation(context, address.ip)
     return handler({ ...resolved, address }, context)
   }
 }

@@ -1,12 +1,17 @@
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
-import { CairnError, errorMessage } from '../../../kernel/errors.ts'
+import { ignore, CairnError, errorMessage } from '../../../kernel/errors.ts'
 import { isLoopbackOnly } from '../../server/listen-addresses.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { isSameHost } from '../../../kernel/address.ts'
+import { callRoute } from '../../remote/api-client.ts'
+import { warn } from '../changes.ts'
 
 /** The destination port for the route lookup. Any port works, because no packet is sent. */
 const PORT = 8848
+/** Registering must not depend on the lookup for a warning. */
+const LOOKUP_MS = 2_000
 
 /**
  * Returns the address that `:PORT` stands for: this host's address on the route to the server,
@@ -31,6 +36,21 @@ export async function localAddressFor({
   }
   if (failure !== undefined || results[0] === undefined) throw failure
   return results[0]
+}
+
+/** Warns if the server sees this host under another address than `:PORT` stands for. */
+export async function warnOfTranslation(context: ClientCommandContext, own: string): Promise<void> {
+  const me = await callRoute(context.url, 'GET /me', {}, AbortSignal.timeout(LOOKUP_MS)).catch(
+    ignore,
+  )
+  const seen = me?.clientAddress
+  // A member on this host, or a proxy on the server's, tells nothing about the network.
+  if (!seen || isSameHost(seen, own) || isLoopbackOnly([seen])) return
+  warn(
+    context,
+    `:PORT stands for ${own}, but the server sees this host as ${seen}. ` +
+      'In a container or behind NAT, give the ADDRESS:PORT that callers can reach',
+  )
 }
 
 async function addressOnRouteTo(serverUrl: string): Promise<string> {

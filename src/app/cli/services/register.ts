@@ -82,6 +82,7 @@ export async function runRegister(
 ): Promise<number> {
   const { name, address, flags } = args
   const { weight = '1', metadata = '', check } = flagsToObject(flags)
+  const isChecked = check !== undefined || isOn(flags, 'use-check')
   const pairs = {
     ...parseMetadataFlag(metadata),
     ...(isOn(flags, 'standby') && { [STANDBY_KEY]: 'true' }),
@@ -115,14 +116,14 @@ export async function runRegister(
       metadata: JSON.stringify(pairs),
       ...(args.verb === 'add' && { expected: '{"exists":false}' }),
     }
-    await report(await registerPersistent(context.url, form, check !== undefined))
+    await report(await registerPersistent(context.url, form, isChecked))
     return 0
   }
   const instance = {
     ip: address?.ip,
     port: Number(address?.port),
     weight: Number(weight),
-    metadata: { ...(check && { [CHECK_KEY]: 'true', [PENDING_KEY]: 'true' }), ...pairs },
+    metadata: { ...(isChecked && { [CHECK_KEY]: 'true', [PENDING_KEY]: 'true' }), ...pairs },
     group: flags.get('group'),
     cluster: flags.get('cluster'),
   }
@@ -183,6 +184,11 @@ async function printResult(
       `replaced the instance: ${replaced.join(', ')}. To keep values, use cairn instance set`,
     )
     warnOfOwners(context, 'the instance', [ownerOf(before)])
+  }
+  if (found?.isCheckSkipped === true) {
+    const isOptional = found.isEphemeral && found.metadata[CHECK_KEY] !== 'true'
+    const advice = isOptional ? '; pass --use-check if the server can reach that address' : ''
+    warn(context, `the service's check does not run on ${address}${advice}`)
   }
   const drainNote = describeRemainingDrain(found, dns)
   if (drainNote !== '') writeStderr(drainNote)

@@ -108,7 +108,12 @@ export async function listInstances(
   const instances = selectInstances(service, args)
   const rows = Array.from(instances, (instance) => {
     // YAML keeps the released statuses `disabled` and `healthy`.
-    const released = { ...instance, isDrained: undefined, isUnchecked: undefined }
+    const released = {
+      ...instance,
+      isDrained: undefined,
+      isUnchecked: undefined,
+      isCheckSkipped: undefined,
+    }
     return {
       ...instanceRow(args.output === 'yaml' ? released : instance),
       kind: instance.isEphemeral ? 'ephemeral' : 'persistent',
@@ -173,6 +178,7 @@ function instanceRow(instance: InstanceJson): OutputRow {
   const { reason, error, override, copiedFrom } = instance
   const notes = [
     reason === 'silent' && 'no heartbeat',
+    instance.isCheckSkipped === true && 'check does not run',
     reason === 'told_unhealthy' && 'marked unhealthy',
     typeof error === 'string' && (describeFailure(error) ?? error),
     valuesOf(instance)['standby'] === 'true' && 'standby',

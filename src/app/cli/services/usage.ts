@@ -149,11 +149,16 @@ export const SERVICE_USAGES: {
         'CHECK',
         'set the check of the service, or of --cluster; a new instance enters DNS when it passes',
       ),
+      'use-check': switchFlag(
+        "run the service's own check; the instance enters DNS when it passes",
+      ),
       ...VALUES,
       ...INSTANCE_SCOPE,
     },
     notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
   the route to the server. The command prints the resulting DNS name.
+  Without --check or --use-check, the instance is healthy for as long as this
+  command runs, even if the program is dead.
 
 ${CHECK_HELP}`,
   }),
@@ -203,6 +208,7 @@ export type InstanceFlag =
 /** The flags that neither `cairn service` nor `cairn instance` has, by a command that has them. */
 interface OtherFlags {
   readonly drain: 'undo'
+  readonly register: 'use-check'
   readonly why: 'type' | 'client'
   readonly history: 'at' | 'since' | 'follow'
   readonly primary: 'force'

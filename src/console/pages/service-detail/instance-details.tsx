@@ -47,6 +47,7 @@ export function InstanceTags({ service, instance }: Props) {
       )}
       <RoleTag role={roleOf(service, instance)} />
       {metadata[STANDBY_KEY] === 'true' && <span class="tag">{detailTexts().standby}</span>}
+      {instance.isCheckSkipped && <span class="tag">{detailTexts().checkSkipped}</span>}
       <OwnerMark owners={instanceOwners(instance)} />
     </span>
   )

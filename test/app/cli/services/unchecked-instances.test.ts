@@ -9,6 +9,7 @@ async function cairn(
   url: string,
   line: string,
   flags: Readonly<Record<string, string>> = {},
+  whileRegistered?: () => Promise<void>,
 ): Promise<string> {
   const [name, ...args] = line.split(' ')
   const verb = SERVICE_VERBS.find((candidate) => candidate === name)
@@ -22,7 +23,11 @@ async function cairn(
     zone: 'nacos.',
     write,
     writeStderr: write,
-    waitForSignal: () => new Promise<true>(() => {}),
+    waitForSignal: async (): Promise<true> => {
+      await expect.poll(() => printed).toContain('DNS name')
+      await whileRegistered?.()
+      return true
+    },
   })
   return printed
 }
@@ -52,4 +57,21 @@ test('tables call an instance unchecked, while JSON and YAML keep its health', a
     const unchecked = instances.filter((instance) => describeState(instance) === 'unchecked')
     expect(unchecked).toMatchObject([{ ip: 'lost.test', state: 'well', reason: null }])
   }
+})
+
+test('register says that a declared check does not run, and --use-check runs it', async () => {
+  await using fixture = new HttpFixture()
+  fixture.members = []
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const register = 'register cart 127.0.0.2:9'
+  expect(await cairn(url, register)).not.toContain('does not run')
+  await cairn(url, 'policy cart check=http:/livez')
+  const skipped = await cairn(url, register, {}, async () => {
+    expect(await cairn(url, 'why cart')).toContain('Check of 127.0.0.2 does not run')
+  })
+  expect(skipped).toContain('does not run on 127.0.0.2:9; pass --use-check')
+  const checked = await cairn(url, register, { 'use-check': 'true' }, async () => {
+    expect(await cairn(url, 'checks cart')).toMatch(/livez[^]*127\.0\.0\.2:9 .*pending/)
+  })
+  expect(checked).not.toContain('does not run')
 })

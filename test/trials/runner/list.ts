@@ -28,6 +28,7 @@ export interface Trial {
 }
 
 const MEMBER = ['etcd-server', 'keepalived']
+const PODMAN = ['podman', 'runc', 'netavark', 'aardvark-dns', 'iptables']
 const DEVELOPER = ['ca-certificates', 'npm']
 
 export const TRIALS: readonly Trial[] = [
@@ -177,6 +178,40 @@ export const TRIALS: readonly Trial[] = [
       next.deb,
       next.cliDeb,
       tree('nginx', 'python3'),
+    ],
+  },
+  {
+    name: 'container-recipes',
+    debian: '12',
+    needs: ['micromamba'],
+    command: ({ next, tree }) => [
+      'containers/recipes.ts',
+      next.deb,
+      next.cliDeb,
+      tree(...PODMAN),
+      tree('nginx-light'),
+    ],
+  },
+  {
+    name: 'container-image',
+    debian: '12',
+    needs: ['micromamba'],
+    command: ({ next, tree }) => [
+      'containers/image.ts',
+      next.deb,
+      next.clone,
+      tree(...PODMAN),
+      tree(),
+      tree(...DEVELOPER, 'libatomic1'),
+    ],
+  },
+  {
+    name: 'alias',
+    isOnHost: true,
+    needs: ['musl-gcc'],
+    command: ({ next, old }) => [
+      'alias/run.ts',
+      ...[next, old].map(({ installed }) => `${installed}/usr/lib/cairn/cairn`),
     ],
   },
   ...['join-kills', 'refusals', 'addresses', 'floating'].map((name): Trial => ({

@@ -9,6 +9,7 @@ export type ErrorReason =
   | 'alias_in_use'
   | 'alias_reserved'
   | 'alias_taken'
+  | 'alias_host_names'
   | 'alias_needs_address'
   | 'alias_target'
   | 'bad_address'

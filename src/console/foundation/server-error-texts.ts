@@ -23,6 +23,7 @@ export const BY_REASON: Readonly<Record<string, string>> = {
   second_cname: '$1：一个名称只能有一条 CNAME 记录。',
   second_alias: '$1：一个名称只能有一条 ALIAS 记录。',
   wildcard_alias: '通配符名称不能使用 ALIAS，请改用 CNAME。',
+  alias_host_names: '$1 只有主机名实例，而 ALIAS 只返回 IP。请改用 CNAME。',
   alias_target: 'ALIAS 的目标必须是不带前缀的服务完整域名，而不是 $1。',
   alias_needs_address: '$2 的辅助服务器不会获得 ALIAS，请先为 $1 添加静态地址。',
   reverse_taken: '$1 的反向解析已指向“$2”。',

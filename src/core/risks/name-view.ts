@@ -7,8 +7,13 @@ import type { RecordDraft } from '../dns/stored/draft.ts'
 import { findFileSets } from '../dns/stored/file-records.ts'
 import { findNameSource, type NameSource } from '../dns/stored/name-source.ts'
 import { listSuffixes, parentOf } from '../dns/stored/names.ts'
-import { isComplete, isStaged } from '../dns/stored/record-tree.ts'
-import { findSet, listShortSets, type RecordSet } from '../dns/stored/storage-format.ts'
+import { listReadable, isComplete, isStaged } from '../dns/stored/record-tree.ts'
+import {
+  findAliasTarget,
+  findSet,
+  listShortSets,
+  type RecordSet,
+} from '../dns/stored/storage-format.ts'
 import type { StoredTable } from '../dns/stored/stored-table.ts'
 import type { ServiceAnswer, ServiceView } from './service-view.ts'
 import { aliasTargetOf, splitServiceName } from './target-index.ts'
@@ -104,11 +109,21 @@ export class NameView {
       const answer = { ...this.lookup(name), name }
       reached.push(answer)
       isOnPath.set(name, true)
-      for (const target of listTargets(answer)) visit(target)
+      const last = answer.kind === 'record' ? findAliasTarget(answer.sets) : undefined
+      if (last === undefined) for (const target of listTargets(answer)) visit(target)
+      else reached.push({ ...this.#lookupAddresses(last), name: last })
       isOnPath.set(name, false)
     }
     visit(start)
     return reached
+  }
+
+  /** Looks up the target of an ALIAS, which follows no host name and stays in the service zone. */
+  #lookupAddresses(name: string): Answer {
+    if (this.sourceOf(name).kind !== 'generated') return { kind: 'missing' }
+    const answer = this.lookup(name)
+    if (answer.kind !== 'service') return answer
+    return answer.hasOnlyHosts ? { kind: 'missing' } : { ...answer, targets: [] }
   }
 
   #lookupGenerated(name: string, apex: string): Answer {
@@ -155,7 +170,7 @@ export class NameView {
     const draft = this.#draft
     const node = draft.tree.nodes.get(name)
     const isHidden = node?.entry !== undefined && !draft.zones.has(apex) && isStaged(node)
-    const own = isHidden ? [] : draft.setsOf(name)
+    const own = isHidden ? [] : listReadable(draft.setsOf(name))
     if (name === apex) return [SOA, ...own]
     const isShort = parentOf(name) === undefined
     if (own.length > 0 || !(isShort || name.endsWith('.arpa.'))) return own

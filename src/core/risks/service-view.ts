@@ -48,6 +48,8 @@ export interface ServiceAnswer {
   readonly service: RegistryService
   readonly extraName: string | undefined
   readonly isUp: boolean
+  /** True if the name is up, but all its healthy instances have host names. */
+  readonly hasOnlyHosts: boolean
   /** The host names with which the name answers as a CNAME. */
   readonly targets: readonly string[]
 }
@@ -114,7 +116,9 @@ export class ServiceView {
     const targets = [...new Set(isAlias ? hosts : [])].flatMap((host) =>
       host === undefined || parentOf(host) === undefined || isOwn(host) ? [] : host,
     )
-    return { kind: 'service', service, extraName, isUp: hosts.length > 0, targets }
+    const isUp = hosts.length > 0
+    const hasOnlyHosts = isUp && !hosts.includes(undefined)
+    return { kind: 'service', service, extraName, isUp, hasOnlyHosts, targets }
   }
 
   #findHolder(labels: readonly string[]): Holder | undefined {

@@ -1,11 +1,11 @@
 import { canonicalLabels } from '../dns/labels.ts'
 import { TYPE } from '../dns/protocol.ts'
 import { parentOf } from '../dns/stored/names.ts'
-import { findSet, type RecordSet } from '../dns/stored/storage-format.ts'
+import { findAliasTarget, findSet, type RecordSet } from '../dns/stored/storage-format.ts'
 
 /** Returns the name to which a name's records lead, or undefined if the name is no alias. */
 export function aliasTargetOf(sets: readonly RecordSet[] | undefined): string | undefined {
-  return findSet(sets, TYPE.CNAME)?.values[0]?.toLowerCase()
+  return findSet(sets, TYPE.CNAME)?.values[0]?.toLowerCase() ?? findAliasTarget(sets)
 }
 
 /** Splits a name in the service zone `apex` into its query prefixes and its other labels. */

@@ -1,3 +1,4 @@
+import type { Answer } from '../../core/risks/name-view.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { PrimaryRecords } from '../roles/primary-records.ts'
@@ -150,7 +151,8 @@ export function createQueries(
   const serviceQueries = new ServiceQueries(deps)
   const isClustered = ports.features !== undefined
   const onChange = createRecordHistory(historyWriter)
-  const records = new Records({ ...deps, isClustered, onChange }, recordSettings)
+  const lookUpName = (name: string): Answer => localNames.view().lookup(name)
+  const records = new Records({ ...deps, isClustered, onChange, lookUpName }, recordSettings)
   const localNames = new LocalNames({ ...deps, store: records.store })
   const nameUsage = new NameUsage({ ...deps, records })
   return {

@@ -6,17 +6,30 @@ import { listSuffixes } from '../../core/dns/stored/names.ts'
 import { findAliasTarget } from '../../core/dns/stored/storage-format.ts'
 import { isAddressType } from '../../core/dns/stored/values.ts'
 import { LEVELS } from '../../core/registry/features.ts'
+import type { Answer } from '../../core/risks/name-view.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EnginePorts } from '../ports.ts'
 
 export interface AliasGuardDeps extends Pick<EnginePorts, 'listSecondaries' | 'hasTransfers'> {
   readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
+  readonly lookUpName: (name: string) => Answer
 }
 
-/** Throws if a member or a listed secondary could not answer for the name. */
-export function checkNewAlias(deps: AliasGuardDeps, draft: RecordDraft, name: string): void {
+/** Throws if the service, a member or a listed secondary could not answer for the name. */
+export function checkNewAlias(
+  deps: AliasGuardDeps,
+  draft: RecordDraft,
+  name: string,
+  target: string,
+): void {
   deps.featureGate?.checkOperation('add an ALIAS record', LEVELS.V0_10)
+  const answer = deps.lookUpName(target)
+  if (answer.kind === 'service' && answer.hasOnlyHosts) {
+    const message = `${target} answers only with host names, which an ALIAS cannot return`
+    const detail = { reason: 'alias_host_names', values: [target] } as const
+    throw new CairnError('conflict', `${message}: use a CNAME, or register addresses`, detail)
+  }
   const zone = findZoneWithoutAddress(draft, name)
   if (zone === undefined) return
   if (deps.listSecondaries?.().some((at) => at.zone === zone && at.state !== 'absent') !== true)

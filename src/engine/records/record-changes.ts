@@ -268,7 +268,7 @@ export class RecordChanges {
     return {
       others: this.#deps.store.others,
       mayChange: (name, isBelow) => grant.mayAccessRecords('write', name, isBelow),
-      checkNewAlias: (draft, name) => checkNewAlias(this.#deps, draft, name),
+      checkNewAlias: (draft, name, target) => checkNewAlias(this.#deps, draft, name, target),
     }
   }
 

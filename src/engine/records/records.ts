@@ -18,7 +18,7 @@ import { RecordWriter } from './record-writer.ts'
 import { UpdateRejections } from './update-rejections.ts'
 import { ZoneKeys } from './zone-keys.ts'
 import { ZoneUpkeep } from './zone-upkeep.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
+import type { AliasGuardDeps } from './alias-guards.ts'
 import type { SecondarySerial } from '../../core/dns/transfer/secondary-serial.ts'
 import { ImportBudget, type ImportMemory } from '../../core/dns/stored/import-budget.ts'
 
@@ -39,9 +39,9 @@ export interface RecordSettings {
 
 interface RecordsDeps
   extends
+    AliasGuardDeps,
     Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'>,
-    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess' | 'listSecondaries' | 'hasTransfers'> {
-  readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
+    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess'> {
   readonly registry: { readonly snapshot: { readonly memory: number } }
   readonly stalls: StallDetector
   readonly durable: StoreClient

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { parseName } from '../../../src/core/dns/name.ts'
 import { typeName } from '../../../src/core/dns/rdata/type-names.ts'
 import { toGenericAlias } from '../../../src/core/dns/stored/alias-format.ts'
@@ -8,6 +8,8 @@ import { refOf, setRoles, withMetadata } from '../../core/dns/answer/routing-fix
 import { MemoryStore } from '../memory-store.ts'
 import { Site } from './site.ts'
 import { UpdateSite } from './update-site.ts'
+import { LEVELS } from '../../../src/core/registry/features.ts'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 
 const SHOP = refOf('shop')
 const GENERIC = String.raw`\# 12 0473686F70056E61636F7300`
@@ -83,7 +85,9 @@ test('unknown roles and a warm-up fail only the addresses', async () => {
 })
 
 test('a view hides the service behind an ALIAS', async () => {
-  const views = [{ namespaces: ['prod'], networks: [{ octets: Uint8Array.of(10, 1, 0, 0), bits: 16 }] }]
+  const views = [
+    { namespaces: ['prod'], networks: [{ octets: Uint8Array.of(10, 1, 0, 0), bits: 16 }] },
+  ]
   const dns = new DnsFixture({ table: { views }, responder: { audiences: views } })
   const site = await startShop({ dns })
   dns.put(refOf('pay', undefined, 'prod'), [at('10.0.0.9')])
@@ -215,4 +219,32 @@ test('an unreadable set is kept and reported, and hides no other set', async () 
   expect(site.fixture.member.durable.unreadable).toBe(1)
   await site.run('delete lan UNREADABLE')
   expect(site.fixture.member.durable.unreadable).toBe(0)
+})
+
+test('an ALIAS is among the aliases of its service, for as long as that has an address', async () => {
+  const site = await startShop()
+  const { registry, localNames } = site.fixture.member
+  const register = (...hosts: readonly string[]): void => {
+    const instances = hosts.map((host) => at(host))
+    site.dns.put(SHOP, instances, withMetadata({ 'dns.cname': 'true' }))
+    vi.spyOn(registry, 'snapshot', 'get').mockReturnValue(site.dns.snapshot)
+  }
+  await site.run('add www.lan lan.')
+  // With a CNAME at `lan`, this host name would close a loop.
+  register('10.0.0.1', 'www.lan')
+  expect([...localNames.listAliases(SHOP)]).toEqual(['lan.', 'www.lan.'])
+  expect(localNames.view().follow('www.lan.')).toMatchObject({ kind: 'service', isUp: true })
+  register('lb.cloud.example')
+  expect(localNames.view().follow('lan.')).toEqual({ kind: 'missing', name: 'shop.nacos.' })
+  await expect(site.run('add b.lan ALIAS shop.nacos')).rejects.toThrow('only with host names')
+})
+
+test('a member of 0.9.0 prevents a new ALIAS', async () => {
+  const features = {
+    others: [parseMemberName('b')],
+    isConnected: () => true,
+    featureLevelOf: () => LEVELS.V0_9,
+  }
+  const site = await Site.start({ ports: { features } })
+  await expect(site.run('add a.lan ALIAS shop.nacos')).rejects.toThrow('b runs an older version')
 })

@@ -388,6 +388,7 @@ export class Resolver {
     const nodes = this.#nodes
     const { apex } = lookup
     this.#lookUpAlias(query, lookup.block)
+    this.#recordUse()
     const { result, block } = lookup
     if (result === LOOKUP_RESULT.NOT_READY) return this.#failNotReady()
     const start = this.#message.at

@@ -21,6 +21,7 @@ default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
 [engine]
 runtime = "runc"
 cgroup_manager = "cgroupfs"
+runtimes = { runc = ["/usr/local/sbin/runc"] }
 [network]
 network_backend = "netavark"
 END
@@ -29,6 +30,12 @@ cat >/etc/containers/storage.conf <<END
 driver = "vfs"
 runroot = "/run/containers/storage"
 graphroot = "/storage"
+END
+# Builds ignore the setting for the keyring.
+install /dev/stdin /usr/local/sbin/runc <<'END'
+#!/bin/sh
+for word; do shift; set -- "$@" "$word"; [ "$word" != create ] || set -- "$@" --no-new-keyring; done
+exec /usr/sbin/runc "$@"
 END
 echo 'nameserver 10.0.0.100' >/etc/resolv.conf
 ip route add default via 10.0.0.100

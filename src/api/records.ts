@@ -1,5 +1,6 @@
 import type { ChangeWarning } from '../core/dns/stored/change-warning.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
+import type { RiskReport } from './risks.ts'
 
 /** The records of one type at one name. */
 export interface RecordSetJson {
@@ -47,7 +48,7 @@ export interface RecordChangeJson {
   readonly to: string
 }
 
-export interface RecordChangeResponse {
+export interface RecordChangeResponse extends Partial<RiskReport> {
   readonly changed: boolean
   /** The first 1,000 changes. */
   readonly changes: readonly RecordChangeJson[]

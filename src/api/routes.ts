@@ -9,6 +9,7 @@ import type * as hosts from './hosts.ts'
 import type * as overview from './overview.ts'
 import type * as primary from './primary.ts'
 import type * as records from './records.ts'
+import type * as risks from './risks.ts'
 import type * as services from './services.ts'
 import type * as webhooks from './webhooks.ts'
 
@@ -51,7 +52,10 @@ export interface ApiResponses {
   'PUT /service/weights': services.ServiceResponse
   'PUT /service/metadata': services.ServiceResponse
   'GET /service/routing': services.RoutingResponse
-  'POST /service/impact': services.ImpactResponse
+  'POST /service/impact': services.ServiceImpactResponse
+  'POST /definitions/impact': risks.DefinitionsImpactResponse
+  'POST /host/impact': risks.RiskReport
+  'POST /namespace/impact': risks.RiskReport
   'PUT /service/canary': services.CanaryResponse
   'PUT /service/threshold': services.ThresholdResponse
   'PUT /service/check': services.CheckUpdateResponse

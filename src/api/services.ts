@@ -2,6 +2,7 @@ import type { RouteSummary } from '../core/registry/route-summary.ts'
 import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { NameStatus, SiteFault } from '../core/routing/status-reasons.ts'
+import type { RiskReport } from './risks.ts'
 
 export interface ServiceListResponse {
   readonly count: number
@@ -241,7 +242,18 @@ export interface InstanceEditJson extends InstanceSelector {
   readonly metadata?: Readonly<Record<string, string>> | undefined
   /** True to remove the instance's override. */
   readonly reset?: boolean | undefined
+  /** True if `metadata` replaces all keys. */
+  readonly replaceMetadata?: boolean | undefined
+  /** True to add the instance, or to replace all of its values. It is persistent by default. */
+  readonly register?: boolean | undefined
+  /** True if a new instance waits for its first check. */
+  readonly pending?: boolean | undefined
+  /** True to end the instance's own drain. */
+  readonly undrain?: boolean | undefined
 }
+
+export interface ServiceImpactResponse extends ImpactResponse, RiskReport {}
+
 export interface ImpactResponse {
   /** The DNS names that have a healthy instance, and would have none after the change. */
   readonly namesAtRisk: readonly string[]

@@ -26,6 +26,7 @@ import type { Metadata } from '../core/registry/instance.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { MemberObservation } from '../core/dns/usage/name-use.ts'
 import type { UsageTable } from '../core/dns/usage/usage-table.ts'
+import type { UpstreamFact } from '../core/risks/compare-name.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
 export interface EngineClock {
@@ -489,9 +490,5 @@ export interface UpstreamDns {
   /** Returns the domains that have a forwarding rule, with `.` for the default servers. */
   listDomains(): readonly string[]
   /** Resolves to the types of the name's own records in the answer that `client` would get. */
-  ask(
-    name: string,
-    type: number,
-    client: string,
-  ): Promise<readonly number[] | 'denied' | 'refused' | 'unknown'>
+  ask(name: string, type: number, client: string): Promise<UpstreamFact>
 }

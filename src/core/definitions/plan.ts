@@ -51,6 +51,10 @@ export interface DefinitionRequest {
   readonly isByOwnUnit?: boolean
   /** True if the caller may not read the service, so that no note names what the owner has. */
   readonly isWriteOnly?: boolean
+  /** True if the caller may not write the service, so that no password is compared. */
+  readonly isReadOnly?: boolean
+  /** The step of a rollout. See `rollout.ts`. */
+  readonly step?: 'prepare' | 'switch' | undefined
   /** The limits of the service's metadata, which includes the keys that the definition omits. */
   readonly limits: MetadataLimits
   /**
@@ -217,7 +221,8 @@ class Planner {
     if (definition === undefined) return before
     if (owner !== undefined && !this.#claims.has(owner)) this.#claims.set(owner, new Map())
     let settings = before
-    for (const entry of definition.policy) {
+    for (const given of definition.policy) {
+      const entry = this.#withoutGuess(given, before)
       const key = policyKeyOf(entry)
       const isOverruled = isSplit(entry) && this.#overruled.has(digestOf(entry))
       if (isOverruled) this.#notes.push(OVERRULED_NOTE)
@@ -236,6 +241,17 @@ class Planner {
     }
     checkMetadata(before.metadata, settings.metadata, 'service')
     return this.#withOwners(settings)
+  }
+
+  /** Replaces a reader's password with the stored one, so that the plan cannot confirm a guess. */
+  #withoutGuess(entry: PolicyEntry, settings: ServiceSettings): PolicyEntry {
+    if (this.#request.isReadOnly !== true || entry.kind !== 'check') return entry
+    const key = policyKeyOf(entry)
+    const password = policyPassword(settings, key)
+    const { checker } = entry.input
+    if (password === '' || !('password' in checker) || checker.password === '') return entry
+    this.#notes.push(`comparing the password of ${policyName(key)} requires write permission`)
+    return { ...entry, input: { ...entry.input, checker: { ...checker, password } } }
   }
 
   #claim(entry: PolicyEntry, isNewPassword: boolean): void {

@@ -26,6 +26,13 @@ export type ParamName =
   | 'resource'
   | 'action'
   | 'decision'
+  | 'risks'
+  | 'upstream'
+  | 'remove'
+  | 'undrain'
+  | 'definitions'
+  | 'step'
+  | 'readOnly'
   | 'alias'
   | CatalogParam
   | OperatorParam

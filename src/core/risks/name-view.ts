@@ -60,6 +60,10 @@ export class NameView {
     this.services = services
   }
 
+  get isForwarding(): boolean {
+    return this.#sources.forwardedDomains.length > 0
+  }
+
   sourceOf(name: string): NameSource {
     const stored = { has: (apex: string): boolean => isComplete(this.#draft.zoneAt(apex)) }
     return findNameSource(name, stored, this.#sources.others)
@@ -156,7 +160,7 @@ export class NameView {
       if (sets.length === 0) continue
       // In a zone, a wildcard does not reach past a name that exists (RFC 4592 §2.2).
       const closer = path[i - 1]
-      if (kind !== 'none' && closer !== undefined && this.#exists(closer, source)) break
+      if (kind !== 'none' && closer !== undefined && this.exists(closer, source)) break
       return { kind: 'record', owner, sets }
     }
     if (kind === 'reverse' && this.#sources.isGenerated(name))
@@ -181,7 +185,7 @@ export class NameView {
   }
 
   /** Returns true if a name or one below it has records. */
-  #exists(name: string, source: NameSource): boolean {
+  exists(name: string, source: NameSource): boolean {
     const image = source.kind === 'file' ? this.#sources.others.files.get(source.apex) : undefined
     if (image !== undefined) return findFileSets(image, name) !== undefined
     const draft = this.#draft
@@ -196,7 +200,7 @@ export class NameView {
     const children = draft.tree.nodes.get(name)?.children?.values()
     if (children === undefined) return false
     return this.#hasDescendants.getOrInsertComputed(name, () =>
-      children.some((child) => this.#exists(child.name, source)),
+      children.some((child) => this.exists(child.name, source)),
     )
   }
 }

@@ -20,8 +20,8 @@ export interface Risk {
   readonly site?: string | undefined
   /** The record types that the name would lose. */
   readonly types?: readonly string[] | undefined
-  /** For `name_in_use`, the time of the last lookup. */
-  readonly lastAskedAt?: string | undefined
+  /** For `name_in_use`, the time of the last lookup in Unix ms. */
+  readonly lastAskedAt?: number | undefined
   /** For `name_in_use`, the number of known clients. */
   readonly clients?: number | undefined
   /** For `name_in_use`, the client that asked last. Only administrators get it. */

@@ -1,10 +1,17 @@
 import type { Instance, Metadata } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
-import type { RegistryService } from '../registry/state.ts'
+import type { RegistryService, ServiceSettings } from '../registry/state.ts'
 import { deriveStatuses, isUp, type StatusContext } from './name-status.ts'
-import { SPLIT_KEY } from '../registry/routing.ts'
+import { SPLIT_KEY, formatSelector, remainingPercent } from '../registry/routing.ts'
 import { decideSplit, type CanaryDecision } from './canary.ts'
 import type { NameStatus, SiteFault } from './status-reasons.ts'
+import { hasRoleCheck } from '../registry/clusters.ts'
+import { withoutDrains } from '../registry/drain-marks.ts'
+import { removeDrain } from '../registry/drain-reasons.ts'
+import { serviceRoutingOf } from './imported-routes.ts'
+import { chooseForRoute } from './candidates.ts'
+import { isHealthy } from './instance-status.ts'
+import { partOf } from './route-plan.ts'
 
 /** A change that an operator intends. A drain or a removal has the effect of disabling. */
 export interface IntendedChange {
@@ -13,6 +20,9 @@ export interface IntendedChange {
   readonly metadata?: Metadata | undefined
   /** The end of a canary, which takes the place of `metadata`. */
   readonly canary?: CanaryDecision | undefined
+  /** The instances to add, unless the service has their keys. */
+  readonly added?: readonly Instance[] | undefined
+  readonly editChecks?: ((settings: ServiceSettings) => ServiceSettings) | undefined
 }
 
 export interface Impact<Name> {
@@ -33,21 +43,45 @@ export function findNamesAtRisk(
   change: IntendedChange,
   context: StatusContext,
 ): Impact<string | undefined> {
+  return compareServices(service, applyIntent(service, change), context)
+}
+
+/** Returns a service as a change would leave it. */
+export function applyIntent(service: RegistryService, change: IntendedChange): RegistryService {
+  const { edit, canary, added = [], editChecks } = change
+  const metadata = canary ? metadataAfter(service, canary) : change.metadata
+  const routed = metadata ? { ...service.settings, metadata } : service.settings
+  const instances = Instances.of([...added, ...service.instances.list.map(edit)])
+  return withoutUncheckedRoles(
+    { ...service, settings: editChecks?.(routed) ?? routed, instances },
+    service,
+  )
+}
+
+/** Returns a changed service without its roles, if it has lost the check that reports them. */
+export function withoutUncheckedRoles(
+  after: RegistryService,
+  before: RegistryService,
+): RegistryService {
+  const isLost = hasRoleCheck(before.settings) && !hasRoleCheck(after.settings)
+  return isLost && after.roles !== undefined ? { ...after, roles: new Map() } : after
+}
+
+/** Like `findNamesAtRisk`, for two versions of a service. */
+export function compareServices(
+  from: RegistryService,
+  to: RegistryService,
+  context: StatusContext,
+): Impact<string | undefined> {
   /** Maps each name that has a healthy instance to its status. */
-  const namesUp = (
-    list: readonly Instance[],
-    settings = service.settings,
-  ): ReadonlyMap<string | undefined, NameStatus> => {
-    const instances = Instances.of(
-      list.map((one) => (one.drain ? { ...one, enabled: false } : one)),
-    )
-    const statuses = deriveStatuses({ ...service, settings, instances }, context)
+  const namesUp = (service: RegistryService): ReadonlyMap<string | undefined, NameStatus> => {
+    const statuses = deriveStatuses(withFinishedDrains(service), context)
     return new Map(statuses.filter(isUp).map((name) => [name.extraName, name]))
   }
-  const { list } = service.instances
-  const metadata = change.canary ? metadataAfter(service, change.canary) : change.metadata
-  const after = namesUp(list.map(change.edit), metadata && { ...service.settings, metadata })
-  const before = namesUp(list)
+  // A site is judged only while it has an instance.
+  const removed = from.instances.list.filter(({ key }) => to.instances.get(key) === undefined)
+  const instances = Instances.of([...to.instances.list, ...removed.map(disable)])
+  const [before, after] = [namesUp(from), namesUp({ ...to, instances })]
   const names = [...before.keys()]
   return {
     namesAtRisk: names.filter((name) => !after.has(name)),
@@ -79,6 +113,47 @@ function metadataAfter({ settings, instances }: RegistryService, canary: CanaryD
 export function withFinishedDrains(service: RegistryService): RegistryService {
   const { list } = service.instances
   if (list.every(({ drain }) => drain === undefined)) return service
-  const instances = Instances.of(list.map((one) => (one.drain ? { ...one, enabled: false } : one)))
+  const instances = Instances.of(list.map((one) => (one.drain ? disable(one) : one)))
   return { ...service, instances }
+}
+
+export function disable(instance: Instance): Instance {
+  return { ...instance, enabled: false }
+}
+
+/** Returns an instance after the end of the drain with the label `owner`, or of its own drains. */
+export function undrain(instance: Instance, owner?: string): Instance {
+  const own = withoutDrains(instance)
+  if (removeDrain(own.drains, owner) !== null) return instance
+  return { ...own, drains: undefined, drain: undefined }
+}
+
+interface Share {
+  readonly selector: string
+  readonly percent: number
+}
+
+/**
+ * Returns the parts of a split that would have no healthy instance while the name stays up. A part
+ * that has none now counts only if its share grows.
+ */
+export function findEmptyShares(from: RegistryService, to: RegistryService): readonly Share[] {
+  if (serviceRoutingOf(to).route.split.length === 0) return []
+  const [before, after = []] = [from, to].map(listEmptyShares)
+  if (before === undefined) return []
+  return after.filter(({ selector, percent }) =>
+    before.every((known) => known.selector !== selector || known.percent < percent),
+  )
+}
+
+/** Returns undefined if the whole name has no healthy instance. */
+function listEmptyShares(service: RegistryService): readonly Share[] | undefined {
+  const { route } = serviceRoutingOf(service)
+  const { chosen, plan } = chooseForRoute(withFinishedDrains(service), route, false)
+  const healthy = chosen.filter((one) => isHealthy(plan.statusOf(one)))
+  if (healthy.length === 0) return undefined
+  const served = new Set(healthy.map((one) => partOf(one, plan)))
+  return [...route.split, { selector: [], percent: remainingPercent(route.split) }]
+    .filter(({ percent }, part) => percent > 0 && !served.has(part))
+    .map(({ selector, percent }) => ({ selector: formatSelector(selector), percent }))
 }

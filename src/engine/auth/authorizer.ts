@@ -210,6 +210,15 @@ class AccessGrant<W extends Action> {
     return new AccessGrant({ action: 'write', service }, this.#origin, caller, this.#permissionsOf)
   }
 
+  /** Returns the permissions that the caller would have if it could write whatever it may read. */
+  get permissionsAsWriter(): EffectivePermissions {
+    const own = this.#permissions
+    return {
+      ...own,
+      permissions: own.permissions.map((it) => ({ ...it, write: it.write || it.read })),
+    }
+  }
+
   mayEnter(namespace: NamespaceId): boolean {
     return canAccessNamespace(this.#permissions, namespace)
   }

@@ -55,6 +55,14 @@ export class NamespaceAliases {
     return this.#labels
   }
 
+  /** Returns `labels` as they would be if a namespace stored another alias, or none. */
+  labelsWith(id: NamespaceId, alias: string | undefined): LabelAliases {
+    const { groups, namespaces } = this.configured
+    const stored = [...this.#stored].filter(([, holder]) => holder !== id)
+    if (alias !== undefined) stored.unshift([alias, id])
+    return makeAliases(groups, new Map([...stored, ...namespaces]), false)
+  }
+
   /** Returns the DNS name to display for a service or an extra name, without the zone. */
   nameOf(ref: ServiceRef): string {
     return displayName(ref, this.#hiding, this.aliasOf(ref.namespace))

@@ -1,6 +1,6 @@
 import { planDefinition, type DefinitionRequest, type Plan } from '../../core/definitions/plan.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
-import type { RegistryChange } from '../../core/registry/changes.ts'
+import { type RegistryChange, removal } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { metadataCharCount } from '../../core/registry/instances.ts'
@@ -11,15 +11,23 @@ import {
   type RegistryService,
   type ServiceSettings,
   areDefaultSettings,
+  DEFAULT_SETTINGS,
+  type ServiceRef,
 } from '../../core/registry/state.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
 import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { WriteService } from '../auth/actions.ts'
-import type { Grant } from '../auth/authorizer.ts'
+import type { WriteService, Action, ListNamespaces, ReadService } from '../auth/actions.ts'
+import { type Grant, verifiedGrant } from '../auth/authorizer.ts'
 import { writeAudited, type AuditedWriteDeps } from './audited-write.ts'
 import type { NamingDeps } from './naming.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
+import type { ServiceChange } from '../../core/risks/service-view.ts'
+import { applyIntent, withoutUncheckedRoles } from '../../core/routing/impact.ts'
+import { operatorHealth } from '../../core/health/health-precedence.ts'
+import { healthCheckOf } from '../../core/health/check.ts'
+import { canPrepare, toPreparation } from '../../core/definitions/rollout.ts'
+import { usesRoles } from '../../core/registry/routing.ts'
 
 /** Each added or removed entry also needs a marker in the write (see `guardWrite`). */
 const BATCH_MAX = CHANGES_PER_WRITE_MAX / 2
@@ -42,6 +50,13 @@ interface CheckedPlan extends Plan {
   readonly movedNames: readonly string[]
 }
 
+/** A service as a request would leave it. */
+export interface Projection extends ServiceChange {
+  /** The service after its pending instances have passed their checks. */
+  readonly settled: RegistryService | undefined
+  readonly isPreparable: boolean
+}
+
 /**
  * Brings services to their definitions. A plan may need several store writes. Each write is planned
  * from the current state, so it cannot undo a concurrent drain or another owner's change, and
@@ -55,7 +70,11 @@ export class Definitions {
   }
 
   /** Returns the plan that a request would carry out. Fails like the real request. */
-  async preview(grant: Grant<WriteService>, request: DefinitionRequest): Promise<CheckedPlan> {
+  async preview(
+    caller: Grant<ReadService | WriteService>,
+    given: DefinitionRequest,
+  ): Promise<CheckedPlan> {
+    const [grant, request] = toPreview(caller, caller.action.service, given)
     return this.#deps.durable.afterSync(grant, () => {
       const plan = this.#plan(grant, request)
       const { collisions } = this.#deps
@@ -72,10 +91,45 @@ export class Definitions {
     })
   }
 
+  /**
+   * Returns a service as a request would leave it. In a rollout, only the instances of a service
+   * that can be prepared may settle. Otherwise an instance without a check settles at once.
+   */
+  project(caller: Grant<ListNamespaces>, ref: ServiceRef, given: DefinitionRequest): Projection {
+    const [grant, request] = toPreview(caller, ref, given)
+    const { registry, collisions } = this.#deps
+    const before = findService(registry.snapshot, ref)
+    const plan = this.#plan(grant, request)
+    const changes = [...this.#batches(grant, plan, request)].flat()
+    const kept = changes.filter(({ kind }) => kind !== 'service_removed')
+    const changed = findService(applyChanges(registry.snapshot, kept).snapshot, ref)
+    if (changed === undefined || (kept.length < changes.length && changed.instances.size === 0))
+      return { ref, after: undefined, settled: undefined, isPreparable: false }
+    const settings = kept.length < changes.length ? DEFAULT_SETTINGS : changed.settings
+    const service = withoutUncheckedRoles({ ...changed, settings }, before ?? changed)
+    const settle = (passes: (instance: Instance) => boolean): RegistryService => {
+      const edit = (one: Instance): Instance =>
+        one.pending && passes(one) ? { ...one, ...operatorHealth(one, true) } : one
+      return applyIntent(service, { edit })
+    }
+    // Creating such a service takes the name at once.
+    const takesName = !before && collisions.findMovedNames(grant, settings).includes(ref.name)
+    const isPreparable =
+      request.definition !== undefined && !takesName && canPrepare(before, plan, fitsOneWrite(plan))
+    const isRollout = request.step !== undefined
+    const after = settle((one) => !(isRollout && isPreparable) && !healthCheckOf(one, settings))
+    const settled = isRollout && !isPreparable ? after : settle(() => true)
+    return { ref, after, settled, isPreparable }
+  }
+
   /** Carries out a request and returns its initial plan. Writes only the differences. */
   async apply(grant: Grant<WriteService>, request: DefinitionRequest): Promise<CheckedPlan> {
     const plan = await this.preview(grant, request)
     if (plan.differences.length === 0) return plan
+    if (request.step === 'prepare') {
+      const service = findService(this.#deps.registry.snapshot, grant.action.service)
+      return this.apply(grant, toPreparation(service, request, plan))
+    }
     for (const part of partsOf(request, plan)) await this.#carryOut(grant, part, BATCH_MAX + 10)
     await this.#carryOut(grant, request, plan.puts.length + plan.removals.length + 10)
     return plan
@@ -118,15 +172,22 @@ export class Definitions {
   }
 
   /**
-   * Yields the store writes of a plan in order. Settings never share a write with instances,
-   * because members publish the two kinds of entry to DNS separately.
+   * Yields the store writes of a plan in order. Settings share a write with instances only in the
+   * step `switch`. DNS compiles a service at the end of a tick, so it gets that write as a whole.
    */
   *#batches(
     grant: Grant<WriteService>,
     plan: Plan,
-    { owner }: DefinitionRequest,
+    { owner, step }: DefinitionRequest,
   ): Generator<readonly RegistryChange[], void> {
     const ref = grant.action.service
+    const settings = plan.pruned ?? plan.settings
+    if (step === 'switch' && settings && !usesRoles(settings) && fitsOneWrite(plan)) {
+      const puts = plan.puts.map((put) => this.#putInstance(grant, put))
+      const removals = plan.removals.map((key) => removal(ref, key))
+      yield [this.#putSettings(grant, settings, owner), ...puts, ...removals]
+      return
+    }
     if (plan.settings !== undefined) yield [this.#putSettings(grant, plan.settings, owner)]
     let [batch, length]: [RegistryChange[], number] = [[], 0]
     for (const put of plan.puts) {
@@ -183,6 +244,30 @@ export class Definitions {
       previous === undefined ? added : builder.inheritDrains(ref, withoutDrains(added), previous)
     return { kind: 'instance_put', ref, after, reason: 'registered' }
   }
+}
+
+/** Returns the grant and the request with which to plan for a caller. Never write with them. */
+function toPreview(
+  caller: Grant<Action>,
+  service: ServiceRef,
+  request: DefinitionRequest,
+): readonly [Grant<WriteService>, DefinitionRequest] {
+  const grant = caller.toWrite(service)
+  if (grant !== undefined) return [grant, request]
+  if (!caller.may({ verb: 'read', subject: 'naming', ...service }))
+    throw new CairnError('permission_denied', `you may not read the service ${service.name}`)
+  const { address, account, permissionsAsWriter } = caller
+  const action = { action: 'write', service } as const
+  const source = { address, stalls: undefined }
+  return [
+    verifiedGrant(action, source, account, permissionsAsWriter),
+    { ...request, isReadOnly: true },
+  ]
+}
+
+function fitsOneWrite({ puts, removals }: Plan): boolean {
+  const length = puts.reduce((sum, { to }) => sum + metadataCharCount(to.metadata), 0)
+  return puts.length + removals.length < BATCH_MAX && length <= BATCH_LENGTH_MAX
 }
 
 /**

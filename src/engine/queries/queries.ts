@@ -45,6 +45,7 @@ import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-pol
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { LocalNames } from './local-names.ts'
 import { NameUsage } from './name-usage.ts'
+import { ChangeRisks } from './change-risks.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {
@@ -73,6 +74,7 @@ export interface Queries {
   readonly records: Records
   readonly localNames: LocalNames
   readonly nameUsage: NameUsage
+  readonly changeRisks: ChangeRisks
 }
 
 interface QuerySources {
@@ -164,6 +166,7 @@ export function createQueries(
     records,
     localNames,
     nameUsage,
+    changeRisks: new ChangeRisks({ ...deps, store: records.store, localNames, nameUsage }),
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),

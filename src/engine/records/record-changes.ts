@@ -33,6 +33,7 @@ import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import { warnOfTransfers } from './transfer-warnings.ts'
 import type { ImportBudget } from '../../core/dns/stored/import-budget.ts'
 import { checkNewAlias, warnOfAlias, type AliasGuardDeps } from './alias-guards.ts'
+import type { RiskReport } from '../../core/risks/risk.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
@@ -45,6 +46,7 @@ export interface RecordOutcome {
   readonly changes: readonly DescribedChange[]
   readonly counts: Readonly<Record<'added' | 'changed' | 'removed', number>>
   readonly warnings?: readonly ChangeWarning[]
+  readonly report?: RiskReport | undefined
 }
 
 export interface ImportOutcome extends RecordOutcome {
@@ -53,11 +55,13 @@ export interface ImportOutcome extends RecordOutcome {
   readonly notes: readonly string[]
 }
 
-interface DryRun {
+export interface WriteOptions {
   readonly isDryRun?: boolean | undefined
+  /** Computes the risks of a permitted draft, before and outside its write. */
+  readonly assess?: ((draft: RecordDraft) => Promise<RiskReport>) | undefined
 }
 
-export interface ChangeRequest extends DryRun {
+export interface ChangeRequest extends WriteOptions {
   /**
    * Applied in order, and written together or not at all. A function is called like
    * `checkPrerequisites`, for edits that depend on the current records.
@@ -70,7 +74,7 @@ export interface ChangeRequest extends DryRun {
   readonly checkPrerequisites?: ((tree: RecordTree) => void) | undefined
 }
 
-export interface ZoneRequest extends ZoneFields, DryRun {
+export interface ZoneRequest extends ZoneFields, WriteOptions {
   readonly apex: string
   readonly isNew: boolean
   /** Replaces the NS records at the apex. With none, Cairn generates them. */
@@ -146,7 +150,7 @@ export class RecordChanges {
   async move(
     grant: Grant<WriteRecords>,
     move: AddressMove,
-    options: DryRun,
+    options: WriteOptions,
   ): Promise<RecordOutcome> {
     const dropped = new Map<string, ChangeWarning>()
     const withFreeReverse = (tree: RecordTree, edit: RecordEdit): RecordEdit => {
@@ -212,7 +216,7 @@ export class RecordChanges {
   removeZone(
     grant: Grant<AdminAction>,
     apex: string,
-    { keepsRecords, isDryRun }: DryRun & { readonly keepsRecords: boolean },
+    { keepsRecords, ...options }: WriteOptions & { readonly keepsRecords: boolean },
   ): Promise<RecordOutcome> {
     const {
       store: { tree },
@@ -233,13 +237,13 @@ export class RecordChanges {
       return draft
     }
     // The keys go first, so that no update changes the zone after the plan is made.
-    return this.#writePlan(grant, isDryRun, plan(), { prepare: () => keys.leaveZone(grant, apex) })
+    return this.#writePlan(grant, options, plan(), { prepare: () => keys.leaveZone(grant, apex) })
   }
 
   /** Imports hosts files, dnsmasq.conf and zone files. An invalid file changes nothing. */
   async importFile(
     grant: Grant<WriteRecords>,
-    request: ImportInput & ImportOptions & DryRun,
+    request: ImportInput & ImportOptions & WriteOptions,
   ): Promise<ImportOutcome> {
     const { store, keys, recordsMax, createBudget } = this.#deps
     const rules = this.#rulesFor(grant)
@@ -258,7 +262,7 @@ export class RecordChanges {
       imported = new Set(content.zones.keys())
       return draft
     }
-    const outcome = await this.#writePlan(grant, request.isDryRun, plan(), {
+    const outcome = await this.#writePlan(grant, request, plan(), {
       checkName: (draft, name) => checkChange(draft, name, { ...rules, imported }),
     })
     return { format: 'zone', skippedLines: 0, notes: [], ...facts, ...outcome }
@@ -274,21 +278,24 @@ export class RecordChanges {
 
   async #writeOnce(
     grant: Grant<WriteRecords | AdminAction>,
-    { isDryRun }: DryRun,
+    { isDryRun, assess }: WriteOptions,
     decide: () => RecordDraft,
     options: Parameters<RecordWriter['write']>[2],
   ): Promise<RecordOutcome> {
-    const { writer, lock, clock } = this.#deps
+    const { writer, lock, durable, clock } = this.#deps
     lock.check(grant)
-    const draft = isDryRun === true ? decide() : await writer.write(grant, decide, options)
-    if (isDryRun === true) writer.check(grant, draft)
-    return runSliced(clock, summarize(this.#deps, draft, []))
+    const planned =
+      isDryRun === true ? decide() : assess && (await durable.afterSync(grant, decide))
+    if (planned !== undefined) writer.check(grant, planned)
+    const report = planned && (await assess?.(planned))
+    const draft = planned && isDryRun ? planned : await writer.write(grant, decide, options)
+    return { ...(await runSliced(clock, summarize(this.#deps, draft, []))), report }
   }
 
   /** A plan takes much memory, so a member makes one at a time. */
   async #writePlan(
     grant: Grant<WriteRecords | AdminAction>,
-    isDryRun: boolean | undefined,
+    { isDryRun, assess }: WriteOptions,
     plan: Generator<undefined, RecordDraft>,
     { prepare, checkName }: PlanHooks,
   ): Promise<RecordOutcome> {
@@ -304,7 +311,8 @@ export class RecordChanges {
       const draft = await runSliced(clock, plan)
       writer.check(grant, draft)
       const steps: PlanStep[] = []
-      const outcome = await runSliced(clock, summarize(this.#deps, draft, steps))
+      const summary = await runSliced(clock, summarize(this.#deps, draft, steps))
+      const outcome = { ...summary, report: await assess?.(draft) }
       if (isDryRun === true) return outcome
       await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
       return outcome

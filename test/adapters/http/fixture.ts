@@ -251,6 +251,7 @@ export class HttpFixture implements AsyncDisposable {
       load: this.member.load,
       checkTests: this.member.checkTests,
       hostQueries: this.member.hostQueries,
+      changeRisks: this.member.changeRisks,
       localNames: this.member.localNames,
       nameUsage: this.member.nameUsage,
       hostDrains: this.member.hostDrains,

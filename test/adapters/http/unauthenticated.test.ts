@@ -161,7 +161,7 @@ const CALLERS = [
 ] as const
 
 /** Matches read-only routes. */
-const READING = /^GET |\/service\/impact$|\/(?:listener|export|check)$/
+const READING = /^GET |\/impact$|\/(?:listener|export|check)$/
 
 async function headersOf(
   fixture: HttpFixture,

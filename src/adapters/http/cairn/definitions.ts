@@ -7,6 +7,7 @@ import {
   optionalParam,
   requiredParam,
   type RequestParams,
+  withMultipartFields,
 } from '../../../core/nacos/params.ts'
 import type { MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
@@ -14,20 +15,30 @@ import { countJsonValues } from '../../../core/nacos/json.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { parseJson } from '../../../kernel/json.ts'
-import { readsService, writesService } from '../auth-actions.ts'
+import { parseJson, asObjects, asString } from '../../../kernel/json.ts'
+import { readsService, writesService, listsNamespaces } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { noServiceError } from './instance-params.ts'
+import { risksToJson } from './risk-replies.ts'
+import type { Projection } from '../../../engine/naming/definitions.ts'
+import type { DefinitionChangeJson } from '../../../api/risks.ts'
+import { millis } from '../../../kernel/brand.ts'
 
 /** A definition is parsed and compared on the main thread, so its size is limited. */
 const BODY_BYTES_MAX = 4 * 1_024 * 1_024
 const VALUES_MAX = 100_000
+const SERVICES_MAX = 1_000
 
 /** Returns the endpoints behind `cairn apply` and `cairn export`. */
 export function definitionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  return [exportEndpoint(deps), applyEndpoint(deps, 'PUT'), applyEndpoint(deps, 'DELETE')]
+  return [
+    exportEndpoint(deps),
+    applyEndpoint(deps, 'PUT'),
+    applyEndpoint(deps, 'DELETE'),
+    impactEndpoint(deps),
+  ]
 }
 
 function exportEndpoint({ naming }: HttpDeps): AnyEndpoint {
@@ -52,11 +63,12 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
       isDryRun: booleanParam(params, 'dryRun', false),
+      isForReader: booleanParam(params, 'readOnly', false),
       isByOwnUnit: booleanParam(params, 'ownUnit', false),
       ...(isPut ? parsePut(params) : parseDelete(params)),
     }),
-    access: writesService,
-    async handle({ ref, isDryRun, text, ...options }, grant) {
+    access: (input) => (input.isDryRun && input.isForReader ? readsService : writesService)(input),
+    async handle({ ref, isDryRun, isForReader: _, text, ...options }, grant) {
       // Parse only after authorization, because a large definition takes milliseconds.
       const definition = text === undefined ? undefined : readDefinition(text, limits.metadata)
       const mayRead = grant.may({ verb: 'read', subject: 'naming', ...ref })
@@ -64,10 +76,12 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         throw new CairnError('permission_denied', 'a dry run that prunes requires read permission')
       }
       const request = { ...options, definition, limits: limits.metadata, isWriteOnly: !mayRead }
-      const { differences, notes, movedNames } = await definitions[isDryRun ? 'preview' : 'apply'](
-        grant,
-        request,
-      )
+      const writer = grant.toWrite(ref)
+      if (!isDryRun && writer === undefined)
+        throw new CairnError('permission_denied', 'you may no longer write the service')
+      const { differences, notes, movedNames } = await (writer && !isDryRun
+        ? definitions.apply(writer, request)
+        : definitions.preview(grant, request))
       const isChanged = differences.length > 0
       if (isChanged && !isDryRun) {
         void audit.log(
@@ -93,6 +107,56 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
   })
 }
 
+/** Returns the endpoint that computes the risks of applying several definitions together. */
+function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): AnyEndpoint {
+  return apiEndpoint({
+    route: 'POST /definitions/impact',
+    // Each definition is JSON within JSON.
+    bytesMax: Math.min(2 * BODY_BYTES_MAX, limits.bodyBytesMax),
+    parse: ({ params }) => ({
+      list: requiredParam(params, 'definitions'),
+      owner: optionalOwner(params),
+      isPrune: booleanParam(params, 'prune', false),
+      isForce: booleanParam(params, 'force', false),
+      isRollout: booleanParam(params, 'wait', false),
+    }),
+    access: listsNamespaces,
+    async handle({ list, isRollout, ...options }, grant) {
+      const items = countJsonValues(list) > VALUES_MAX ? undefined : parseJson(list)
+      if (!Array.isArray(items) || items.length > SERVICES_MAX)
+        throw invalid(`definitions must be a JSON list of at most ${SERVICES_MAX} objects`)
+      const changes: Projection[] = []
+      for (const item of asObjects<DefinitionChangeJson>(items)) {
+        const fields = (['namespaceId', 'serviceName'] as const).map(
+          (key) => [key, asString(item[key])] as const,
+        )
+        const ref = parseServiceRef(withMultipartFields(new Map(), fields))
+        const text = asString(item.definition)
+        const definition = text === '' ? undefined : readDefinition(text, limits.metadata)
+        const step = isRollout && definition ? 'switch' : undefined
+        changes.push(
+          definitions.project(grant, ref, {
+            ...options,
+            definition,
+            step,
+            limits: limits.metadata,
+          }),
+        )
+        await new Promise<void>((resolve) => void clock.after(millis(0), resolve))
+      }
+      const settled = changes.map(({ ref, settled: after }) => ({ ref, after }))
+      const undecided = changes
+        .flatMap(({ after, isPreparable }) => (isPreparable ? (after?.instances.list ?? []) : []))
+        .filter(({ pending, failure }) => pending === true && failure === undefined)
+      return jsonReply({
+        ...risksToJson(await changeRisks.ofServices(grant, changes, settled)),
+        preparable: changes.flatMap(({ isPreparable }, i) => (isPreparable ? i : [])),
+        undecidedInstances: undecided.length,
+      })
+    },
+  })
+}
+
 type ApplyParams = Omit<DefinitionRequest, 'definition' | 'limits'> & {
   readonly text: string | undefined
 }
@@ -103,7 +167,10 @@ function parsePut(params: RequestParams): ApplyParams {
   const isForce = booleanParam(params, 'force', false)
   const text = requiredParam(params, 'definition')
   if (isPrune && owner === undefined) throw invalid('prune=true requires the "owner" parameter')
-  return { text, owner, isPrune, isForce }
+  const step = optionalParam(params, 'step') || undefined
+  if (step !== undefined && step !== 'prepare' && step !== 'switch')
+    throw invalid('step must be prepare or switch')
+  return { text, owner, isPrune, isForce, step }
 }
 
 function parseDelete(params: RequestParams): ApplyParams {

@@ -177,11 +177,11 @@ function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
   })
 }
 
-function parseCheckParam(params: RequestParams): CheckInput {
+export function parseCheckParam(params: RequestParams): CheckInput {
   return parseCheck(parseJson(requiredParam(params, 'check')))
 }
 
-function parseCluster(params: RequestParams): CheckRequest['cluster'] {
+export function parseCluster(params: RequestParams): CheckRequest['cluster'] {
   const cluster = optionalParam(params, 'clusterName')
   return cluster === '' ? undefined : parseClusterName(cluster)
 }

@@ -1,46 +1,115 @@
 import type { ImpactResponse, InstanceEditJson } from '../../../api/services.ts'
 import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
-import { booleanParam, optionalParam, withMultipartFields } from '../../../core/nacos/params.ts'
-import { parseMetadata } from '../../../core/nacos/parse-metadata.ts'
+import {
+  booleanParam,
+  optionalParam,
+  withMultipartFields,
+  requiredParam,
+  type RequestParams,
+} from '../../../core/nacos/params.ts'
+import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
-import type { Instance } from '../../../core/registry/instance.ts'
+import { type Instance, NO_METADATA } from '../../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../../core/registry/instances.ts'
 import { withoutOverride } from '../../../core/registry/override.ts'
-import type { IntendedChange, Impact } from '../../../core/routing/impact.ts'
+import {
+  type IntendedChange,
+  type Impact,
+  applyIntent,
+  disable,
+  undrain,
+} from '../../../core/routing/impact.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { serviceNotFound } from '../../../core/registry/not-found.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../../kernel/json.ts'
-import { readsService } from '../auth-actions.ts'
+import { readsService, admin, listsNamespaces } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseDecision } from './canary.ts'
+import { risksToJson } from './risk-replies.ts'
+import { instanceKey, parseHost } from '../../../core/registry/ids.ts'
+import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { parseTenant } from '../../../core/nacos/parse-config.ts'
+import { emptyService } from '../../../core/registry/state.ts'
+import { parseCheckParam, parseCluster } from './health-checks.ts'
+import { setCheck } from '../../../core/registry/checkers/check-updates.ts'
+import { parseInstance } from '../../../core/nacos/parse-instance.ts'
+import { PENDING_HEALTH } from '../../../core/health/health-precedence.ts'
+import { millis } from '../../../kernel/brand.ts'
 
 /** As many as PUT /service/weights changes at once. */
 const EDITS_MAX = 100
 
-/** Returns the endpoint that says what a change would mean for DNS, and stores nothing. */
-export function impactEndpoint(deps: HttpDeps): AnyEndpoint {
+const NO_IMPACT: Impact<string> = { namesAtRisk: [], namesOnZeroShare: [], sitesAtRisk: [] }
+
+/** Returns the endpoints that say what a change would mean for DNS, and store nothing. */
+export function impactEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  const host = apiEndpoint({
+    route: 'POST /host/impact',
+    parse: ({ params }) => ({
+      ip: parseHost(requiredParam(params, 'ip')),
+      isUndrain: booleanParam(params, 'undrain', false),
+    }),
+    access: listsNamespaces,
+    async handle({ ip, isUndrain }, grant) {
+      const edit = isUndrain ? (one: Instance) => undrain(one, HOST_MARK) : disable
+      return jsonReply(risksToJson(await deps.changeRisks.ofHost(grant, ip, edit)))
+    },
+  })
+  const namespace = apiEndpoint({
+    route: 'POST /namespace/impact',
+    parse: ({ params }) => ({
+      id: parseTenant(optionalParam(params, 'namespaceId')),
+      alias: optionalParam(params, 'alias').toLowerCase() || undefined,
+    }),
+    access: admin,
+    handle: async ({ id, alias }, grant) =>
+      jsonReply(risksToJson(await deps.changeRisks.ofNamespaceAlias(grant, id, alias))),
+  })
+  return [serviceImpactEndpoint(deps), host, namespace]
+}
+
+function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'POST /service/impact',
     parse({ params }) {
       const metadata = optionalParam(params, 'metadata')
-      const edit = parseEdits(optionalParam(params, 'instances') || '[]', deps)
+      const { edit, added } = parseEdits(optionalParam(params, 'instances') || '[]', deps)
+      const isRemoval = booleanParam(params, 'remove', false)
       return {
         ref: parseServiceRef(params),
         metadata: metadata === '' ? undefined : parseMetadata(metadata, deps.limits.metadata),
         canary: optionalParam(params, 'decision') === '' ? undefined : parseDecision(params),
-        edit: booleanParam(params, 'all', false) ? disable : edit,
+        edit: booleanParam(params, 'all', false) || isRemoval ? disable : edit,
+        editChecks: parseCheckEdit(params),
+        added,
+        isRemoval,
       }
     },
     access: readsService,
-    async handle(change, grant) {
+    async handle({ ref, isRemoval, ...change }, grant) {
       const names = await deps.serviceDetails.impact(grant, change)
-      if (names === undefined) throw serviceNotFound()
-      return jsonReply(impactToJson(names, deps.dns().zone))
+      if (names === undefined && !change.added?.length && !isRemoval) throw serviceNotFound()
+      // A new service leaves its name to the service that has it.
+      const service = deps.naming.find(grant) ?? { ...emptyService(ref), yields: true }
+      const after = isRemoval ? undefined : applyIntent(service, change)
+      const report = await deps.changeRisks.ofServices(grant, [{ ref, after }])
+      return jsonReply({
+        ...impactToJson(names ?? NO_IMPACT, deps.dns().zone),
+        ...risksToJson(report),
+      })
     },
   })
+}
+
+function parseCheckEdit(params: RequestParams): IntendedChange['editChecks'] {
+  const [text, cluster] = [optionalParam(params, 'check'), parseCluster(params)]
+  if (text === '') return undefined
+  // No stored password takes part, because the caller may only be a reader.
+  const input = text === 'null' ? undefined : { ...parseCheckParam(params), hasPassword: true }
+  return (settings) => setCheck(settings, cluster, input).settings
 }
 
 export function impactToJson(
@@ -56,39 +125,60 @@ export function impactToJson(
   }
 }
 
-function disable(instance: Instance): Instance {
-  return { ...instance, enabled: false }
-}
-
-function parseEdits(text: string, { limits }: HttpDeps): IntendedChange['edit'] {
+function parseEdits(text: string, { limits }: HttpDeps): Pick<IntendedChange, 'edit' | 'added'> {
   const list = parseJson(text)
   if (!Array.isArray(list) || list.length > EDITS_MAX) {
     throw invalid(`instances must be a JSON list of at most ${EDITS_MAX} objects`)
   }
-  const edits = list.map((item: unknown) => {
-    const { ip, port, cluster, isEphemeral, reset, weight, enabled, metadata } =
-      asObject<InstanceEditJson>(item)
-    if (asString(ip) === '' || typeof port !== 'number')
-      throw invalid('each of instances needs ip and port')
-    const values = Object.entries({ weight, enabled, metadata }).filter(
-      ([, value]) => value !== undefined,
-    )
-    const params = withMultipartFields(
-      new Map(),
-      values.map(([name, value]) => [name, JSON.stringify(value)] as const),
-    )
-    const patch =
-      reset === true ? withoutOverride : parseInstanceUpdate(params, limits.metadata, 'PUT')
-    return { address: `${canonicalHost(asString(ip))} ${port}`, cluster, isEphemeral, patch }
-  })
+  const edits = list.map((item: unknown) => parseEdit(item, limits.metadata))
   const byAddress = Map.groupBy(edits, ({ address }) => address)
-  return (instance) => {
-    const edit = byAddress
+  const edit = (instance: Instance): Instance =>
+    byAddress
       .get(`${canonicalHostOf(instance)} ${instance.port}`)
       ?.find(
         ({ cluster = instance.cluster, isEphemeral }) =>
           cluster === instance.cluster && isEphemeral !== (instance.kind === 'persistent'),
       )
-    return edit === undefined ? instance : { ...instance, ...edit.patch(instance) }
+      ?.apply(instance) ?? instance
+  return { edit, added: edits.flatMap(({ added }) => added ?? []) }
+}
+
+interface InstanceEdit {
+  readonly address: string
+  readonly cluster: unknown
+  readonly isEphemeral: unknown
+  readonly apply: (instance: Instance) => Instance
+  readonly added?: Instance
+}
+
+function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
+  const json = asObject<InstanceEditJson>(item)
+  const { ip, port, cluster, isEphemeral, reset, weight, enabled, metadata } = json
+  if (asString(ip) === '' || typeof port !== 'number')
+    throw invalid('each of instances needs ip and port')
+  const address = `${canonicalHost(asString(ip))} ${port}`
+  const fields = Object.entries({ weight, enabled, metadata, port }).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, JSON.stringify(value)] as const],
+  )
+  fields.push(['ip', asString(ip)], ['clusterName', asString(cluster)])
+  const params = withMultipartFields(new Map(), fields)
+  if (json.register === true) {
+    const spec = parseInstance(params, limits, isEphemeral === true ? 'ephemeral' : 'persistent')
+    const key = instanceKey(spec.kind, spec.ip, spec.port, spec.cluster)
+    const health = json.pending === true ? PENDING_HEALTH : {}
+    return {
+      address,
+      cluster: spec.cluster,
+      isEphemeral: isEphemeral === true,
+      apply: (before) => ({ ...before, ...spec, healthy: before.healthy }),
+      added: { ...spec, ...health, key, since: millis(0), drain: undefined },
+    }
   }
+  const patch = reset === true ? withoutOverride : parseInstanceUpdate(params, limits, 'PUT')
+  const apply = (instance: Instance): Instance => {
+    const undrained = json.undrain === true ? undrain(instance) : instance
+    const base = json.replaceMetadata === true ? { ...undrained, metadata: NO_METADATA } : undrained
+    return { ...base, ...patch(base) }
+  }
+  return { address, cluster, isEphemeral, apply }
 }

@@ -14,9 +14,9 @@ import {
   type RequestParams,
 } from '../../../core/nacos/params.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
-import type { ReadRecords, WriteRecords } from '../../../engine/auth/actions.ts'
+import type { ReadRecords, WriteRecords, AdminAction } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
-import type { RecordOutcome } from '../../../engine/records/record-changes.ts'
+import type { RecordOutcome, WriteOptions } from '../../../engine/records/record-changes.ts'
 import { ignore, invalid } from '../../../kernel/errors.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -28,6 +28,7 @@ import { parseListLimit } from './limit-param.ts'
 import { asObjects, asString, parseJson, type JsonObject } from '../../../kernel/json.ts'
 import type { ImportSource } from '../../../core/dns/stored/read-import.ts'
 import type { ChangeWarning } from '../../../core/dns/stored/change-warning.ts'
+import { risksToJson } from './risk-replies.ts'
 
 const LIST_LIMIT = 1_000
 const FILES_MAX = 200
@@ -138,7 +139,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       ...parseWriteFlags(params),
     }),
     access: writesRecords,
-    async handle({ text, precondition, isDryRun, isWaiting, ...typed }, grant) {
+    async handle({ text, precondition, isDryRun, isWaiting, risks, ...typed }, grant) {
       const { changes, store } = deps.records
       // A repeated deletion of one label must not go on to a host that does not answer to it.
       const given = parseRecordName(typed.name)
@@ -154,7 +155,13 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
         precondition(readSets(tree, name, edits))
       const labels = [typed.name, ...(isAlias ? values.slice(0, 1) : [])]
       const doubts = labels.flatMap((label) => warnOfLabel(store.tree, grant, label))
-      const outcome = await changes.edit(grant, name, { edits, isDryRun, checkPrerequisites })
+      const assess = assessorFor(deps, grant, risks)
+      const outcome = await changes.edit(grant, name, {
+        edits,
+        isDryRun,
+        assess,
+        checkPrerequisites,
+      })
       const warnings = [...doubts, ...(outcome.warnings ?? [])]
       const response = await confirmOutcome(deps, { ...outcome, warnings }, isWaiting, name)
       return jsonReply({ ...response, ...outcome.hints })
@@ -207,8 +214,9 @@ function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
       ...parseWriteFlags(params),
     }),
     access: writesRecords,
-    async handle({ move, isDryRun, isWaiting }, grant) {
-      const outcome = await deps.records.changes.move(grant, move, { isDryRun })
+    async handle({ move, isDryRun, isWaiting, risks }, grant) {
+      const assess = assessorFor(deps, grant, risks)
+      const outcome = await deps.records.changes.move(grant, move, { isDryRun, assess })
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
     },
   })
@@ -250,8 +258,15 @@ function importEndpoint(deps: HttpDeps): AnyEndpoint {
       if ((text === '') === (files === '')) throw invalid('pass either "content" or "files"')
       // Parsing many megabytes takes long, so it follows the authorization.
       const sources = files === '' ? [{ text, origin }] : parseSources(files)
-      const outcome = await deps.records.changes.importFile(grant, { ...request, sources })
-      const response = { ...outcome, ...(await confirmOutcome(deps, outcome, request.isWaiting)) }
+      const assess = assessorFor(deps, grant, request.risks, true)
+      const outcome = await deps.records.changes.importFile(grant, { ...request, sources, assess })
+      const { format, skippedLines, notes } = outcome
+      const response = {
+        format,
+        skippedLines,
+        notes,
+        ...(await confirmOutcome(deps, outcome, request.isWaiting)),
+      }
       return jsonReply(response)
     },
   })
@@ -306,15 +321,31 @@ export function parseOptional<Value>(
   return text === '' ? undefined : parse(text)
 }
 
-export function parseWriteFlags(params: RequestParams): Record<'isDryRun' | 'isWaiting', boolean> {
+interface WriteFlags extends Record<'isDryRun' | 'isWaiting', boolean> {
+  /** Undefined unless the caller asks for the risks. */
+  readonly risks: { readonly asksUpstream: boolean } | undefined
+}
+
+export function parseWriteFlags(params: RequestParams): WriteFlags {
   const isDryRun = booleanParam(params, 'dryRun', false)
-  return { isDryRun, isWaiting: booleanParam(params, 'wait', false) && !isDryRun }
+  const asksUpstream = booleanParam(params, 'upstream', true)
+  const risks = booleanParam(params, 'risks', false) ? { asksUpstream } : undefined
+  return { isDryRun, isWaiting: booleanParam(params, 'wait', false) && !isDryRun, risks }
+}
+
+export function assessorFor(
+  { changeRisks }: Pick<HttpDeps, 'changeRisks'>,
+  grant: Grant<WriteRecords | AdminAction>,
+  risks: WriteFlags['risks'],
+  isBulk = false,
+): WriteOptions['assess'] {
+  return risks && ((draft) => changeRisks.ofRecords(grant, draft, { ...risks, isBulk }))
 }
 
 /** Waits for the members if asked, even without a change: an earlier request may have made it. */
 export async function confirmOutcome(
   { records }: Pick<HttpDeps, 'records'>,
-  { changes, counts, warnings = [] }: RecordOutcome,
+  { changes, counts, warnings = [], report }: RecordOutcome,
   isWaiting: boolean,
   name?: string,
 ): Promise<RecordChangeResponse> {
@@ -326,5 +357,6 @@ export async function confirmOutcome(
     counts,
     missedMembers,
     ...(warnings.length > 0 && { warnings }),
+    ...(report && risksToJson(report)),
   }
 }

@@ -37,7 +37,7 @@ import { meEndpoint, signInEndpoints } from './sign-in.ts'
 import { cairnUserEndpoints } from './users.ts'
 import { webhookEndpoints } from './webhooks.ts'
 import { promotionEndpoints } from './promotion.ts'
-import { impactEndpoint } from './impact.ts'
+import { impactEndpoints } from './impact.ts'
 
 /**
  * Registers Cairn's own API, for features that Nacos lacks. Parameters come in the query or a form,
@@ -57,7 +57,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     weightsEndpoint(deps),
     metadataEndpoint(deps),
     routingEndpoint(deps),
-    impactEndpoint(deps),
+    ...impactEndpoints(deps),
     canaryEndpoint(deps),
     thresholdEndpoint(deps),
     ...hostEndpoints(deps),

@@ -11,7 +11,13 @@ import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
-import { confirmOutcome, parseOptional, parseWriteFlags, readsRecords } from './records.ts'
+import {
+  confirmOutcome,
+  parseOptional,
+  parseWriteFlags,
+  readsRecords,
+  assessorFor,
+} from './records.ts'
 import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
 
 /** Returns the endpoints behind `cairn zone`. */
@@ -35,9 +41,10 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       ...parseWriteFlags(http.params),
     }),
     access: admin,
-    async handle({ http, apex, isWaiting, ...options }, grant) {
+    async handle({ http, apex, isWaiting, risks, ...options }, grant) {
+      const assess = assessorFor(deps, grant, risks, true)
       http.hold(ignore)
-      const outcome = await deps.records.changes.removeZone(grant, apex, options)
+      const outcome = await deps.records.changes.removeZone(grant, apex, { ...options, assess })
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
     },
   })
@@ -55,8 +62,12 @@ function putEndpoint(deps: HttpDeps, method: 'POST' | 'PUT'): AnyEndpoint {
       ...parseWriteFlags(params),
     }),
     access: admin,
-    async handle({ isWaiting, ...fields }, grant) {
-      const request = { ...fields, isNew: method === 'POST' }
+    async handle({ isWaiting, risks, ...fields }, grant) {
+      const request = {
+        ...fields,
+        isNew: method === 'POST',
+        assess: assessorFor(deps, grant, risks),
+      }
       const outcome = await deps.records.changes.putZone(grant, request)
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting, fields.apex))
     },

@@ -1,0 +1,100 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { DefinitionChangeJson, RiskReport } from '../../../api/risks.ts'
+import { groupedName } from '../../../core/registry/state.ts'
+import { callRoute } from '../../remote/api-client.ts'
+import { findRefusal, tryPreview } from '../risks.ts'
+import type { FileService } from './read-files.ts'
+import type { ApplyArgs } from './usage.ts'
+
+const POLL_MS = 250
+/** The services and characters of one request. A larger change is judged in parts. */
+const SERVICES_MAX = 1_000
+const LENGTH_MAX = 1_000_000
+
+/** A service to apply. It has no `json` if the owner no longer lists it. */
+export type Target = Pick<FileService, 'ref' | 'locate'> & Partial<Pick<FileService, 'json'>>
+
+export interface ApplyRisks extends Pick<RiskReport, 'risks' | 'unlistedRisks' | 'unobservedNames'> {
+  /** The services whose new instances can be added before the other changes. */
+  readonly preparable: readonly Target[]
+  readonly isChecking: boolean
+}
+
+/** Returns true if the command adds new instances, waits for them, and only then switches. */
+export function isRollout({ isSafe, waitSeconds }: ApplyArgs): boolean {
+  return isSafe === true && waitSeconds !== undefined
+}
+
+/** Returns the risks of applying the services together, or undefined if the server cannot tell. */
+export async function fetchRisks(
+  targets: readonly Target[],
+  args: ApplyArgs,
+  url: string,
+): Promise<ApplyRisks | undefined> {
+  const options = {
+    owner: args.owner ?? '',
+    prune: String(args.isPrune),
+    force: String(args.isForce),
+    wait: String(isRollout(args)),
+  }
+  let sum: ApplyRisks = { risks: [], unlistedRisks: 0, unobservedNames: 0, preparable: [], isChecking: false }
+  for (const part of splitIntoRequests(targets)) {
+    const form = { ...options, definitions: JSON.stringify(part.map(toChange)) }
+    const request = callRoute(url, 'POST /definitions/impact', form)
+    const report = await tryPreview(args.isSafe === true, request)
+    if (report === undefined) return undefined
+    sum = {
+      risks: [...sum.risks, ...report.risks],
+      unlistedRisks: sum.unlistedRisks + report.unlistedRisks,
+      unobservedNames: sum.unobservedNames + report.unobservedNames,
+      preparable: [...sum.preparable, ...report.preparable.flatMap((i) => part[i] ?? [])],
+      isChecking: sum.isChecking || report.undecidedInstances > 0,
+      unlistedTemporaryRisks: sum.unlistedTemporaryRisks + (report.unlistedTemporaryRisks ?? 0),
+    }
+  }
+  return sum
+}
+
+/** Leaves out the risks that a rollout avoids. */
+export function withoutTemporary(report: ApplyRisks): ApplyRisks {
+  const risks = report.risks.filter(({ isTemporary }) => isTemporary !== true)
+  return { ...report, risks, unlistedRisks: report.unlistedRisks - report.unlistedTemporaryRisks }
+}
+
+/**
+ * Waits until applying the services has no risk, and every new instance has passed or failed its
+ * check. Returns the risks at that time, or at the deadline.
+ */
+export async function waitUntilSafe(
+  targets: readonly Target[],
+  args: ApplyArgs,
+  url: string,
+): Promise<ApplyRisks | undefined> {
+  const deadline = performance.now() + (args.waitSeconds ?? 0) * 1_000
+  for (;;) {
+    const report = await fetchRisks(targets, args, url)
+    const isReady = report?.isChecking === false && findRefusal(report) === undefined
+    if (isReady || performance.now() >= deadline) return report
+    await sleep(POLL_MS)
+  }
+}
+
+function toChange({ ref, json }: Target): DefinitionChangeJson {
+  const definition = json === undefined ? undefined : JSON.stringify(json)
+  return { namespaceId: ref.namespace, serviceName: groupedName(ref), definition }
+}
+
+function* splitIntoRequests(targets: readonly Target[]): Generator<readonly Target[], void> {
+  const part: Target[] = []
+  let length = 0
+  for (const target of targets) {
+    const size = JSON.stringify(toChange(target)).length
+    if (part.length === SERVICES_MAX || (part.length > 0 && length + size > LENGTH_MAX)) {
+      yield part.splice(0)
+      length = 0
+    }
+    part.push(target)
+    length += size
+  }
+  if (part.length > 0) yield part
+}

@@ -1,0 +1,146 @@
+/** Shows the risks that the server has found in a change, and enforces `--safe`. */
+import type { Risk, RiskReport } from '../../api/risks.ts'
+import { hasCode } from '../../kernel/errors.ts'
+import { countOf, warn } from './changes.ts'
+import type { ClientCommandContext } from './command-types.ts'
+import { RiskError } from './exit-codes.ts'
+import { isOn, type FlagValues, type Format } from './flags.ts'
+import { formatJson } from './format-output.ts'
+import { formatAge } from './terminal.ts'
+import { MissingRouteError } from '../remote/foreign-response.ts'
+
+/** A report without `risks` comes from a server that cannot tell. */
+export type MaybeReport = Partial<RiskReport>
+
+export interface RiskArgs {
+  readonly flags: FlagValues<'safe'>
+  readonly output: Format
+}
+
+/** The fields that risks add to a command's JSON. */
+export type RiskFields = Partial<Omit<RiskReport, 'uncheckedZones'>>
+
+type Output = Pick<ClientCommandContext, 'write' | 'writeStderr'>
+
+/** Awaits the preview of a change. Without `--safe`, its failure must not prevent the change. */
+export async function tryPreview<Report>(
+  isSafe: boolean,
+  request: Promise<Report>,
+): Promise<Report | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (error instanceof MissingRouteError) return undefined
+    const isRejected = hasCode(error, 'not_found', 'permission_denied', 'invalid_argument', 'conflict')
+    if (!isSafe && (isRejected || hasCode(error, 'unavailable', 'too_large', 'internal'))) return undefined
+    throw error
+  }
+}
+
+/** Prints the risks of a change that is not made yet. Throws if `--safe` forbids the change. */
+export function reviewRisks(
+  { flags, output }: RiskArgs,
+  context: Output,
+  report: MaybeReport = {},
+  warnings?: readonly string[],
+): RiskFields {
+  printRisks(context, report, warnings)
+  const fields = output === 'json' ? toRiskFields(report) : {}
+  const refusal = isOn(flags, 'safe') ? findRefusal(report) : undefined
+  if (refusal === undefined) return fields
+  if (output === 'json') context.write(formatJson([{ changed: false, changes: [], ...fields }]))
+  throw refusal
+}
+
+export function printRisks(
+  context: Output,
+  { risks = [], unlistedRisks = 0, uncheckedNames = 0 }: MaybeReport,
+  warnings: readonly string[] = risks.map(describeRisk),
+): void {
+  warn(context, ...new Set(warnings))
+  if (unlistedRisks > 0) {
+    const count = countOf(unlistedRisks, 'risk')
+    warn(context, `${count} not shown: you may not read the names, or there are too many`)
+  }
+  if (uncheckedNames > 0)
+    context.writeStderr(`note: did not check ${countOf(uncheckedNames, 'outside name')}\n`)
+}
+
+export function toRiskFields(report: MaybeReport): RiskFields {
+  const { risks = [], unlistedRisks, unobservedNames, uncheckedNames } = report
+  return {
+    ...(risks.length > 0 && { risks }),
+    ...(unlistedRisks && { unlistedRisks }),
+    ...(unobservedNames && { unobservedNames }),
+    ...(uncheckedNames && { uncheckedNames }),
+  }
+}
+
+/** Returns the error with which `--safe` refuses a change, or undefined if the change is safe. */
+export function findRefusal(report: MaybeReport): RiskError | undefined {
+  const reason = explainRefusal(report)
+  if (reason === undefined) return undefined
+  return new RiskError(`${reason}; nothing was changed. To accept that, omit --safe`)
+}
+
+function explainRefusal({ risks, unlistedRisks = 0, unobservedNames = 0 }: MaybeReport): string | undefined {
+  if (risks === undefined)
+    return 'the risks are unknown, because the server is older than 0.10.0 or you lack read permission'
+  const count = risks.length + unlistedRisks
+  if (count > 0) return `the change has ${countOf(count, 'risk')}`
+  if (unobservedNames === 0) return undefined
+  const names = countOf(unobservedNames, 'name')
+  return `${names} would disappear whose use in the last 24 hours is unknown (see cairn callers)`
+}
+
+export function describeRisk(risk: Risk): string {
+  return describeEffect(risk) + (risk.isTemporary ? ' until new instances pass their checks' : '')
+}
+
+function describeEffect(risk: Risk): string {
+  const { kind, name, target, site, selector, percent, types = [] } = risk
+  const subject = target === undefined ? name : `${name} is an alias of ${target}, and`
+  switch (kind) {
+    case 'no_healthy_instance':
+      return `${subject} would have no healthy instance`
+    case 'empty_share': {
+      const part = selector === '*' ? 'the remaining instances' : selector
+      return `the ${percent}% of ${name} for ${part} would have no healthy instance`
+    }
+    case 'site_unserved':
+      return `clients in ${site} would get no healthy instance for ${name}`
+    case 'site_on_canary':
+      return `clients in ${site} would get only the canary for ${name}`
+    case 'alias_without_target':
+      return `${subject} would be left without a target`
+    case 'alias_loop':
+      return `${name} would lead into a loop of aliases`
+    case 'hides_answer':
+      if (target !== undefined)
+        return `${name} would no longer get the ${types.join(', ')} records of ${target}`
+      if (types.length === 0) return `this hides the upstream answer for ${name}`
+      return `this also hides the upstream ${types.join(', ')} records of ${name}`
+    case 'hides_domain':
+      return describeHiddenDomain(name, 'resolves', target && `${target}.`)
+    case 'delegation_unresolved':
+      return `${name} is delegated, so hosts can resolve its names only with a rule in dns.forward_zones`
+    case 'name_in_use':
+      return `${name} would ${types.length > 0 ? 'lose its addresses' : 'be deleted'}. ${describeUse(risk)}`
+    default:
+      // A later server may know more kinds.
+      return `${name}: ${String(kind satisfies never)}`
+  }
+}
+
+export function describeHiddenDomain(zone: string, fact: string, file?: string): string {
+  const source = file === undefined ? 'an upstream server' : `the zone file of ${file}`
+  const effect = 'With the zone, its names that have no stored record stop resolving'
+  return `${zone} ${fact} through ${source}. ${effect}`
+}
+
+function describeUse({ clients = 0, lastClient, lastAskedAt = '' }: Risk): string {
+  const age = `${formatAge(Date.now() - Date.parse(lastAskedAt))} ago`
+  if (clients === 0) return `It was last asked for ${age}`
+  const who = clients === 1 ? '1 client has' : `${clients} clients have`
+  return `${who} asked for it, last ${lastClient === undefined ? '' : `${lastClient} `}${age}`
+}

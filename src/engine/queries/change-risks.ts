@@ -1,0 +1,279 @@
+import { isPublishableHost } from '../../core/dns/compile/address.ts'
+import { looksLikeHashLabel, type LabelAliases } from '../../core/dns/labels.ts'
+import { RecordDraft } from '../../core/dns/stored/draft.ts'
+import { parentOf } from '../../core/dns/stored/names.ts'
+import { findClaimant } from '../../core/dns/stored/record-tree.ts'
+import { formatCaller, type UsedName } from '../../core/dns/usage/name-use.ts'
+import type { NamespaceId } from '../../core/registry/ids.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { canonicalHostOf } from '../../core/registry/instances.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import { listAffectedNames } from '../../core/risks/affected-names.ts'
+import { compareName, type Comparison } from '../../core/risks/compare-name.ts'
+import type { NameView } from '../../core/risks/name-view.ts'
+import type { Risk, RiskReport } from '../../core/risks/risk.ts'
+import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
+import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import { applyIntent, compareServices, findEmptyShares } from '../../core/routing/impact.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+import type { Action, AdminAction, ListNamespaces, WriteRecords } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { Namespaces } from '../namespaces/namespaces.ts'
+import { visitServices } from '../naming/visit-services.ts'
+import type { EnginePorts } from '../ports.ts'
+import type { RecordStore } from '../records/record-store.ts'
+import { runSliced } from '../records/run-sliced.ts'
+import type { Registry } from '../registry/registry.ts'
+import { ScanQueue } from '../time/scan-queue.ts'
+import type { LocalNames } from './local-names.ts'
+import type { NameUsage } from './name-usage.ts'
+import { UpstreamFacts } from './upstream-facts.ts'
+
+const LISTED_MAX = 1_000
+
+interface Deps extends Pick<EnginePorts, 'clock' | 'upstream'> {
+  readonly registry: Pick<Registry, 'snapshot'>
+  readonly namespaces: Pick<Namespaces, 'aliases'>
+  readonly store: RecordStore
+  readonly localNames: LocalNames
+  readonly nameUsage: Pick<NameUsage, 'read'>
+  readonly answers: AnswerPolicy
+}
+
+interface Change {
+  readonly draft?: RecordDraft
+  readonly services?: readonly ServiceChange[]
+  readonly labelAliases?: LabelAliases
+}
+
+interface Findings extends Pick<Comparison, 'before' | 'after'> {
+  readonly risks: Risk[]
+  /** The names whose risks depend on the upstream servers. */
+  readonly undecided: string[]
+}
+
+/** Computes what a change would break. It stores nothing, and takes health as it is now. */
+export class ChangeRisks {
+  readonly #deps: Deps
+  readonly #scans: ScanQueue
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    this.#scans = new ScanQueue(deps.clock)
+  }
+
+  /**
+   * The caller must have authorized each service. `settled` is the same change after the pending
+   * instances have passed their checks.
+   */
+  async ofServices(
+    grant: Grant<Action>,
+    services: readonly ServiceChange[],
+    settled?: readonly ServiceChange[],
+  ): Promise<RiskReport> {
+    const found = await this.#queue(grant, { services })
+    if (settled === undefined) return this.#report(grant, found)
+    const { risks } = await this.#queue(grant, { services: settled })
+    const lasting = new Set(risks.map(idOf))
+    for (const risk of found.risks) {
+      if (!lasting.has(idOf(risk))) risks.push({ ...risk, isTemporary: true })
+    }
+    return this.#report(grant, { ...found, risks })
+  }
+
+  /** Edits the instances on a host, in all services that the caller may write. */
+  async ofHost(
+    grant: Grant<ListNamespaces>,
+    host: string,
+    change: (instance: Instance) => Instance,
+  ): Promise<RiskReport> {
+    const address = canonicalHost(host)
+    const isOnHost = (one: Instance): boolean => canonicalHostOf(one) === address
+    const edit = (one: Instance): Instance => (isOnHost(one) ? change(one) : one)
+    const services: ServiceChange[] = []
+    await this.#scans.enqueue(grant.client, async () => {
+      for (const namespace of this.#deps.registry.snapshot.namespaces.values()) {
+        await visitServices(this.#scans, namespace, undefined, (service) => {
+          const { ref, instances } = service
+          if (!instances.list.some(isOnHost) || grant.toWrite(ref) === undefined) return
+          services.push({ ref, after: applyIntent(service, { edit }) })
+        })
+      }
+    })
+    return this.ofServices(grant, services)
+  }
+
+  async ofNamespaceAlias(
+    grant: Grant<AdminAction>,
+    id: NamespaceId,
+    alias: string | undefined,
+  ): Promise<RiskReport> {
+    const { registry, namespaces } = this.#deps
+    const groups = [...(registry.snapshot.namespaces.get(id)?.groups.values() ?? [])]
+    const services = groups.flatMap((group) =>
+      Array.from(group.services.values(), (after) => ({ ref: after.ref, after })),
+    )
+    const labelAliases = namespaces.aliases.labelsWith(id, alias)
+    return this.#report(grant, await this.#queue(grant, { services, labelAliases }))
+  }
+
+  /** The caller must be permitted to write the draft. */
+  async ofRecords(
+    grant: Grant<WriteRecords | AdminAction>,
+    draft: RecordDraft,
+    { asksUpstream, isBulk }: Readonly<Record<'asksUpstream' | 'isBulk', boolean>>,
+  ): Promise<RiskReport> {
+    const { clock, upstream } = this.#deps
+    const facts = new UpstreamFacts()
+    const steps = this.#find({ draft }, (name, role) => facts.want(name, role, isBulk))
+    const found = await runSliced(clock, steps)
+    // Behind a proxy that is not configured, an unauthenticated client appears to be local.
+    if (asksUpstream && upstream && !grant.isUnprivileged)
+      await facts.ask(upstream, clock, grant.address)
+    const comparison = { ...found, findUpstream: (name: string) => facts.find(name) }
+    function* decide(): Generator<undefined, void> {
+      for (const name of found.undecided)
+        yield void found.risks.push(...compareName(name, comparison))
+    }
+    await runSliced(clock, decide())
+    return {
+      ...(await this.#report(grant, found)),
+      uncheckedNames: facts.uncheckedCount,
+      uncheckedZones: facts.unansweredZones.map(withoutDot),
+    }
+  }
+
+  #queue(grant: Grant<Action>, change: Change): Promise<Findings> {
+    return this.#scans.enqueue(grant.client, () => runSliced(this.#deps.clock, this.#find(change)))
+  }
+
+  *#find(
+    { draft = new RecordDraft(this.#deps.store.tree), services = [], labelAliases }: Change,
+    want?: (...question: Parameters<Comparison['findUpstream']>) => void,
+  ): Generator<undefined, Findings> {
+    const { localNames, store, registry } = this.#deps
+    const [before, after] = [localNames.view(), localNames.view(draft, labelAliases)]
+    const found: Findings = { before, after, risks: [], undecided: [] }
+    for (const change of services) {
+      before.services.put({ ref: change.ref, after: findService(registry.snapshot, change.ref) })
+      after.services.put(change)
+      yield void found.risks.push(...this.#findPartialRisks(before, change))
+    }
+    const namesOf = (ref: ServiceRef): readonly string[] => {
+      const labels = [before, after].flatMap((view) => listLabels(view.services.find(ref)))
+      return [...labels.map((label) => localNames.nameOf(ref, label)), localNames.hashNameOf(ref)]
+    }
+    const { aliases, others } = store
+    const dependencies = { aliases, others, hosts: localNames.hosts, namesOf }
+    const refs = services.map(({ ref }) => ref)
+    for (const name of yield* listAffectedNames(draft, refs, dependencies)) {
+      yield undefined
+      if (this.#isSecondName(name, found)) continue
+      const findUpstream: Comparison['findUpstream'] = (outside, role) => {
+        if (want === undefined || before.ruleOf(outside) === undefined) return undefined
+        want(outside, role)
+        if (found.undecided.at(-1) !== name) found.undecided.push(name)
+        return undefined
+      }
+      const risks = compareName(name, { before, after, findUpstream })
+      if (found.undecided.at(-1) !== name) found.risks.push(...risks)
+    }
+    return found
+  }
+
+  /** Returns true for a short name or a hash name whose risks are those of the usual name. */
+  #isSecondName(name: string, { before, after }: Findings): boolean {
+    const claimant = this.#findLongName(name)
+    if (claimant !== undefined) {
+      const long = after.lookup(claimant)
+      return long.kind !== 'record' || after.lookup(name).kind === 'record'
+    }
+    if (!looksLikeHashLabel(name.slice(0, name.indexOf('.')))) return false
+    const view = before.lookup(name).kind === 'service' ? before : after
+    const answer = view.lookup(name)
+    if (answer.kind !== 'service') return false
+    const usual = this.#deps.localNames.nameOf(answer.service.ref)
+    const holder = view.lookup(usual)
+    return usual !== name && holder.kind === 'service' && holder.service === answer.service
+  }
+
+  #findLongName(name: string): string | undefined {
+    const node = parentOf(name) === undefined ? this.#deps.store.tree.nodes.get(name) : undefined
+    return node && findClaimant(node)
+  }
+
+  /** Returns the risks of a service's shares and sites. */
+  #findPartialRisks(view: NameView, { ref, after }: ServiceChange): readonly Risk[] {
+    const { localNames, clock, answers } = this.#deps
+    const before = view.services.find(ref)
+    if (before === undefined || after === undefined || before === after) return []
+    const context = { now: clock.wall(), policy: answers, isPublishable: isPublishableHost }
+    const shares = findEmptyShares(before, after).map((share): Risk => {
+      return { kind: 'empty_share', name: localNames.nameOf(ref), ...share }
+    })
+    const sites = compareServices(before, after, context).sitesAtRisk.map((fault): Risk => {
+      return { kind: fault.reason, name: localNames.nameOf(ref, fault.name), site: fault.site }
+    })
+    return [...shares, ...sites]
+  }
+
+  /** Keeps the disappearing names that are in use, and hides what the caller may not read. */
+  async #report(grant: Grant<Action>, found: Findings): Promise<RiskReport> {
+    const { clock, nameUsage } = this.#deps
+    const subjectOf = (name: string): UsedName => {
+      if (found.before.sourceOf(name).kind !== 'generated') return this.#findLongName(name) ?? name
+      const answers = [found.before, found.after].map((view) => view.lookup(name))
+      const answer = answers.find((it) => it.kind === 'service')
+      return answer === undefined ? name : { ref: answer.service.ref, label: answer.extraName }
+    }
+    const mayRead = (name: string): boolean => {
+      const subject = subjectOf(name)
+      return typeof subject === 'string'
+        ? grant.mayAccessRecords('read', subject, false)
+        : grant.may({ verb: 'read', subject: 'naming', ...subject.ref })
+    }
+    const lost: UsedName[] = []
+    function* listLost(): Generator<undefined, void> {
+      for (const { kind, name } of found.risks)
+        if (kind === 'name_in_use') yield void lost.push(subjectOf(name))
+    }
+    await runSliced(clock, listLost())
+    const uses = (lost.length === 0 ? [] : (await nameUsage.read(grant, lost)).uses).values()
+    const risks: Risk[] = []
+    const counts = { unlistedRisks: 0, unobservedNames: 0 }
+    function* list(): Generator<undefined, void> {
+      for (const { name, target, ...risk } of found.risks) {
+        yield undefined
+        const use = risk.kind === 'name_in_use' ? uses.next().value : undefined
+        if (use?.state === 'unknown') counts.unobservedNames++
+        if (use !== undefined && use.state !== 'in_use') continue
+        // Each new zone has a question of its own.
+        const isFull = risks.length >= LISTED_MAX && risk.kind !== 'hides_domain'
+        if (isFull || !mayRead(name)) {
+          counts.unlistedRisks++
+          continue
+        }
+        // Whoever may read an alias can read where it points.
+        const isShown = target && (mayRead(target) || found.after.trace(name)[1]?.name === target)
+        risks.push({
+          ...risk,
+          name: withoutDot(name),
+          target: isShown ? withoutDot(target) : undefined,
+          lastAskedAt: use?.lastAskedAt,
+          clients: use?.clientCount,
+          lastClient: use?.latestClient && formatCaller(use.latestClient),
+        })
+      }
+    }
+    await runSliced(clock, list())
+    return { risks, ...counts, uncheckedNames: 0, uncheckedZones: [] }
+  }
+}
+
+function idOf({ kind, name, selector, site }: Risk): string {
+  return JSON.stringify([kind, name, selector, site])
+}
+
+function withoutDot(name: string): string {
+  return name.slice(0, -1)
+}

@@ -1,0 +1,78 @@
+import { isSpecialUse } from '../../core/dns/forward/special-use-names.ts'
+import { parseName } from '../../core/dns/name.ts'
+import { TYPE } from '../../core/dns/protocol.ts'
+import { parentOf } from '../../core/dns/stored/names.ts'
+import type { Comparison, UpstreamFact } from '../../core/risks/compare-name.ts'
+import { millis } from '../../kernel/brand.ts'
+import type { EngineClock, UpstreamDns } from '../ports.ts'
+
+/** An import must not send a site's list of hosts to a public resolver. */
+const NAMES_MAX = 20
+/** A dead upstream server must not hold up the record that works around it. */
+const DEADLINE_MS = millis(1_500)
+/** Beside A, the types that a new record is most likely to hide. */
+const HIDDEN_TYPES = [TYPE.AAAA, TYPE.MX, TYPE.TXT]
+const PRIVATE = { blocksPrivateReverse: true, blocksSingleLabels: true }
+
+type Role = Parameters<Comparison['findUpstream']>[1]
+
+/** Collects the outside names that one change depends on, and then asks about a few of them. */
+export class UpstreamFacts {
+  readonly #wanted = new Map<string, Role>()
+  readonly #facts = new Map<string, UpstreamFact>()
+  /** The names to ask about: zones first, and then the shortest. */
+  readonly #chosen: string[] = []
+
+  get uncheckedCount(): number {
+    const known = this.#facts.values().filter((fact) => fact !== 'unknown' && fact !== 'refused')
+    return this.#wanted.size - known.toArray().length
+  }
+
+  get unansweredZones(): readonly string[] {
+    return this.#chosen.filter(
+      (name) => this.#wanted.get(name) === 'zone' && this.#facts.get(name) === 'unknown',
+    )
+  }
+
+  find(name: string): UpstreamFact | undefined {
+    return this.#facts.get(name)
+  }
+
+  /** `isBulk` leaves out short and private reverse names, unless they are zones. */
+  want(name: string, role: Role, isBulk: boolean): void {
+    const isPrivate = parentOf(name) === undefined || isPrivateReverse(name)
+    if (isBulk && isPrivate && role !== 'zone') return
+    const known = this.#wanted.get(name)
+    if (known === undefined || known === 'target') this.#wanted.set(name, role)
+    if (known !== undefined) return
+    const rank = (it: string): number => (this.#wanted.get(it) === 'zone' ? 0 : 1_000) + it.length
+    const at = this.#chosen.findLastIndex((other) => rank(other) <= rank(name))
+    this.#chosen.splice(at + 1, 0, name)
+    this.#chosen.splice(NAMES_MAX)
+  }
+
+  async ask(
+    upstream: UpstreamDns,
+    clock: Pick<EngineClock, 'after'>,
+    client: string,
+  ): Promise<void> {
+    const deadline = Promise.withResolvers<'unknown'>()
+    const timer = clock.after(DEADLINE_MS, () => deadline.resolve('unknown'))
+    const ask = (name: string, type: number): Promise<UpstreamFact> =>
+      Promise.race([upstream.ask(name, type, client), deadline.promise]).catch(() => 'unknown')
+    const learn = async (name: string): Promise<UpstreamFact> => {
+      const role = this.#wanted.get(name)
+      const first = await ask(name, TYPE.A)
+      if (role === 'zone' && first === 'denied') return ask(name, TYPE.SOA)
+      if (role !== 'record' || typeof first === 'string') return first
+      const others = await Promise.all(HIDDEN_TYPES.map((type) => ask(name, type)))
+      return [...new Set([first, ...others].flatMap((it) => (typeof it === 'string' ? [] : it)))]
+    }
+    await Promise.all(this.#chosen.map(async (name) => this.#facts.set(name, await learn(name))))
+    timer[Symbol.dispose]()
+  }
+}
+
+function isPrivateReverse(name: string): boolean {
+  return /\.(?:in-addr|ip6)\.arpa\.$/.test(name) && isSpecialUse(parseName(name), PRIVATE)
+}

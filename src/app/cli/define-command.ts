@@ -31,6 +31,9 @@ export function choiceFlag(choices: readonly string[], text: string): FlagSpec {
 }
 
 export const YES_FLAG: FlagSpecs<'yes'> = { yes: switchFlag('do not ask for confirmation') }
+export const SAFE_FLAG: FlagSpecs<'safe'> = {
+  safe: switchFlag('exit 3 instead of putting a name at risk'),
+}
 export const OUTPUT_FLAG: FlagSpecs<'output'> = { output: choiceFlag(FORMATS, '') }
 /** For a command that cannot print YAML. */
 export const JSON_FLAG: FlagSpecs<'output'> = { output: choiceFlag(['table', 'json'], '') }

@@ -20,6 +20,8 @@ import { omitDefaultGroup } from './terminal.ts'
 export const EXIT = {
   FAILED: 1,
   WRONG_USAGE: 2,
+  /** `--safe` has refused a change. */
+  RISK: 3,
   NOT_FOUND: 4,
   INTERNAL: 70,
   TRY_AGAIN: 75,
@@ -83,10 +85,14 @@ const EXIT_BY_ERRNO: Readonly<Record<string, number>> = {
  */
 export class InvalidSettingsError extends Error {}
 
+/** Thrown when `--safe` refuses a change. */
+export class RiskError extends Error {}
+
 /** Returns the error message and exit code for a failed command other than the server. */
 export function describeCommandFailure(error: unknown): Failure {
   if (error instanceof InvalidSettingsError)
     return { text: error.message, exitCode: EXIT.BAD_SETTINGS }
+  if (error instanceof RiskError) return { text: `cairn: ${error.message}\n`, exitCode: EXIT.RISK }
   const advice = needsRoot(error) ? '; run the command as root' : ''
   const printable = errorMessage(error)
     .replaceAll('\r\n', '\n')

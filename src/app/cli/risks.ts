@@ -18,7 +18,7 @@ export interface RiskArgs {
 }
 
 /** The fields that risks add to a command's JSON. */
-export type RiskFields = Partial<Omit<RiskReport, 'uncheckedZones'>>
+export type RiskFields = Partial<Omit<RiskReport, 'uncheckedZones' | 'unlistedTemporaryRisks'>>
 
 type Output = Pick<ClientCommandContext, 'write' | 'writeStderr'>
 
@@ -31,8 +31,15 @@ export async function tryPreview<Report>(
     return await request
   } catch (error) {
     if (error instanceof MissingRouteError) return undefined
-    const isRejected = hasCode(error, 'not_found', 'permission_denied', 'invalid_argument', 'conflict')
-    if (!isSafe && (isRejected || hasCode(error, 'unavailable', 'too_large', 'internal'))) return undefined
+    const isRejected = hasCode(
+      error,
+      'not_found',
+      'permission_denied',
+      'invalid_argument',
+      'conflict',
+    )
+    if (!isSafe && (isRejected || hasCode(error, 'unavailable', 'too_large', 'internal')))
+      return undefined
     throw error
   }
 }
@@ -83,7 +90,11 @@ export function findRefusal(report: MaybeReport): RiskError | undefined {
   return new RiskError(`${reason}; nothing was changed. To accept that, omit --safe`)
 }
 
-function explainRefusal({ risks, unlistedRisks = 0, unobservedNames = 0 }: MaybeReport): string | undefined {
+function explainRefusal({
+  risks,
+  unlistedRisks = 0,
+  unobservedNames = 0,
+}: MaybeReport): string | undefined {
   if (risks === undefined)
     return 'the risks are unknown, because the server is older than 0.10.0 or you lack read permission'
   const count = risks.length + unlistedRisks

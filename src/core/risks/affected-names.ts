@@ -66,7 +66,8 @@ function* listChangedNames(
     if (isDomain) for (const node of tree.listSubtree(name)) names.add(node.name)
   }
   for (const [apex, { before, after }] of draft.zones) {
-    if (isComplete(before) !== isComplete(after)) yield add(apex, true)
+    if (isComplete(before) !== isComplete(after)) add(apex, true)
+    yield undefined
   }
   for (const [name, { before, after }] of draft.names) {
     const changes = listSetChanges(name, before?.sets, after?.sets)
@@ -85,7 +86,10 @@ function* indexFile(
   const known = FILE_ALIASES.get(image)
   if (known !== undefined) return known
   const index = new TargetIndex<string>(serviceZones)
-  for (const [name, sets] of listFileRecords(image)) yield index.add(aliasTargetOf(sets), name)
+  for (const [name, sets] of listFileRecords(image)) {
+    index.add(aliasTargetOf(sets), name)
+    yield undefined
+  }
   FILE_ALIASES.set(image, index)
   return index
 }

@@ -36,6 +36,8 @@ export interface RiskReport {
   readonly risks: readonly Risk[]
   /** The number of other risks. */
   readonly unlistedRisks: number
+  /** How many of those end when new instances pass their checks. Absent if none. */
+  readonly unlistedTemporaryRisks?: number | undefined
   /** The number of names that would disappear while Cairn cannot tell whether they are in use. */
   readonly unobservedNames: number
   /** The number of outside names about which no upstream server was asked, or none answered. */

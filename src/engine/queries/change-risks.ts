@@ -241,6 +241,7 @@ export class ChangeRisks {
     const uses = (lost.length === 0 ? [] : (await nameUsage.read(grant, lost)).uses).values()
     const risks: Risk[] = []
     const counts = { unlistedRisks: 0, unobservedNames: 0 }
+    let temporary = 0
     function* list(): Generator<undefined, void> {
       for (const { name, target, ...risk } of found.risks) {
         yield undefined
@@ -251,6 +252,7 @@ export class ChangeRisks {
         const isFull = risks.length >= LISTED_MAX && risk.kind !== 'hides_domain'
         if (isFull || !mayRead(name)) {
           counts.unlistedRisks++
+          if (risk.isTemporary) temporary++
           continue
         }
         // Whoever may read an alias can read where it points.
@@ -266,7 +268,13 @@ export class ChangeRisks {
       }
     }
     await runSliced(clock, list())
-    return { risks, ...counts, uncheckedNames: 0, uncheckedZones: [] }
+    return {
+      risks,
+      ...counts,
+      unlistedTemporaryRisks: temporary || undefined,
+      uncheckedNames: 0,
+      uncheckedZones: [],
+    }
   }
 }
 

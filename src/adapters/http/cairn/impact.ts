@@ -90,7 +90,7 @@ function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
     },
     access: readsService,
     async handle({ ref, isRemoval, ...change }, grant) {
-      const names = await deps.serviceDetails.impact(grant, change)
+      const names = await deps.serviceDetails.impact(grant, { ...change, editChecks: undefined })
       if (names === undefined && !change.added?.length && !isRemoval) throw serviceNotFound()
       // A new service leaves its name to the service that has it.
       const service = deps.naming.find(grant) ?? { ...emptyService(ref), yields: true }

@@ -4,6 +4,7 @@ import { type JsonObject } from '../../../kernel/json.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
 import { formatPair, formatValue } from './format-toml.ts'
 import type { ApplyArgs } from './usage.ts'
+import type { RiskFields } from '../risks.ts'
 
 export type ServiceResult = ApplyResponse
 
@@ -15,10 +16,11 @@ const LINE_MAX = 240
 export function formatReport(
   results: readonly ServiceResult[],
   { output, isDryRun }: Pick<ApplyArgs, 'output' | 'isDryRun'>,
+  risks: RiskFields = {},
 ): string {
   const count = results.reduce((sum, { changes }) => sum + changes.length, 0)
   if (output === 'json') {
-    return formatJson({ changed: count > 0, dryRun: isDryRun, count, services: results })
+    return formatJson({ changed: count > 0, dryRun: isDryRun, count, services: results, ...risks })
   }
   const lines = results.flatMap(({ dns, changes, notes }) => {
     const items = [

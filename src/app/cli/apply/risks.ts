@@ -14,10 +14,14 @@ const LENGTH_MAX = 1_000_000
 /** A service to apply. It has no `json` if the owner no longer lists it. */
 export type Target = Pick<FileService, 'ref' | 'locate'> & Partial<Pick<FileService, 'json'>>
 
-export interface ApplyRisks extends Pick<RiskReport, 'risks' | 'unlistedRisks' | 'unobservedNames'> {
+export interface ApplyRisks extends Pick<
+  RiskReport,
+  'risks' | 'unlistedRisks' | 'unobservedNames'
+> {
   /** The services whose new instances can be added before the other changes. */
   readonly preparable: readonly Target[]
   readonly isChecking: boolean
+  readonly unlistedTemporaryRisks: number
 }
 
 /** Returns true if the command adds new instances, waits for them, and only then switches. */
@@ -37,7 +41,14 @@ export async function fetchRisks(
     force: String(args.isForce),
     wait: String(isRollout(args)),
   }
-  let sum: ApplyRisks = { risks: [], unlistedRisks: 0, unobservedNames: 0, preparable: [], isChecking: false }
+  let sum: ApplyRisks = {
+    risks: [],
+    unlistedRisks: 0,
+    unobservedNames: 0,
+    preparable: [],
+    isChecking: false,
+    unlistedTemporaryRisks: 0,
+  }
   for (const part of splitIntoRequests(targets)) {
     const form = { ...options, definitions: JSON.stringify(part.map(toChange)) }
     const request = callRoute(url, 'POST /definitions/impact', form)

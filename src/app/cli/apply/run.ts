@@ -1,7 +1,7 @@
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { isStandby, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
-import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors.ts'
+import { CairnError, errorMessage, type ErrorCode, ignore } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -18,6 +18,13 @@ import { formatReport, type ServiceResult } from './report.ts'
 import type { ApplyArgs } from './usage.ts'
 import { waitUntilUp } from './wait.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+import { findRefusal, printRisks, toRiskFields, type RiskFields } from '../risks.ts'
+import { fetchRisks, isRollout, waitUntilSafe, withoutTemporary, type Target } from './risks.ts'
+import { warn } from '../changes.ts'
+import type { DifferenceJson } from '../../../api/definitions.ts'
+import { PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
+import { mayReadService } from '../services/lookups.ts'
+import { didYouMean } from '../../settings/suggest.ts'
 
 /** Concurrent requests let the server commit several services with one disk write. */
 export const CONCURRENCY = 16
@@ -30,9 +37,6 @@ const SERVICE_ERRORS: ReadonlySet<ErrorCode> = new Set([
   'invalid_argument',
   'too_large',
 ])
-
-/** A service to apply. It has no `json` if the owner no longer lists it. */
-type Target = Pick<FileService, 'ref' | 'locate'> & Partial<Pick<FileService, 'json'>>
 
 /**
  * Runs `cairn apply` and returns the exit code. All services are first sent as a dry run, so that
@@ -55,8 +59,9 @@ export async function runApply(
   const { url } = context
   const unlisted = args.isPrune ? await findUnlisted(files.services, args, url) : []
   const targets: readonly Target[] = [...files.services, ...unlisted]
-  const run = { url, args, errors, progress }
-  const planned = await sendAll(targets, true, run, new Map())
+  const readable = await inspectNamespaces(targets, args, context)
+  const run = { url, args, errors, progress, readable }
+  const planned = await sendAll(targets, 'preview', run, new Map())
   errors.push(...findTakenNames(files.services, (service) => planned.get(service)))
   const applied = new Map<Target, ServiceResult>()
   const listResults = (...maps: readonly ReadonlyMap<Target, ServiceResult>[]): ServiceResult[] =>
@@ -65,10 +70,16 @@ export async function runApply(
   // Removals go last, so that a renamed service or a moved name exists before the old one goes.
   const stageOf = (target: Target): number =>
     target.json === undefined ? 2 : Number(removesName(planned.get(target)))
+  // A large change is judged in parts, and both ends of a move must be in the same part.
+  const isMove = (target: Target): boolean =>
+    stageOf(target) > 0 || planned.get(target)?.movedNames !== undefined
+  const ordered = changed.toSorted((a, b) => Number(isMove(b)) - Number(isMove(a)))
+  const risks = errors.length > 0 ? {} : await review(ordered, planned, run, context)
   try {
     for (const stage of args.isDryRun ? [] : [0, 1, 2]) {
       const batch = changed.filter((target) => stageOf(target) === stage)
-      if (errors.length === 0) await sendAll(batch, false, run, applied)
+      if (errors.length === 0)
+        await sendAll(batch, isRollout(args) ? 'switch' : 'apply', run, applied)
     }
   } catch (error) {
     progress?.[Symbol.dispose]()
@@ -78,14 +89,88 @@ export async function runApply(
   }
   progress?.[Symbol.dispose]()
   if (errors.length > 0) return reportErrors(errors, listResults(applied), args, context)
-  context.write(formatReport(listResults(applied, planned), args))
+  // The last step of a rollout sees the new instances only change their weights.
+  const results = isRollout(args) ? listResults(planned) : listResults(applied, planned)
+  context.write(formatReport(results, args, risks))
   const routed = files.services.filter((service) => applied.has(service) && hasRouting(service))
   await forEachConcurrent(routed, CONCURRENCY, ({ ref }) =>
     warnOfIgnoredRouting({ namespaceId: ref.namespace, serviceName: groupedName(ref) }, context),
   )
   const refs = files.services.map(({ ref }) => ref)
-  if (args.waitSeconds !== undefined) return waitUntilUp(refs, args.waitSeconds, context)
+  if (args.waitSeconds !== undefined && !args.isDryRun)
+    return waitUntilUp(refs, args.waitSeconds, context)
   return args.isDryRun && changed.length > 0 ? EXIT.FAILED : 0
+}
+
+/** Shows the risks, and prepares a rollout. Throws if `--safe` forbids the change. */
+async function review(
+  changed: readonly Target[],
+  planned: ReadonlyMap<Target, ServiceResult>,
+  run: Run,
+  context: ClientCommandContext,
+): Promise<RiskFields> {
+  const { args, url, progress } = run
+  const all = await fetchRisks(changed, args, url)
+  const report = (all && isRollout(args) ? withoutTemporary(all) : all) ?? {}
+  const fields = toRiskFields(report)
+  const hasRisks = all !== undefined && findRefusal(all) !== undefined
+  if (hasRisks) progress?.[Symbol.dispose]()
+  printRisks(context, report)
+  const refusal = args.isSafe === true ? findRefusal(report) : undefined
+  if (refusal !== undefined) {
+    const results = args.isDryRun ? changed.flatMap((target) => planned.get(target) ?? []) : []
+    if (args.isDryRun || args.output === 'json') context.write(formatReport(results, args, fields))
+    throw refusal
+  }
+  if (!hasRisks || !isRollout(args) || args.isDryRun) return fields
+  const growing = all.preparable.filter((target) => planned.get(target)?.changes.some(isAddition))
+  const added = await sendAll(growing, 'prepare', run, new Map())
+  if (run.errors.length > 0 && added.size === 0) return fields
+  context.writeStderr('waiting for the new instances to pass their checks\n')
+  const last = run.errors.length > 0 ? all : ((await waitUntilSafe(changed, args, url)) ?? {})
+  if (findRefusal(last) === undefined) return fields
+  printRisks(context, last)
+  warn(context, ...run.errors.map(({ what }) => what))
+  context.write(formatReport([...added.values()], args, toRiskFields(last)))
+  throw new Error(
+    `the new instances are not ready after ${args.waitSeconds} s, so the old ones keep serving. ` +
+      'The new ones stay, with weight 0. Repeat the command, or apply the old files with --prune',
+  )
+}
+
+function isAddition({ kind, action }: DifferenceJson): boolean {
+  return kind === 'instance' && action === 'add'
+}
+
+/**
+ * Warns of the namespaces that do not exist. In a dry run, returns the services that the caller
+ * may read, for which it needs no write permission.
+ */
+async function inspectNamespaces(
+  targets: readonly Target[],
+  { isDryRun }: ApplyArgs,
+  context: ClientCommandContext,
+): Promise<ReadonlySet<Target>> {
+  const readable = new Set<Target>()
+  const others = targets.filter(({ ref }) => ref.namespace !== PUBLIC_NAMESPACE)
+  const me =
+    isDryRun || others.length > 0
+      ? await callRoute(context.url, 'GET /me').catch(ignore)
+      : undefined
+  if (me === undefined) return readable
+  const mayRead = async ({ ref }: Target): Promise<boolean> =>
+    me.isAdmin ||
+    mayReadService(context.url, { namespaceId: ref.namespace, serviceName: groupedName(ref) })
+  const known = me.namespaces.map(({ id }) => id)
+  for (const [id, [first]] of Map.groupBy(others, ({ ref }) => ref.namespace)) {
+    // A caller sees only the namespaces in which it may read.
+    if (first === undefined || known.includes(id) || !(await mayRead(first))) continue
+    warn(context, `${first.locate()}: the namespace ${id} does not exist${didYouMean(id, known)}`)
+  }
+  await forEachConcurrent(isDryRun ? targets : [], CONCURRENCY, async (target) => {
+    if (await mayRead(target)) readable.add(target)
+  })
+  return readable
 }
 
 function hasRouting({ definition: { policy, instances } }: FileService): boolean {
@@ -126,7 +211,10 @@ async function findUnlisted(
     .map((ref) => ({ ref, locate: () => 'cairn' }))
 }
 
+type Step = 'preview' | 'apply' | 'prepare' | 'switch'
+
 interface Run {
+  readonly readable: ReadonlySet<Target>
   readonly url: string
   readonly args: ApplyArgs
   /** Receives the errors that concern one service. Any other error is thrown. */
@@ -136,17 +224,18 @@ interface Run {
 
 async function sendAll(
   targets: readonly Target[],
-  isDryRun: boolean,
-  { url, args, errors, progress }: Run,
+  step: Step,
+  run: Run,
   results: Map<Target, ServiceResult>,
 ): Promise<ReadonlyMap<Target, ServiceResult>> {
+  const { errors, progress } = run
   const rejections = new Map<Target, string>()
   const failures: unknown[] = []
   progress?.add(targets.length)
   await forEachConcurrent(targets, CONCURRENCY, async (target) => {
     if (failures.length > 0) return
     try {
-      results.set(target, await send(target, { ...args, isDryRun }, url))
+      results.set(target, await send(target, step, run))
     } catch (error) {
       const isOfService = error instanceof CairnError && SERVICE_ERRORS.has(error.code)
       if (isOfService) rejections.set(target, error.message.trim())
@@ -163,12 +252,19 @@ async function sendAll(
   return results
 }
 
-async function send({ ref, json }: Target, args: ApplyArgs, url: string): Promise<ServiceResult> {
+async function send(
+  target: Target,
+  step: Step,
+  { url, args, readable }: Run,
+): Promise<ServiceResult> {
+  const { ref, json } = target
   const form = {
     namespaceId: ref.namespace,
     serviceName: groupedName(ref),
     owner: args.owner ?? '',
-    dryRun: String(args.isDryRun),
+    dryRun: String(step === 'preview'),
+    ...(readable.has(target) && { readOnly: 'true' }),
+    ...((step === 'prepare' || step === 'switch') && { step }),
     ...(args.isByOwnUnit === true && { ownUnit: 'true' }),
   }
   const options = { prune: String(args.isPrune), force: String(args.isForce) }

@@ -9,9 +9,10 @@ import {
   parseArguments,
   switchFlag,
   valueFlag,
+  SAFE_FLAG,
 } from '../define-command.ts'
 
-type ApplyFlag = 'dry-run' | 'owner' | 'prune' | 'force' | 'wait' | 'timeout'
+type ApplyFlag = 'dry-run' | 'owner' | 'prune' | 'force' | 'wait' | 'timeout' | 'safe'
 
 export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   name: 'apply',
@@ -24,11 +25,13 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
     force: switchFlag('take over instances and policy that conflict with another owner'),
     wait: switchFlag('wait until every name has a healthy instance; exit 1 if not'),
     timeout: valueFlag('SECONDS', 'how long --wait waits (default 60)'),
+    ...SAFE_FLAG,
     ...JSON_FLAG,
   },
   notes: `  Validates all files, then applies and prints the differences. A directory
   stands for its .toml files, including those in subdirectories. Drains and
-  health do not change.
+  health do not change. With --safe and --wait, new instances must pass their
+  checks before they replace the old ones.
 
       [service.web]
       instances = ["10.0.0.11:8080", ":8080"]      # :8080 is this host
@@ -69,6 +72,7 @@ export interface ApplyArgs {
   /** True if `cairn unit` applies the file, so that a removal decides no contest. */
   readonly isByOwnUnit?: boolean
   readonly isDryRun: boolean
+  readonly isSafe?: boolean
   /** How long to wait for the names to be up, in seconds. Undefined without `--wait`. */
   readonly waitSeconds?: number | undefined
   readonly output: Format
@@ -89,7 +93,8 @@ export function parseApplyCommand(
   if (typeof args === 'string') return args
   const owner = flags.get('owner')
   if (isOn(flags, 'prune') && owner === undefined) return '--prune requires --owner LABEL'
-  if (isOn(flags, 'wait') && isOn(flags, 'dry-run')) return '--wait cannot be used with --dry-run'
+  if (isOn(flags, 'wait') && isOn(flags, 'dry-run') && !isOn(flags, 'safe'))
+    return '--wait cannot be used with --dry-run'
   if (flags.has('timeout') && !isOn(flags, 'wait')) return '--timeout requires --wait'
   const timeout = flags.get('timeout') ?? '60'
   if (!/^\d{1,5}s?$/.test(timeout)) return `--timeout needs a number of seconds, not ${timeout}`
@@ -97,6 +102,7 @@ export function parseApplyCommand(
   const switches = {
     isPrune: isOn(flags, 'prune'),
     isForce: isOn(flags, 'force'),
+    isSafe: isOn(flags, 'safe'),
     isDryRun: isOn(flags, 'dry-run'),
   }
   const error = checkOwner(owner)

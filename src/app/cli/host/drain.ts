@@ -7,7 +7,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { describeCommandFailure } from '../exit-codes.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { nameOf } from '../services/host-instance.ts'
-import { confirmOutages, describeImpact } from '../services/impact.ts'
+import { confirmImpact } from '../services/impact.ts'
 import type { HostArgs } from './usage.ts'
 import { isOn } from '../flags.ts'
 import { fetchHost } from './host-state.ts'
@@ -24,6 +24,7 @@ import {
   idOf,
 } from '../../remote/host-instances.ts'
 import { namesAtRiskOf } from '../../remote/old-servers/fallbacks.ts'
+import { reviewRisks, tryPreview, type MaybeReport, type RiskFields } from '../risks.ts'
 
 const MIXED_WARNING =
   'a server may run a version before 0.7.0, where other writes can undo a drain, and --keep ' +
@@ -42,10 +43,12 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
     if (keeps) writeStderr('if the host is down and its address is right, add --allow-empty\n')
     throw notFoundError('host', ip)
   }
-  const risks = host.instances.flatMap((one) =>
-    describeImpact({ ...one, namesAtRisk: namesAtRiskOf(one) }),
-  )
-  await confirmOutages(args, context, risks)
+  const risks = await confirmImpact(args, context, {
+    namesAtRisk: host.instances.flatMap(namesAtRiskOf),
+    namesOnZeroShare: host.instances.flatMap((one) => one.namesOnZeroShare ?? []),
+    sitesAtRisk: host.instances.flatMap((one) => one.sitesAtRisk ?? []),
+    ...(await fetchRisks(args, url, { ip })),
+  })
   const form = { ip, keep: String(keeps), allowEmpty: String(allowsEmpty) }
   const outcome = await send(url, 'POST', form, () => {
     if (host.instances.length + host.kept.length > 0) return drainEach(url, host, keeps)
@@ -56,6 +59,7 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
     (one) => one.changed || (isKept && one.isEphemeral && !one.error),
   )
   reportChanges(args, context, host, {
+    risks,
     instances: drained,
     describe: (one) => `drained ${nameOf(one)}`,
     rule: isKept ? `instances that register on ${ip} are drained for the next 7 days` : undefined,
@@ -126,6 +130,7 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   const { url } = context
   const [ip = ''] = args.positionals
   const before = await fetchHost(args, url)
+  const risks = reviewRisks(args, context, await fetchRisks(args, url, { ip, undrain: 'true' }))
   const outcome = await send(url, 'DELETE', { ip }, () => undrainEach(url, before))
   const { instances, kept, rules } = await fetchHost(args, url, true)
   const stillOut = instances.filter((one) => hasOtherDrain(one) || !isOnline(one))
@@ -133,6 +138,7 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   const listed = new Set([...outcome.instances, ...kept].map(idOf))
   const released = before.kept.filter((one) => !listed.has(idOf(one)))
   reportChanges(args, context, before, {
+    risks,
     instances: [...outcome.instances.filter(({ changed }) => changed), ...released],
     describe: (one) =>
       `${ids.has(idOf(one)) ? 'ended the host drain of' : 'undrained'} ${nameOf(one)}`,
@@ -157,7 +163,16 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   return reportFailures(outcome, context)
 }
 
+function fetchRisks(
+  { flags }: HostArgs,
+  url: string,
+  form: Form,
+): Promise<MaybeReport | undefined> {
+  return tryPreview(isOn(flags, 'safe'), callRoute(url, 'POST /host/impact', form))
+}
+
 interface HostChanges {
+  readonly risks: RiskFields
   readonly instances: readonly HostAddressJson[]
   readonly describe: (instance: HostAddressJson) => string
   readonly rule: string | undefined
@@ -171,7 +186,7 @@ function reportChanges(
   args: HostArgs,
   context: ClientCommandContext,
   before: Host,
-  { instances, describe, rule }: HostChanges,
+  { instances, describe, rule, risks }: HostChanges,
 ): void {
   const disabled = new Set(
     before.instances.filter((one) => !isOnline(one) && one.isDrained !== true).map(idOf),
@@ -179,7 +194,7 @@ function reportChanges(
   const lines = instances.filter((one) => !disabled.has(idOf(one))).map(describe)
   const notes = instances.filter((one) => disabled.has(idOf(one))).map(describe)
   if (rule !== undefined) notes.push(rule)
-  new ChangeReport(args, context).add(...(lines.length > 0 ? lines : notes)).finish()
+  new ChangeReport(args, context).add(...(lines.length > 0 ? lines : notes)).finish(risks)
   if (lines.length > 0 && args.output === 'table')
     for (const note of notes) context.writeStderr(`${sanitizeForTerminal(note)}\n`)
 }

@@ -4,11 +4,12 @@ import {
   YES_FLAG,
   type CommandArgs,
   OUTPUT_FLAG,
+  SAFE_FLAG,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
-type HostFlag = 'wait' | 'keep' | 'allow-empty'
+type HostFlag = 'wait' | 'keep' | 'allow-empty' | 'safe'
 export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
 export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
@@ -25,10 +26,11 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
         wait: switchFlag('wait for all members, subscribers and DNS caches'),
         keep: switchFlag('keep applications that restart out of traffic, for up to 7 days'),
         'allow-empty': switchFlag('with --keep: accept a host that has no instance now'),
+        ...SAFE_FLAG,
         ...YES_FLAG,
       },
     },
-    undrain: { synopsis: 'HOST', summary: 'end a host drain; other drains stay' },
+    undrain: { synopsis: 'HOST', summary: 'end a host drain; other drains stay', flags: SAFE_FLAG },
   },
   notes: `  HOST is an address or a host name, as instances have registered it. The
   commands cover all namespaces that you may read.

@@ -16,10 +16,11 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { resolveNamespace } from '../namespace-lookup.ts'
 import type { NamespaceVerb, NamespaceArgs } from './usage.ts'
-import { flagsToObject } from '../flags.ts'
+import { flagsToObject, isOn } from '../flags.ts'
 import { describeGrantsFor } from '../auth/leftover-grants.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawNamespace } from '../../remote/nacos-responses.ts'
+import { reviewRisks, tryPreview, type RiskFields } from '../risks.ts'
 
 const ROUTE = 'admin/core/namespace'
 
@@ -68,11 +69,12 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
   async set(args, context) {
     const before = await requireNamespace(args, context)
     const alias = args.flags.get('alias')?.toLowerCase() ?? before.alias
+    const risks = alias === before.alias ? {} : await reviewAlias(args, context, before.id, alias)
     if (before.alias !== '' && alias !== before.alias) {
       warn(context, `names with ${before.alias} would no longer resolve`)
       await confirm(args, context, 'Continue?')
     }
-    return update(before, args, context, new ChangeReport(args, context))
+    return update(before, args, context, new ChangeReport(args, context), risks)
   },
   async delete(args, context) {
     const { id, name, alias, services, configs } = await requireNamespace(args, context)
@@ -95,14 +97,18 @@ const HANDLERS: Readonly<Record<NamespaceVerb, VerbHandler>> = {
     context.writeStderr(await describeGrantsFor(context.url, id))
     return report.add(`deleted the namespace ${name}`).finish()
   },
-  async alias({ positionals: [typed = '', label = ''], output }, { url, write, writeStderr }) {
+  async alias(args, context) {
+    const [typed = '', label = ''] = args.positionals
+    const { output } = args
+    const { url, write, writeStderr } = context
     const namespace = await resolveNamespace({ url, writeStderr }, typed)
     const found = (await fetchVisibleNamespaces(url)).find(({ id }) => id === namespace)
+    const risks = await reviewAlias(args, context, namespace, label)
     const { alias, changed } = await putAlias(url, namespace, label)
     const state = alias === '' ? 'no stored DNS alias' : `the DNS alias ${alias}`
     const line = `${found?.name ?? namespace} has ${state}${changed ? '' : '; nothing changed'}`
     if (output === 'table') write(`${sanitizeForTerminal(line)}\n`)
-    else write(formatRows([{ changed, namespace, alias }], output))
+    else write(formatRows([{ changed, namespace, alias, ...risks }], output))
     const before = found?.dnsAlias
     if (changed && before !== undefined) writeStderr(`names with ${before} no longer resolve\n`)
     return 0
@@ -114,6 +120,7 @@ async function update(
   { flags }: NamespaceArgs,
   { url }: ClientCommandContext,
   report: ChangeReport,
+  risks?: RiskFields,
 ): Promise<number> {
   const namespaceId = before.id
   const from = { name: before.name, description: before.description }
@@ -140,7 +147,17 @@ async function update(
     await callRoute(url, 'PUT /namespace/strict', { namespaceId, value: strict })
     report.add(describeChange('strict', String(before.strict), strict))
   }
-  return report.finish()
+  return report.finish(risks)
+}
+
+async function reviewAlias(
+  args: NamespaceArgs,
+  context: ClientCommandContext,
+  namespaceId: string,
+  alias: string,
+): Promise<RiskFields> {
+  const request = callRoute(context.url, 'POST /namespace/impact', { namespaceId, alias })
+  return reviewRisks(args, context, await tryPreview(isOn(args.flags, 'safe'), request))
 }
 
 async function putAlias(

@@ -8,11 +8,12 @@ import {
   YES_FLAG,
   type CommandArgs,
   OUTPUT_FLAG,
+  SAFE_FLAG,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export type NamespaceVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | 'alias'
-type NamespaceFlag = 'name' | 'description' | 'alias' | 'strict' | 'undo'
+type NamespaceFlag = 'name' | 'description' | 'alias' | 'strict' | 'undo' | 'safe'
 export type NamespaceArgs = CommandArgs<NamespaceVerb, NamespaceFlag>
 
 const FIELDS = {
@@ -33,7 +34,7 @@ export const NAMESPACE_NOUN: CommandUsage<NamespaceVerb, NamespaceFlag> = define
     set: {
       synopsis: 'NAMESPACE',
       summary: 'change the name, DNS alias or other values',
-      flags: { ...FIELDS, ...YES_FLAG },
+      flags: { ...FIELDS, ...SAFE_FLAG, ...YES_FLAG },
       needsOneOf: Object.keys(FIELDS),
     },
     delete: { synopsis: 'NAMESPACE', summary: 'delete an empty namespace', flags: YES_FLAG },

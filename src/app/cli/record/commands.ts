@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import type { RecordSetJson } from '../../../api/records.ts'
+import type { RecordSetJson, RecordChangeResponse } from '../../../api/records.ts'
 import { storedTypeNumber, typeNumber } from '../../../core/dns/rdata/type-names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -12,12 +12,12 @@ import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { printHints } from './hints.ts'
 import { formatHostsFile } from './hosts-file.ts'
 import { importFile } from './import.ts'
-import { reportOutcome, sendChange } from './report.ts'
-import { askUpstream, warnOfUnknownTarget } from './upstream.ts'
+import { reportOutcome, sendChange, isInteractive } from './report.ts'
+import { describeUnknownTarget, warnOfHiddenTypes, warnOfUnknownTarget } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
+import { describeRisk } from '../risks.ts'
+import type { Risk } from '../../../api/risks.ts'
 
-/** The types that a new record outside zones is most likely to hide. */
-const COMMON_TYPES = ['A', 'AAAA', 'MX', 'TXT'] as const
 const SOURCE_NOTES: Readonly<Record<string, string>> = {
   file: 'zone file, read-only',
   derived: 'generated',
@@ -131,24 +131,23 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
     ...(flags.has('note') && { note: flags.get('note') ?? '' }),
   }
   const request = [verb === 'add' ? 'POST /record' : 'PUT /record', form] as const
-  // The dry run keeps a refused name from being sent to the upstream servers.
-  const [planned] = (await sendChange(args, context, request, true)).changes
-  const upstream = planned ? await listUpstreamTypes(context.url, planned.name) : []
-  const outcome = await sendChange(args, context, request)
+  let overrides = false
+  const onPreview = async (preview: RecordChangeResponse): Promise<void> => {
+    overrides =
+      preview.risks?.some(({ kind, target }) => kind === 'hides_answer' && !target) ??
+      (!isOn(flags, 'skip-upstream') && (await warnOfHiddenTypes(context, preview)))
+  }
+  const outcome = await sendChange(args, context, request, {
+    onPreview,
+    describe: describeEditRisk,
+  })
   const code = reportOutcome(args, context, outcome)
   if (verb === 'add' && !outcome.changed) warn(context, `${record.name} already has that value`)
-  const own = new Set(outcome.changes.map(({ type }) => type))
   const values = record.values.split('\n')
-  const alias = outcome.changes.find(({ type, to }) => type === 'CNAME' && to !== '')
+  const isAlias = outcome.changes.some(({ type, to }) => type === 'CNAME' && to !== '')
   printHints(context, outcome, verb, values)
-  if (alias !== undefined) await warnOfUnknownTarget(context, values[0] ?? '')
-  if (upstream.length === 0 || own.size === 0) return code
-  const hidden = own.has('CNAME')
-    ? []
-    : upstream.filter((type) => !own.has(type) && type !== 'CNAME')
-  if (hidden.length > 0) {
-    warn(context, `this also hides the upstream ${hidden.join(', ')} records of ${record.name}`)
-  }
+  if (isAlias && needsOwnLookups(args, outcome)) await warnOfUnknownTarget(context, values[0] ?? '')
+  if (!overrides) return code
   context.writeStderr(
     'The record overrides an upstream name. Cached aliases of that name follow after their TTL, ' +
       'or after cairn cache flush.\n',
@@ -156,21 +155,23 @@ async function put(args: RecordArgs, context: ClientCommandContext): Promise<num
   return code
 }
 
-/** Returns the types that a name has upstream, if Cairn still forwards it. */
-async function listUpstreamTypes(url: string, name: string): Promise<readonly string[]> {
-  const first = await askUpstream(url, name, 'A')
-  if (first.state !== 'exists') return []
-  const others = await Promise.all(
-    COMMON_TYPES.slice(1).map((type) => askUpstream(url, name, type)),
-  )
-  return [...new Set([first, ...others].flatMap(({ types }) => types))]
+function needsOwnLookups({ flags }: RecordArgs, { risks }: RecordChangeResponse): boolean {
+  return risks === undefined && !isOn(flags, 'skip-upstream')
+}
+
+/** The missing target of an alias that the user has just typed is usually a typing error. */
+function describeEditRisk(risk: Risk, { changes }: RecordChangeResponse): string {
+  const { kind, name, target } = risk
+  const isTyped = kind === 'alias_without_target' && changes.some((it) => it.name === `${name}.`)
+  return isTyped && target !== undefined ? describeUnknownTarget(target) : describeRisk(risk)
 }
 
 async function move(args: RecordArgs, context: ClientCommandContext): Promise<number> {
   const [address = '', to = ''] = args.positionals
-  const outcome = await sendChange(args, context, ['PUT /records/address', { address, to }])
+  const request = ['PUT /records/address', { address, to }] as const
+  const outcome = await sendChange(args, context, request, { describe: describeEditRisk })
   if (!outcome.changed) warn(context, `found no name with the address ${address} to change`)
-  else if (isIP(to) === 0) await warnOfUnknownTarget(context, to)
+  else if (isIP(to) === 0 && needsOwnLookups(args, outcome)) await warnOfUnknownTarget(context, to)
   return reportOutcome(args, context, outcome)
 }
 
@@ -180,14 +181,14 @@ async function remove(args: RecordArgs, context: ClientCommandContext): Promise<
   const request = isAddress
     ? (['DELETE /records/address', { address: record.name }] as const)
     : (['DELETE /record', record] as const)
-  if (args.mayAsk && context.ask !== undefined && !isOn(args.flags, 'dry-run')) {
-    const changes = (await sendChange(args, context, request, true)).changes
+  const ask = async ({ changes }: RecordChangeResponse): Promise<void> => {
     const { length } = changes
     const names = listNames([...new Set(changes.map(({ name }) => name))])
     const what = record.values.replaceAll('\n', ', ') || countOf(length, 'record set')
     if (length > 0) await confirm(args, context, `Delete ${what} of ${names}?`)
   }
-  const outcome = await sendChange(args, context, request)
+  const onPreview = isInteractive(args, context) && ask
+  const outcome = await sendChange(args, context, request, { onPreview })
   if (outcome.changed) {
     const code = reportOutcome(args, context, outcome)
     printHints(context, outcome, 'delete', [])

@@ -6,11 +6,11 @@ import { confirm, countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { readText } from '../read-text.ts'
-import { reportOutcome, sendChange, type ChangeRequest } from './report.ts'
-import { confirmNewZone } from './upstream.ts'
+import { reportOutcome, sendChange, isInteractive } from './report.ts'
+import { confirmNewZones } from './upstream.ts'
 import type { RecordArgs } from './usage.ts'
 import { EXIT } from '../exit-codes.ts'
-import type { ImportFileJson } from '../../../api/records.ts'
+import type { ImportFileJson, RecordChangeResponse } from '../../../api/records.ts'
 import { isSingleFileServer } from '../../remote/old-servers/fallbacks.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 
@@ -18,8 +18,6 @@ import { MissingRouteError } from '../../remote/foreign-response.ts'
 const FILE_MIB_MAX = 64
 /** The names that BIND, Cairn and Windows give to the file of a zone. */
 const ZONE_FILE_NAME = /^db\.([\w-]+(?:\.[\w-]+)+)$|^([\w-]+(?:\.[\w-]+)*)\.(?:zone|dns)$/
-/** The number of new zones that are looked up upstream. */
-const CHECKED_ZONES_MAX = 20
 
 /** Runs `cairn record import`, and returns the exit code. */
 export async function importFile(args: RecordArgs, context: ClientCommandContext): Promise<number> {
@@ -39,18 +37,19 @@ export async function importFile(args: RecordArgs, context: ClientCommandContext
     only === undefined || only.name === '-'
       ? message
       : message.replaceAll(/^line (?=\d+:)/gm, () => `${only.name}:`)
+  const hasZones = args.mayAsk && files.some(({ content }) => /\sSOA\s|"SOA"/i.test(content))
+  const mayDelete = isInteractive(args, context) && isOn(flags, 'prune')
+  const onPreview = async (preview: RecordChangeResponse): Promise<void> => {
+    if (hasZones) await confirmNewZones(args, context, preview)
+    if (mayDelete) await confirmDeletions(args, context, preview)
+  }
   try {
-    if (args.mayAsk && files.some(({ content }) => /\sSOA\s|"SOA"/i.test(content)))
-      await confirmZones(args, context, request)
-    if (
-      args.mayAsk &&
-      context.ask !== undefined &&
-      isOn(flags, 'prune') &&
-      !isOn(flags, 'dry-run')
-    ) {
-      await confirmDeletions(args, context, request)
-    }
-    const outcome = await sendChange(args, context, request)
+    const outcome = await sendChange(
+      args,
+      context,
+      request,
+      hasZones || mayDelete ? { onPreview } : {},
+    )
     const { notes, skippedLines, format } = outcome
     const code = reportOutcome(args, context, outcome, { skippedLines })
     warn(context, ...notes.map(locate))
@@ -89,26 +88,12 @@ function readImportFile(path: string, context: ClientCommandContext): Required<I
   return { name: path, content, origin: prefixed ?? suffixed ?? '' }
 }
 
-async function confirmZones(
-  args: RecordArgs,
-  context: ClientCommandContext,
-  request: ChangeRequest<'POST /records/import'>,
-): Promise<void> {
-  const changes = (await sendChange(args, context, request, true)).changes
-  const added = changes.filter(({ type, from }) => type === 'zone' && from === '')
-  const mayAsk = !isOn(args.flags, 'dry-run')
-  for (const { name } of added.slice(0, CHECKED_ZONES_MAX)) {
-    await confirmNewZone({ mayAsk }, context, name)
-  }
-}
-
 /** A wrong file, or a forgotten `--domain`, would otherwise delete the owner's names. */
 async function confirmDeletions(
   args: RecordArgs,
   context: ClientCommandContext,
-  request: ChangeRequest<'POST /records/import'>,
+  preview: RecordChangeResponse,
 ): Promise<void> {
-  const preview = await sendChange(args, context, request, true)
   const { removed } = preview.counts
   const names = preview.changes.flatMap(({ name, to }) => (to === '' ? name : []))
   if (removed === 0) return

@@ -10,19 +10,55 @@ import type { OutputRow } from '../format-output.ts'
 import type { WriteFlag } from './usage.ts'
 import type { Route } from '../../remote/routes.ts'
 import type { Responses } from '../../remote/old-servers/responses.ts'
+import { describeRisk, reviewRisks, toRiskFields } from '../risks.ts'
+import type { Risk } from '../../../api/risks.ts'
 
 export type WriteArgs = CommandArgs<string, WriteFlag>
 
-export type ChangeRequest<Name extends Route> = readonly [route: Name, form: Form]
+type ChangeRoute = {
+  [Name in Route]: Responses[Name] extends RecordChangeResponse ? Name : never
+}[Route]
 
-export function sendChange<Name extends Route>(
-  { flags }: WriteArgs,
-  { url }: ClientCommandContext,
-  [route, form]: ChangeRequest<Name>,
-  isDryRun: boolean = isOn(flags, 'dry-run'),
+interface ChangeHooks<Response> {
+  /** Runs after a dry run has shown the risks, and before the change. */
+  readonly onPreview?: ((preview: Response) => Promise<void>) | false
+  readonly describe?: (risk: Risk, response: Response) => string
+}
+
+/** Sends a change and shows its risks. A dry run comes first only if `--safe` or a hook needs it. */
+export async function sendChange<Name extends ChangeRoute>(
+  args: WriteArgs,
+  context: ClientCommandContext,
+  [route, form]: readonly [route: Name, form: Form],
+  { onPreview = false, describe = describeRisk }: ChangeHooks<Responses[Name]> = {},
 ): Promise<Responses[Name]> {
-  const options = { dryRun: String(isDryRun), wait: String(isOn(flags, 'wait')) }
-  return callRoute(url, route, { ...form, ...options })
+  const { flags } = args
+  const options = { ...form, wait: String(isOn(flags, 'wait')) }
+  const isPreview = onPreview !== false || isOn(flags, 'safe') || isOn(flags, 'dry-run')
+  const first = await callRoute(context.url, route, {
+    ...options,
+    dryRun: String(isPreview),
+    risks: 'true',
+    upstream: String(!isOn(flags, 'skip-upstream')),
+  })
+  reviewRisks(
+    args,
+    context,
+    first,
+    first.risks?.map((risk) => describe(risk, first)),
+  )
+  if (onPreview !== false) await onPreview(first)
+  if (!isPreview || isOn(flags, 'dry-run')) return first
+  const outcome = await callRoute(context.url, route, options)
+  return { ...outcome, ...toRiskFields(first), ...(first.risks && { risks: first.risks }) }
+}
+
+/** Returns true if the command would ask before it deletes. */
+export function isInteractive(
+  { mayAsk, flags }: WriteArgs,
+  { ask }: ClientCommandContext,
+): boolean {
+  return mayAsk && ask !== undefined && !isOn(flags, 'dry-run')
 }
 
 function describeRecordChange({ name, type, from, to }: RecordChangeJson): string {
@@ -36,7 +72,7 @@ function describeRecordChange({ name, type, from, to }: RecordChangeJson): strin
 export function reportOutcome(
   args: WriteArgs,
   context: ClientCommandContext,
-  { changes, counts, missedMembers, warnings = [] }: RecordChangeResponse,
+  { changes, counts, missedMembers, warnings = [], ...report }: RecordChangeResponse,
   fields: OutputRow = {},
 ): number {
   const dryRun = isOn(args.flags, 'dry-run')
@@ -47,6 +83,7 @@ export function reportOutcome(
     dryRun,
     missedMembers,
     ...fields,
+    ...(args.output === 'json' && toRiskFields(report)),
   })
   const total = counts.added + counts.changed + counts.removed
   if (args.output === 'table' && total > 2) {

@@ -7,10 +7,11 @@ import {
   valueFlag,
   YES_FLAG,
   type CommandArgs,
+  SAFE_FLAG,
 } from '../define-command.ts'
 import { isOn, type FlagValues } from '../flags.ts'
 
-export type WriteFlag = 'dry-run' | 'wait'
+export type WriteFlag = 'dry-run' | 'wait' | 'safe' | 'skip-upstream'
 type RecordVerb =
   | 'list'
   | 'show'
@@ -64,6 +65,8 @@ export type ZoneArgs = CommandArgs<ZoneVerb, ZoneFlag>
 const WRITE_FLAGS = {
   'dry-run': switchFlag('show the changes without making them'),
   wait: switchFlag('wait until all members serve the change; exit 1 if one does not'),
+  ...SAFE_FLAG,
+  'skip-upstream': switchFlag('do not look up outside names to find risks'),
 }
 const VALUE_FLAGS = {
   ttl: valueFlag('DURATION', "default: the record's current TTL, or 60s"),

@@ -1,4 +1,4 @@
-import type { ZoneJson } from '../../../api/records.ts'
+import type { ZoneJson, RecordChangeResponse } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { confirm, countOf, notFoundError, warn } from '../changes.ts'
@@ -6,8 +6,8 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows } from '../format-output.ts'
 import { setKey, addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
-import { reportOutcome, sendChange } from './report.ts'
-import { confirmNewZone } from './upstream.ts'
+import { reportOutcome, sendChange, isInteractive } from './report.ts'
+import { confirmNewZones } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
 import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
 
@@ -86,10 +86,13 @@ async function put(args: ZoneArgs, context: ClientCommandContext): Promise<numbe
   const fields = (['ns', 'soa', 'serial'] as const).map((flag) => [flag, flags.get(flag) ?? ''])
   const form = { name, ...Object.fromEntries(fields) }
   const request = [verb === 'add' ? 'POST /zone' : 'PUT /zone', form] as const
-  if (verb === 'add' && (await sendChange(args, context, request, true)).changed) {
-    await confirmNewZone({ mayAsk: args.mayAsk && !isOn(flags, 'dry-run') }, context, name)
-  }
-  return reportOutcome(args, context, await sendChange(args, context, request))
+  const onPreview = (preview: RecordChangeResponse): Promise<void> =>
+    confirmNewZones(args, context, preview, name)
+  return reportOutcome(
+    args,
+    context,
+    await sendChange(args, context, request, verb === 'add' ? { onPreview } : {}),
+  )
 }
 
 async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
@@ -104,11 +107,11 @@ async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<nu
     key.zones.includes(apex) ? key.name : [],
   )
   if (keys.length > 0) warn(context, `these keys lose the zone for good: ${keys.join(', ')}`)
-  if (args.mayAsk && context.ask !== undefined && !isOn(flags, 'dry-run')) {
-    const { removed } = (await sendChange(args, context, request, true)).counts
+  const ask = async ({ counts: { removed } }: RecordChangeResponse): Promise<void> => {
     const question = `Delete the zone ${name} with ${countOf(removed, 'record set')}?`
     const effect = removed > 0 ? ' Those names will stop resolving.' : ''
     if (removed + keys.length > 0) await confirm(args, context, question + effect)
   }
-  return reportOutcome(args, context, await sendChange(args, context, request))
+  const onPreview = isInteractive(args, context) && ask
+  return reportOutcome(args, context, await sendChange(args, context, request, { onPreview }))
 }

@@ -6,34 +6,36 @@ import {
   type CommandArgs,
   OUTPUT_FLAG,
   type ScopeFlag,
+  SAFE_FLAG,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 import type { FlagValues } from '../flags.ts'
 
-export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag> = defineCommand({
-  name: 'canary',
-  summary: 'end a canary: promote, rollback, finish',
-  subcommands: {
-    promote: { synopsis: 'SERVICE [SELECTOR]', summary: 'send all lookups to the canary' },
-    rollback: { synopsis: 'SERVICE [SELECTOR]', summary: 'send no lookups to the canary' },
-    finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
-  },
-  flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
-  notes: `  To start a canary: cairn service set SERVICE split=version=v2:5
+export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | 'safe'> =
+  defineCommand({
+    name: 'canary',
+    summary: 'end a canary: promote, rollback, finish',
+    subcommands: {
+      promote: { synopsis: 'SERVICE [SELECTOR]', summary: 'send all lookups to the canary' },
+      rollback: { synopsis: 'SERVICE [SELECTOR]', summary: 'send no lookups to the canary' },
+      finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
+    },
+    flags: { ...SAFE_FLAG, ...SCOPE_FLAGS, ...OUTPUT_FLAG },
+    notes: `  To start a canary: cairn service set SERVICE split=version=v2:5
   SERVICE is a service name or a DNS name. SELECTOR, such as version=v2, is
   required if the split has several parts. cairn apply does not undo these
   commands until the split in the service file changes.
 `,
-})
+  })
 
-export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag> {
+export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag | 'safe'> {
   readonly name: string
 }
 
 /** Parses the arguments of `cairn canary`. Returns an error message if they are invalid. */
 export function parseCanaryCommand(
   words: readonly string[],
-  flags: FlagValues<ScopeFlag>,
+  flags: FlagValues<ScopeFlag | 'safe'>,
 ): CanaryArgs | string {
   const args = parseArguments(CANARY_USAGE, words, flags)
   if (typeof args === 'string') return args

@@ -5,14 +5,14 @@ import type { CanaryArgs } from './canary-usage.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
-import { fetchImpact, warnOfOutages } from './impact.ts'
+import { describeOutages, fetchImpact, reviewImpact } from './impact.ts'
 
 /** Runs `cairn canary`, and returns the exit code. */
 export async function runCanary(args: CanaryArgs, context: ClientCommandContext): Promise<number> {
   const { action, selector, output } = args
   const service = await resolveService(args, context)
-  const risks = await fetchImpact(service, context.url, { decision: action, selector })
-  warnOfOutages(context, risks)
+  const impact = await fetchImpact(service, context.url, { decision: action, selector })
+  const risks = reviewImpact(args, context, impact)
   const params = serviceParams(service)
   const form = { ...params, decision: action, selector }
   const response = await callRoute(context.url, 'PUT /service/canary', form)
@@ -20,10 +20,10 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   const change = split === '' ? 'removed the split' : `set split to ${split}`
   const line = changed ? `${change} (was ${previous})` : `the split is ${split}; nothing changed`
   if (output === 'table') context.write(`${sanitizeForTerminal(line)}\n`)
-  else context.write(formatRows([{ changed, split, previous, owners }], output))
+  else context.write(formatRows([{ changed, split, previous, owners, ...risks }], output))
   if (action !== 'finish') {
     const version = action === 'promote' ? 'the old instances' : 'the canary'
-    if (risks.length > 0) {
+    if (describeOutages(impact).length > 0) {
       const wanted = action === 'promote' ? 'new' : 'old'
       context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
     }

@@ -3,7 +3,7 @@ import { CairnError, hasCode } from '../../../kernel/errors.ts'
 import { callNacosApi } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, countOf } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { fetchImpact, warnOfOutages, warnOfOwners } from './impact.ts'
+import { fetchImpact, reviewImpact, warnOfOwners } from './impact.ts'
 import { serviceParams } from './instance-params.ts'
 import { fetchServices } from './list.ts'
 import { requireService } from './resolve-service.ts'
@@ -31,7 +31,8 @@ export async function deleteService(
     'the service',
     (service?.owners ?? []).map(({ name }) => name),
   )
-  warnOfOutages(context, await fetchImpact(args, url, { all: 'true' }))
+  const impact = await fetchImpact(args, url, { all: 'true', remove: 'true' })
+  const risks = reviewImpact(args, context, impact)
   const content = instances.length === 0 ? '' : ` and ${countOf(instances.length, 'instance')}`
   await confirm(args, context, `Delete the service ${args.name}${content}?`)
   const report = new ChangeReport(args, context)
@@ -46,7 +47,7 @@ export async function deleteService(
     report.add(`deleted the instance ${formatAddress(instance.ip, instance.port)}`)
   }
   await callNacosApi(url, 'DELETE', 'admin/ns/service', serviceParams(args))
-  return report.add(`deleted the service ${args.name}`).finish()
+  return report.add(`deleted the service ${args.name}`).finish(risks)
 }
 
 function isLive({ isEphemeral, copiedFrom, client }: InstanceJson): boolean {

@@ -9,7 +9,7 @@ import { mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 import { ChangeReport, confirm } from '../changes.ts'
-import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
+import { fetchImpact, instanceEdit, reviewImpact, warnOfOwners } from './impact.ts'
 import { ownerOf } from './instance-state.ts'
 import { requireInstances } from './resolve-service.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -62,18 +62,15 @@ export async function deregister(
   const cluster = args.flags.get('cluster') || selectCluster(found ?? [])
   const targets = found?.filter((entry) => entry.cluster === cluster && kinds.includes(entry.kind))
   const leaving = targets?.filter(({ isHeld }) => !isHeld) ?? []
-  if (leaving.length > 0) {
-    const isEphemeral = leaving.length > 1 ? undefined : leaving[0]?.kind === 'ephemeral'
-    warnOfOwners(
-      context,
-      'the instance',
-      leaving.map(({ owner }) => owner),
-    )
-    warnOfOutages(
-      context,
-      await fetchImpact(args, url, instanceEdit(args, { cluster, isEphemeral, enabled: false })),
-    )
-  }
+  const isEphemeral = leaving.length > 1 ? undefined : leaving[0]?.kind === 'ephemeral'
+  warnOfOwners(
+    context,
+    'the instance',
+    leaving.map(({ owner }) => owner),
+  )
+  const edit =
+    leaving.length > 0 ? instanceEdit(args, { cluster, isEphemeral, enabled: false }) : {}
+  const risks = reviewImpact(args, context, await fetchImpact(args, url, edit))
   await confirm(args, context, `Delete the instance ${instance}?`)
   const report = new ChangeReport(args, context)
 
@@ -88,7 +85,7 @@ export async function deregister(
   const remaining = await waitForRemoval(url, form, targets)
   const removed = targets.filter((target) => !includes(remaining, target))
   for (const target of removed) report.add(`deregistered ${instance} (${describe([target])})`)
-  if (args.output !== 'table') report.finish()
+  if (args.output !== 'table') report.finish(risks)
   if (remaining.length > 0)
     writeStderr(`${instance} is still registered (${describe(remaining)})\n`)
   if (remaining.some((entry) => entry.isHeld && includes(targets, entry))) {

@@ -9,7 +9,7 @@ import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { rejectOldServer } from './lookups.ts'
 import { humanize } from '../terminal.ts'
-import { confirmOutages, fetchImpact, instanceEdit } from './impact.ts'
+import { confirmImpact, fetchImpact, instanceEdit, reviewImpact } from './impact.ts'
 import { warn } from '../changes.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -18,15 +18,16 @@ import { describeExpiry } from './confirm-drain.ts'
 import { isNacosRouted, warnOfIgnoredDrain } from './subscriber-warnings.ts'
 import { waitForDrain } from './drain-wait.ts'
 import { hasHostDrain } from '../../remote/old-servers/fallbacks.ts'
+import type { RiskFields } from '../risks.ts'
 
 /** Removes an instance from DNS answers without deregistering it, or ends such a drain. */
 export async function runDrain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const isUndo = args.verb === 'undrain' || isOn(args.flags, 'undo')
-  const response = await sendDrain(args, context, isUndo)
+  const [response, risks] = await sendDrain(args, context, isUndo)
   const instance = `${humanize(response.service)} ${formatAddress(response.ip, response.port)}`
   const writeText = args.output === 'table' ? context.write : context.writeStderr
   const printState = (state: string): void => writeText(`${instance} ${state}\n`)
-  await reportDrain(args, context, response, printState)
+  await reportDrain(args, context, response, risks, printState)
   if (!isUndo && !isOn(args.flags, 'nacos')) await warnOfSubscribers(args, context)
   else if (!isUndo && response.nacos !== true) await requireRouting(args, context.url, response)
   if (!isOn(args.flags, 'wait')) return 0
@@ -44,15 +45,15 @@ async function sendDrain(
   args: ServiceArgs,
   context: ClientCommandContext,
   isUndo: boolean,
-): Promise<DrainResponse> {
+): Promise<readonly [DrainResponse, RiskFields]> {
   const { url } = context
   const owner = args.flags.get('owner') ?? ''
   const form = { ...instanceParams(args), owner, nacos: String(isOn(args.flags, 'nacos')) }
   if (owner !== '') await rejectOldServer(url, serviceParams(args))
-  if (isUndo) return callRoute(url, 'DELETE /instance/drain', form)
-  const risks = await fetchImpact(args, url, instanceEdit(args, { enabled: false }))
-  await confirmOutages(args, context, risks)
-  return callRoute(url, 'POST /instance/drain', form)
+  const edit = isUndo ? { undrain: true } : { enabled: false }
+  const impact = await fetchImpact(args, url, instanceEdit(args, edit))
+  const risks = await (isUndo ? reviewImpact : confirmImpact)(args, context, impact)
+  return [await callRoute(url, `${isUndo ? 'DELETE' : 'POST'} /instance/drain`, form), risks]
 }
 
 /** Prints the result, and whatever still keeps an undrained instance out of traffic. */
@@ -60,12 +61,13 @@ async function reportDrain(
   args: ServiceArgs,
   context: ClientCommandContext,
   response: DrainResponse,
+  risks: RiskFields,
   printState: (state: string) => void,
 ): Promise<void> {
   const { output } = args
   const { changed = true, keptClusters = [], clearInMs: _ms, nacos: _nacos, ...fields } = response
   if (output !== 'table')
-    context.write(formatRows([{ ...stringifyFields(fields), changed }], output))
+    context.write(formatRows([{ ...stringifyFields(fields), changed, ...risks }], output))
   const obstacle = args.verb === 'undrain' ? await findObstacle(args, context.url) : undefined
   if (obstacle === 'host_drain')
     printState(`stays drained with its host; run: ${formatCommand('host undrain', [response.ip])}`)

@@ -1,68 +1,49 @@
 import type { ImpactResponse, InstanceEditJson } from '../../../api/services.ts'
 import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
-import { hasCode } from '../../../kernel/errors.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
 import { confirm, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
 import { mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
+import {
+  describeRisk,
+  reviewRisks,
+  tryPreview,
+  type MaybeReport,
+  type RiskArgs,
+  type RiskFields,
+} from '../risks.ts'
+import { isOn } from '../flags.ts'
+import type { JsonObject } from '../../../kernel/json.ts'
 
-interface Risk {
-  readonly warning: string
-  /** False for a site's risk: scripts from before 0.8.0 expect no question, even on a terminal. */
-  readonly needsConfirmation: boolean
-}
+/** What a change means for DNS. A server may send any part of it. */
+export type Impact = Partial<ImpactResponse> & MaybeReport
 
-/**
- * Returns a warning for each DNS name that a change would harm. Returns none if the
- * caller may not read the service or the server cannot tell, which must not prevent the change.
- */
+/** Returns no facts if the caller may not read the service, or the server cannot tell. */
 export async function fetchImpact(
-  args: Parameters<typeof serviceParams>[0],
+  args: Parameters<typeof serviceParams>[0] & RiskArgs,
   url: string,
   change: Form,
-): Promise<readonly Risk[]> {
+): Promise<Impact> {
   const params = serviceParams(args)
-  if (!(await mayReadService(url, params))) return []
-  try {
-    const response = await callRoute(url, 'POST /service/impact', { ...params, ...change })
-    return describeImpact(response)
-  } catch (error) {
-    if (
-      hasCode(
-        error,
-        'not_found',
-        'permission_denied',
-        'invalid_argument',
-        'unavailable',
-        'conflict',
-        'internal',
-      )
-    )
-      return []
-    throw error
-  }
+  if (!(await mayReadService(url, params))) return {}
+  const request = callRoute(url, 'POST /service/impact', { ...params, ...change })
+  return (await tryPreview(isOn(args.flags, 'safe'), request)) ?? {}
 }
 
-export function describeImpact({
-  namesAtRisk,
-  namesOnZeroShare,
-  sitesAtRisk,
-}: ImpactResponse): readonly Risk[] {
-  const nameWarnings = [
-    ...namesAtRisk.map((name) => `${name} would have no healthy instance`),
-    ...(namesOnZeroShare ?? []).map(
+/** Returns the warnings for the fields that servers before 0.10.0 also send. */
+export function describeOutages({
+  namesAtRisk = [],
+  namesOnZeroShare = [],
+  sitesAtRisk = [],
+}: Impact): readonly string[] {
+  return [
+    ...namesAtRisk.map((name) => describeRisk({ kind: 'no_healthy_instance', name })),
+    ...namesOnZeroShare.map(
       (name) => `all lookups of ${name} would go to a version that the split gives 0%`,
     ),
-  ]
-  return [
-    ...nameWarnings.map((warning) => ({ warning, needsConfirmation: true })),
-    ...(sitesAtRisk ?? []).map(({ name, site, reason }) => {
-      const answer = reason === 'site_on_canary' ? 'only the canary' : 'no healthy instance'
-      const warning = `clients in ${site} would get ${answer} for ${name}`
-      return { warning, needsConfirmation: false }
-    }),
+    ...sitesAtRisk.map(({ name, site, reason }) => describeRisk({ kind: reason, name, site })),
   ]
 }
 
@@ -75,18 +56,37 @@ export function instanceEdit(
   return { instances: JSON.stringify([{ ...target, ...edit }]) }
 }
 
-export function warnOfOutages(context: ClientCommandContext, risks: readonly Risk[]): void {
-  for (const warning of new Set(risks.map((risk) => risk.warning))) warn(context, warning)
+/** Prints the warnings of `fetchImpact`. Throws if `--safe` forbids the change. */
+export function reviewImpact(
+  args: RiskArgs,
+  context: ClientCommandContext,
+  impact: Impact,
+): RiskFields {
+  const { risks = [], namesOnZeroShare = [] } = impact
+  const others = risks.filter(
+    (it) => it.kind !== 'empty_share' || !namesOnZeroShare.includes(it.name),
+  )
+  return reviewRisks(args, context, impact, [
+    ...describeOutages(impact),
+    ...others.map(describeRisk),
+  ])
 }
 
-/** Prints the warnings of `fetchImpact`, and asks if a whole name is at risk. */
-export async function confirmOutages(
-  args: Pick<ServiceArgs, 'mayAsk'>,
+/** Like `reviewImpact`, and asks if a whole name is at risk. Scripts expect no other question. */
+export async function confirmImpact(
+  args: Pick<ServiceArgs, 'mayAsk'> & RiskArgs,
   context: ClientCommandContext,
-  risks: readonly Risk[],
-): Promise<void> {
-  warnOfOutages(context, risks)
-  if (risks.some((risk) => risk.needsConfirmation)) await confirm(args, context, 'Continue?')
+  impact: Impact,
+): Promise<RiskFields> {
+  const fields = reviewImpact(args, context, impact)
+  const { namesAtRisk = [], namesOnZeroShare = [] } = impact
+  if (namesAtRisk.length + namesOnZeroShare.length > 0) await confirm(args, context, 'Continue?')
+  return fields
+}
+
+/** Returns the parameters of `fetchImpact` for a new check, or for the removal of the check. */
+export function checkEdit({ flags }: ServiceArgs, check: JsonObject | undefined): Form {
+  return { check: JSON.stringify(check ?? null), clusterName: flags.get('cluster') ?? '' }
 }
 
 /** Warns that the service files of `owners` declare `subject`. */

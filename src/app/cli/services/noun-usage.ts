@@ -11,6 +11,7 @@ import {
   valueFlag,
   YES_FLAG,
   OUTPUT_FLAG,
+  SAFE_FLAG,
 } from '../define-command.ts'
 import {
   CHECK_HELP,
@@ -57,13 +58,14 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defi
       flags: {
         ...CHECK_FLAG,
         cluster: valueFlag('NAME', 'set the check of this cluster only'),
+        ...SAFE_FLAG,
         ...YES_FLAG,
       },
     },
     delete: {
       synopsis: 'SERVICE',
       summary: 'delete a service and its persistent instances',
-      flags: YES_FLAG,
+      flags: { ...SAFE_FLAG, ...YES_FLAG },
     },
   },
   flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
@@ -105,6 +107,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
           'CHECK',
           "set the service's health check; the instance enters DNS when it passes",
         ),
+        ...SAFE_FLAG,
       },
     },
     set: {
@@ -119,6 +122,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
           'ephemeral only: also change later instances at this address, for 7 days by default',
         ),
         reset: switchFlag('restore the registered values'),
+        ...SAFE_FLAG,
         ...YES_FLAG,
       },
       needsOneOf: [...EDITS, 'reset'],
@@ -126,7 +130,11 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
     delete: {
       synopsis: TARGET,
       summary: 'remove an instance, unless a connected gRPC client holds it',
-      flags: { persistent: switchFlag('remove only a persistent instance'), ...YES_FLAG },
+      flags: {
+        persistent: switchFlag('remove only a persistent instance'),
+        ...SAFE_FLAG,
+        ...YES_FLAG,
+      },
     },
     drain: {
       synopsis: TARGET,
@@ -135,13 +143,14 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
         nacos: switchFlag('also hide it from Nacos clients, until undrain'),
         wait: switchFlag('return only when DNS caches have expired'),
         owner: valueFlag('LABEL', 'label the drain'),
+        ...SAFE_FLAG,
         ...YES_FLAG,
       },
     },
     undrain: {
       synopsis: TARGET,
       summary: 'return a drained instance to traffic',
-      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label') },
+      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label'), ...SAFE_FLAG },
     },
   },
   flags: INSTANCE_SCOPE,

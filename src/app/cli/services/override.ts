@@ -15,13 +15,14 @@ import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { ChangeReport, describeChanges, warn } from '../changes.ts'
 import { humanize } from '../terminal.ts'
-import { confirmOutages, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
+import { confirmImpact, fetchImpact, instanceEdit, warnOfOwners } from './impact.ts'
 import { ownerOf, valuesOf, describeRemainingDrain, instancesAt } from './instance-state.ts'
 import { findInstances, requireInstances, findService } from './resolve-service.ts'
 import { booleanFlag, isOn, flagsToObject } from '../flags.ts'
 import { mayReadService } from './lookups.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 import { removeMetadata } from '../../remote/instance-metadata.ts'
+import type { RiskFields } from '../risks.ts'
 
 type Edit = Pick<InstanceEditJson, 'weight' | 'enabled' | 'metadata' | 'reset'>
 
@@ -34,7 +35,7 @@ export async function setInstance(
   const edit = editOf(args.flags)
   // The override of an address can outlive its instance.
   const [before] = await (edit.reset ? findInstances(args, url) : requireInstances(args, url))
-  await confirmEdit(args, context, before, edit)
+  const risks = await confirmEdit(args, context, before, edit)
   const entries = Object.entries(edit.metadata ?? {})
   const removed = entries.filter(([, value]) => value === '').map(([key]) => key)
   if (removed.length > 0 && (args.flags.has('for') || args.flags.has('address'))) {
@@ -63,7 +64,7 @@ export async function setInstance(
   }
   await noteRemainingDrain(args, context)
   await warnOfIgnoredStandby(args, context)
-  return report.finish()
+  return report.finish(risks)
 }
 
 /** Runs `cairn override`, the former spelling of `cairn instance set`. */
@@ -74,11 +75,17 @@ export async function runOverride(
   const { url, write } = context
   const { flags, output } = args
   const [before] = await findInstances(args, url)
-  await confirmEdit(args, context, before, editOf(flags))
+  const risks = await confirmEdit(args, context, before, editOf(flags))
   const { override: result, changed, ...target } = await sendEdit(args, url, editOf(flags))
   const suffix = changed === false ? '; nothing changed' : ''
   if (output === 'table') write(`${humanize(describeResult(target, result, flags))}${suffix}\n`)
-  else write(formatRows([{ ...stringifyFields(target), override: JSON.stringify(result) }], output))
+  else
+    write(
+      formatRows(
+        [{ ...stringifyFields(target), override: JSON.stringify(result), ...risks }],
+        output,
+      ),
+    )
   await noteRemainingDrain(args, context)
   await warnOfIgnoredStandby(args, context)
   return 0
@@ -120,9 +127,9 @@ async function confirmEdit(
   context: ClientCommandContext,
   instance: InstanceJson | undefined,
   edit: Edit,
-): Promise<void> {
-  if (instance === undefined) return
-  if (!edit.reset) {
+): Promise<RiskFields> {
+  if (instance === undefined && !isOn(args.flags, 'safe')) return {}
+  if (instance !== undefined && !edit.reset) {
     warnOfOwners(context, 'the instance', [ownerOf(instance)])
     if (instance.override?.scope === 'address' && !isOn(args.flags, 'address')) {
       warn(context, 'without --address, later instances at this address do not get the new values')
@@ -130,10 +137,9 @@ async function confirmEdit(
   }
   const change = instanceEdit(args, {
     ...edit,
-    cluster: instance.cluster,
-    isEphemeral: instance.isEphemeral,
+...(instance && { cluster: instance.cluster, isEphemeral: instance.isEphemeral }),
   })
-  await confirmOutages(args, context, await fetchImpact(args, context.url, change))
+  return confirmImpact(args, context, await fetchImpact(args, context.url, change))
 }
 
 async function sendEdit(

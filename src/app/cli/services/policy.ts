@@ -15,7 +15,7 @@ import type { ServiceArgs } from './usage.ts'
 import { rejectOldServer } from './lookups.ts'
 import { ChangeReport, describeChange, existsError } from '../changes.ts'
 import { isNamespaceMissing, rejectMissingNamespace } from '../namespace-lookup.ts'
-import { confirmOutages, fetchImpact, warnOfOwnedKeys } from './impact.ts'
+import { checkEdit, confirmImpact, fetchImpact, warnOfOwnedKeys } from './impact.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 
 /** The keys that every release applies. */
@@ -67,13 +67,11 @@ async function changePolicy(
   const from = service?.metadata ?? {}
   const { to, changes } = planMetadata(args, from)
   if (service === undefined) report.add(await createService(args, context))
-  else if (changes.size > 0) {
-    await confirmOutages(
-      args,
-      context,
-      await fetchImpact(args, url, { metadata: JSON.stringify(to) }),
-    )
+  const edit = {
+    ...(changes.size > 0 && { metadata: JSON.stringify(to) }),
+    ...(spec !== undefined && checkEdit(args, check)),
   }
+  const risks = service && (await confirmImpact(args, context, await fetchImpact(args, url, edit)))
   // The check goes first, because a role route returns nothing until checks report roles.
   if (spec !== undefined) report.add(await updateCheck(args, context, check))
   if (changes.size > 0) {
@@ -82,7 +80,7 @@ async function changePolicy(
   }
   report.add(...changes.values())
   const threshold = await updateThreshold(args, url, service?.protectThreshold ?? 0)
-  report.add(threshold).finish()
+  report.add(threshold).finish(risks)
   warnOfOwnedKeys(context, service, [...changes.keys(), ...(threshold ? [THRESHOLD_KEY] : [])])
   if (
     args.policy.entries().some(([key, value]) => value !== '' && isRoutingKey(metadataKeyOf(key)))

@@ -41,14 +41,15 @@ import { addressWarning } from './address-warning.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { describeChanges, existsError, warn } from '../changes.ts'
 import { rejectMissingNamespace } from '../namespace-lookup.ts'
-import { fetchImpact, instanceEdit, warnOfOutages, warnOfOwners } from './impact.ts'
+import { checkEdit, fetchImpact, instanceEdit, reviewImpact, warnOfOwners } from './impact.ts'
 import { instancesAt, ownerOf, valuesOf, describeRemainingDrain } from './instance-state.ts'
 import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawServerState } from '../../remote/nacos-responses.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
 import { fetchZone } from './lookups.ts'
-import type { InstanceJson } from '../../../api/services.ts'
+import type { InstanceJson, InstanceEditJson } from '../../../api/services.ts'
+import type { RiskFields } from '../risks.ts'
 
 const RESPONSE_MS = 5_000
 const LOOKUP_MS = 1_000
@@ -98,15 +99,13 @@ export async function runRegister(
   const [creations = [], existing = []] =
     (await Promise.race([lookups, sleep(LOOKUP_MS, undefined, { ref: false })])) ?? []
   const before = inCluster(existing, args)
-  if (before !== undefined && Number(weight) === 0) {
-    warnOfOutages(context, await fetchImpact(args, context.url, instanceEdit(args, { weight: 0 })))
-  }
+  const risks = await reviewRegistration(args, context, { weight: Number(weight), metadata: pairs })
   // The check goes first, or the default TCP check would end the pending state.
   const change = check && (await updateCheck(args, context, readCheckSpec(check)))
   if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)
   const report = async (outcome: string): Promise<void> => {
     for (const line of creations) context.writeStderr(`${line}\n`)
-    await printResult(args, context, outcome, change !== undefined, before)
+    await printResult(args, context, { outcome, ...risks }, change !== undefined, before)
     if (pairs[STANDBY_KEY] === 'true') await warnOfIgnoredRouting(serviceParams(args), context)
   }
   if (isOn(flags, 'persistent')) {
@@ -132,6 +131,27 @@ export async function runRegister(
   return 0
 }
 
+async function reviewRegistration(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  values: Pick<InstanceEditJson, 'weight' | 'metadata'>,
+): Promise<RiskFields> {
+  const check = args.flags.get('check')
+  const edit = instanceEdit(args, {
+    ...values,
+    register: true,
+    isEphemeral: !isOn(args.flags, 'persistent'),
+    pending: check !== undefined,
+  })
+  const change = { ...edit, ...(check && checkEdit(args, readCheckSpec(check))) }
+  const impact = fetchImpact(args, context.url, change)
+  if (isOn(args.flags, 'safe')) return reviewImpact(args, context, await impact)
+  // An application must be able to start while the server is down.
+  const patience = isOn(args.flags, 'persistent') ? RESPONSE_MS : LOOKUP_MS
+  const timeout = sleep(patience, {}, { ref: false })
+  return reviewImpact(args, context, await Promise.race([impact.catch(() => ({})), timeout]))
+}
+
 /**
  * Registers a persistent instance and returns the outcome. A server of version 0.2.0 has only the
  * Nacos route, which does not report whether the instance changed.
@@ -154,7 +174,7 @@ async function registerPersistent(url: string, form: Form, isPending: boolean): 
 async function printResult(
   args: ServiceArgs,
   context: ClientCommandContext,
-  outcome: string,
+  { outcome, ...risks }: RiskFields & { readonly outcome: string },
   isCheckChanged: boolean,
   before: InstanceJson | undefined,
 ): Promise<void> {
@@ -169,7 +189,7 @@ async function printResult(
   )
   if (args.output !== 'table') {
     const changed = isCheckChanged || outcome !== 'unchanged'
-    write(formatRows([{ changed, outcome, address, dns }], args.output))
+    write(formatRows([{ changed, outcome, address, dns, ...risks }], args.output))
   } else if (!isOn(args.flags, 'persistent')) {
     write(`registered; press Ctrl+C to deregister\nDNS name: ${dns}\n`)
   } else {

@@ -11,6 +11,7 @@ import {
   parseArguments,
   switchFlag,
   valueFlag,
+  SAFE_FLAG,
 } from '../define-command.ts'
 import { wrapText } from '../terminal.ts'
 import { validateServiceFlags } from './flag-validation.ts'
@@ -153,6 +154,7 @@ export const SERVICE_USAGES: {
         "run the service's own check; the instance enters DNS when it passes",
       ),
       ...VALUES,
+      ...SAFE_FLAG,
       ...INSTANCE_SCOPE,
     },
     notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
@@ -201,6 +203,7 @@ export type InstanceFlag =
   | 'owner'
   | 'persistent'
   | 'reset'
+  | 'safe'
   | 'standby'
   | 'unhealthy'
   | 'wait'

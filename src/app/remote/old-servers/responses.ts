@@ -8,6 +8,7 @@ import type * as dns from '../../../api/dns.ts'
 import type * as overview from '../../../api/overview.ts'
 import type { ApiResponses } from '../../../api/routes.ts'
 import type * as services from '../../../api/services.ts'
+import type { RiskReport } from '../../../api/risks.ts'
 
 type Optional<T, Key extends keyof T> = Omit<T, Key> & Partial<Pick<T, Key>>
 /** `T` with other types for some fields. A field that `T` lacks does not compile. */
@@ -85,6 +86,7 @@ export type Responses = Replace<
     >
     'GET /overview': OverviewResponse
     'GET /service': ServiceResponse
+    'POST /service/impact': Optional<services.ServiceImpactResponse, keyof RiskReport>
     'PUT /service/metadata': ServiceResponse
     'GET /services': Replace<
       services.ServiceListResponse,

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { confirmOutages, describeImpact } from '../../../../src/app/cli/services/impact.ts'
+import { confirmImpact } from '../../../../src/app/cli/services/impact.ts'
 
 test.each([
   [[], 0],
@@ -9,7 +9,10 @@ test.each([
   const writeStderr = vi.fn()
   const context = { url: '', zone: '', write: vi.fn(), waitForSignal: vi.fn(), writeStderr, ask }
   const sitesAtRisk = [{ name: 'api.nacos', site: 'west', reason: 'site_unserved' }] as const
-  await confirmOutages({ mayAsk: true }, context, describeImpact({ namesAtRisk, sitesAtRisk }))
+  await confirmImpact({ mayAsk: true, flags: new Map(), output: 'table' }, context, {
+    namesAtRisk,
+    sitesAtRisk,
+  })
   expect(writeStderr).toHaveBeenCalledWith(expect.stringContaining('clients in west'))
   expect(ask).toHaveBeenCalledTimes(questions)
 })

@@ -250,6 +250,8 @@ export interface InstanceEditJson extends InstanceSelector {
   readonly pending?: boolean | undefined
   /** True to end the instance's own drain. */
   readonly undrain?: boolean | undefined
+  /** With `undrain`, the label of the drain to end. */
+  readonly owner?: string | undefined
 }
 
 export interface ServiceImpactResponse extends ImpactResponse, RiskReport {}

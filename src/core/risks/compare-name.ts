@@ -85,15 +85,19 @@ function listLostTypes(types: readonly number[], answer?: RecordAnswer): readonl
 }
 
 /** Finds that a name disappears, or keeps only records without an address. */
-function findLoss(from: Trace, is: AliasEnd, { after }: Comparison): Risk | undefined {
+function findLoss(from: Trace, is: AliasEnd, { after, findUpstream }: Comparison): Risk | undefined {
   const [was] = from
   const { name } = is
   if (was === undefined || (was.kind !== 'service' && !('owner' in was && was.owner === name)))
     return undefined
-  if (from.some((at) => at.kind === 'loop' || isUnresolved(at, after))) return undefined
-  if (is.kind === 'outside' || isUnresolved(is, after)) return { kind: 'name_in_use', name }
-  const isLost = isBare(is) && !from.some(isBare) && was.kind === 'record'
-  return isLost ? { kind: 'name_in_use', name, types: ['A', 'AAAA'] } : undefined
+  const isGone = is.kind === 'outside' || isUnresolved(is, after)
+  if (!isGone && (!isBare(is) || from.some(isBare) || was.kind !== 'record')) return undefined
+  const isBroken = (at: AliasEnd): boolean =>
+    at.kind === 'outside'
+      ? findUpstream(at.name, 'target') === 'denied'
+      : at.kind === 'loop' || isUnresolved(at, after)
+  if (from.some(isBroken)) return undefined
+  return { kind: 'name_in_use', name, types: isGone ? undefined : ['A', 'AAAA'] }
 }
 
 /** Finds that a name, or one to which it leads, stops working. */

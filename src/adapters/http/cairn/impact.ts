@@ -176,7 +176,8 @@ function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
   }
   const patch = reset === true ? withoutOverride : parseInstanceUpdate(params, limits, 'PUT')
   const apply = (instance: Instance): Instance => {
-    const undrained = json.undrain === true ? undrain(instance) : instance
+    const undrained =
+      json.undrain === true ? undrain(instance, asString(json.owner) || undefined) : instance
     const base = json.replaceMetadata === true ? { ...undrained, metadata: NO_METADATA } : undrained
     return { ...base, ...patch(base) }
   }

@@ -50,7 +50,7 @@ async function sendDrain(
   const owner = args.flags.get('owner') ?? ''
   const form = { ...instanceParams(args), owner, nacos: String(isOn(args.flags, 'nacos')) }
   if (owner !== '') await rejectOldServer(url, serviceParams(args))
-  const edit = isUndo ? { undrain: true } : { enabled: false }
+  const edit = isUndo ? { undrain: true, owner } : { enabled: false }
   const impact = await fetchImpact(args, url, instanceEdit(args, edit))
   const risks = await (isUndo ? reviewImpact : confirmImpact)(args, context, impact)
   return [await callRoute(url, `${isUndo ? 'DELETE' : 'POST'} /instance/drain`, form), risks]

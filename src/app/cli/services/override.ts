@@ -137,7 +137,7 @@ async function confirmEdit(
   }
   const change = instanceEdit(args, {
     ...edit,
-...(instance && { cluster: instance.cluster, isEphemeral: instance.isEphemeral }),
+    ...(instance && { cluster: instance.cluster, isEphemeral: instance.isEphemeral }),
   })
   return confirmImpact(args, context, await fetchImpact(args, context.url, change))
 }

@@ -1,0 +1,313 @@
+/** The random changes of the judge. Each can go through its route, and most through a command. */
+import type { InstanceJson, ServiceResponse } from '../../../src/api/services.ts'
+import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
+
+export type Form = Readonly<Record<string, unknown>>
+export type Request = readonly [route: string, form: Form]
+
+export interface Change {
+  readonly form: Form
+  /** The request that previews the change. By default, that is a dry run of the same route. */
+  readonly preview?: Request
+  /** The requests that the console sends first. */
+  readonly first?: readonly Request[]
+  /** The equivalent command, which may read `file` under the name `input.toml` or `input`. */
+  readonly argv?: readonly string[]
+  readonly file?: string
+}
+
+/** The names of one round, and what a person would see before changing them. */
+export interface Scene {
+  readonly id: string
+  readonly services: ReadonlyMap<string, ServiceResponse>
+  readonly pick: <Item>(items: readonly Item[]) => Item
+}
+
+/**
+ * Health is frozen: Cairn never checks port 0, and nothing listens at the dead address, which
+ * stays pending.
+ */
+const DEAD = { ip: '127.0.0.9', port: 1 }
+export const VERSIONS: Readonly<Record<string, string>> = {
+  '127.0.0.2': 'v1',
+  '127.0.0.3': 'v1',
+  '127.0.0.4': 'v2',
+  [DEAD.ip]: 'v2',
+}
+const HOSTS = Object.keys(VERSIONS)
+const ROUTES = ['', 'version=v1', 'version=v2', 'version=v2;version=v1']
+const SPLITS = ['', 'version=v2:0', 'version=v2:10', 'version=v2:100']
+/** `link` has one instance with a host name, and nobody asks for `quiet`. */
+export const SERVICES: readonly string[] = ['api', 'web', 'link', 'quiet']
+
+export function serviceName(id: string, label: string): string {
+  return `${label}.default.${id}.nacos`
+}
+
+/** Returns the stored names that clients ask for. The upstream server also has `www`. */
+export function recordNames(id: string): readonly string[] {
+  return ['a', 'b', 'c', 'd.sub', '*.apps', 'www'].map((label) => `${label}.${id}.example`)
+}
+
+function pickTarget({ id, pick }: Scene): string {
+  return pick([
+    ...['api', 'api', 'web', 'link', 'extra'].map((label) => serviceName(id, label)),
+    `_all.WEB.default_group.${id}.nacos`,
+    `api.default.${id}-alias.nacos`,
+    ...['a', 'b', 'c', 'd.sub', 'x.apps'].map((label) => `${label}.${id}.example`),
+    `${pick(['www', 'typo'])}.elsewhere.example`,
+  ])
+}
+
+function pickAddress({ id, pick }: Scene): string {
+  const round = Number(id.slice(1))
+  return `10.${round >> 8}.${round & 255}.${pick([1, 2])}`
+}
+
+function pickRecord(scene: Scene): Record<'name' | 'type' | 'values', string> {
+  const name = scene.pick(recordNames(scene.id))
+  const type = scene.pick(['A', 'A', 'CNAME', 'CNAME', 'CNAME', 'TXT'])
+  const values = type === 'A' ? pickAddress(scene) : type === 'TXT' ? 'text' : pickTarget(scene)
+  return { name, type, values }
+}
+
+function putRecord(verb: string): (scene: Scene) => Change {
+  return (scene) => {
+    const form = scene.pick([
+      ...Array.from({ length: 8 }, () => pickRecord(scene)),
+      { name: `sub.${scene.id}.example`, type: 'NS', values: 'ns.elsewhere.example' },
+      { name: `quiet.${scene.id}.example`, type: 'A', values: pickAddress(scene) },
+    ])
+    return { form, argv: ['record', verb, form.name, form.type, form.values] }
+  }
+}
+
+function onService(
+  build: (
+    service: ServiceResponse,
+    scene: Scene,
+  ) => Omit<Change, 'preview'> & { readonly impact: Form },
+  names: readonly string[] = ['api', 'web'],
+): (scene: Scene) => Change | undefined {
+  return (scene) => {
+    const name = scene.pick(names)
+    const service = scene.services.get(name)
+    if (service === undefined) return undefined
+    const scope = { namespaceId: scene.id, serviceName: name }
+    const { form, impact, argv, first = [] } = build(service, scene)
+    return {
+      form: { ...scope, ...form },
+      preview: ['POST /service/impact', { ...scope, ...impact }],
+      first: first.map(([route, fields]) => [route, { ...scope, ...fields }]),
+      ...(argv && { argv: [...argv.toSpliced(2, 0, name), '-n', scene.id] }),
+    }
+  }
+}
+
+function onInstance(
+  build: (
+    scene: Scene,
+    instance: Pick<InstanceJson, 'ip' | 'port' | 'weight'>,
+  ) => { edit: Form; form?: Form; words?: readonly string[] },
+): (scene: Scene) => Change | undefined {
+  return onService(
+    ({ instances }, scene) => {
+      const instance = instances.length === 0 ? { ...DEAD, weight: 1 } : scene.pick(instances)
+      const { ip, port } = instance
+      const { edit, form, words } = build(scene, instance)
+      return {
+        form: { ip, port, ephemeral: false, ...form },
+        impact: { instances: [{ ip, port, ...edit }] },
+        ...(words && { argv: ['instance', ...words.toSpliced(1, 0, `${ip}:${port}`)] }),
+      }
+    },
+    ['api', 'api', 'web', 'link'],
+  )
+}
+
+function pickDefinition(scene: Scene, name: string, hasExtra: boolean): Form {
+  const { id, pick } = scene
+  if (name === 'quiet') return { instances: ['127.0.0.8:0'] }
+  if (name === 'link')
+    return { instances: [`${pick([`a.${id}.example`, serviceName(id, 'api')])}:0`] }
+  const instances = HOSTS.filter(() => pick([true, true, false])).map((ip) => {
+    return {
+      address: `${ip}:${ip === DEAD.ip ? DEAD.port : 0}`,
+      metadata: { version: VERSIONS[ip] },
+    }
+  })
+  const [route, split] = [pick(['', '', ...ROUTES]), pick(['', ...SPLITS])]
+  const names = { extra: pick(ROUTES) || '*' }
+  return { instances, ...(route && { route }), ...(split && { split }), ...(hasExtra && { names }) }
+}
+
+function toToml(value: unknown): string {
+  return JSON.stringify(value).replaceAll('":', '" = ')
+}
+
+function define(scene: Scene, name: string, definition?: Form): Change {
+  const options = { owner: scene.id, prune: true, force: true }
+  const service = {
+    namespaceId: scene.id,
+    serviceName: name,
+    definition: definition && JSON.stringify(definition),
+  }
+  return {
+    form: { ...service, ...options },
+    preview: ['POST /definitions/impact', { definitions: [service], ...options }],
+  }
+}
+
+function onHost(verb: string): (scene: Scene) => Change {
+  return ({ pick }) => {
+    const ip = pick(HOSTS)
+    const preview = ['POST /host/impact', { ip, undrain: verb === 'undrain' }] as const
+    return { form: { ip }, preview, argv: ['host', verb, ip] }
+  }
+}
+
+export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefined>> = {
+  'PUT /service/definition'(scene) {
+    const { id, pick } = scene
+    const holder = pick(['api', 'web', 'none'])
+    const tables = SERVICES.filter(() => pick([true, true, true, false])).map((name) => {
+      return `${name} = ${toToml({ namespace: id, ...pickDefinition(scene, name, name === holder) })}\n`
+    })
+    const name = pick(SERVICES)
+    return {
+      ...define(scene, name, pickDefinition(scene, name, name === holder)),
+      argv: ['apply', 'input.toml', '--owner', id, '--prune', '--force'],
+      file: `[service]\n${tables.join('')}`,
+    }
+  },
+  'DELETE /service/definition': (scene) => define(scene, scene.pick(SERVICES)),
+  'POST /record': putRecord('add'),
+  'PUT /record': putRecord('set'),
+  'DELETE /record'({ id, pick }) {
+    const name = pick([...recordNames(id), `sub.${id}.example`, `quiet.${id}.example`])
+    const type = pick(['', '', 'A'])
+    return { form: { name, type }, argv: ['record', 'delete', name, ...(type ? [type] : [])] }
+  },
+  'PUT /records/address'(scene) {
+    const [address, to] = [pickAddress(scene), pickAddress(scene)]
+    return { form: { address, to }, argv: ['record', 'move', address, to] }
+  },
+  'DELETE /records/address'(scene) {
+    const address = pickAddress(scene)
+    return { form: { address }, argv: ['record', 'delete', address] }
+  },
+  'POST /records/import'(scene) {
+    const { id, pick } = scene
+    const records = new Map(
+      Array.from({ length: 5 }, () => pickRecord(scene)).map((it) => [it.name, it]),
+    )
+    const lines = Array.from(records.values(), ({ name, type, values }) => {
+      return `${name}. 60 IN ${type} ${values}${type === 'CNAME' ? '.' : ''}\n`
+    })
+    const zone =
+      `${id}.example. 60 IN SOA ns1.nacos. admin.example. 1 60 60 60 60\n` +
+      ['', 'sub.'].map((label) => `${label}${id}.example. 60 IN NS ns1.nacos.\n`).join('')
+    const file = pick(['', '', '', zone]) + lines.join('')
+    const argv = ['record', 'import', 'input', '--owner', id, '--prune', '--force']
+    return { form: { content: file, owner: id, prune: true, force: true }, argv, file }
+  },
+  'POST /zone': ({ id }) => ({
+    form: { name: `${id}.example` },
+    argv: ['zone', 'add', `${id}.example`],
+  }),
+  'PUT /zone'({ id, pick }) {
+    const [name, ns] = [`${id}.example`, pick(['auto', 'ns.elsewhere.example'])]
+    return { form: { name, ns }, argv: ['zone', 'set', name, '--ns', ns] }
+  },
+  'DELETE /zone'({ id, pick }) {
+    const [name, keepRecords] = [`${id}.example`, pick([true, false])]
+    return {
+      form: { name, keepRecords },
+      argv: ['zone', 'delete', name, `--keep-records=${keepRecords}`],
+    }
+  },
+  'PUT /namespace/alias'({ id, pick }) {
+    const form = { namespaceId: id, alias: pick(['', `${id}-alias`]) }
+    const argv = ['namespace', 'set', id, `--alias=${form.alias}`]
+    return { form, preview: ['POST /namespace/impact', form], argv }
+  },
+  'PUT /service/metadata': onService(({ metadata: from }, { pick }) => {
+    const key = pick(['route', 'split'])
+    const value = pick(key === 'route' ? ROUTES : SPLITS)
+    const to = { ...from, [`dns.${key}`]: value || undefined }
+    return {
+      form: { from, to },
+      impact: { metadata: to },
+      argv: ['service', 'set', `${key}=${value}`],
+    }
+  }),
+  'PUT /service/canary': onService((_, { pick }) => {
+    const form = { decision: pick(['promote', 'rollback', 'finish']) }
+    return { form, impact: form, argv: ['canary', form.decision] }
+  }),
+  'PUT /service/threshold': onService((_, { pick }) => {
+    const value = pick([0, 0.5])
+    return {
+      form: { protectThreshold: value },
+      impact: {},
+      argv: ['service', 'set', `protect_threshold=${value}`],
+    }
+  }),
+  'PUT /service/check': onService(() => {
+    const form = { check: { type: 'http' } }
+    return { form, impact: form, argv: ['service', 'set', 'check=http'] }
+  }),
+  'DELETE /service/check': onService(() => {
+    return { form: {}, impact: { check: null }, argv: ['service', 'set', 'check='] }
+  }),
+  'DELETE /nacos/v3/admin/ns/service': onService(({ instances }) => {
+    const first = instances.map(({ ip, port }): Request => {
+      return ['DELETE /nacos/v3/admin/ns/instance', { ip, port, ephemeral: false }]
+    })
+    return { form: {}, first, impact: { remove: true }, argv: ['service', 'delete'] }
+  }, SERVICES),
+  'PUT /instance': onService((_, { pick }) => {
+    const ip = pick(HOSTS.slice(0, -1))
+    const form = { ip, port: 0, weight: pick([0, 1, 1]), metadata: { version: VERSIONS[ip] } }
+    const flags = [`--weight=${form.weight}`, `--metadata=version=${VERSIONS[ip]}`]
+    const argv = [
+      ...pick([
+        ['instance', 'add'],
+        ['register', '--persistent'],
+      ]),
+      `${ip}:0`,
+      ...flags,
+    ]
+    return { form, impact: { instances: [{ ...form, register: true }] }, argv }
+  }),
+  'PUT /service/weights': onInstance(({ pick }, { ip, port, weight: from }) => {
+    const to = pick([0, 1])
+    return {
+      edit: { weight: to },
+      form: { weights: [{ ip, port, from, to }] },
+      words: ['set', `--weight=${to}`],
+    }
+  }),
+  'PUT /nacos/v3/admin/ns/instance/partial': onInstance(({ pick }) => {
+    const edit = { enabled: pick([true, false]) }
+    return { edit, form: edit }
+  }),
+  'POST /instance/override': onInstance(({ pick }) => {
+    const edit = { enabled: pick([true, false]) }
+    return { edit, form: edit, words: ['set', `--enabled=${edit.enabled}`] }
+  }),
+  'DELETE /instance/override': onInstance(() => ({
+    edit: { reset: true },
+    words: ['set', '--reset'],
+  })),
+  'DELETE /nacos/v3/admin/ns/instance': onInstance(() => ({
+    edit: { enabled: false },
+    words: ['delete'],
+  })),
+  'POST /instance/drain': onInstance(() => ({ edit: { enabled: false }, words: ['drain'] })),
+  'DELETE /instance/drain': onInstance(() => ({ edit: { undrain: true }, words: ['undrain'] })),
+  'POST /host/drain': onInstance(() => ({ edit: { enabled: false } })),
+  'DELETE /host/drain': onInstance(() => ({ edit: { undrain: true, owner: HOST_MARK } })),
+  'POST /hosts/drain': onHost('drain'),
+  'DELETE /hosts/drain': onHost('undrain'),
+}

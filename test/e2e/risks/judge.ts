@@ -1,0 +1,235 @@
+/**
+ * Makes seeded random changes on a real server, and resolves the names before and after each.
+ * Every name that gets worse must be announced, and every announced name must get worse.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import type { RiskReport } from '../../../src/api/risks.ts'
+import type { ServiceResponse } from '../../../src/api/services.ts'
+import { SeededRng } from '../../../src/kernel/rng.ts'
+import { DnsClient } from '../../support/dns-client.ts'
+import { runInProcess } from '../../support/in-process.ts'
+import { seedObservation } from '../../support/name-usage.ts'
+import { sendRequest } from '../../support/send-request.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+import { listHarms, observe, type Observed, type Upstream } from './answers.ts'
+import {
+  CHANGES,
+  recordNames,
+  serviceName,
+  SERVICES,
+  type Change,
+  type Request,
+  type Scene,
+} from './changes.ts'
+
+const ROUND = 40
+const BUILDERS = ['PUT /service/definition', 'POST /records/import', 'PUT /record']
+const ROUTES = [...Object.keys(CHANGES), ...BUILDERS, ...BUILDERS, ...BUILDERS, 'DELETE /record']
+const JSON_ROUTES = new Set(['PUT /service/metadata', 'PUT /service/weights'])
+
+interface Site extends Pick<Scene, 'services'> {
+  readonly names: ReadonlyMap<string, Observed>
+}
+
+interface Announcement extends Partial<RiskReport> {
+  /** All that the person gets to read. */
+  readonly text: string
+}
+
+/** Starts a server that has observed lookups for two days. `command` is that of another build. */
+export function startObservingServer(upstream: Upstream, command?: string): Promise<TestServer> {
+  const folder = makeDirectory()
+  seedObservation(join(folder, 'data'))
+  const flags = ['--health.checks=true', '--dns.ttl=0s', `--dns.forward=${upstream.address}`]
+  return TestServer.start({ flags, command }, folder)
+}
+
+export class Judge implements Disposable {
+  readonly faults: string[] = []
+  /** How often each route has succeeded, and each kind of risk has occurred. */
+  readonly counts: Map<string, number> = new Map()
+  readonly #server: TestServer
+  readonly #dns: DnsClient
+  readonly #rng: SeededRng
+  readonly #command: string | undefined
+
+  /** With `command`, that build runs the commands, and any mention of a name announces it. */
+  constructor(server: TestServer, seed: number, command?: string) {
+    this.#server = server
+    this.#dns = new DnsClient(server.dns)
+    this.#rng = new SeededRng(seed)
+    this.#command = command
+  }
+
+  /** Makes `count` changes that the server accepts. Each round has new names. */
+  async run(count: number): Promise<void> {
+    for (let made = 0; made < count;) {
+      const id = `r${made / ROUND}`
+      let site = await this.#observe(id)
+      for (const end = Math.min(count, made + ROUND); made < end;) {
+        const route = site.services.size === 0 ? 'PUT /service/definition' : this.#pick(ROUTES)
+        const change = CHANGES[route]?.({ id, services: site.services, pick: this.#pick })
+        if (change === undefined) continue
+        const isCommand = change.argv !== undefined && this.#pick([true, false])
+        const said = await (isCommand
+          ? this.#runCommand(change, id, site)
+          : this.#submit(route, change))
+        const before = site
+        site = await this.#observe(id)
+        const way = isCommand ? [change.argv?.join(' '), change.file] : [route, change.form]
+        this.#compare(id, [before, site], said ?? { text: '' }, `${made} ${JSON.stringify(way)}`)
+        if (said === undefined) continue
+        this.#count(route)
+        if (before.services.has('quiet') && !site.services.has('quiet')) this.#count('unasked name')
+        made++
+      }
+      for (const [name, { instances }] of site.services) {
+        for (const { ip, port } of instances) {
+          const form = { namespaceId: id, serviceName: name, ip, port, ephemeral: false }
+          await this.#send(['DELETE /nacos/v3/admin/ns/instance', form])
+        }
+      }
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#dns[Symbol.dispose]()
+  }
+
+  readonly #pick = <Item>(items: readonly Item[]): Item =>
+    items[Math.floor(this.#rng.f64() * items.length)] as Item
+
+  #count(key: string): void {
+    this.counts.set(key, (this.counts.get(key) ?? 0) + 1)
+  }
+
+  async #send([route, form]: Request): Promise<string | undefined> {
+    const [method = '', path = ''] = route.split(' ')
+    const url = this.#server.url + (path.startsWith('/nacos') ? path : `/cairn/v1${path}`)
+    const query = new URLSearchParams()
+    for (const [key, value] of Object.entries(form)) {
+      if (value !== undefined)
+        query.set(key, typeof value === 'string' ? value : JSON.stringify(value))
+    }
+    const json = { headers: { 'content-type': 'application/json' }, body: JSON.stringify(form) }
+    const response = await (JSON_ROUTES.has(route)
+      ? sendRequest(url, { method, ...json })
+      : sendRequest(`${url}?${query.toString()}`, { method }))
+    const text = await response.text()
+    if (response.status === 500) this.faults.push(`${route} failed: ${text}`)
+    return response.ok ? text : undefined
+  }
+
+  /** Previews and saves as the console does. Returns undefined if the change is rejected. */
+  async #submit(
+    route: string,
+    { form, preview, first = [] }: Change,
+  ): Promise<Announcement | undefined> {
+    const text = await this.#send(preview ?? [route, { ...form, dryRun: true, risks: true }])
+    for (const request of first) await this.#send(request)
+    if ((await this.#send([route, form])) === undefined) return undefined
+    const { changes: _, ...report } = JSON.parse(text ?? '{}') as RiskReport & { changes?: unknown }
+    return { ...report, text: JSON.stringify(report) }
+  }
+
+  async #runCommand(
+    { argv = [], file = '' }: Change,
+    id: string,
+    site: Site,
+  ): Promise<Announcement | undefined> {
+    const { folder, url } = this.#server
+    for (const name of ['input', 'input.toml']) writeFileSync(join(folder, name), file)
+    const words = [...argv, '--server', url, '-o', 'json']
+    const command = this.#command
+    const isSafe = this.#pick([true, false]) && command === undefined
+    let result = await (command === undefined
+      ? runInProcess(isSafe ? [...words, '--safe'] : words, { folder })
+      : runCairn(words, { folder, command }))
+    const isRefused = result.code === 3
+    if (isRefused) {
+      if (!isDeepStrictEqual((await this.#observe(id)).names, site.names))
+        this.faults.push(`${argv.join(' ')} --safe changed a name`)
+      result = await runInProcess(words, { folder })
+    }
+    if (result.code === 2) throw new Error(result.stderr)
+    if (result.code !== 0) return undefined
+    const [{ risks = [] } = {}] = [JSON.parse(result.stdout) as Partial<RiskReport>].flat()
+    if (isSafe && isRefused !== risks.length > 0)
+      this.faults.push(`${argv.join(' ')} --safe disagrees with its risks`)
+    return { risks, text: result.stderr }
+  }
+
+  async #observe(id: string): Promise<Site> {
+    const services = new Map<string, ServiceResponse>()
+    const settle = async (name: string): Promise<void> => {
+      const text = await this.#send(['GET /service', { namespaceId: id, serviceName: name }])
+      if (text === undefined) return
+      const service = JSON.parse(text) as ServiceResponse
+      const isChanging = service.instances.some(({ port, state, drain }) => {
+        const isLeaving =
+          state !== 'off' && drain !== null && Date.parse(drain.outAt) + 100 > Date.now()
+        return isLeaving || (port === 0 && state === 'unhealthy')
+      })
+      if (isChanging) throw new Error(`${name} is still changing`)
+      services.set(name, service)
+    }
+    await Promise.all(SERVICES.map((name) => eventually(() => settle(name))))
+    const asked = [
+      ...[id, `${id}-alias`].flatMap((ns) =>
+        ['api', 'web', 'link', 'extra'].map((it) => serviceName(ns, it)),
+      ),
+      ...recordNames(id),
+      `${id}.example`,
+      `sub.${id}.example`,
+    ]
+    const observed = asked.map(async (name) => {
+      const split = services.get(name.split('.')[0] ?? '')?.metadata['dns.split']
+      return [name, await observe(this.#dns, name, split)] as const
+    })
+    return { services, names: new Map(await Promise.all(observed)) }
+  }
+
+  #compare(
+    id: string,
+    [before, after]: readonly [Site, Site],
+    said: Announcement,
+    change: string,
+  ): void {
+    // Both spellings of a service are one name.
+    const plain = (text: string): string => text.replaceAll('-alias', '')
+    const apex = `${id}.example`
+    const [hadZone, hasZone] = [before, after].map((it) => it.names.get(apex)?.state !== 'public')
+    const isNewZone = hasZone === true && hadZone === false
+    const harms = new Set(isNewZone ? [`hides_domain ${apex}`] : [])
+    for (const [name, is] of after.names) {
+      const was = before.names.get(name) ?? is
+      if (name === `sub.${apex}`) {
+        if (is.state === 'delegated' && was.state !== 'delegated')
+          harms.add(`delegation_unresolved ${name}`)
+        continue
+      }
+      for (const kind of listHarms(name, was, is)) {
+        const isCovered = name.includes('-alias')
+          ? kind !== 'name_in_use'
+          : isNewZone && kind === 'hides_answer'
+        if (!isCovered) harms.add(`${kind} ${plain(name)}`)
+      }
+    }
+    const fail = (problem: string, harm: string): void => {
+      const states = [before, after].map(({ names }) => names.get(harm.split(' ')[1] ?? ''))
+      this.faults.push(`${problem} ${harm} ${JSON.stringify(states)} in change ${change}`)
+    }
+    const announced = new Map(said.risks?.map((it) => [`${it.kind} ${plain(it.name)}`, it.target]))
+    for (const harm of harms) {
+      const [kind = '', name = ''] = harm.split(' ')
+      this.#count(kind)
+      const mentions = [name, announced.get(harm) ?? after.names.get(name)?.target ?? name]
+      const isShown = mentions.some((it) => plain(said.text).toLowerCase().includes(plain(it)))
+      if (!isShown || (this.#command === undefined && !announced.has(harm)))
+        fail('unannounced', harm)
+    }
+    for (const harm of announced.keys()) if (!harms.has(harm)) fail('false', harm)
+  }
+}

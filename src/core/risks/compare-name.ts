@@ -85,7 +85,11 @@ function listLostTypes(types: readonly number[], answer?: RecordAnswer): readonl
 }
 
 /** Finds that a name disappears, or keeps only records without an address. */
-function findLoss(from: Trace, is: AliasEnd, { after, findUpstream }: Comparison): Risk | undefined {
+function findLoss(
+  from: Trace,
+  is: AliasEnd,
+  { after, findUpstream }: Comparison,
+): Risk | undefined {
   const [was] = from
   const { name } = is
   if (was === undefined || (was.kind !== 'service' && !('owner' in was && was.owner === name)))

@@ -215,7 +215,7 @@ class AccessGrant<W extends Action> {
     const own = this.#permissions
     return {
       ...own,
-      permissions: own.permissions.map((it) => ({ ...it, write: it.write || it.read })),
+      permissions: Array.from(own.permissions, (it) => ({ ...it, write: it.write || it.read })),
     }
   }
 

@@ -19,7 +19,6 @@ import { canonicalHost } from '../../kernel/address.ts'
 import type { Action, AdminAction, ListNamespaces, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
-import { visitServices } from '../naming/visit-services.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import { runSliced } from '../records/run-sliced.ts'
@@ -91,15 +90,15 @@ export class ChangeRisks {
     const isOnHost = (one: Instance): boolean => canonicalHostOf(one) === address
     const edit = (one: Instance): Instance => (isOnHost(one) ? change(one) : one)
     const services: ServiceChange[] = []
-    await this.#scans.enqueue(grant.client, async () => {
-      for (const namespace of this.#deps.registry.snapshot.namespaces.values()) {
-        await visitServices(this.#scans, namespace, undefined, (service) => {
-          const { ref, instances } = service
-          if (!instances.list.some(isOnHost) || grant.toWrite(ref) === undefined) return
-          services.push({ ref, after: applyIntent(service, { edit }) })
-        })
+    const { clock, localNames, registry } = this.#deps
+    function* collect(): Generator<undefined, void> {
+      for (const ref of localNames.listServicesAt(address)) {
+        const service = grant.toWrite(ref) && findService(registry.snapshot, ref)
+        if (service !== undefined) services.push({ ref, after: applyIntent(service, { edit }) })
+        yield undefined
       }
-    })
+    }
+    await this.#scans.enqueue(grant.client, () => runSliced(clock, collect()))
     return this.ofServices(grant, services)
   }
 
@@ -208,8 +207,8 @@ export class ChangeRisks {
     const before = view.services.find(ref)
     if (before === undefined || after === undefined || before === after) return []
     const context = { now: clock.wall(), policy: answers, isPublishable: isPublishableHost }
-    const shares = findEmptyShares(before, after).map((share): Risk => {
-      return { kind: 'empty_share', name: localNames.nameOf(ref), ...share }
+    const shares = findEmptyShares(before, after).map(({ selector, percent }): Risk => {
+      return { kind: 'empty_share', name: localNames.nameOf(ref), selector, percent }
     })
     const sites = compareServices(before, after, context).sitesAtRisk.map((fault): Risk => {
       return { kind: fault.reason, name: localNames.nameOf(ref, fault.name), site: fault.site }

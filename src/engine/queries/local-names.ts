@@ -64,6 +64,13 @@ export class LocalNames {
     return `${hashLabel(ref)}.${this.#zone}`
   }
 
+  /** Returns the services that may have an instance with an address or a host name. */
+  listServicesAt(host: string): Iterable<ServiceRef> {
+    const target = hostTargetOf(host)
+    const instances = target === undefined ? this.#deps.zoneTable?.listInstancesAt(host) : this.hosts.aliasesOf(target)
+    return new Map(Array.from(instances ?? [], ({ ref }) => [serviceId(ref), ref])).values()
+  }
+
   /** Yields the stored names that lead to a service, also through other stored aliases. */
   *listAliases(ref: ServiceRef): Generator<string, void> {
     const { store, registry } = this.#deps

@@ -44,7 +44,8 @@ test(
     await using server = await startObservingServer(upstream, COMMAND)
     using judge = new Judge(server, SEED, COMMAND)
     await judge.run(COUNT)
-    if (process.env['JUDGE_CHANGES'] !== undefined) process.stderr.write(`${JSON.stringify([...judge.counts])}\n`)
+    if (process.env['JUDGE_CHANGES'] !== undefined)
+      process.stderr.write(`${JSON.stringify([...judge.counts])}\n`)
     expect(judge.faults).toEqual([])
     const expected = COUNT < 1_000 ? [] : [...KINDS, ...Object.keys(CHANGES), 'unasked name']
     expect(expected.filter((key) => !judge.counts.has(key))).toEqual([])

@@ -197,8 +197,6 @@ export class Judge implements Disposable {
     said: Announcement,
     change: string,
   ): void {
-    // Both spellings of a service are one name.
-    const plain = (text: string): string => text.replaceAll('-alias', '')
     const apex = `${id}.example`
     const [hadZone, hasZone] = [before, after].map((it) => it.names.get(apex)?.state !== 'public')
     const isNewZone = hasZone === true && hadZone === false
@@ -232,4 +230,9 @@ export class Judge implements Disposable {
     }
     for (const harm of announced.keys()) if (!harms.has(harm)) fail('false', harm)
   }
+}
+
+/** Both spellings of a service are one name. */
+function plain(text: string): string {
+return text.replaceAll('-alias', '')
 }

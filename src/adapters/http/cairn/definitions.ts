@@ -68,7 +68,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
       ...(isPut ? parsePut(params) : parseDelete(params)),
     }),
     access: (input) => (input.isDryRun && input.isForReader ? readsService : writesService)(input),
-    async handle({ ref, isDryRun, isForReader: _, text, ...options }, grant) {
+    async handle({ ref, isDryRun, text, ...options }, grant) {
       // Parse only after authorization, because a large definition takes milliseconds.
       const definition = text === undefined ? undefined : readDefinition(text, limits.metadata)
       const mayRead = grant.may({ verb: 'read', subject: 'naming', ...ref })

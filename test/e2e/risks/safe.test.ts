@@ -1,0 +1,133 @@
+import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { DnsClient } from '../../support/dns-client.ts'
+import { runInProcess } from '../../support/in-process.ts'
+import { IS_LONG, seedCount } from '../../support/long.ts'
+import { makeDirectory, spawnCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
+import { startUpstream, type Upstream } from './answers.ts'
+import { APPLY, hostsOf, Shop } from './rollout.ts'
+
+let server: TestServer
+let upstream: Upstream
+
+beforeAll(async () => {
+  upstream = await startUpstream()
+  const folder = makeDirectory()
+  mkdirSync(join(folder, 'zones'))
+  const zone = '$TTL 60\n@ SOA ns admin 1 1h 1h 1w 5\n@ NS ns1.nacos.\ncrm CNAME legacy.nacos.\n'
+  writeFileSync(join(folder, 'zones/file.example.zone'), zone)
+  const flags = ['--health.checks=true', `--dns.forward=${upstream.address}`]
+  server = await TestServer.start({ flags }, folder)
+})
+
+afterAll(async () => {
+  upstream[Symbol.dispose]()
+  await server[Symbol.asyncDispose]()
+})
+
+function cairn(line: string, file = '', key?: string): Promise<CairnRunResult> {
+  const { folder, url } = server
+  for (const name of ['input', 'input.toml']) writeFileSync(join(folder, name), file)
+  const env = key === undefined ? {} : { CAIRN_KEY: key, CAIRN_SERVER_DATA_DIR: 'none' }
+  return runInProcess([...line.split(' '), '--server', url], { folder, env })
+}
+
+test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async () => {
+  await using shop = await Shop.start([server])
+  const last = seedCount(20, 1)
+  await shop.replace(last)
+
+  expect(await shop.apply([30], '', '--dry-run')).toMatchObject({ code: 1, stderr: '' })
+  expect(await shop.apply([30], 'check = { type = "tcp" }')).toMatchObject({ code: 3, stdout: '' })
+  const dead = await shop.apply([30], '', '--timeout=0')
+  expect(dead).toMatchObject({ code: 1, stdout: expect.stringContaining('+ 127.1.30.1') })
+  await shop.waitForRequests()
+  expect(hostsOf(last)).toContain(shop.served.at(-1))
+
+  if (IS_LONG) {
+    // Generation 32 is healthy throughout, but the file gives it no traffic.
+    await shop.listen(32)
+    shop.write([31, 32], 'split = "v=32:0"')
+    const child = spawnCairn([...APPLY, '--server', server.url], { folder: server.folder })
+    await once(child.stderr ?? child, 'data')
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+    await shop.listen(31)
+    expect(await shop.apply([31, 32], 'split = "v=32:0"')).toMatchObject({ code: 0 })
+    await shop.waitForRequests()
+    expect(hostsOf(31)).toContain(shop.served.at(-1))
+    expect(shop.served.filter((host) => hostsOf(32).includes(host))).toEqual([])
+  }
+  expect(shop.failures).toEqual([])
+})
+
+test('--safe keeps a name whose use is unknown, and names its callers and aliases', async () => {
+  await cairn('record add new.corp.example 10.0.0.1')
+  expect(await cairn('record delete new.corp.example --safe --dry-run')).toMatchObject({ code: 3 })
+  expect(await cairn('record delete new.corp.example')).toMatchObject({ code: 0, stderr: '' })
+
+  await cairn('instance add legacy 127.0.0.7:0')
+  using dns = new DnsClient(server.dns)
+  await dns.query('legacy.nacos', 'A')
+  const { code, stderr } = await cairn('service delete legacy --safe')
+  expect(code).toBe(3)
+  expect(stderr).toContain(
+    'legacy.nacos would be deleted. 1 client has asked for it, last 127.0.0.1',
+  )
+  expect(stderr).toContain('crm.file.example is an alias of legacy.nacos')
+})
+
+test('a record that takes a name from a wildcard is a risk', async () => {
+  await cairn('zone add wild.corp.example')
+  await cairn('record add *.wild.corp.example 10.0.0.2')
+  const { code, stderr } = await cairn('record add _acme.app.wild.corp.example TXT x --safe')
+  expect(code).toBe(3)
+  expect(stderr).toContain(' app.wild.corp.example would no longer get the A records of *.wild')
+})
+
+function listAsked(): ReadonlySet<string> {
+return new Set(upstream.asked.filter((name) => /^h|\.arpa$/.test(name)))
+}
+
+test('an import asks the upstream server about its 20 shortest names', async () => {
+  const names = Array.from({ length: 30 }, (_, i) => `${'h'.repeat(30 - i)}.site.example`)
+  const hosts = [...names, 'hhshort'].map((name, i) => `10.1.0.${i + 1} ${name}\n`).join('')
+  await cairn('record import input --dry-run --skip-upstream', hosts)
+  expect(listAsked()).toEqual(new Set())
+  const { code, stderr } = await cairn('record import input --safe', hosts)
+  expect(listAsked()).toEqual(new Set(names.slice(10)))
+  expect([code, stderr]).toEqual([0, 'note: did not check 10 outside names\n'])
+})
+
+test('apply warns of a namespace that does not exist', async () => {
+  const file = 'namespace = "prdo"\n[service.a]\nttl = 1\n'
+  expect((await cairn('apply input.toml --dry-run', file)).stderr).toContain(
+    'namespace prdo does not',
+  )
+})
+
+function formatDatabase(password: string): string {
+  writeFileSync(join(server.folder, 'password'), password, { mode: 0o600 })
+  return '[service.db]\ncheck = { type = "postgres", user = "m", password_file = "password" }\n'
+}
+
+test('a reader checks files, and learns neither a password nor an alias', async () => {
+  await cairn('apply input.toml --owner db', formatDatabase('right'))
+  await cairn('record add secret.corp.example db.nacos')
+  await cairn('user add boss --admin')
+  await cairn('user add ci')
+  await cairn('role grant ci reader@public')
+  const key = /cairn_\S+/.exec((await cairn('key add ci')).stdout)?.[0]
+  expect(await cairn('auth enable --yes')).toMatchObject({ code: 0 })
+
+  const check = 'apply input.toml --owner db --prune --dry-run -o json'
+  const right = await cairn(check, formatDatabase('right'), key)
+  expect(right).toMatchObject({ code: 0, stdout: expect.stringContaining('write permission') })
+  expect(await cairn(check, formatDatabase('wrong'), key)).toEqual(right)
+  expect((await cairn('apply input.toml', formatDatabase('wrong'), key)).code).toBe(77)
+  const pruned = await cairn(`${check} --safe`, '[service]\n', key)
+  expect(pruned).toMatchObject({ code: 3, stderr: expect.stringContaining('1 risk not shown') })
+  expect(JSON.stringify(pruned)).not.toContain('secret')
+})

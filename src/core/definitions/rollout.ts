@@ -16,7 +16,10 @@ export function toPreparation(
   { puts }: Plan,
 ): DefinitionRequest {
   const added = puts.filter(({ before }) => before === undefined)
-  const instances = Array.from(added, ({ declared }) => ({ ...declared, weight: computedWeight(0) }))
+  const instances = Array.from(added, ({ declared }) => ({
+    ...declared,
+    weight: computedWeight(0),
+  }))
   const checks = request.definition?.policy.filter(({ kind }) => kind === 'check') ?? []
   const definition = { instances, policy: service === undefined ? checks : [] }
   return { ...request, definition, isPrune: false, step: undefined }

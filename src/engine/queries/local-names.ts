@@ -67,8 +67,8 @@ export class LocalNames {
   /** Returns the services that may have an instance with an address or a host name. */
   listServicesAt(host: string): Iterable<ServiceRef> {
     const target = hostTargetOf(host)
-    const instances = target === undefined ? this.#deps.zoneTable?.listInstancesAt(host) : this.hosts.aliasesOf(target)
-    return new Map(Array.from(instances ?? [], ({ ref }) => [serviceId(ref), ref])).values()
+    if (target === undefined) return this.#deps.zoneTable?.listServicesAt(host, Infinity) ?? []
+    return new Set(this.hosts.aliasesOf(target).map(({ ref }) => ref))
   }
 
   /** Yields the stored names that lead to a service, also through other stored aliases. */

@@ -234,5 +234,5 @@ export class Judge implements Disposable {
 
 /** Both spellings of a service are one name. */
 function plain(text: string): string {
-return text.replaceAll('-alias', '')
+  return text.replaceAll('-alias', '')
 }

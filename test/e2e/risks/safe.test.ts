@@ -88,7 +88,7 @@ test('a record that takes a name from a wildcard is a risk', async () => {
 })
 
 function listAsked(): ReadonlySet<string> {
-return new Set(upstream.asked.filter((name) => /^h|\.arpa$/.test(name)))
+  return new Set(upstream.asked.filter((name) => /^h|\.arpa$/.test(name)))
 }
 
 test('an import asks the upstream server about its 20 shortest names', async () => {

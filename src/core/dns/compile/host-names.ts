@@ -92,9 +92,9 @@ export class HostNames {
   }
 
   /** Returns the services of the first instances at an address, once for each instance. */
-  listServicesAt(ip: string): readonly ServiceRef[] {
+  listServicesAt(ip: string, count: number): readonly ServiceRef[] {
     const references = this.#hosts.get(addressIdOf(ip) ?? '')?.references ?? []
-    return firstHostReferences(references, TXT_RECORDS_MAX).map(({ ref }) => ref)
+    return firstHostReferences(references, Math.max(count, TXT_RECORDS_MAX)).map(({ ref }) => ref)
   }
 
   /**

@@ -60,8 +60,8 @@ export class DnsView {
     })
   }
 
-  listServicesAt(ip: string): readonly ServiceRef[] {
-    return this.#hosts.listServicesAt(ip)
+  listServicesAt(ip: string, count: number): readonly ServiceRef[] {
+    return this.#hosts.listServicesAt(ip, count)
   }
 
   /** Updates the host names of a service's instances. Call after `publish`. */

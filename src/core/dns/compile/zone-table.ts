@@ -303,7 +303,7 @@ export class ZoneTable {
 
   /** Returns up to `limit` services that have an instance at an address, in any view. */
   listServicesAt(ip: string, limit: number): readonly ServiceRef[] {
-    const refs = this.#views.flatMap((view) => view.listServicesAt(ip))
+    const refs = this.#views.flatMap((view) => view.listServicesAt(ip, limit))
     return [...new Map(refs.map((ref) => [serviceId(ref), ref])).values()].slice(0, limit)
   }
 

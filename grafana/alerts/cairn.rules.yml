@@ -899,6 +899,22 @@ groups:
           summary: >-
             The zone {{ $labels.subject }} hides stored DNS records on {{ $labels.instance }}.
           runbook_url: docs/operations/alerts.md#cairnrecordshidden
+      - alert: CairnAliasBroken
+        expr: max by (job) (cairn_server_problems{problem="alias_broken"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Clients ask for an alias that does not resolve.
+          runbook_url: docs/operations/alerts.md#cairnaliasbroken
+      - alert: CairnDelegationUnforwarded
+        expr: max by (job) (cairn_server_problems{problem="delegation_unforwarded"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Clients ask for delegated names that Cairn does not forward.
+          runbook_url: docs/operations/alerts.md#cairndelegationunforwarded
       - alert: CairnZoneUnfinished
         expr: max by (job, subject) (cairn_server_problems{problem="zone_unfinished"}) > 0
         for: 15m

@@ -31,6 +31,8 @@ export interface DnsExplainResponse {
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
   /** The status of a service's name, including that of a vanished service that is down. */
   readonly status?: NameStatusJson | undefined
+  /** Up to 100 stored names that lead to the service. Absent if the caller may read none. */
+  readonly aliases?: readonly string[] | undefined
   /** The display name of the namespace of `meant`, if the query named another namespace. */
   readonly meantNamespace?: string | undefined
   /** Present for a service while the server has the problem `overloaded`. */

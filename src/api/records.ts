@@ -1,3 +1,4 @@
+import type { TargetStatus } from '../core/risks/target-status.ts'
 import type { ChangeWarning } from '../core/dns/stored/change-warning.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { RiskReport } from './risks.ts'
@@ -29,6 +30,8 @@ export interface RecordSetJson {
   /** True for the static addresses of a name with an ALIAS, which only secondaries serve. */
   readonly isBesideAlias?: boolean
   readonly mayChange: boolean
+  /** For a stored alias or delegation, unless it leads outside or to an unreadable service. */
+  readonly target?: TargetStatus | undefined
 }
 
 export interface RecordListResponse {

@@ -60,6 +60,8 @@ export interface ServiceSearchResponse {
 }
 
 export interface ServiceResponse extends ServiceSummaryJson {
+  /** Up to 100 stored names that lead to the service. Absent if the caller may read none. */
+  readonly aliases?: readonly string[] | undefined
   readonly metadata: Readonly<Record<string, string>>
   readonly protectThreshold: number
   /** True if a route or the split selects instances by database role. */

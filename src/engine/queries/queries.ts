@@ -21,6 +21,7 @@ import type { EngineClock, EnginePorts } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import { ChangeStreams } from '../history/change-streams.ts'
 import { ConfigClientQueries } from './config-clients.ts'
+import { AliasTargets } from './alias-targets.ts'
 import { HostQueries } from './hosts.ts'
 import { NameStatuses } from '../name-status/name-statuses.ts'
 import { Overviews } from './overviews.ts'
@@ -52,6 +53,7 @@ export interface Queries {
   readonly namespaceList: NamespaceQueries
   readonly serviceQueries: ServiceQueries
   readonly serviceDetails: ServiceDetails
+  readonly aliasTargets: AliasTargets
   readonly hostQueries: HostQueries
   readonly hostTraffic: HostTraffic
   readonly dnsBarrier: DnsBarrier
@@ -171,6 +173,7 @@ export function createQueries(
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceQueries, failOpen }),
+    aliasTargets: new AliasTargets({ ...deps, store: records.store, localNames, nameUsage }),
     hostQueries: new HostQueries({ ...deps, serviceQueries }),
     hostTraffic: new HostTraffic(deps),
     dnsBarrier: new DnsBarrier(ports.zones),

@@ -60,6 +60,8 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
   readonly holders: AddressHolders = new AddressHolders()
   /** The stored names that are aliases, by their target. */
   readonly aliases: TargetIndex<string>
+  /** The stored names that have NS records, which includes the apexes of zones. */
+  readonly delegations: Set<string> = new Set()
   /** Undefined if the engine serves no DNS. */
   readonly table: StoredTable | undefined
   /** Resolves when DNS has the records that were stored at the start. */
@@ -195,6 +197,8 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     this.holders.replace(name, before, after)
     this.aliases.delete(aliasTargetOf(before?.sets), name)
     this.aliases.add(aliasTargetOf(after?.sets), name)
+    if (after?.sets.some(({ type }) => type === TYPE.NS)) this.delegations.add(name)
+    else this.delegations.delete(name)
   }
 
   #applyHead(change: Extract<DnsEntry, { kind: 'head' }>): void {

@@ -43,6 +43,7 @@ export function* readLocalFaults(
   yield* findCrashFaults(storage.crashes(), clock.wall())
   yield* findZoneFaults(sources.dns.zoneDelivery(), clock.wall())
   yield* engine.records.listFaults()
+  yield* engine.aliasTargets.listFaults()
   if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')
   const scraper = engine.access.refusedScraper

@@ -250,6 +250,7 @@ export class HttpFixture implements AsyncDisposable {
       probes: this.member.probes,
       load: this.member.load,
       checkTests: this.member.checkTests,
+      aliasTargets: this.member.aliasTargets,
       hostQueries: this.member.hostQueries,
       changeRisks: this.member.changeRisks,
       localNames: this.member.localNames,

@@ -99,6 +99,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       credentialClients: { listOutdated: () => new Map() },
       plainClients: { refused: [] },
       connections: { mergedBatches: { listServices: () => [] } },
+      aliasTargets: { listFaults: () => [] },
       records: { listFaults: () => [] },
       unencryptedConfigs: new Set(),
       bridges: { read: () => [] },

@@ -187,6 +187,14 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   zone_unserved: { dns: { zones: () => [{ zone: 'lan.', records: 0, errors: 1 }] } },
   records_unserved: records('records_unserved'),
   records_hidden: records('records_hidden'),
+  alias_broken: {
+    engine: { aliasTargets: { listFaults: () => [serverFault('alias_broken', '', 'a.lan')] } },
+  },
+  delegation_unforwarded: {
+    engine: {
+      aliasTargets: { listFaults: () => [serverFault('delegation_unforwarded', '', 'a.lan')] },
+    },
+  },
   zone_unfinished: records('zone_unfinished'),
   update_key_rejected: records('update_key_rejected'),
   checks_cut_off: { engine: { probes: { read: () => ({ isIsolated: true }) } } },

@@ -96,6 +96,8 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const head = {
       ...explanationToJson(question, explanation, instances),
       ...routingToJson(deps, grant, explanation),
+      aliases:
+        explanation.service && deps.aliasTargets.listAliases(grant, refOf(explanation.service)),
       isOverloaded: explanation.service && (deps.load.overload !== undefined || undefined),
     }
     const { service } = explanation

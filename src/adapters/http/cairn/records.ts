@@ -90,6 +90,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
       const { queries, store } = deps.records
       const only = filter.name && readName(store.tree, grant, filter.name)
       const { count, sets, next = null } = await queries.list(grant, { ...filter, name: only })
+      const findTarget = deps.aliasTargets.createLookup(grant)
       const rows = await stringifyRows(deps.clock, sets, (set): RecordSetJson => {
         const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
         const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
@@ -101,6 +102,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           isServed,
           ...(set.isBesideAlias && { isBesideAlias: true }),
           mayChange,
+          target: findTarget(set),
         }
         return {
           name,

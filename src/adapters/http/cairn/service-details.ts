@@ -60,6 +60,7 @@ async function serviceReply(
     superseded: deps.roles.records.find(ref)?.record.superseded ?? [],
     owners: ownersOf(settings),
     names: [...dnsNamesOf(view, `${view.row.dns}.${zone}`), ...extraNamesOf(view, zone, deps)],
+    aliases: deps.aliasTargets.listAliases(grant, ref),
     route: view.route,
     invalidMetadata: view.invalidMetadata.length > 0 ? view.invalidMetadata : undefined,
     overrides: overrides.map(addressOverrideToJson),

@@ -1,3 +1,4 @@
+import type { TargetState } from '../../../core/risks/target-status.ts'
 import { isIP } from 'node:net'
 import type { RecordSetJson, RecordChangeResponse } from '../../../api/records.ts'
 import { storedTypeNumber, typeNumber } from '../../../core/dns/rdata/type-names.ts'
@@ -40,6 +41,14 @@ async function fetchSets(url: string, filter: Form): Promise<readonly RecordSetJ
   }
 }
 
+const TARGET_NOTES: Readonly<Record<TargetState, string>> = {
+  ok: '',
+  down: 'target has no healthy instance',
+  missing: 'target missing',
+  loop: 'loops',
+  unforwarded: 'no forwarding rule',
+}
+
 function formatSets(sets: readonly RecordSetJson[], { output }: RecordArgs): string {
   const rows = sets.flatMap((set) =>
     set.values.map((value) => toRow(set, value, output === 'table')),
@@ -63,6 +72,7 @@ function toRow(set: RecordSetJson, value: string, isTable: boolean): OutputRow {
       note: comment,
       ...place,
       served: isServed,
+      ...(set.target && { target: set.target.state }),
     }
   }
   const notes = [
@@ -71,6 +81,7 @@ function toRow(set: RecordSetJson, value: string, isTable: boolean): OutputRow {
     owner && `owner ${owner}`,
     set.follows ? `follows ${set.follows}` : SOURCE_NOTES[source],
     !isServed && 'not served',
+    set.target && TARGET_NOTES[set.target.state],
     set.isBesideAlias === true && 'only for secondaries',
     comment && `# ${comment}`,
   ]

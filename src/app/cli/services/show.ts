@@ -70,6 +70,7 @@ function summarize(service: ServiceResponse, checks: ServiceChecksResponse): Jso
       return describeStatus(status) + (status.extraName ? ` (${status.extraName})` : '')
     }),
     names: [...new Set(service.names.map(({ name }) => name))],
+    aliases: [...(service.aliases ?? [])],
     policy: [
       ...Object.entries(service.metadata).map(
         ([key, value]) => `${pathOfMetadata(key).join('.')}=${value}`,

@@ -58,6 +58,7 @@ export async function runWhy(
       ...expiryLines(explanation),
       ...addressWarningLines(explanation),
       ...(isTable ? await checkLines(url, explanation) : []),
+      ...(explanation.aliases ? [`Aliases: ${explanation.aliases.join(', ')}`] : []),
       ...statusLines(explanation),
       ...(explanation.isOverloaded === true ? [OVERLOAD_WARNING] : []),
     ]

@@ -270,6 +270,16 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     'DNS 使用该区域应答，忽略已存储的记录。',
     '如已导入该区域文件，请将其删除，否则请删除这些记录。列出记录：',
   ],
+  alias_broken: [
+    '客户端正在查询形成循环或没有目标的别名：{detail}。',
+    '客户端解析不到这些别名的地址。',
+    '请恢复目标，或者修改、删除别名。查看目标：',
+  ],
+  delegation_unforwarded: [
+    '客户端正在查询没有转发规则的委派域：{detail}。',
+    '以 Cairn 为解析器的主机无法解析这些域名。',
+    '请在 dns.forward_zones 中为每个域添加规则。查看其域名服务器：',
+  ],
   zone_unfinished: [
     '区域 {subjects} 的导入尚未完成。',
     '该区域暂不提供服务。',

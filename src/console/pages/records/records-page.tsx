@@ -132,6 +132,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
         {values.length > VALUES_SHOWN && <div>…</div>}
         {set.note !== null && <div class="quiet">{set.note}</div>}
         <Tags tags={tags} />
+        {set.target && <Target {...set.target} />}
       </td>
       <td class="num narrow">{ttl}</td>
       <td class="num">
@@ -147,5 +148,17 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
         )}
       </td>
     </tr>
+  )
+}
+
+function Target({ state, service }: NonNullable<RecordSetJson['target']>) {
+  if (state === 'ok' && service === undefined) return null
+  const text = recordTexts().targets[state]
+  const href =
+    service && linkTo(['services', service.group, service.name], { namespace: service.namespace })
+  return (
+    <div class={state === 'ok' ? 'quiet' : 'broken-target'}>
+      {href ? <a href={href}>{text}</a> : text}
+    </div>
   )
 }

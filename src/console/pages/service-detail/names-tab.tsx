@@ -1,6 +1,7 @@
 import { useQuery } from '../../api/use-query.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { DataTable } from '../../components/table.tsx'
+import { linkTo } from '../../foundation/router.ts'
 import type { ServiceTabProps } from './instance-params.ts'
 import { tabTexts } from './texts.tsx'
 import { affectsService, type ServiceIdParams } from './instance-params.ts'
@@ -24,6 +25,17 @@ export function NamesTab({ serviceId, service }: ServiceTabProps) {
             </td>
             <td class="mono">
               <Answer serviceId={serviceId} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
+            </td>
+          </tr>
+        ))}
+        {service.aliases?.map((name) => (
+          <tr key={name}>
+            <td>
+              <Copyable text={name} />
+            </td>
+            <td class="narrow" />
+            <td>
+              <a href={linkTo(['records'], { search: name })}>{texts.storedAlias}</a>
             </td>
           </tr>
         ))}

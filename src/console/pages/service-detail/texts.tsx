@@ -238,6 +238,7 @@ export const tabTexts = defineTexts(
     noClients: 'No subscribers. Applications that only use DNS are not listed.',
     name: 'Name',
     returns: 'Returns',
+    storedAlias: 'Alias of this service',
     nameKinds: NAME_KINDS_EN,
     currentAnswer: 'Current answer',
     checkType: 'Check type',
@@ -261,6 +262,7 @@ export const tabTexts = defineTexts(
     noClients: '没有订阅者。仅使用 DNS 的应用不会显示在这里。',
     name: '域名',
     returns: '返回内容',
+    storedAlias: '此服务的别名',
     nameKinds: {
       some: '一个或部分实例，按权重',
       all: '全部可解析实例',

@@ -4,6 +4,8 @@ import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
 export type RecordProblemCode =
   | 'records_unserved'
   | 'records_hidden'
+  | 'alias_broken'
+  | 'delegation_unforwarded'
   | 'zone_unfinished'
   | 'update_key_rejected'
 
@@ -40,6 +42,43 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       message: `The zone ${subject} on ${on} hides the stored records of ${detail} name(s).`,
       advice: 'Delete the zone file if you have imported it, or else those records. To list them',
       command: `cairn record list --zone ${subject}`,
+    }),
+  },
+  alias_broken: {
+    label: 'An alias does not resolve',
+    severity: 'warning',
+    meaning:
+      'A stored alias loops or has no local target, and a client has asked for it within an hour.',
+    effect: 'Clients get no address for the alias.',
+    alert: {
+      name: 'CairnAliasBroken',
+      for: '5m',
+      severity: 'warning',
+      summary: 'Clients ask for an alias that does not resolve.',
+    },
+    describe: ({ detail }) => ({
+      message: `Clients ask for aliases that loop or have no target: ${detail}.`,
+      advice: 'Bring the target back, or change or delete the alias. For the targets',
+      command: 'cairn record list',
+    }),
+  },
+  delegation_unforwarded: {
+    label: 'A delegation has no forwarding rule',
+    severity: 'warning',
+    meaning:
+      'Forwarding is on, no rule covers a stored delegation, ' +
+      'and a client has asked for one of its names within an hour.',
+    effect: 'Hosts that use Cairn as their resolver cannot resolve the delegated names.',
+    alert: {
+      name: 'CairnDelegationUnforwarded',
+      for: '5m',
+      severity: 'warning',
+      summary: 'Clients ask for delegated names that Cairn does not forward.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `Clients ask for delegated domains that ${on} cannot forward: ${detail}.`,
+      advice: 'Add a rule for each domain to dns.forward_zones. For their name servers',
+      command: 'cairn record list --type NS',
     }),
   },
   zone_unfinished: {

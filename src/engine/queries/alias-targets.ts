@@ -1,0 +1,126 @@
+import { TYPE } from '../../core/dns/protocol.ts'
+import { listNames } from '../../core/problems/list-names.ts'
+import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
+import type { AliasEnd, NameView } from '../../core/risks/name-view.ts'
+import { aliasTargetOf } from '../../core/risks/target-index.ts'
+import type { TargetState, TargetStatus } from '../../core/risks/target-status.ts'
+import type { Action } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EnginePorts } from '../ports.ts'
+import type { ListedSet } from '../records/record-queries.ts'
+import type { RecordStore } from '../records/record-store.ts'
+import type { LocalNames } from './local-names.ts'
+import type { NameUsage } from './name-usage.ts'
+
+/** As for a service without instances, a lookup counts as demand for an hour. */
+const DEMAND_MS = 3_600_000
+/** The work of one status, a few milliseconds. A name that nobody asks for costs 1. */
+const SCAN_COST_MAX = 5_000
+const FOLLOW_COST = 10
+/** The most broken names that the status tracks, and the most aliases that a service lists. */
+const NAMES_MAX = 100
+
+interface Deps extends Pick<EnginePorts, 'clock' | 'upstream'> {
+  readonly store: RecordStore
+  readonly localNames: LocalNames
+  readonly nameUsage: Pick<NameUsage, 'lastAskedAt'>
+  readonly naming: { readonly isLoading: boolean }
+}
+
+type Reader = Pick<Grant<Action>, 'may' | 'mayAccessRecords'>
+
+/** Tells where stored aliases and delegations lead now, and reports those that fail clients. */
+export class AliasTargets {
+  readonly #deps: Deps
+  readonly #broken = new Set<string>()
+  #unscanned: Iterator<string, void> | undefined
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+  }
+
+  /** Returns the stored names that lead to a service, or undefined if the caller may read none. */
+  listAliases(grant: Reader, ref: ServiceRef): readonly string[] | undefined {
+    const all = this.#deps.localNames.listAliases(ref).take(NAMES_MAX).toArray()
+    const names = all.filter((name) => grant.mayAccessRecords('read', name, false))
+    return names.length === 0 ? undefined : names.map((name) => name.slice(0, -1)).toSorted()
+  }
+
+  /** Returns a function that gives the status of a set's target, for one list of records. */
+  createLookup(grant: Reader): (set: ListedSet) => TargetStatus | undefined {
+    const view = this.#deps.localNames.view()
+    return (set) => {
+      const hasTarget = set.type === TYPE.NS ? set.name !== set.zone : aliasTargetOf([set])
+      if (!hasTarget || set.source !== 'stored' || !set.isServed) return undefined
+      const end = view.follow(set.name)
+      const state = this.#stateOf(end)
+      if (state === undefined) return undefined
+      if (end.kind !== 'service') return { state }
+      const { namespace, group, name } = end.service.ref
+      const service = { namespace, group, name }
+      return grant.may({ verb: 'read', subject: 'naming', ...service })
+        ? { state, service }
+        : undefined
+    }
+  }
+
+  /** Checks the known broken names again, and continues the search for others. */
+  *listFaults(): Iterable<ServerFault> {
+    const view = this.#deps.localNames.view()
+    for (const name of this.#broken) {
+      if (!this.#isInDemand(name) || !this.#isBroken(name, view)) this.#broken.delete(name)
+    }
+    this.#scan(view)
+    const byCode = Map.groupBy([...this.#broken].toSorted(), (name) =>
+      view.lookup(name).kind === 'delegated' ? 'delegation_unforwarded' : 'alias_broken',
+    )
+    // A subject would put a record's name into a metric's label.
+    for (const [code, names] of byCode)
+      yield serverFault(code, '', listNames(names.map((name) => name.slice(0, -1))))
+  }
+
+  #scan(view: NameView): void {
+    this.#unscanned ??= this.#listCandidates()
+    for (let cost = 0; cost < SCAN_COST_MAX && this.#broken.size < NAMES_MAX; cost++) {
+      const next = this.#unscanned.next()
+      if (next.done === true) return void (this.#unscanned = undefined)
+      if (!this.#isInDemand(next.value)) continue
+      cost += FOLLOW_COST
+      if (this.#isBroken(next.value, view)) this.#broken.add(next.value)
+    }
+  }
+
+  *#listCandidates(): Generator<string, void> {
+    yield* this.#deps.store.aliases.all()
+    yield* this.#deps.store.delegations
+  }
+
+  #isInDemand(name: string): boolean {
+    const { clock, nameUsage } = this.#deps
+    return clock.wall() - (nameUsage.lastAskedAt(name) ?? -Infinity) < DEMAND_MS
+  }
+
+  #isBroken(name: string, view: NameView): boolean {
+    const own = view.lookup(name)
+    // The name may have been deleted or hidden.
+    if (!('owner' in own) || own.owner !== name || view.sourceOf(name).kind === 'file') return false
+    const state = this.#stateOf(view.follow(name))
+    // A service that is down is a problem of its own.
+    return (
+      state === 'missing' ||
+      state === 'loop' ||
+      (state === 'unforwarded' && own.kind === 'delegated')
+    )
+  }
+
+  /** Returns undefined if this server cannot tell. */
+  #stateOf(end: AliasEnd): TargetState | undefined {
+    const { naming, upstream } = this.#deps
+    if (end.kind === 'outside' || naming.isLoading) return undefined
+    if (end.kind === 'service') return end.isUp ? 'ok' : 'down'
+    // Without forwarding, the clients are resolvers, which follow a referral.
+    if (end.kind === 'delegated') return upstream?.listDomains().length ? 'unforwarded' : undefined
+    return end.kind === 'record' ? 'ok' : end.kind
+  }
+}

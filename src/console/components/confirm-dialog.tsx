@@ -1,18 +1,21 @@
 import { signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { Button } from './button.tsx'
+import { WarningList } from './warning-list.tsx'
 import { shellTexts } from '../foundation/texts.ts'
 
-interface ConfirmOptions {
+interface Question {
   readonly title: string
   readonly text: string
+  readonly warnings?: readonly string[]
+}
+
+interface ConfirmOptions extends Question {
   /** The label of the confirm button. */
   readonly confirmText: string
 }
 
-interface ChoiceOptions {
-  readonly title: string
-  readonly text: string
+interface ChoiceOptions extends Question {
   /** The labels of the buttons that follow Cancel. */
   readonly choices: readonly string[]
 }
@@ -25,11 +28,10 @@ const pending = signal<PendingChoice | undefined>(undefined)
 
 /** Asks the user to confirm an action that cannot be undone. Resolves to true if confirmed. */
 export async function confirmDialog({
-  title,
-  text,
   confirmText,
+  ...question
 }: ConfirmOptions): Promise<boolean> {
-  return (await choiceDialog({ title, text, choices: [confirmText] })) !== undefined
+  return (await choiceDialog({ ...question, choices: [confirmText] })) !== undefined
 }
 
 /** Asks the user to choose an action. Resolves to its label, or to undefined if cancelled. */
@@ -58,6 +60,7 @@ export function ConfirmDialogHost() {
     <dialog ref={dialog} aria-labelledby="question" onClose={() => value.answer()}>
       <h2 id="question">{value.title}</h2>
       <p>{value.text}</p>
+      <WarningList warnings={value.warnings} />
       <div class="actions">
         <Button text={shellTexts().cancel} onClick={() => value.answer()} />
         {value.choices.map((choice) => (

@@ -3,13 +3,16 @@ import { describeServerError } from '../foundation/server-errors.ts'
 import { shellTexts } from '../foundation/texts.ts'
 import { toast } from '../foundation/toast.tsx'
 
+/** The user has declined a change. The empty message keeps a form open without an error. */
+export class CancelledError extends Error {}
+
 /** Awaits an operation and shows a toast if it fails. Returns true on success. */
 export async function toastOnError(operation: Promise<unknown>): Promise<boolean> {
   try {
     await operation
     return true
   } catch (error) {
-    toast(userErrorMessage(error))
+    if (!(error instanceof CancelledError)) toast(userErrorMessage(error))
     return false
   }
 }

@@ -1,8 +1,8 @@
 /**
  * `down` is a service without a healthy instance. `unforwarded` is a delegation that no forwarding
- * rule covers.
+ * rule covers. `no_address` is a service that has only host names, which an ALIAS cannot return.
  */
-export type TargetState = 'ok' | 'down' | 'missing' | 'loop' | 'unforwarded'
+export type TargetState = 'ok' | 'down' | 'missing' | 'no_address' | 'loop' | 'unforwarded'
 
 /** What DNS has at the end of an alias or a delegation. */
 export interface TargetStatus {

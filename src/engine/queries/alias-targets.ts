@@ -1,4 +1,5 @@
 import { TYPE } from '../../core/dns/protocol.ts'
+import { findAliasTarget, type RecordSet } from '../../core/dns/stored/storage-format.ts'
 import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -54,7 +55,7 @@ export class AliasTargets {
       const hasTarget = set.type === TYPE.NS ? set.name !== set.zone : aliasTargetOf([set])
       if (!hasTarget || set.source !== 'stored' || !set.isServed) return undefined
       const end = view.follow(set.name)
-      const state = this.#stateOf(end)
+      const state = this.#stateOf(end, [set])
       if (state === undefined) return undefined
       if (end.kind !== 'service') return { state }
       const { namespace, group, name } = end.service.ref
@@ -105,19 +106,21 @@ export class AliasTargets {
     const own = view.lookup(name)
     // The name may have been deleted or hidden.
     if (!('owner' in own) || own.owner !== name || view.sourceOf(name).kind === 'file') return false
-    const state = this.#stateOf(view.follow(name))
+    const state = this.#stateOf(view.follow(name), own.kind === 'record' ? own.sets : [])
     // A service that is down is a problem of its own.
     return (
       state === 'missing' ||
+      state === 'no_address' ||
       state === 'loop' ||
       (state === 'unforwarded' && own.kind === 'delegated')
     )
   }
 
   /** Returns undefined if this server cannot tell. */
-  #stateOf(end: AliasEnd): TargetState | undefined {
+  #stateOf(end: AliasEnd, sets: readonly RecordSet[]): TargetState | undefined {
     const { naming, upstream } = this.#deps
     if (end.kind === 'outside' || naming.isLoading) return undefined
+    if (end.kind === 'service' && end.hasOnlyHosts && findAliasTarget(sets)) return 'no_address'
     if (end.kind === 'service') return end.isUp ? 'ok' : 'down'
     // Without forwarding, the clients are resolvers, which follow a referral.
     if (end.kind === 'delegated') return upstream?.listDomains().length ? 'unforwarded' : undefined

@@ -71,7 +71,6 @@ const REASONS: Readonly<Record<string, string>> = {
   'DELETE login': NO_SESSION,
   'POST host/impact': 'It changes nothing, and commands send it before their changes.',
   'POST namespace/impact': 'It changes nothing, and commands send it before their changes.',
-  'POST definitions/impact': 'It changes nothing, and cairn apply sends it before its changes.',
   'POST service/impact': 'It changes nothing, and commands send it before their changes.',
   'POST config/check': 'It serves the editor. config set checks the syntax itself.',
   'POST config/merge': 'Merging needs an editor. Use config set, and then config gray stop.',

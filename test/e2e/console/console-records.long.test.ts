@@ -131,3 +131,45 @@ test.skipIf(!HAS_CHROMIUM)(
     })
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  'forms show what they would break, and a record its target (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    const { port } = new URL(server.url)
+    await api.call('PUT', `/cairn/v1/instance?serviceName=web&ip=127.0.0.1&port=${port}`)
+    await api.call('POST', '/cairn/v1/record?name=crm.lan&values=web.nacos')
+    using dns = new DnsClient(server.dns)
+    expect(await dns.addresses('crm.lan')).toEqual(['127.0.0.1'])
+    await browser.visit(
+      `${server.url}/#/records`,
+      async (page) => {
+        await page.getByRole('button', { name: 'Actions for crm.lan' }).click()
+        await page.getByRole('button', { name: 'Edit' }).click()
+        const form = page.locator('dialog[data-name]')
+        await form.locator('[name=values]').fill('wbe.nacos')
+        await form.getByRole('button', { name: 'Save' }).click()
+        const question = page.getByRole('dialog', { name: 'This change has risks' })
+        await question.getByText('crm.lan is an alias of wbe.nacos').waitFor()
+        await question.getByRole('button', { name: 'Cancel' }).click()
+        await form.getByRole('button', { name: 'Cancel' }).click()
+        expect(await dns.addresses('crm.lan')).toEqual(['127.0.0.1'])
+
+        await page.getByRole('link', { name: 'target healthy' }).click()
+        await page.getByRole('link', { name: 'DNS names' }).click()
+        await page.getByRole('row', { name: /crm.lan.*Alias of this service/ }).waitFor()
+        await page.getByRole('button', { name: 'Delete service' }).click()
+        await page.getByRole('dialog').getByText('web.nacos is in use').waitFor()
+        await page.getByRole('dialog').getByText('crm.lan is an alias of web.nacos').waitFor()
+        await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+        await page.waitForURL(/#\/services$/)
+        await page.goto(`${server.url}/#/records`)
+        await page.getByText('target missing').waitFor()
+        await page.goto(`${server.url}/#/`)
+        await page.getByText('no usable target: crm.lan').first().waitFor()
+      },
+      PHONE,
+    )
+  },
+)

@@ -45,6 +45,7 @@ const TARGET_NOTES: Readonly<Record<TargetState, string>> = {
   ok: '',
   down: 'target has no healthy instance',
   missing: 'target missing',
+  no_address: 'target has only host names',
   loop: 'loops',
   unforwarded: 'no forwarding rule',
 }

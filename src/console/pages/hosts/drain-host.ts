@@ -12,7 +12,7 @@ import { instanceRowKey } from '../service-detail/instance-params.ts'
 import { sendInstanceAction, isDisabled, hasOwnDrain } from '../service-detail/instance-requests.ts'
 import { listOf } from '../service-list/texts.ts'
 import { hostTexts } from './texts.ts'
-import { describeSiteRisks } from '../../components/site-risks.ts'
+import { confirmRisks, previewRisks } from '../../components/risks.ts'
 
 type Instances = readonly HostInstanceJson[]
 
@@ -37,7 +37,6 @@ export function describeDrain(targets: Instances): string {
       texts.drainsStable,
       targets.filter(({ namesOnZeroShare }) => namesOnZeroShare),
     ),
-    describeSiteRisks(targets.flatMap(({ sitesAtRisk = [] }) => sitesAtRisk)),
     warn(texts.drainsPrimary, primaries),
     texts.drainText(targets.length),
   )
@@ -67,6 +66,7 @@ export async function drainHost(ip: string, keep: boolean, refetch: () => void):
 /** Ends a host's drain. */
 export async function restoreHost(ip: string, refetch: () => void): Promise<void> {
   const texts = hostTexts()
+  await confirmHostChange(ip, true)
   const response = await callRoute('DELETE /hosts/drain', { ip })
   refetch()
   const { all, done, failure } = await readOutcome(ip, response)
@@ -79,8 +79,13 @@ export async function restoreHost(ip: string, refetch: () => void): Promise<void
     draining > 0 ? texts.stillDrained(draining) : '',
     offline > 0 ? texts.stillOffline(offline) : '',
   )
-  const undo = (): void => void toastOnError(drainHost(ip, response.isRuleChanged, refetch))
+  const drainAgain = (): Promise<void> => drainHost(ip, response.isRuleChanged, refetch)
+  const undo = (): void => void toastOnError(confirmHostChange(ip, false).then(drainAgain))
   toast(text, response.changed ? undo : undefined)
+}
+
+async function confirmHostChange(ip: string, undrain: boolean): Promise<void> {
+  await confirmRisks(await previewRisks(callRoute('POST /host/impact', { ip, undrain })))
 }
 
 /** Returns the host's instances after a request, and those for which it has succeeded. */

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { HostInstanceJson, HostResponse } from '../../../api/hosts.ts'
+import { callRoute } from '../../api/client.ts'
 import { isPublic, me, namespaceLabel } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -29,6 +30,8 @@ import {
 import { hostTexts } from './texts.ts'
 import { isDisabled } from '../service-detail/instance-requests.ts'
 import { toastOnError } from '../../components/error-toast.ts'
+import { describeRisks, useRiskPreview } from '../../components/risks.ts'
+import { WarningList } from '../../components/warning-list.tsx'
 
 const NO_INSTANCES: HostResponse['instances'] = []
 const POLL_MS = 5_000
@@ -106,16 +109,19 @@ interface DrainProps {
 function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
   const texts = hostTexts()
   const [keepsOffline, setKeepsOffline] = useState(false)
+  const preview = useRiskPreview(() => callRoute('POST /host/impact', { ip: host }))
   return (
     <FormDialog
       name="drain-host"
       title={texts.drainTitle(host)}
       confirmText={texts.drain}
       isDestructive
+      isReady={preview !== undefined}
       save={() => drainHost(host, keepsOffline, refetch)}
       onClose={onClose}
     >
       <p>{describeDrain(targets)}</p>
+      <WarningList warnings={describeRisks(preview)} />
       <CheckboxField
         label={detailTexts().keepOffline}
         checked={keepsOffline}

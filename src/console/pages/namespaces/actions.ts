@@ -5,6 +5,7 @@ import { toast } from '../../foundation/toast.tsx'
 import type { FormValues } from '../../components/form-dialog.tsx'
 import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
+import { confirmRisks, previewRisks } from '../../components/risks.ts'
 
 const NAMESPACE_EXISTS = 22002
 const GRANTS_MAX = 5
@@ -72,6 +73,8 @@ export async function submitAlias(
   from: string,
 ): Promise<void> {
   const expected = JSON.stringify({ alias: from })
+  const preview = previewRisks(callRoute('POST /namespace/impact', { namespaceId: id, alias }))
+  await confirmRisks(await preview)
   await callRoute('PUT /namespace/alias', { namespaceId: id, alias, expected })
   await loadMe()
   toast(namespacesTexts().saved(name))

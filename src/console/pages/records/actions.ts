@@ -12,6 +12,10 @@ import { describeServerError } from '../../foundation/server-errors.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
 import { zoneKeyTexts } from './zone-texts.ts'
+import { confirmRisks, describeRisks, previewRisks } from '../../components/risks.ts'
+
+/** Turns a change of records into its preview. */
+export const PREVIEW = { dryRun: true, risks: true, wait: false } as const
 
 export function displayName(name: string): string {
   return name.replace(/\.$/, '')
@@ -32,11 +36,13 @@ export async function addRecord(typed: ApiParams): Promise<void> {
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
     explained(callRoute('POST /record', { ...form, ...options }))
   // Somebody who picks a taken name would send a part of its traffic to another host.
-  const { changes } = await send({ dryRun: true })
-  const taken = changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
-  if (taken !== undefined) {
+  const preview = await send(PREVIEW)
+  const taken = preview.changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
+  if (taken === undefined) await confirmRisks(preview)
+  else {
     const title = texts.addAnother(displayName(taken.name))
-    if (!(await confirmDialog({ title, text: taken.from, confirmText: texts.add }))) return
+    const question = { title, text: taken.from, warnings: describeRisks(preview) }
+    if (!(await confirmDialog({ ...question, confirmText: texts.add }))) return
   }
   const response = await send({ wait: true })
   const name = displayName(response.changes[0]?.name ?? '')
@@ -61,6 +67,7 @@ export async function saveRecord(
   const absent = from.type === 'ALIAS' ? {} : { [String(form['type'])]: null }
   const expected = JSON.stringify({ ...absent, ...expectationOf(from) })
   const params = { ...form, name: from.name, expected, wait: true }
+  await confirmRisks(await previewRisks(callRoute('PUT /record', { ...params, ...PREVIEW })))
   const response = await explained(callRoute('PUT /record', params))
   report(response, recordTexts().saved(displayName(from.name)))
   // The other names of the address may be those of the hosts behind the new alias.
@@ -74,9 +81,11 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const texts = recordTexts()
   const title = texts.removeTitle(labelOf(set))
   const text = set.values.join(', ').slice(0, 300)
-  if (!(await confirmDialog({ title, text, confirmText: texts.remove }))) return
   const { name, type } = set
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
+  const preview = await previewRisks(callRoute('DELETE /record', { ...params, ...PREVIEW }))
+  const question = { title, text, warnings: describeRisks(preview) }
+  if (!(await confirmDialog({ ...question, confirmText: texts.remove }))) return
   const sent = explained(callRoute('DELETE /record', params))
   await toastOnError(
     sent.then((response) => {
@@ -98,13 +107,12 @@ async function offerMove(
       to === undefined ? texts.removeOthers(address) : texts.moveOthers(address, displayName(to))
     const text = names.map(displayName).join(', ')
     const confirmText = to === undefined ? texts.remove : texts.save
-    if (!(await confirmDialog({ title, text, confirmText }))) return
-    const params = { address, to, wait: true }
-    const sent = explained(
-      to === undefined
-        ? callRoute('DELETE /records/address', params)
-        : callRoute('PUT /records/address', params),
+    const route = to === undefined ? 'DELETE /records/address' : 'PUT /records/address'
+    const warnings = describeRisks(
+      await previewRisks(callRoute(route, { address, to, ...PREVIEW })),
     )
+    if (!(await confirmDialog({ title, text, confirmText, warnings }))) return
+    const sent = explained(callRoute(route, { address, to, wait: true }))
     await toastOnError(sent.then((response) => report(response, texts.saved(text))))
   }
 }

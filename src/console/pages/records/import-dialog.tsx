@@ -1,8 +1,10 @@
 import { useState } from 'preact/hooks'
 import type { RecordImportResponse } from '../../../api/records.ts'
 import { FormDialog, FormField, KEEP_OPEN } from '../../components/form-dialog.tsx'
-import { displayName, importRecords, report } from './actions.ts'
+import { displayName, importRecords, PREVIEW, report } from './actions.ts'
 import { recordTexts } from './texts.ts'
+import { describeRisks } from '../../components/risks.ts'
+import { WarningList } from '../../components/warning-list.tsx'
 
 const PREVIEWED_MAX = 200
 
@@ -18,10 +20,10 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
   const [previewed, setPreviewed] = useState<{ input: object; result: RecordImportResponse }>()
   const preview = previewed?.input === input ? previewed.result : undefined
   const save = async (): Promise<unknown> => {
-    const result = await importRecords({ ...input, dryRun: true })
+    const result = await importRecords({ ...input, ...PREVIEW })
     setPreviewed({ input, result })
     if (preview === undefined) return KEEP_OPEN
-    if (JSON.stringify(result) !== JSON.stringify(preview)) throw new Error(texts.previewOutdated)
+    if (fingerprintOf(result) !== fingerprintOf(preview)) throw new Error(texts.previewOutdated)
     const done = await importRecords({ ...input, wait: true })
     report(done, texts.imported(done.counts.added + done.counts.changed))
     return refetch()
@@ -64,9 +66,17 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
         value={input.domain}
         onInput={({ currentTarget }) => setInput({ ...input, domain: currentTarget.value })}
       />
-      <div role="status">{preview && <Preview {...preview} />}</div>
+      <div role="status">
+        {preview && <Preview {...preview} />}
+        <WarningList warnings={describeRisks(preview)} />
+      </div>
     </FormDialog>
   )
+}
+
+/** Leaves out what changes with each lookup, such as the last client of a name. */
+function fingerprintOf({ changes, counts, notes, risks }: RecordImportResponse): string {
+  return JSON.stringify([changes, counts, notes, risks?.map(({ kind, name }) => [kind, name])])
 }
 
 function Preview({ changed, changes, counts, skippedLines, notes }: RecordImportResponse) {

@@ -1,10 +1,4 @@
-import type {
-  ImpactResponse,
-  InstanceEditJson,
-  InstanceJson,
-  ServiceResponse,
-  SaveWeightsBody,
-} from '../../../api/services.ts'
+import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../../api/services.ts'
 import { ApiRequestError, callRoute, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
@@ -34,9 +28,9 @@ import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
-import { describeSiteRisks, siteTexts } from '../../components/site-risks.ts'
-
-const NO_IMPACT: ImpactResponse = { namesAtRisk: [] }
+import { describeRisks, hasRisks } from '../../components/risks.ts'
+import { previewChange, previewEdit, type ServicePreview } from './preview-change.ts'
+import { riskTexts } from '../../components/risk-texts.ts'
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
 export async function confirmAndClearOverride(
@@ -49,7 +43,8 @@ export async function confirmAndClearOverride(
   const address = formatInstanceEndpoint(instance)
   const title = removeOverrideTitle(address)
   const text = removeOverrideText(lines.join('; '))
-  if (!(await confirmDialog({ title, text, confirmText }))) return
+  const warnings = describeRisks(await previewEdit(serviceId, instance, { reset: true }))
+  if (!(await confirmDialog({ title, text, confirmText, warnings }))) return
   const request = callRoute('DELETE /instance/override', instanceParamsOf(serviceId, instance))
   if (await toastOnError(request)) toast(overrideRemoved(address))
 }
@@ -87,7 +82,7 @@ export class InstanceActions {
 
   async drain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    const impact = await this.#impactWithout(instance)
+    const impact = await previewEdit(this.#serviceId, instance, { enabled: false })
     if (!(await this.#confirmRisk(impact, texts.drain))) return
     let clearAt = ''
     const isDone = await this.#run(
@@ -97,7 +92,7 @@ export class InstanceActions {
     )
     if (!isDone) return
     const isUsed = subscriberWarning(this.#service, instance) !== undefined
-    const text = isUsed || impact.namesAtRisk.length > 0 ? texts.drainingDns : texts.draining
+    const text = isUsed || impact.namesAtRisk?.length ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
@@ -128,19 +123,24 @@ export class InstanceActions {
     ]
     const title = texts.returnTitle(address)
     const text = reasons.filter(Boolean).join(' ')
-    if (!(await confirmDialog({ title, text, confirmText: texts.returnToService }))) return
+    const preview = await previewEdit(this.#serviceId, instance, { enabled: true, undrain: true })
+    const question = { title, text, warnings: describeRisks(preview) }
+    if (!(await confirmDialog({ ...question, confirmText: texts.returnToService }))) return
     if (await this.#run(sendReturn(this.#serviceId, instance))) toast(texts.isOnline(address))
   }
 
   async undrain(instance: InstanceJson): Promise<void> {
+    const impact = await previewEdit(this.#serviceId, instance, { undrain: true })
+    if (!(await this.#confirmRisk(impact, serviceTexts().returnToService))) return
     const isDone = await this.#run(sendInstanceAction(this.#serviceId, instance, 'undrain'))
     if (isDone) toast(serviceTexts().undrained(formatInstanceEndpoint(instance)))
   }
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
     const texts = serviceTexts()
-    const impact = enabled ? NO_IMPACT : await this.#impactWithout(instance)
-    if (!(await this.#confirmRisk(impact, texts.takeOffline))) return
+    const impact = await previewEdit(this.#serviceId, instance, { enabled })
+    if (!(await this.#confirmRisk(impact, enabled ? texts.returnToService : texts.takeOffline)))
+      return
     const action = enabled ? 'on' : 'off'
     if (!(await this.#run(sendInstanceAction(this.#serviceId, instance, action)))) return
     const ifEnabled =
@@ -165,12 +165,12 @@ export class InstanceActions {
     const texts = serviceTexts()
     const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
     const address = formatInstanceEndpoint(instance)
-    const last =
-      (await this.#impactWithout(instance)).namesAtRisk.length > 0 ? `${texts.removesLast} ` : ''
+    const impact = await previewEdit(this.#serviceId, instance, { enabled: false })
+    const last = impact.namesAtRisk?.length ? `${texts.removesLast} ` : ''
     const effect = instance.isEphemeral ? removeEphemeral : removePersistent
     const text = withOwnerWarning(last + effect, instanceOwners(instance))
-    if (!(await confirmDialog({ title: removeTitle(address), text, confirmText: texts.remove })))
-      return
+    const question = { title: removeTitle(address), text, warnings: describeRisks(impact) }
+    if (!(await confirmDialog({ ...question, confirmText: texts.remove }))) return
     const removal = sendRemoval(this.#serviceId, instance)
     if (!(await this.#run(removal))) return
     const held = await removal
@@ -199,16 +199,14 @@ export class InstanceActions {
       const to = draft.get(instanceRowKey(instance))
       return to === undefined || to === from ? [] : [{ ip, port, cluster, from, to }]
     })
-    const edits = weights.map(({ ip, port, cluster, to }) => ({ ip, port, cluster, weight: to }))
-    const impact = edits.some(({ weight }) => weight === 0)
-      ? await this.#fetchImpact(edits)
-      : NO_IMPACT
-    if (!(await this.#confirmRisk(impact, serviceTexts().saveWeights))) return false
     return this.#putWeights(weights, true)
   }
 
   async #putWeights(weights: SaveWeightsBody['weights'], mayUndo: boolean): Promise<boolean> {
     const texts = serviceTexts()
+    const edits = weights.map(({ from: _, to, ...target }) => ({ ...target, weight: to }))
+    const impact = await previewChange({ ...this.#serviceId }, edits)
+    if (!(await this.#confirmRisk(impact, texts.saveWeights))) return false
     const body = { ...this.#serviceId, weights }
     const sending = sendJson('PUT /service/weights', body)
     // Apply the response at once. If the old weight flashed back, the input would lose its
@@ -229,31 +227,17 @@ export class InstanceActions {
     return isDone
   }
 
-  /** Returns the names that edits would harm, if the server tells. */
-  async #fetchImpact(edits: readonly InstanceEditJson[]): Promise<ImpactResponse> {
-    const params = { ...this.#serviceId, instances: JSON.stringify(edits) }
-    const request = callRoute('POST /service/impact', params)
-    return request.catch(() => NO_IMPACT)
-  }
-
-  #impactWithout({ ip, port, cluster, isEphemeral }: InstanceJson): Promise<ImpactResponse> {
-    return this.#fetchImpact([{ ip, port, cluster, isEphemeral, enabled: false }])
-  }
-
   /** Asks for confirmation if any name is at risk. */
-  async #confirmRisk(
-    { namesAtRisk, namesOnZeroShare = [], sitesAtRisk }: ImpactResponse,
-    confirmText: string,
-  ): Promise<boolean> {
+  async #confirmRisk(impact: ServicePreview, confirmText: string): Promise<boolean> {
     const texts = serviceTexts()
+    const { namesAtRisk = [], namesOnZeroShare = [] } = impact
     const [names, title, detail] =
       namesAtRisk.length > 0
         ? [namesAtRisk, texts.lastHealthy, texts.lastHealthyDetail]
         : [namesOnZeroShare, texts.zeroShare, texts.zeroShareDetail]
-    const sites = describeSiteRisks(sitesAtRisk)
-    if (names.length === 0)
-      return sites === '' || confirmDialog({ title: siteTexts().title, text: sites, confirmText })
-    const text = `${names.join(', ')}: ${detail} ${sites}`.trimEnd()
-    return confirmDialog({ title, text, confirmText })
+    const question = { confirmText, warnings: describeRisks(impact) }
+    if (names.length > 0)
+      return confirmDialog({ ...question, title, text: `${names.join(', ')}: ${detail}` })
+    return !hasRisks(impact) || confirmDialog({ ...question, title: riskTexts().title, text: '' })
   }
 }

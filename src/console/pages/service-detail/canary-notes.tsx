@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { RouteJson, ServiceResponse } from '../../../api/services.ts'
 import { SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { callRoute } from '../../api/client.ts'
@@ -11,7 +11,9 @@ import { canaryTexts } from './canary-texts.ts'
 import type { ServiceTabProps } from './instance-params.ts'
 import { policyOwners } from './owners.tsx'
 import { routingTexts } from './routing-texts.ts'
-import { describeSiteRisks } from '../../components/site-risks.ts'
+import { describeRisks, useRiskPreview } from '../../components/risks.ts'
+import { WarningList } from '../../components/warning-list.tsx'
+import { previewChange } from './preview-change.ts'
 
 type Action = 'promote' | 'rollback' | 'finish'
 
@@ -97,15 +99,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
     refetch()
     toast(texts.done[action])
   }
-  const [risks, setRisks] = useState('')
-  useEffect(() => {
-    const params = { ...serviceId, decision: action, selector }
-    callRoute('POST /service/impact', params).then(
-      ({ sitesAtRisk }) => setRisks(describeSiteRisks(sitesAtRisk)),
-      // The decision itself reports why it cannot be made.
-      () => undefined,
-    )
-  }, [action, selector])
+  const preview = useRiskPreview(() => previewChange({ ...serviceId, decision: action, selector }))
   const index = service.route?.split.findIndex((part) => part.selector === selector)
   const own = service.instances.filter(({ part, state }) => part === index && state === 'well')
   const owners = policyOwners(service, (key) => key === 'split')
@@ -114,6 +108,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
       name="canary"
       title={texts.titles[action](selector)}
       confirmText={texts[action]}
+      isReady={preview !== undefined}
       // The server computes the new split, so the action stands in for the edited value.
       save={() => edit.save({ split: action }, (_, from) => send(from))}
       onClose={onClose}
@@ -122,7 +117,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
       {action !== 'finish' && (
         <p class="quiet">{texts.healthy(own.length, service.well - own.length)}</p>
       )}
-      {risks !== '' && <p class="note warn">{risks}</p>}
+      <WarningList warnings={describeRisks(preview)} />
       {owners.length > 0 && <p class="note warn">{texts.owned(owners.join(', '))}</p>}
     </FormDialog>
   )

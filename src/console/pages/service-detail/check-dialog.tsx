@@ -21,6 +21,8 @@ import { OwnerWarning, policyOwners } from './owners.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { metadataTexts } from './texts.tsx'
 import { useEdit } from '../../components/use-edit.ts'
+import { confirmRisks } from '../../components/risks.ts'
+import { previewChange } from './preview-change.ts'
 
 const CLUSTER_LIST_ID = 'clusters-of-service'
 
@@ -141,15 +143,25 @@ function expecting(params: ApiParams, { check, hasPassword }: CheckSettingJson):
   return { ...params, expected: JSON.stringify({ check, hasPassword }) }
 }
 
-function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse> {
+async function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse> {
+  await confirmCheck(params, check)
   return callRoute('PUT /service/check', { ...params, check: JSON.stringify(check) })
 }
 
-function restoreCheck(
+async function confirmCheck(params: ApiParams, check: Check | null): Promise<void> {
+  await confirmRisks(
+    await previewChange({ ...params, expected: undefined, check: JSON.stringify(check) }),
+  )
+}
+
+async function restoreCheck(
   params: ApiParams,
   { check, hasPassword }: CheckSettingJson,
 ): Promise<unknown> {
-  if (check === null) return callRoute('DELETE /service/check', params)
+  if (check === null) {
+    await confirmCheck(params, null)
+    return callRoute('DELETE /service/check', params)
+  }
   const removesPassword = !hasPassword && fieldsOf(check.type).includes('password')
   return putCheck(params, removesPassword ? { ...check, password: '' } : check)
 }

@@ -23,6 +23,8 @@ import { OwnerMark, withOwnerWarning } from './owners.tsx'
 import { RoleSetupNote } from './routing-notes.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
+import { describeRisks } from '../../components/risks.ts'
+import { previewChange } from './preview-change.ts'
 
 /** The maximum number of instances whose results are listed. Unhealthy instances come first. */
 const INSTANCES_MAX = 50
@@ -81,7 +83,9 @@ function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps)
   const owners = checkOwners(service, cluster)
   const reset = async (): Promise<void> => {
     const text = withOwnerWarning(texts.resetText(cluster !== undefined), owners)
-    if (!(await confirmDialog({ title: texts.resetTitle, text, confirmText: texts.reset }))) return
+    const preview = await previewChange({ ...serviceId, clusterName: cluster, check: 'null' })
+    const question = { title: texts.resetTitle, text, warnings: describeRisks(preview) }
+    if (!(await confirmDialog({ ...question, confirmText: texts.reset }))) return
     const request = callRoute('DELETE /service/check', { ...serviceId, clusterName: cluster })
     if (await toastOnError(request)) toast(texts.wasReset)
     refetch()

@@ -8,6 +8,8 @@ import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import { instanceParamsOf, type ServiceIdParams } from './instance-params.ts'
 import { withOwnerWarning } from './owners.tsx'
+import { describeRisks } from '../../components/risks.ts'
+import { previewChange } from './preview-change.ts'
 
 /**
  * Deletes a service and its persistent instances after confirmation, and returns to the service
@@ -28,7 +30,8 @@ export async function confirmAndDeleteService(
   const names = owners.map(({ name }) => name)
   const text = withOwnerWarning(removal + texts.deleteText, names)
   const title = texts.deleteTitle(serviceName)
-  if (!(await confirmDialog({ title, text, confirmText: texts.delete }))) return
+  const warnings = describeRisks(await previewChange({ ...serviceId, remove: true }))
+  if (!(await confirmDialog({ title, text, warnings, confirmText: texts.delete }))) return
   const { done, error } = await runBulkJob(texts.removingInstances, instances, (instance) =>
     callRoute('DELETE /nacos/v3/admin/ns/instance', instanceParamsOf(serviceId, instance)),
   )

@@ -17,6 +17,8 @@ import {
   type ServiceIdParams,
 } from './instance-params.ts'
 import { useEdit } from '../../components/use-edit.ts'
+import { confirmRisks } from '../../components/risks.ts'
+import { previewChange, previewEdit } from './preview-change.ts'
 
 type Pairs = Readonly<Record<string, string>>
 
@@ -40,6 +42,10 @@ async function save(
   const at = instance && {
     instance: { ip: instance.ip, port: instance.port, cluster: instance.cluster },
   }
+  const preview = instance
+    ? previewEdit(serviceId, instance, { metadata: to, replaceMetadata: true })
+    : previewChange({ ...serviceId, metadata: JSON.stringify(to) })
+  await confirmRisks(await preview)
   await sendJson('PUT /service/metadata', { ...serviceId, ...at, from, to })
   refetch()
 }

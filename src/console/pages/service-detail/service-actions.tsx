@@ -10,6 +10,8 @@ import { CheckboxField } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
 import { metadataTexts, serviceTexts } from './texts.tsx'
+import { confirmRisks } from '../../components/risks.ts'
+import { previewChange } from './preview-change.ts'
 
 /** The buttons in the header of a service's page. */
 export function ServiceActions(props: ServiceTabProps) {
@@ -40,13 +42,18 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
     const port = Number(values['port'])
     const clusterName = (values['cluster'] ?? '').trim() || 'DEFAULT'
     const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
+    const metadata = Object.fromEntries(pairs)
+    const edit = { ip, port, cluster: clusterName, weight: Number(values['weight']), metadata }
+    await confirmRisks(
+      await previewChange({ ...serviceId }, [{ ...edit, register: true, pending: true }]),
+    )
     const added = await callRoute('PUT /instance', {
       ...serviceId,
       ip,
       port,
       clusterName,
       weight: values['weight'],
-      metadata: JSON.stringify(Object.fromEntries(pairs)),
+      metadata: JSON.stringify(metadata),
       pending: true,
       // The request would otherwise replace the weight and metadata of an existing instance.
       expected: JSON.stringify({ exists: false }),

@@ -15,6 +15,8 @@ import {
 import { serviceTexts } from '../service-detail/texts.tsx'
 import type { ServiceIdParams } from '../service-detail/instance-params.ts'
 import { bulkTexts } from './texts.ts'
+import { describeRisks } from '../../components/risks.ts'
+import { previewChange } from '../service-detail/preview-change.ts'
 
 /** `undrain` ends the drains. If there are none, it brings the offline instances online. */
 export type BulkAction = Exclude<InstanceAction, 'on'>
@@ -33,7 +35,7 @@ export async function applyBulkAction(
   const nsId = namespaceId.value
   const affected = rows.filter(({ well }) => well > 0)
   const isRisky = (action === 'drain' || action === 'off') && affected.length > 0
-  if (isRisky && !(await confirmAction(affected, action))) return
+  if (isRisky && !(await confirmAction(nsId, affected, action))) return
   let targets: readonly Target[] = []
   const lookup = Promise.all(rows.map((row) => targetsOf(nsId, row)))
   if (!(await toastOnError(lookup.then((lists) => (targets = lists.flat()))))) return
@@ -47,13 +49,24 @@ export async function applyBulkAction(
   await run(select(step), step, length === 0 ? '' : ` ${bulkTexts().stillOut(length)}`)
 }
 
-function confirmAction(
+async function confirmAction(
+  nsId: string,
   affected: readonly ServiceSummaryJson[],
   action: BulkAction,
 ): Promise<boolean> {
   const { lastHealthy: title, lastHealthyDetail } = serviceTexts()
   const text = `${bulkTexts().affected(affected.map(({ name }) => name))} ${lastHealthyDetail}`
-  return confirmDialog({ title, text, confirmText: bulkTexts().actions[action] })
+  const previews = await Promise.all(
+    affected.map(({ group, name }) =>
+      previewChange({ namespaceId: nsId, groupName: group, serviceName: name, all: true }),
+    ),
+  )
+  const warnings = describeRisks({
+    risks: previews.flatMap(({ risks = [] }) => risks),
+    unlistedRisks: previews.reduce((sum, { unlistedRisks = 0 }) => sum + unlistedRisks, 0),
+    hasFailed: previews.some(({ hasFailed }) => hasFailed),
+  })
+  return confirmDialog({ title, text, warnings, confirmText: bulkTexts().actions[action] })
 }
 
 async function targetsOf(

@@ -13,6 +13,8 @@ import { toCheck, toCheckForm, type CheckForm } from '../service-detail/check-fo
 import { checkTexts } from '../service-detail/check-texts.ts'
 import { PasswordWarning } from '../service-detail/password-warning.tsx'
 import { splitHostAndPort } from '../../../kernel/address.ts'
+import { confirmRisks } from '../../components/risks.ts'
+import { previewChange } from '../service-detail/preview-change.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
 
@@ -42,6 +44,13 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
     const serviceName = name.trim()
     const id = { namespaceId: namespaceId.value, groupName, serviceName }
     const isNew = created.current !== JSON.stringify(id)
+    const edits = instances.map(({ ip, port }) => ({
+      ip,
+      port,
+      register: true,
+      pending: true,
+    }))
+    if (edits.length > 0) await confirmRisks(await previewChange(id, edits))
     await callRoute(isNew ? 'POST /nacos/v3/admin/ns/service' : 'PUT /nacos/v3/admin/ns/service', {
       ...id,
       protectThreshold,

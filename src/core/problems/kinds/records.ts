@@ -48,7 +48,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     label: 'An alias does not resolve',
     severity: 'warning',
     meaning:
-      'A stored alias loops or has no local target, and a client has asked for it within an hour.',
+      'A stored alias loops or has no usable target, and a client has asked for it within an hour.',
     effect: 'Clients get no address for the alias.',
     alert: {
       name: 'CairnAliasBroken',
@@ -57,7 +57,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       summary: 'Clients ask for an alias that does not resolve.',
     },
     describe: ({ detail }) => ({
-      message: `Clients ask for aliases that loop or have no target: ${detail}.`,
+      message: `Clients ask for aliases that loop or have no usable target: ${detail}.`,
       advice: 'Bring the target back, or change or delete the alias. For the targets',
       command: 'cairn record list',
     }),

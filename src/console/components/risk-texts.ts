@@ -1,0 +1,70 @@
+import type { Risk } from '../../api/risks.ts'
+import { defineTexts, number } from '../i18n.ts'
+
+type Sentences = Readonly<Record<Risk['kind'], (risk: Risk, lastLookup: string) => string>>
+
+const ENGLISH: Sentences = {
+  no_healthy_instance: ({ name, target }) =>
+    `${target ? `${name}, an alias of ${target},` : name} would have no healthy instance.`,
+  empty_share: ({ name, selector, percent }) =>
+    `The ${percent}% of ${name} for ${selector === '*' ? 'the rest' : selector} ` +
+    'would have no healthy instance.',
+  site_unserved: ({ name, site }) =>
+    `Clients in ${site} would get no healthy instance for ${name}.`,
+  site_on_canary: ({ name, site }) => `Clients in ${site} would get only the canary for ${name}.`,
+  alias_without_target: ({ name, target }) =>
+    `${name} is an alias${target ? ` of ${target}` : ''}, and would not resolve.`,
+  alias_loop: ({ name }) => `${name} would lead into a loop of aliases.`,
+  hides_answer: ({ name, target = 'the upstream servers', types = [] }) =>
+    `${name} would hide the answer of ${target}` +
+    (types.length > 0 ? `, and lose ${types.join(', ')}.` : '.'),
+  hides_domain: ({ name, target }) =>
+    `The zone ${name} would hide names of ${target ?? 'the upstream servers'}.`,
+  delegation_unresolved: ({ name }) =>
+    `${name} would be delegated without a forwarding rule, so hosts could not resolve it.`,
+  name_in_use: ({ name, types, clients }, lastLookup) =>
+    `${name} is in use, and would ${types ? `lose ${types.join(', ')}` : 'disappear'}. ` +
+    `${clients ? `Clients: ${number(clients)}. ` : ''}Last lookup: ${lastLookup}.`,
+}
+
+const CHINESE: Sentences = {
+  no_healthy_instance: ({ name, target }) =>
+    `${name}${target ? `（${target} 的别名）` : ' '}将没有健康实例。`,
+  empty_share: ({ name, selector, percent }) =>
+    `${name} 分给 ${selector === '*' ? '其余实例' : selector} 的 ${percent}% 将没有健康实例。`,
+  site_unserved: ({ name, site }) => `${site} 的客户端将解析不到 ${name} 的健康实例。`,
+  site_on_canary: ({ name, site }) => `${site} 的客户端将只能解析到 ${name} 的灰度版本。`,
+  alias_without_target: ({ name, target }) =>
+    `${name} 是${target ? ` ${target} 的` : ''}别名，将无法解析。`,
+  alias_loop: ({ name }) => `${name} 将进入别名循环。`,
+  hides_answer: ({ name, target = '上游服务器', types = [] }) =>
+    `${name} 将遮蔽 ${target} 的应答${types.length > 0 ? `，并失去 ${types.join('、')}` : ''}。`,
+  hides_domain: ({ name, target }) => `区域 ${name} 将遮蔽 ${target ?? '上游服务器'} 的域名。`,
+  delegation_unresolved: ({ name }) => `${name} 将被委派但没有转发规则，主机将无法解析。`,
+  name_in_use: ({ name, types, clients }, lastLookup) =>
+    `${name} 仍在使用，将${types ? `失去 ${types.join('、')}` : '被删除'}。` +
+    `${clients ? `客户端：${number(clients)} 个。` : ''}最近查询：${lastLookup}。`,
+}
+
+export const riskTexts = defineTexts(
+  {
+    title: 'This change has risks',
+    proceed: 'Continue anyway',
+    kinds: ENGLISH,
+    more: (count: number) => `Further risks: ${number(count)}.`,
+    unobserved: (count: number) =>
+      `Names whose use in the last 24 hours is unknown: ${number(count)}.`,
+    unchecked: (count: number) =>
+      `Names that were not compared with the upstream servers: ${number(count)}.`,
+    failed: 'Cairn could not work out what this change would break.',
+  },
+  {
+    title: '此变更存在风险',
+    proceed: '仍然继续',
+    kinds: CHINESE,
+    more: (count) => `另有 ${number(count)} 项风险。`,
+    unobserved: (count) => `有 ${number(count)} 个域名在过去 24 小时内的使用情况未知。`,
+    unchecked: (count) => `有 ${number(count)} 个域名未与上游服务器比对。`,
+    failed: 'Cairn 无法判断此变更的影响。',
+  },
+)

@@ -38,7 +38,7 @@ struct slot {
 };
 
 struct options {
-  int port, sockets, window, spread, plain, http, burst;
+  int port, sockets, window, spread, clients, plain, http, burst;
   double seconds, warmup, rate, per_second;
   const char *packets, *pids, *cores, *changes;
 };
@@ -152,10 +152,11 @@ static size_t write_query(uint8_t *to, struct slot *slot, int index) {
   return queries.lengths[question];
 }
 
-/* Spread: the client address of this slot, 127.1.socket.index. */
+/* Spread: the client address of this slot, 127.1.socket.index, or a random one of `clients`. */
 static void set_source(struct mmsghdr *out, int i, int socket, int index) {
   struct cmsghdr *head = &controls[i].aligned;
-  struct in_pktinfo info = {.ipi_spec_dst = {htonl(0x7f010000 | socket << 8 | index)}};
+  int client = o.clients > 0 ? (int)(random() % o.clients) : socket << 8 | index;
+  struct in_pktinfo info = {.ipi_spec_dst = {htonl(0x7f010000 | client)}};
   *head = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof info), .cmsg_level = IPPROTO_IP,
                            .cmsg_type = IP_PKTINFO};
   memcpy(CMSG_DATA(head), &info, sizeof info);
@@ -347,6 +348,7 @@ static void print_result(const struct meter *from, const struct meter *to) {
 static void read_option(const char *key, const char *value) {
   if (strcmp(key, "port") == 0) o.port = atoi(value);
   else if (strcmp(key, "sockets") == 0) o.sockets = atoi(value);
+  else if (strcmp(key, "clients") == 0) o.clients = atoi(value);
   else if (strcmp(key, "window") == 0) o.window = atoi(value);
   else if (strcmp(key, "spread") == 0) o.spread = atoi(value);
   else if (strcmp(key, "plain") == 0) o.plain = atoi(value);

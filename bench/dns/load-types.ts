@@ -32,6 +32,8 @@ export interface DnsLoad {
   readonly window: number
   /** One query in flight per client, `sockets` × `window` clients. */
   readonly isSpread?: boolean
+  /** With `isSpread`, the C generator sends each query from a random one of so many addresses. */
+  readonly clients?: number
   /** The C generator and its input files. */
   readonly native?: NativeLoad
   /** Path of the certificate that the server must present for DNS over TLS. */

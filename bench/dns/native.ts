@@ -92,6 +92,7 @@ export async function runBlast(load: DnsLoad, native: NativeLoad): Promise<DnsMe
     sockets: load.sockets,
     window: load.window,
     spread: load.isSpread === true ? 1 : 0,
+    clients: load.clients ?? 0,
     seconds: load.seconds,
     warmup: load.warmupSeconds,
     pids: processTree(load.pid).join(','),

@@ -13,6 +13,8 @@ interface DnsRow {
   /** Queries per second. Without a rate, each client asks again as soon as it has a response. */
   readonly rate?: number
   readonly isUncached?: boolean
+  /** The number of source addresses, which all ask for all names. */
+  readonly clients?: number
 }
 
 const ROWS: readonly DnsRow[] = [
@@ -20,6 +22,9 @@ const ROWS: readonly DnsRow[] = [
   { row: 'SRV at saturation', mix: 'srv' },
   { row: 'From a zone file, 10,000 per second', mix: 'static', rate: 10_000 },
   { row: 'Cached, 10,000 per second', mix: 'cache', rate: 10_000 },
+  { row: 'A, 10,000 per second', mix: 'a', rate: 10_000 },
+  { row: 'A from 500 clients, 10,000 per second', mix: 'a', rate: 10_000, clients: 500 },
+  { row: 'A from 500 clients at saturation', mix: 'a', clients: 500 },
   { row: 'A over TCP, pipelined', mix: 'tcp' },
   { row: 'Forwarded, 1,000 per second', mix: 'cache', rate: 1_000, isUncached: true },
   { row: 'Forwarded at saturation', mix: 'cache', isUncached: true },
@@ -39,7 +44,8 @@ export async function compareDns(comparison: Comparison): Promise<void> {
   if (rows.length === 0) return
   await using stack = new AsyncDisposableStack()
   const native = stack.use(await NativeTools.make())
-  if (!native) comparison.note('Without a C compiler, the generator may not saturate a server.')
+  if (!native)
+    comparison.note('Without a C compiler, the generator has one address, and may not saturate.')
   const names = isTiny ? 100 : 2_000
   const setup = { names, instances: INSTANCES, workers: 1, cores: [SERVER_CORE] }
   const all = await startDnsServers(
@@ -53,7 +59,7 @@ export async function compareDns(comparison: Comparison): Promise<void> {
     unusedName += count
     return { names: count, firstName: unusedName - count }
   }
-  for (const { row, mix, rate, isUncached = false } of rows) {
+  for (const { row, mix, rate, clients, isUncached = false } of rows) {
     // By default, the peers limit the connections, or the queries on each.
     const able = contenders.filter(({ server, canForward }) =>
       mix === 'tcp' ? builds.has(server.name) : canForward || mix !== 'cache',
@@ -70,6 +76,7 @@ export async function compareDns(comparison: Comparison): Promise<void> {
             : { names }),
           // 128 queries fit into a receive buffer of the default size.
           ...(rate === undefined ? { window: 8, isSpread: true } : { window: 256, rate }),
+          ...(native && clients && { clients, isSpread: true }),
           sockets: 16,
           port: dnsPort,
           pid: server.pid,

@@ -7,6 +7,8 @@ export interface Me {
   /** True if the user may read at least one DNS record. */
   readonly mayReadRecords?: boolean
   readonly mayWriteRecords?: boolean
+  /** True if the user may see the addresses of DNS clients. */
+  readonly maySeeCallers?: boolean
   /** The namespaces that the user can at least partly read. */
   readonly namespaces: readonly VisibleNamespace[]
   /** The server version, or null until the user signs in. */

@@ -2,6 +2,7 @@ import type { TargetStatus } from '../core/risks/target-status.ts'
 import type { ChangeWarning } from '../core/dns/stored/change-warning.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { RiskReport } from './risks.ts'
+import type { ObservationJson } from './callers.ts'
 
 /** The records of one type at one name. */
 export interface RecordSetJson {
@@ -35,6 +36,8 @@ export interface RecordSetJson {
 }
 
 export interface RecordListResponse {
+  /** Present only with `notAskedFor`. */
+  readonly observation?: ObservationJson | undefined
   /** The number of matching sets in all pages. */
   readonly count: number
   readonly records: readonly RecordSetJson[]

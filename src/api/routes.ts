@@ -1,5 +1,6 @@
 import type * as admin from './administration.ts'
 import type * as bridges from './bridges.ts'
+import type * as callers from './callers.ts'
 import type * as cluster from './cluster.ts'
 import type * as configs from './configs.ts'
 import type * as definitions from './definitions.ts'
@@ -49,6 +50,10 @@ export interface ApiResponses {
   'GET /services/search': services.ServiceSearchResponse
   'GET /service': services.ServiceResponse
   'GET /service/clients': services.ServiceClientsResponse
+  'GET /service/callers': callers.CallersResponse
+  'GET /record/callers': callers.CallersResponse
+  'GET /host/lookups': callers.LookupsResponse
+  'DELETE /callers': callers.CallersResetResponse
   'PUT /service/weights': services.ServiceResponse
   'PUT /service/metadata': services.ServiceResponse
   'GET /service/routing': services.RoutingResponse

@@ -3,8 +3,11 @@ import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { NameStatus, SiteFault } from '../core/routing/status-reasons.ts'
 import type { RiskReport } from './risks.ts'
+import type { ObservationJson } from './callers.ts'
 
 export interface ServiceListResponse {
+  /** Present only with `notAskedFor`. */
+  readonly observation?: ObservationJson | undefined
   readonly count: number
   readonly services: readonly ServiceSummaryJson[]
 }

@@ -14,6 +14,7 @@ import { UsersPage } from './pages/users/users-page.tsx'
 import { SettingsPage } from './pages/settings/settings-page.tsx'
 import { ServicePage } from './pages/service-detail/service-page.tsx'
 import { ServicesPage } from './pages/service-list/services-page.tsx'
+import { RecordCallersPage } from './pages/records/record-callers-page.tsx'
 
 /** The config page, loaded lazily because its editor is larger than all other pages together. */
 const ConfigPage = lazyPage(() =>
@@ -110,7 +111,8 @@ export const PAGES: readonly ConsolePage[] = [
     isSidebarOnly: true,
     icon: 'list',
     name: () => shellTexts().records,
-    component: () => <RecordsPage />,
+    component: ({ path: [name] }) =>
+      name ? <RecordCallersPage key={name} name={name} /> : <RecordsPage />,
   },
   {
     at: 'cluster',

@@ -41,6 +41,7 @@ import {
   type Scrape,
 } from './metrics/services.ts'
 import { declareStorageMetrics, type StorageStatsByFile } from './metrics/storage.ts'
+import { declareCallerMetrics } from './metrics/callers.ts'
 
 /**
  * All Prometheus metrics of the process. Create only one instance, because the runtime's default
@@ -133,6 +134,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareHistoryMetrics(from(sources.history))
   declareBackupMetrics(from(sources.backups))
   declareRecordMetrics(from(() => engine()?.records))
+  declareCallerMetrics(from(() => engine()?.nameUsage.table))
   declareNotifyMetrics(from(() => engine()?.notifier?.stats))
   declareCheckMetrics(from(() => engine()?.probes.read()))
   const render = declareNamingMetrics(registry, sources)

@@ -28,6 +28,7 @@ import { CANARY_USAGE, parseCanaryCommand } from './services/canary-usage.ts'
 import { parseStatusCommand, STATUS_USAGE } from './status/usage.ts'
 import { parseUnitCommand, UNIT_USAGE } from './unit/usage.ts'
 import { TLS_USAGE } from './tls/usage.ts'
+import { CALLERS_USAGE, parseCallersCommand } from './callers/usage.ts'
 
 /**
  * Returns a command whose arguments are parsed immediately and whose implementation is loaded only
@@ -150,6 +151,10 @@ function webhookCommand(isFormer: boolean): CommandSpec {
       (await import('./webhook/commands.ts')).runWebhook(args, context, isFormer),
   )
 }
+
+const CALLERS = implement(CALLERS_USAGE, parseCallersCommand, async (args, context) =>
+  (await import('./callers/run.ts')).runCallers(args, context),
+)
 
 const CACHE = implement(
   CACHE_NOUN,
@@ -287,6 +292,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['record', RECORD],
   ['zone', ZONE],
   ...SERVICES,
+  ['callers', withNamespaceNames(CALLERS)],
   ['canary', withNamespaceNames(CANARY)],
   ['namespace', NAMESPACE],
   ['apply', APPLY],

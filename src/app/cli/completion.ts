@@ -104,7 +104,7 @@ function flagCases(name: string, spec: CommandUsage): readonly string[] {
 function argumentCases(name: string, { usage, verbs, verbHelp }: CommandUsage): readonly string[] {
   // The hosts of `deploy` are not in the registry.
   if (name === 'deploy') return []
-  const own = usage.replace(/^(why|doctor) \S+/, '$1 SERVICE')
+  const own = usage.replace(/^(why|callers|doctor) \S+/, '$1 SERVICE')
   const names = [...(verbHelp ?? [['*', { usage: own }] as const])].flatMap(([verb, help]) => {
     const words = help.usage
       .replace(/^(record (?!add)\w+) \[?NAME\]?/, '$1 RECORD')

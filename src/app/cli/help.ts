@@ -46,7 +46,7 @@ const NAMED_PAGES: Readonly<Record<(typeof NAMED_SECTIONS)[number], string>> = {
 
 /** The headings of the general help, each with its commands. A test checks that none is missing. */
 const COMMAND_GROUPS: Readonly<Record<string, string>> = {
-  'Look and diagnose': 'status why history doctor',
+  'Look and diagnose': 'status why callers history doctor',
   'Manage objects, with list, show, add, set, delete and more':
     'service instance host config namespace user role key webhook',
   'Name hosts and domains': 'record zone',

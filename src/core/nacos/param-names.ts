@@ -144,6 +144,7 @@ type ExplainParam =
   | 'skip'
   | 'forward'
   | 'limit'
+  | 'notAskedFor'
   | 'before'
   | 'at'
   | 'extraName'
@@ -396,6 +397,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   skip: SHORT,
   forward: SHORT,
   limit: SHORT,
+  notAskedFor: SHORT,
   before: SHORT,
   at: SHORT,
   extraName: 63,

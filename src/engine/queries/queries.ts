@@ -47,6 +47,7 @@ import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { LocalNames } from './local-names.ts'
 import { NameUsage } from './name-usage.ts'
 import { ChangeRisks } from './change-risks.ts'
+import { CallerQueries } from './callers.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {
@@ -77,6 +78,7 @@ export interface Queries {
   readonly localNames: LocalNames
   readonly nameUsage: NameUsage
   readonly changeRisks: ChangeRisks
+  readonly callerQueries: CallerQueries
 }
 
 interface QuerySources {
@@ -169,6 +171,7 @@ export function createQueries(
     localNames,
     nameUsage,
     changeRisks: new ChangeRisks({ ...deps, store: records.store, localNames, nameUsage }),
+    callerQueries: new CallerQueries({ ...deps, nameUsage, records, serviceQueries }),
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),

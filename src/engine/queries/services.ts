@@ -43,6 +43,7 @@ export interface ServiceListQuery {
   readonly state: ServiceStateFilter | undefined
   /** If not empty, selects the services that this owner has applied. */
   readonly owner?: string
+  readonly isSelected?: ((service: RegistryService) => boolean) | undefined
   /** Number of matching services to skip, for pagination. */
   readonly skip?: number
   readonly limit: number
@@ -164,7 +165,7 @@ export class ServiceQueries {
   async #find(
     grant: Grant<BrowseServices>,
     id: NamespaceId,
-    { search, group, state, owner = '' }: ServiceListQuery,
+    { search, group, state, owner = '', isSelected }: ServiceListQuery,
   ): Promise<readonly RegistryService[]> {
     const { registry, nameStatuses } = this.#deps
     const namespace = registry.snapshot.namespaces.get(id)
@@ -175,11 +176,13 @@ export class ServiceQueries {
     const visit = (service: RegistryService): void => {
       if (!service.ref.group.includes(group) || !matches(service)) return
       if (owner !== '' && !service.settings.owners?.some(({ name }) => name === owner)) return
+      if (isSelected?.(service) === false) return
       const severity = severityOf(worstStatusOf(nameStatuses.statusesOf(service.ref)))
       const isListed = state === 'trouble' ? severity !== 'ok' : hasInstanceIn(service, state)
       if (isListed) ranks[SEVERITIES.indexOf(severity)]?.push(service)
     }
-    for (const ref of nameStatuses.vanished().values()) {
+    // A service that has left the registry has no lookups to select by.
+    for (const ref of isSelected ? [] : nameStatuses.vanished().values()) {
       if (ref.namespace === id && isVisible?.(ref) !== false) visit(emptyService(ref))
     }
     await visitServices(this.#scans, namespace, isVisible, visit)

@@ -38,6 +38,7 @@ export interface RecordFilter {
   /** A domain whose names are listed. */
   readonly zone: string | undefined
   readonly type: number | undefined
+  readonly isSelected?: ((name: string) => boolean) | undefined
   /** The name after which the page starts. */
   readonly after: string
   /** The number of names in the page. */
@@ -129,6 +130,7 @@ export class RecordQueries {
       const { name } = found
       const sets = found.sets.filter((set) => matches(found, set, filter))
       if (sets.length === 0 || !grant.mayAccessRecords('read', name, false)) continue
+      if (filter.isSelected?.(name) === false) continue
       count += sets.length
       if (name <= after || (bound !== undefined && name >= bound)) continue
       page.getOrInsertComputed(name, () => []).push({ ...found, sets })

@@ -48,6 +48,7 @@ import { SimProber } from '../../sim/prober.ts'
 import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
 import { checkAgainstSchema } from '../../support/api-schemas.ts'
 import { BorrowedServer } from './borrowed-server.ts'
+import { FakeUsage } from '../../support/name-usage.ts'
 
 type HttpServer = ReturnType<typeof createHttpServer>
 
@@ -103,6 +104,7 @@ class TableZones implements ZonePublisher {
 export class HttpFixture implements AsyncDisposable {
   readonly clock: SimClock
   readonly prober: SimProber
+  readonly usage: FakeUsage
   readonly observed: string[] = []
   readonly faults: unknown[] = []
   readonly member: Engine
@@ -140,6 +142,7 @@ export class HttpFixture implements AsyncDisposable {
   ) {
     this.clock = clock
     this.prober = new SimProber(clock)
+    this.usage = new FakeUsage(clock)
     const zones = this.table
     const { telemetry } = this
     this.member = createEngine(
@@ -147,6 +150,7 @@ export class HttpFixture implements AsyncDisposable {
         clock: this.clock,
         zones,
         zoneTable: zones.table,
+        usage: this.usage,
         telemetry,
         store,
         copy,
@@ -255,6 +259,7 @@ export class HttpFixture implements AsyncDisposable {
       changeRisks: this.member.changeRisks,
       localNames: this.member.localNames,
       nameUsage: this.member.nameUsage,
+      callerQueries: this.member.callerQueries,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,
       dnsBarrier: this.member.dnsBarrier,

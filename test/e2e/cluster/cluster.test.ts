@@ -63,7 +63,11 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`three members ${NO_ETCD}:`, () => {
       names: ['only-a.example', 'only-b.example'],
       silent: [],
     })
+    const callers = `${b?.url}/cairn/v1/service/callers?serviceName=orders`
+    // Only member `c` was asked for this name.
+    expect(await text(callers)).toMatch(/"ip":"127\.0\.0\.1".*"silentMembers":\[\]/)
     await a?.stop('SIGKILL')
+    expect(await text(callers)).toContain('"silentMembers":["a"]')
     await eventually(async () => {
       const left = { names: ['only-b.example'], silent: ['a'] }
       expect(await fetchTopNames(c?.url ?? '')).toEqual(left)

@@ -94,6 +94,29 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     )
   })
 
+  test.skipIf(!HAS_DIG)('the keyboard leads from a service to its callers on a phone', async () => {
+    const api = new NacosApi(server().url)
+    await api.register('called', '127.0.0.7', 80)
+    await api.register('billing', '127.0.0.2', 80)
+    await api.call('POST', '/cairn/v1/record?name=app.lan&values=127.0.0.2&reverse=true')
+    await api.call('POST', '/cairn/v1/record?name=crm.lan&values=called.nacos&wait=true')
+    dig(server().dns, 'crm.lan')
+    const viewport = { width: 390, height: 800 }
+    const job = async (page: Page): Promise<void> => {
+      for (const name of [/^Callers\s*1$/, '127.0.0.2', 'crm.lan', 'billing']) {
+        const link = page.getByRole('link', { name })
+        await link.waitFor()
+        expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(viewport.width)
+        while ((await link.and(page.locator(':focus')).count()) === 0)
+          await page.keyboard.press('Tab')
+        await page.keyboard.press('Enter')
+        if (name === 'crm.lan') await page.getByText('crm.lan was last asked for').waitFor()
+      }
+      await page.getByText('billing.nacos has not been asked for since').waitFor()
+    }
+    await browser.visit(`${server().url}/#/services/DEFAULT_GROUP/called`, job, { viewport })
+  })
+
   test('works behind a proxy with a path prefix', async () => {
     const api = new NacosApi(server().url)
     await api.register('behind', '10.0.1.1', 80)

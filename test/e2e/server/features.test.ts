@@ -72,6 +72,14 @@ test('a real server checks a real instance and reports the result', async () => 
   })
 })
 
+test('a lookup of an alias lists its client for the service', async () => {
+  await api().register('called', '127.0.0.7', 80, EPHEMERAL)
+  await api().call('POST', '/cairn/v1/record?name=called.lan&values=called.nacos')
+  await expectAnswer('called.lan', '127.0.0.7')
+  const { stdout } = await runCairn(['callers', 'called', '--server', server().url])
+  expect(stdout).toMatch(/^127\.0\.0\.1 .* called\.nacos /m)
+})
+
 // Exact cache timing is tested in `test/engine/naming/drain-caches.prop.test.ts`.
 test('a drained instance leaves DNS answers, stays registered, and can return', async () => {
   const path = '/cairn/v1/instance/drain?serviceName=orders&ip=127.0.0.1&port=80'

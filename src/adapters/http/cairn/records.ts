@@ -29,6 +29,7 @@ import { asObjects, asString, parseJson, type JsonObject } from '../../../kernel
 import type { ImportSource } from '../../../core/dns/stored/read-import.ts'
 import type { ChangeWarning } from '../../../core/dns/stored/change-warning.ts'
 import { risksToJson } from './risk-replies.ts'
+import { observationToJson, parseNotAskedFor } from './observation.ts'
 
 const LIST_LIMIT = 1_000
 const FILES_MAX = 200
@@ -84,13 +85,21 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
       type: parseOptional(params, 'type', parseStoredType),
       after: optionalParam(params, 'after'),
       limit: parseListLimit(params, LIST_LIMIT),
+      idleMs: parseNotAskedFor(params),
     }),
     access: readsRecords,
-    async handle(filter, grant) {
+    async handle({ idleMs, ...filter }, grant) {
+      const idle =
+        idleMs === undefined ? undefined : await deps.callerQueries.createIdleFilter(grant, idleMs)
+      const observation = idle && observationToJson(idle.observation)
       const { queries, store } = deps.records
       const only = filter.name && readName(store.tree, grant, filter.name)
-      const { count, sets, next = null } = await queries.list(grant, { ...filter, name: only })
       const findTarget = deps.aliasTargets.createLookup(grant)
+      const {
+        count,
+        sets,
+        next = null,
+      } = await queries.list(grant, { ...filter, name: only, isSelected: idle?.isIdle })
       const rows = await stringifyRows(deps.clock, sets, (set): RecordSetJson => {
         const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
         const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
@@ -116,7 +125,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           ...place,
         }
       })
-      return listReply({ count, next }, 'records', rows)
+      return listReply({ count, next, observation }, 'records', rows)
     },
   })
 }
@@ -172,7 +181,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
 }
 
 /** Parses a name, and completes one label without a final dot. */
-function readName(
+export function readName(
   tree: RecordTree,
   grant: Grant<ReadRecords | WriteRecords>,
   text: string,
@@ -200,7 +209,7 @@ function warnOfLabel(
 }
 
 /** Validates a name, and leaves it to `readName`. */
-function checkName(text: string): string {
+export function checkName(text: string): string {
   parseRecordName(text)
   return text.trim()
 }

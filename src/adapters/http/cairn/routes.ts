@@ -38,6 +38,7 @@ import { cairnUserEndpoints } from './users.ts'
 import { webhookEndpoints } from './webhooks.ts'
 import { promotionEndpoints } from './promotion.ts'
 import { impactEndpoints } from './impact.ts'
+import { callerEndpoints } from './callers.ts'
 
 /**
  * Registers Cairn's own API, for features that Nacos lacks. Parameters come in the query or a form,
@@ -61,6 +62,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     canaryEndpoint(deps),
     thresholdEndpoint(deps),
     ...hostEndpoints(deps),
+    ...callerEndpoints(deps),
     changesEndpoint(deps),
     eventsEndpoint(deps),
     ...historyEndpoints(deps),

@@ -10,6 +10,7 @@ import type { NameStatusJson, ServiceSummaryJson } from '../../../api/services.t
 import { listsNamespaces, seesServices } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply, stringifyRows, listReply } from './json-replies.ts'
+import { observationToJson, parseNotAskedFor } from './observation.ts'
 
 /** Returns the endpoint that lists a namespace's services, degraded services first. */
 export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
@@ -23,13 +24,20 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
       owner: optionalParam(params, 'owner'),
       skip: parseInteger(optionalParam(params, 'skip') || '0'),
       limit: parseListLimit(params),
+      idleMs: parseNotAskedFor(params),
     }),
     access: seesServices,
-    async handle(query, grant) {
-      const { count, services } = await deps.serviceQueries.list(grant, query)
+    async handle({ idleMs, ...query }, grant) {
+      const idle =
+        idleMs === undefined ? undefined : await deps.callerQueries.createIdleFilter(grant, idleMs)
+      const observation = idle && observationToJson(idle.observation)
+      const { count, services } = await deps.serviceQueries.list(grant, {
+        ...query,
+        isSelected: idle?.isIdle,
+      })
       const { zone } = deps.dns()
       const rows = await stringifyRows(deps.clock, services, (row) => serviceRowToJson(row, zone))
-      return listReply({ count }, 'services', rows)
+      return listReply({ count, observation }, 'services', rows)
     },
   })
 }

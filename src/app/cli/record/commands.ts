@@ -18,6 +18,7 @@ import { describeUnknownTarget, warnOfHiddenTypes, warnOfUnknownTarget } from '.
 import type { RecordArgs } from './usage.ts'
 import { describeRisk } from '../risks.ts'
 import type { Risk } from '../../../api/risks.ts'
+import { fetchLookups, NotAskedFilter, summarizeLookups } from '../callers/observation.ts'
 
 const SOURCE_NOTES: Readonly<Record<string, string>> = {
   file: 'zone file, read-only',
@@ -30,11 +31,16 @@ export function runRecord(args: RecordArgs, context: ClientCommandContext): Prom
   return { list, show, history, export: exportRecords, ...changes }[args.verb](args, context)
 }
 
-async function fetchSets(url: string, filter: Form): Promise<readonly RecordSetJson[]> {
+async function fetchSets(
+  url: string,
+  filter: Form,
+  notAsked?: NotAskedFilter,
+): Promise<readonly RecordSetJson[]> {
   let all: readonly RecordSetJson[] = []
   for (let after = ''; ;) {
-    const query = { ...filter, after, limit: '10000' }
-    const { records, next } = await callRoute(url, 'GET /records', query)
+    const query = { ...filter, ...notAsked?.form, after, limit: '10000' }
+    const { records, next, observation } = await callRoute(url, 'GET /records', query)
+    notAsked?.check(observation)
     all = all.concat(records)
     after = next ?? ''
     if (after === '') return all
@@ -50,9 +56,13 @@ const TARGET_NOTES: Readonly<Record<TargetState, string>> = {
   unforwarded: 'no forwarding rule',
 }
 
-function formatSets(sets: readonly RecordSetJson[], { output }: RecordArgs): string {
+function formatSets(
+  sets: readonly RecordSetJson[],
+  { output }: RecordArgs,
+  more: OutputRow = {},
+): string {
   const rows = sets.flatMap((set) =>
-    set.values.map((value) => toRow(set, value, output === 'table')),
+    set.values.map((value) => ({ ...toRow(set, value, output === 'table'), ...more })),
   )
   return formatRows(rows, output)
 }
@@ -95,7 +105,7 @@ async function list(args: RecordArgs, context: ClientCommandContext): Promise<nu
     flags,
   } = args
   const filter = { search, zone: flags.get('zone') ?? '', type: flags.get('type') ?? '' }
-  const sets = await fetchSets(context.url, filter)
+  const sets = await fetchSets(context.url, filter, new NotAskedFilter(flags, context))
   context.write(formatSets(sets, args))
   if (sets.length === 0 && args.output === 'table') context.writeStderr('no records found\n')
   return 0
@@ -105,7 +115,12 @@ async function show(args: RecordArgs, context: ClientCommandContext): Promise<nu
   const name = requireName(args)
   const sets = await fetchSets(context.url, { name })
   if (sets.length === 0) throw notFoundError('record', name)
-  context.write(formatSets(sets, args))
+  const lookups = await fetchLookups(context.url, 'GET /record/callers', { name })
+  const isTable = args.output === 'table'
+  const more = isTable || lookups === undefined ? {} : { lastAskedAt: lookups.lastAskedAt ?? '' }
+  context.write(formatSets(sets, args, more))
+  // Standard output keeps only the released table.
+  if (isTable) context.writeStderr(formatObject({ lookups: summarizeLookups(lookups) }, 'table'))
   return 0
 }
 

@@ -10,6 +10,7 @@ import {
   SAFE_FLAG,
 } from '../define-command.ts'
 import { isOn, type FlagValues } from '../flags.ts'
+import { NOT_ASKED_FLAG } from '../callers/usage.ts'
 
 export type WriteFlag = 'dry-run' | 'wait' | 'safe' | 'skip-upstream'
 type RecordVerb =
@@ -27,6 +28,7 @@ type RecordFlag =
   | WriteFlag
   | 'zone'
   | 'type'
+  | 'not-asked-for'
   | 'ttl'
   | 'reverse'
   | 'short'
@@ -87,6 +89,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
       flags: {
         zone: valueFlag('DOMAIN', 'only this name and the names below it'),
         type: valueFlag('TYPE', 'only records of this type'),
+        ...NOT_ASKED_FLAG,
       },
     },
     show: { synopsis: 'NAME', summary: 'list the records of one name' },

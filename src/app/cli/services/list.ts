@@ -11,6 +11,7 @@ import type { ServiceArgs, ScopedName } from './usage.ts'
 import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
 import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace-lookup.ts'
 import { findTerminal } from '../terminal.ts'
+import { NotAskedFilter } from '../callers/observation.ts'
 
 /** The largest page size that the server allows. */
 const PAGE_SIZE = 10_000
@@ -54,9 +55,10 @@ export async function listServicesByStatus(
 ): Promise<number> {
   const { url, write, writeStderr } = context
   const { flags, output } = args
-  const matching = await fetchServices(args, url)
+  const filter = new NotAskedFilter(flags, context)
+  const matching = await fetchServices(args, url, '', filter)
   const statuses = flags.get('status')?.split(',')
-  const all = (matching.length > 0 ? matching : await fetchByDnsName(args, context))
+  const all = (matching.length > 0 ? matching : await fetchByDnsName(args, context, '', filter))
     .filter(({ status }) => statuses?.includes(status) ?? true)
     .toSorted((a, b) => STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status))
   if (all.length === 0) await rejectMissingNamespace(url, flags.get('namespace'))
@@ -159,10 +161,11 @@ export async function fetchByDnsName(
   args: ScopedName,
   context: ClientCommandContext,
   owner?: string,
+  filter?: NotAskedFilter,
 ): Promise<readonly ServiceRow[]> {
   const resolved = args.name.includes('*') ? args : await resolveService(args, context)
   if (resolved === args) return []
-  const rows = await fetchServices(resolved, context.url, owner)
+  const rows = await fetchServices(resolved, context.url, owner, filter)
   const { name, flags } = resolved
   return rows.filter(({ service, group }) => service === name && group === flags.get('group'))
 }
@@ -183,6 +186,7 @@ export async function fetchServices(
   args: ScopedName,
   url: string,
   owner: string = '',
+  filter?: NotAskedFilter,
 ): Promise<readonly ServiceRow[]> {
   const requested = args.flags.get('namespace')
   const namespaces = new Set(requested === undefined ? await namespacesOf(url, owner) : [requested])
@@ -192,7 +196,7 @@ export async function fetchServices(
   }
   const rows: ServiceRow[] = []
   for (const namespace of namespaces)
-    rows.push(...(await fetchInNamespace(namespace, args, url, owner)))
+    rows.push(...(await fetchInNamespace(namespace, args, url, owner, filter)))
   return rows
 }
 
@@ -235,6 +239,7 @@ async function fetchInNamespace(
   { name, flags }: ScopedName,
   url: string,
   owner: string,
+  filter: NotAskedFilter | undefined,
 ): Promise<readonly ServiceRow[]> {
   const namespace = parseNamespaceId(namespaceId)
   const rows: ServiceRow[] = []
@@ -243,10 +248,12 @@ async function fetchInNamespace(
       namespaceId,
       search: longestLiteral(name),
       owner,
+      ...filter?.form,
       skip: String(skip),
       limit: String(PAGE_SIZE),
     }
     const page = await callRoute(url, 'GET /services', query)
+    filter?.check(page.observation)
     count = page.count
     rows.push(...page.services.map((row) => toRow(row, namespace)))
   }

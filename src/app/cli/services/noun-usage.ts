@@ -24,6 +24,7 @@ import {
   type ServiceFlag,
 } from './usage.ts'
 import type { CommandUsage } from '../command-types.ts'
+import { NOT_ASKED_FLAG } from '../callers/usage.ts'
 
 type CommonVerb = 'list' | 'add' | 'set' | 'delete'
 export type ServiceNounVerb = CommonVerb | 'show'
@@ -44,6 +45,7 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defi
       summary: 'list the services of all namespaces and groups, problems first',
       flags: {
         status: valueFlag('STATUS,...', `only these of ${NAME_STATUSES.join(', ')}`),
+        ...NOT_ASKED_FLAG,
         limit: valueFlag('NUMBER', 'default: 100 on a terminal, otherwise all'),
       },
     },

@@ -24,6 +24,7 @@ import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace-looku
 import { fetchServices } from './list.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { isOn } from '../flags.ts'
+import { fetchLookups, summarizeLookups } from '../callers/observation.ts'
 
 /** Keeps `cairn service show` near one screen. Instances with problems come first. */
 const SHOWN_MAX = 30
@@ -35,8 +36,9 @@ export async function showService(
 ): Promise<number> {
   const service = await requireService(args, url)
   const checks = await callRoute(url, 'GET /service/checks', serviceParams(args))
+  const lookups = await fetchLookups(url, 'GET /service/callers', serviceParams(args))
   if (args.output !== 'table') {
-    write(formatObject({ namespace: checks.namespace, ...service, checks }, args.output))
+    write(formatObject({ namespace: checks.namespace, ...service, checks, lookups }, args.output))
     return 0
   }
   const results = new Map(checkRows(checks, true).map((row) => [keyOf(row), row]))
@@ -45,7 +47,9 @@ export async function showService(
     const { last = '', role = '' } = results.get(keyOf(row)) ?? {}
     return { ...row, role, 'last check': last === 'not checked' ? '' : last, note }
   })
-  write(formatObject(summarize(service, checks), 'table'))
+  write(
+    formatObject({ ...summarize(service, checks), lookups: summarizeLookups(lookups) }, 'table'),
+  )
   if (rows.length > 0) write(`\n${formatRows(rows, 'table')}`)
   const more = totalOf(service) - rows.length
   if (more > 0) write(`For ${more} more: ${formatCommand('instance list', [service.dns])}\n`)

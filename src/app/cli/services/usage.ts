@@ -191,7 +191,7 @@ ${CHECK_HELP}`,
   }),
 }
 
-export type ServiceNounFlag = ScopeFlag | 'status' | 'limit' | 'check'
+export type ServiceNounFlag = ScopeFlag | 'not-asked-for' | 'status' | 'limit' | 'check'
 export type InstanceFlag =
   | 'address'
   | 'check'

@@ -32,6 +32,8 @@ import { isDisabled } from '../service-detail/instance-requests.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { describeRisks, useRiskPreview } from '../../components/risks.ts'
 import { WarningList } from '../../components/warning-list.tsx'
+import { LookupsPanel } from '../callers/caller-panels.tsx'
+import { isIpAddress } from '../config-list/is-ip-address.ts'
 
 const NO_INSTANCES: HostResponse['instances'] = []
 const POLL_MS = 5_000
@@ -92,6 +94,7 @@ export function HostPage({ host }: { host: string }) {
       <section class="panel">
         <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
       </section>
+      {me.value?.maySeeCallers === true && isIpAddress(host) && <LookupsPanel ip={host} />}
       {targets && (
         <DrainDialog {...{ host, targets, refetch }} onClose={() => setTargets(undefined)} />
       )}

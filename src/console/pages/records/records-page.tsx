@@ -16,6 +16,7 @@ import { AddRecordDialog, EditRecordDialog } from './record-dialogs.tsx'
 import { Tags } from './tags.tsx'
 import { recordTexts } from './texts.ts'
 import { ZonePanels } from './zone-panels.tsx'
+import { callerTexts } from '../callers/texts.ts'
 
 /** No event announces a change of records. */
 const POLL_MS = 5_000
@@ -120,6 +121,9 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           {displayName(name)
             .split(/(?<=\.)/)
             .flatMap((label, i) => [label, <wbr key={i} />])}
+        </a>
+        <a class="caller-link quiet" href={linkTo(['records', name])}>
+          {callerTexts().callers}
         </a>
       </td>
       <td>{type}</td>

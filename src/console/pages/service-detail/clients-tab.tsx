@@ -3,14 +3,33 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { Time } from '../../components/time.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { tabTexts } from './texts.tsx'
+import { CallersPanel } from '../callers/caller-panels.tsx'
+import { callerTexts } from '../callers/texts.ts'
+import { Panel } from '../../components/panel.tsx'
+import type { QueryState } from '../../api/use-query.ts'
+import type { CallersResponse } from '../../../api/callers.ts'
 
-/** Lists the clients that subscribe to the service. */
-export function SubscribersTab({ service }: ServiceTabProps) {
+/** Lists the clients that ask DNS for the service, and those that subscribe to it. */
+export function CallersTab({
+  service,
+  callers,
+}: ServiceTabProps & { callers: QueryState<CallersResponse> }) {
+  return (
+    <>
+      <CallersPanel query={callers} />
+      <div class="lower">
+        <Subscribers service={service} />
+      </div>
+    </>
+  )
+}
+
+function Subscribers({ service }: Pick<ServiceTabProps, 'service'>) {
   const texts = tabTexts()
   if (service.users === undefined) return null
   const { clients, isWhole } = service.users
   return (
-    <section class="panel">
+    <Panel title={callerTexts().subscribers}>
       {!isWhole && <p class="note warn within">{texts.incomplete}</p>}
       {clients.length === 0 ? (
         <p class="empty-page">{texts.noClients}</p>
@@ -37,6 +56,6 @@ export function SubscribersTab({ service }: ServiceTabProps) {
           )}
         />
       )}
-    </section>
+    </Panel>
   )
 }

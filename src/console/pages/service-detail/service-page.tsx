@@ -12,21 +12,22 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { totalInstances } from '../../components/instance-dots.tsx'
 import { number } from '../../i18n.ts'
 import { ChangesTab } from './changes-tab.tsx'
-import { SubscribersTab } from './clients-tab.tsx'
+import { CallersTab } from './clients-tab.tsx'
 import { ServiceNotFound } from './service-not-found.tsx'
 import { InstancesTab } from './instances-tab.tsx'
 import { NamesTab } from './names-tab.tsx'
 import { ServiceActions } from './service-actions.tsx'
 import { serviceTexts } from './texts.tsx'
 import { affectsService, type ServiceIdParams } from './instance-params.ts'
+import { CALLERS_POLL_MS, CALLERS_SHOWN } from '../callers/caller-panels.tsx'
+import type { CallersResponse } from '../../../api/callers.ts'
 
-const CLIENTS_POLL_MS = 10_000
 const TABS = ['', 'clients', 'names', 'routing', 'checks', 'changes'] as const
 type Tab = (typeof TABS)[number]
 
 const TAB_COMPONENTS = {
   '': InstancesTab,
-  clients: SubscribersTab,
+  clients: CallersTab,
   names: NamesTab,
   routing: lazyPage(() => import('./routing-tab.tsx').then((all) => all.RoutingTab)),
   checks: lazyPage(() => import('./checks-tab.tsx').then((all) => all.ChecksTab)),
@@ -48,7 +49,12 @@ export function ServicePage({ path }: { path: readonly string[] }) {
 
 function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab }) {
   const query = useQuery('GET /service', { ...serviceId }, affectsService(serviceId))
-  const subscribers = useQuery('GET /service/clients', { ...serviceId }, CLIENTS_POLL_MS)
+  const subscribers = useQuery('GET /service/clients', { ...serviceId }, CALLERS_POLL_MS)
+  const callers = useQuery(
+    'GET /service/callers',
+    { ...serviceId, limit: CALLERS_SHOWN },
+    CALLERS_POLL_MS,
+  )
   const service = useMemo(
     () => query.value && { ...query.value, users: subscribers.value },
     [query.value, subscribers.value],
@@ -73,7 +79,10 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
         serviceId={serviceId}
         tab={tab}
         service={query.value}
-        clients={subscribers.value?.clients.length}
+        clients={countCallers(
+          callers.value,
+          subscribers.value?.clients.length ?? service?.clients ?? 0,
+        )}
       />
       <QueryResult query={query}>
         {() =>
@@ -85,6 +94,7 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
                 service={service}
                 refetch={query.refetch}
                 put={query.setValue}
+                callers={callers}
               />
             </>
           )
@@ -92,6 +102,12 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
       </QueryResult>
     </>
   )
+}
+
+/** Returns undefined in place of a 0 that would be wrong, as after a restart. */
+function countCallers(callers: CallersResponse | undefined, subscribers: number) {
+  const count = (callers?.clientCount ?? 0) + subscribers
+  return count > 0 || callers?.lastAskedAt === null ? count : undefined
 }
 
 function ServiceHeader({
@@ -129,12 +145,12 @@ interface TabsProps {
 function Tabs({ serviceId, tab, service, clients }: TabsProps) {
   const texts = serviceTexts()
   const { groupName, serviceName } = serviceId
-  const counts: Partial<Record<Tab, number>> =
+  const counts: Partial<Record<Tab, number | undefined>> =
     service === undefined
       ? {}
       : {
           '': totalInstances(service),
-          clients: clients ?? service.clients,
+          clients,
           names: service.names.length,
         }
   return (

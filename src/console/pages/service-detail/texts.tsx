@@ -20,7 +20,7 @@ export const serviceTexts = defineTexts(
       `resolves to ${number(some)} of ${plural(all, 'instance', 'instances')}`,
     tabs: {
       '': 'Instances',
-      clients: 'Subscribers',
+      clients: 'Callers',
       names: 'DNS names',
       routing: 'Routing',
       checks: 'Health checks',
@@ -101,7 +101,7 @@ export const serviceTexts = defineTexts(
     answersWith: (some, all) => `可解析实例 ${number(some)}/${number(all)}`,
     tabs: {
       '': '实例',
-      clients: '订阅者',
+      clients: '调用方',
       names: '域名',
       routing: '路由',
       checks: '健康检查',
@@ -235,7 +235,7 @@ export const tabTexts = defineTexts(
     incomplete:
       'This list is incomplete: a cluster member is unreachable or has more than 5,000 ' +
       'subscribers.',
-    noClients: 'No subscribers. Applications that only use DNS are not listed.',
+    noClients: 'No subscribers.',
     name: 'Name',
     returns: 'Returns',
     storedAlias: 'Alias of this service',
@@ -259,7 +259,7 @@ export const tabTexts = defineTexts(
     clientVersion: '客户端版本',
     subscribedSince: '订阅时间',
     incomplete: '列表不完整：有节点失联，或单个节点的订阅者超过 5,000 个。',
-    noClients: '没有订阅者。仅使用 DNS 的应用不会显示在这里。',
+    noClients: '没有订阅者。',
     name: '域名',
     returns: '返回内容',
     storedAlias: '此服务的别名',

@@ -23,6 +23,13 @@ export function* listFileRecords(
   }
 }
 
+export function* listFileNames(image: ZoneImage): Generator<string, void> {
+  for (let node = 0; node < nodeCount(image); node++) {
+    const key = keyAt(image, node)
+    if ((key[0] ?? 0) < KEY_MARK.PARENT_SIDE) yield formatName(key)
+  }
+}
+
 /** Returns undefined if the file has never loaded. */
 export function findFileSerial(image: ZoneImage): number | undefined {
   const soa = findSet(findFileSets(image, formatName(image.apex)), TYPE.SOA)?.values[0]

@@ -1,0 +1,21 @@
+import type { UsageTable } from '../../../core/dns/usage/usage-table.ts'
+import type { MetricCollectors } from './collectors.ts'
+
+export function declareCallerMetrics({ gauge }: MetricCollectors<UsageTable>): void {
+  gauge(
+    'cairn_dns_callers',
+    'Pairs of a name and an address that has asked for it.',
+    ({ pairs }) => pairs.size,
+  )
+  gauge(
+    'cairn_dns_callers_limit',
+    'Maximum number of such pairs (dns.callers_max), or 0 if none are kept.',
+    ({ pairs }) => pairs.capacity,
+  )
+  gauge('cairn_dns_asked_names', 'Names whose last lookup is kept.', ({ names }) => names.size)
+  gauge(
+    'cairn_dns_asked_names_limit',
+    'Maximum number of such names (dns.asked_names_max).',
+    ({ names }) => names.capacity,
+  )
+}

@@ -1,0 +1,90 @@
+/** Words what the servers know of lookups, and what they do not know. */
+import type { CallersResponse, ObservationJson } from '../../../api/callers.ts'
+import { parseDuration } from '../../../kernel/duration.ts'
+import { CairnError, hasCode, invalid } from '../../../kernel/errors.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
+import { countOf, warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import type { FlagValues } from '../flags.ts'
+import { humanize } from '../terminal.ts'
+
+/** Lists why lookups after the time `after`, in Unix ms, may be missing. */
+export function listUnknowns(observation: ObservationJson, after = 0): readonly string[] {
+  const { silentMembers, outdatedMembers } = observation
+  const gaps = observation.gaps.filter(({ to }) => Date.parse(to) > after)
+  return [
+    ...silentMembers.map((name) => `member ${name} did not answer, so its lookups are unknown`),
+    ...outdatedMembers.map((name) => `member ${name} runs a release that records no lookups`),
+    ...gaps.map(({ from, to, member }) => {
+      const server = member === null ? 'the server' : `member ${member}`
+      return humanize(`${server} was down or has lost its lookups between ${from} and ${to}`)
+    }),
+  ]
+}
+
+export function describeLastLookup(at: string | null, { since }: ObservationJson): string {
+  return at ?? `none since the observation began, ${since}`
+}
+
+/** Fetches the time and the count for `show`. Returns undefined from a server that is too old. */
+export async function fetchLookups(
+  url: string,
+  route: 'GET /service/callers' | 'GET /record/callers',
+  form: Form,
+): Promise<Pick<CallersResponse, 'lastAskedAt' | 'clientCount' | 'observation'> | undefined> {
+  try {
+    const { lastAskedAt, clientCount, observation } = await callRoute(url, route, {
+      ...form,
+      limit: '0',
+    })
+    return { lastAskedAt, clientCount, observation }
+  } catch (error) {
+    if (hasCode(error, 'not_found')) return undefined
+    throw error
+  }
+}
+
+export function summarizeLookups(
+  lookups: Awaited<ReturnType<typeof fetchLookups>>,
+): readonly string[] {
+  if (lookups === undefined) return []
+  const { lastAskedAt, clientCount, observation } = lookups
+  const last = (lastAskedAt === null ? '' : 'last ') + describeLastLookup(lastAskedAt, observation)
+  return [
+    clientCount === 0 ? last : `${last}, ${countOf(clientCount, 'known client')}`,
+    ...listUnknowns(observation, Date.parse(lastAskedAt ?? observation.since)),
+  ]
+}
+
+/** Applies `--not-asked-for` to the pages of a list. */
+export class NotAskedFilter {
+  readonly form: Form
+  readonly #ms: number | undefined
+  readonly #context: ClientCommandContext
+  readonly #warned = new Set<string>()
+
+  constructor(flags: FlagValues<'not-asked-for'>, context: ClientCommandContext) {
+    const text = flags.get('not-asked-for')
+    this.#ms = parseDuration(text ?? '')
+    if (text !== undefined && !this.#ms)
+      throw invalid('--not-asked-for must be a duration such as 30d')
+    this.form = text === undefined ? {} : { notAskedFor: text }
+    this.#context = context
+  }
+
+  /** Warns of what a page does not know. Throws if an older server has ignored the filter. */
+  check(observation: ObservationJson | undefined): void {
+    if (this.#ms === undefined) return
+    if (observation === undefined) {
+      throw new CairnError('not_found', 'the server is too old for --not-asked-for; upgrade it')
+    }
+    const from = Date.now() - this.#ms
+    const { since } = observation
+    const late =
+      Date.parse(since) > from ? [humanize(`lookups have been observed only since ${since}`)] : []
+    for (const warning of [...late, ...listUnknowns(observation, from)]) {
+      if (!this.#warned.has(warning)) warn(this.#context, warning)
+      this.#warned.add(warning)
+    }
+  }
+}

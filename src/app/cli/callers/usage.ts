@@ -1,0 +1,53 @@
+import type { CommandUsage } from '../command-types.ts'
+import {
+  defineCommand,
+  OUTPUT_FLAG,
+  parseArguments,
+  SCOPE_FLAGS,
+  switchFlag,
+  valueFlag,
+  YES_FLAG,
+  type CommandArgs,
+  type ScopeFlag,
+} from '../define-command.ts'
+import { isOn, type FlagSpecs, type FlagValues } from '../flags.ts'
+
+type CallersFlag = ScopeFlag | 'from' | 'reset'
+export type CallersArgs = CommandArgs<string, CallersFlag>
+
+export const NOT_ASKED_FLAG: FlagSpecs<'not-asked-for'> = {
+  'not-asked-for': valueFlag(
+    'DURATION',
+    'only those without a DNS lookup in this time, such as 30d',
+  ),
+}
+
+export const CALLERS_USAGE: CommandUsage<string, CallersFlag> = defineCommand({
+  name: 'callers',
+  synopsis: '[NAME]',
+  summary: 'list who has asked for a service or a record',
+  flags: {
+    from: valueFlag('ADDRESS', 'list the names that this address has asked for'),
+    reset: switchFlag('erase all addresses on all members, and keep the times'),
+    ...YES_FLAG,
+    ...SCOPE_FLAGS,
+    ...OUTPUT_FLAG,
+  },
+  notes: `  NAME is a service, one of its DNS names, or the name of a record or wildcard.
+  Only administrators see the addresses of DNS clients. A resolver in front of
+  Cairn hides its clients, and an open connection needs no lookup.
+`,
+})
+
+export function parseCallersCommand(
+  words: readonly string[],
+  flags: FlagValues<CallersFlag>,
+): CallersArgs | string {
+  const modes = [Boolean(words[0]), flags.has('from'), isOn(flags, 'reset')].filter(Boolean)
+  const isScoped = flags.has('namespace') || flags.has('group')
+  // A reset must not seem to be limited to a name or a namespace.
+  if (modes.length !== 1 || (!words[0] && (isScoped || words.length > 0))) {
+    return 'usage: cairn callers NAME, cairn callers --from ADDRESS, or cairn callers --reset'
+  }
+  return parseArguments(CALLERS_USAGE, words, flags)
+}

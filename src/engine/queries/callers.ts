@@ -1,0 +1,208 @@
+import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
+import { findFileSets, listFileNames } from '../../core/dns/stored/file-records.ts'
+import { listServedSets, observedNameOf } from '../../core/dns/stored/record-tree.ts'
+import type { NameId } from '../../core/dns/table/name-id.ts'
+import type { Caller, Observation, UsedName } from '../../core/dns/usage/name-use.ts'
+import { CLIENT_SECONDS } from '../../core/dns/usage/usage-table.ts'
+import { serviceNotFound } from '../../core/registry/not-found.ts'
+import { findService, serviceId, type RegistryService } from '../../core/registry/state.ts'
+import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { Action, AdminAction, ReadRecords, ReadService } from '../auth/actions.ts'
+import type { Audit } from '../auth/audit.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EngineClock } from '../ports.ts'
+import type { Records } from '../records/records.ts'
+import { runSliced } from '../records/run-sliced.ts'
+import type { Registry } from '../registry/registry.ts'
+import { ScanQueue } from '../time/scan-queue.ts'
+import { mapInSteps, mergeRows, type NameUsage } from './name-usage.ts'
+import type { ServiceQueries } from './services.ts'
+
+export interface CallerList {
+  readonly lastAskedAt: number | undefined
+  readonly names: readonly { readonly name: UsedName; readonly lastAskedAt: number | undefined }[]
+  readonly clientCount: number
+  readonly isWhole: boolean
+  /** Undefined if the caller may not see addresses. */
+  readonly clients: readonly (Caller & { readonly names: readonly UsedName[] })[] | undefined
+  readonly observation: Observation
+}
+
+interface Lookup {
+  readonly name: UsedName
+  readonly lastAskedAt: number
+}
+
+interface LookupList {
+  readonly lookups: readonly Lookup[]
+  readonly isWhole: boolean
+  readonly observation: Observation
+}
+
+/** Selects the records and services that nobody has asked for in some time. */
+interface IdleFilter {
+  readonly observation: Observation
+  readonly isIdle: (subject: string | RegistryService) => boolean
+}
+
+interface Deps {
+  readonly nameUsage: NameUsage
+  readonly records: Pick<Records, 'store'>
+  readonly registry: Pick<Registry, 'snapshot'>
+  readonly serviceQueries: Pick<ServiceQueries, 'nameOf'>
+  readonly audit: Pick<Audit, 'log'>
+  readonly clock: EngineClock
+}
+
+/** Lists who has asked for a name, and what an address has asked for. */
+export class CallerQueries {
+  readonly #deps: Deps
+  readonly #scans: ScanQueue
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    this.#scans = new ScanQueue(deps.clock)
+  }
+
+  /** Lists the callers of all names of a service, or only of its extra name `label`. */
+  listForService(grant: Grant<ReadService>, label: string, limit: number): Promise<CallerList> {
+    const service = findService(this.#deps.registry.snapshot, grant.action.service)
+    if (service === undefined) throw serviceNotFound()
+    if (label === '') return this.#list(grant, listNames(service), limit)
+    if (!serviceRoutingOf(service).names.has(label)) {
+      throw new CairnError('not_found', `the service has no extra name ${label}`)
+    }
+    return this.#list(grant, [{ ref: service.ref, label }], limit)
+  }
+
+  /** Treats a name that the caller may not read like a missing one. */
+  listForRecord(grant: Grant<ReadRecords>, name: string, limit: number): Promise<CallerList> {
+    const { store } = this.#deps.records
+    const node = store.tree.nodes.get(name)
+    const file = store.others.files.get(store.sourceOf(name).apex)
+    const sets = [node && listServedSets(node), file && findFileSets(file, name)]
+    if (!sets.some((each) => each?.length) || !grant.mayAccessRecords('read', name, false)) {
+      throw new CairnError('not_found', `record ${name} does not exist`)
+    }
+    return this.#list(grant, [name], limit)
+  }
+
+  /** Lists the existing names that an address has asked for, the latest first. */
+  listLookups(grant: Grant<AdminAction>, address: string): Promise<LookupList> {
+    const { nameUsage, clock } = this.#deps
+    this.#checkAddresses(grant)
+    return this.#scans.enqueue(grant.client, async () => {
+      const { rows, observation } = await nameUsage.cluster.scan(address)
+      const times = new Map<NameId, number>()
+      let isWhole = true
+      for (const [id, ofName] of rows) {
+        const { clients, missedAt } = mergeRows(ofName)
+        if (clients[0] !== undefined) times.set(id, clients[0][1])
+        else if (missedAt > this.#oldestClient) isWhole = false
+      }
+      return { lookups: await runSliced(clock, this.#findNames(times)), isWhole, observation }
+    })
+  }
+
+  /** A service with a Nacos subscriber is never idle, because that client needs no lookup. */
+  async createIdleFilter(grant: Grant<Action>, idleMs: number): Promise<IdleFilter> {
+    const { nameUsage, clock } = this.#deps
+    const from = Math.floor((clock.wall() - idleMs) / 1_000)
+    const { rows, subscribed, observation } = await this.#scans.enqueue(grant.client, () =>
+      nameUsage.cluster.scan(),
+    )
+    const isIdleName = (name: UsedName): boolean =>
+      (rows.get(nameUsage.idOf(name)) ?? []).every(([, time]) => time < from)
+    const isIdle: IdleFilter['isIdle'] = (subject) =>
+      typeof subject === 'string'
+        ? isIdleName(subject)
+        : !subscribed.has(serviceId(subject.ref)) && listNames(subject).every(isIdleName)
+    return { observation, isIdle }
+  }
+
+  /** Erases the addresses on all members. Returns the members that did not confirm. */
+  async reset(grant: Grant<AdminAction>): Promise<readonly string[]> {
+    const { nameUsage, audit } = this.#deps
+    this.#checkAddresses(grant)
+    const done = this.#scans.enqueue(grant.client, () => nameUsage.cluster.forgetClients())
+    return (await audit.log(grant, 'callers_reset', 'all', done)).observation.silent
+  }
+
+  /** Returns a name without its final dot. `zone` is the zone of services. */
+  formatName(name: UsedName, zone: string): string {
+    if (typeof name === 'string') return name.slice(0, -1)
+    const ref = name.label === undefined ? name.ref : extraNameRef(name.ref, name.label)
+    return `${this.#deps.serviceQueries.nameOf(ref)}.${zone}`
+  }
+
+  get #oldestClient(): number {
+    return Math.max(0, this.#deps.clock.wall() - CLIENT_SECONDS * 1_000)
+  }
+
+  #checkAddresses(grant: Grant<AdminAction>): void {
+    if (this.#deps.nameUsage.maySeeAddresses(grant)) return
+    const message =
+      'authentication is or was disabled on the network, so only sudo cairn on the server can see ' +
+      'or reset the addresses of DNS clients'
+    throw new CairnError('permission_denied', message, { reason: 'records_locked' })
+  }
+
+  async #list(
+    grant: Grant<Action>,
+    names: readonly UsedName[],
+    limit: number,
+  ): Promise<CallerList> {
+    const { nameUsage, clock } = this.#deps
+    const ids = names.map((name) => nameUsage.idOf(name))
+    const { rows, observation } = await nameUsage.cluster.read(ids, this.#oldestClient)
+    const all = mergeRows([...rows.values()].flat())
+    const each = ids.map((id) => mergeRows(rows.get(id) ?? []))
+    const askers = each.map(({ clients }) => new Map(clients))
+    const clients = mapInSteps(all.clients.slice(0, limit), ([address, time]) => ({
+      ...nameUsage.describeCaller(address, time),
+      names: names.filter((_, i) => askers[i]?.has(address)),
+    }))
+    return {
+      lastAskedAt: all.lastAskedAt,
+      names: names.map((name, i) => ({ name, lastAskedAt: each[i]?.lastAskedAt })),
+      clientCount: all.clients.length,
+      isWhole: all.missedAt <= this.#oldestClient,
+      clients: nameUsage.maySeeAddresses(grant) ? await runSliced(clock, clients) : undefined,
+      observation,
+    }
+  }
+
+  /** The table has only the IDs of names. Empties `times`, apart from the deleted names. */
+  *#findNames(times: Map<NameId, number>): Generator<undefined, readonly Lookup[]> {
+    const lookups: Lookup[] = []
+    for (const name of this.#listAllNames()) {
+      if (times.size === 0) break
+      const id = this.#deps.nameUsage.idOf(name)
+      const lastAskedAt = times.get(id)
+      if (lastAskedAt !== undefined) lookups.push({ name, lastAskedAt })
+      times.delete(id)
+      yield undefined
+    }
+    return lookups.toSorted((a, b) => b.lastAskedAt - a.lastAskedAt)
+  }
+
+  *#listAllNames(): Generator<UsedName, void> {
+    const { registry, records } = this.#deps
+    for (const { groups } of registry.snapshot.namespaces.values()) {
+      for (const { services } of groups.values()) {
+        for (const service of services.values()) yield* listNames(service)
+      }
+    }
+    for (const node of records.store.tree.nodes.values()) yield observedNameOf(node)
+    for (const image of records.store.others.files.values()) yield* listFileNames(image)
+  }
+}
+
+function listNames(service: RegistryService): readonly UsedName[] {
+  const { ref } = service
+  return [
+    { ref },
+    ...Array.from(serviceRoutingOf(service).names.keys(), (label) => ({ ref, label })),
+  ]
+}

@@ -1,0 +1,80 @@
+import { expect, test } from 'vitest'
+import { OPERATOR_ACCOUNT } from '../../../../src/core/auth/ids.ts'
+import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
+import { ref } from '../../../core/registry/build.ts'
+import { HttpFixture } from '../fixture.ts'
+import { as, securedFixture } from '../secured-fixture.ts'
+
+const API = '/cairn/v1'
+const CLIENT = '10.0.0.41'
+const ORDERS = `GET ${API}/service/callers?serviceName=orders`
+const ADMIN_ONLY = [`GET ${API}/host/lookups?ip=${CLIENT}`, `DELETE ${API}/callers?`]
+const OPERATOR = internalGrant({ action: 'admin' }, '', OPERATOR_ACCOUNT)
+
+async function populate(http: HttpFixture, login = ''): Promise<void> {
+  for (const request of [
+    'POST /nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=80',
+    `POST /nacos/v1/ns/instance?serviceName=billing&ip=${CLIENT}&port=80`,
+    `POST ${API}/record?name=app.lan&values=${CLIENT}&reverse=true`,
+    `POST ${API}/record?name=nas.lan&values=10.0.0.5`,
+  ])
+    expect((await http.request(`${request}&${login}`)).status).toBe(200)
+  http.usage.ask({ ref: ref('orders') }, CLIENT)
+  http.usage.ask('nas.lan.', CLIENT)
+}
+
+test('an administrator sees labelled addresses, and a reader only the time and count', async () => {
+  await using http = await securedFixture({ ann: 'public:*:naming/orders' })
+  await populate(http, as('ops'))
+  const { accessToken } = await http.json('POST /nacos/v1/auth/login', as('ops'))
+  await http.text(
+    `POST ${API}/roles/rights?role=role-of-ann&resource=record/nas.lan&action=r&accessToken=${String(accessToken)}`,
+  )
+  expect(await http.json(`${ORDERS}&${as('ops')}`)).toMatchObject({
+    clients: [{ ip: CLIENT, hostName: 'app.lan', services: [{ name: 'billing' }] }],
+  })
+  for (const request of [ORDERS, `GET ${API}/record/callers?name=nas.lan`]) {
+    const text = await http.text(`${request}&${as('ann')}`)
+    expect(text).toMatch(/^\{"lastAskedAt":"\d.*"clientCount":1/)
+    expect(text).not.toMatch(/10\.0\.0\.41|billing|app\.lan/)
+  }
+  for (const request of [...ADMIN_ONLY, ORDERS.replace('orders', 'billing')])
+    expect((await http.request(`${request}&${as('ann')}`)).status).toBe(403)
+  expect((await http.request(`GET ${API}/record/callers?name=app.lan&${as('ann')}`)).status).toBe(
+    404,
+  )
+  for (const list of ['services', 'records'])
+    expect(await http.json(`GET ${API}/${list}?notAskedFor=1h&${as('ann')}`)).toMatchObject({
+      count: 0,
+    })
+})
+
+test('only the operator key sees addresses on a server that is or was open to the network', async () => {
+  await using http = new HttpFixture()
+  await populate(http)
+  for (const isExposed of [true, false]) {
+    await http.member.records.lock.observe(isExposed)
+    expect(await http.json(ORDERS)).toMatchObject({ clientCount: 1, clients: null })
+    for (const request of ADMIN_ONLY) expect((await http.request(request)).status).toBe(403)
+  }
+  const { uses } = await http.member.nameUsage.read(OPERATOR, ['nas.lan.', 'app.lan.'])
+  expect(uses).toMatchObject([
+    { state: 'in_use', latestClient: { address: CLIENT } },
+    { state: 'not_asked' },
+  ])
+})
+
+test('the lists select the names without a recent lookup, beyond the first page of the table', async () => {
+  await using http = new HttpFixture()
+  for (let i = 0; i < 10_000; i++) http.usage.ask(`gone${i}.lan.`, '')
+  await populate(http)
+  const list = (what: string): Promise<unknown> => http.json(`GET ${API}/${what}?notAskedFor=1h`)
+  expect(await list('services')).toMatchObject({ services: [{ name: 'billing' }] })
+  expect(await list('records')).toMatchObject({ records: [{ name: 'app.lan.' }] })
+  expect(await http.json(`GET ${API}/host/lookups?ip=::ffff:${CLIENT}`)).toMatchObject({
+    names: [{ name: 'orders.nacos' }, { name: 'nas.lan', service: null }],
+  })
+  http.clock.stepWall(7_200_000)
+  expect(await list('services')).toMatchObject({ count: 2 })
+  expect((await http.request(`GET ${API}/services?notAskedFor=30`)).status).toBe(400)
+})

@@ -20,11 +20,12 @@ import { writePackets } from './dns/packets-file.ts'
 import { buildPackets, INSTANCES, questionsOf, type Mix } from './dns/packets.ts'
 import { populate } from './http/populate.ts'
 import { sleep } from './process.ts'
+import { LookupQueue } from '../src/core/dns/usage/lookup-queue.ts'
 
 const NAMES = 2_000
 /** Most rounds are so short that no other process interrupts them. */
-const ROUNDS = 401
-const ANSWERS = 2_000
+const ROUNDS = 4_001
+const ANSWERS = 255
 
 function measureInProcess(clients: number, namesPerClient: number): void {
   const dns = new DnsFixture({ bytes: 1 << 25 })
@@ -32,12 +33,14 @@ function measureInProcess(clients: number, namesPerClient: number): void {
     dns.put(ref(`s${i}`), [at('10.0.0.1'), at('10.0.0.2'), at('10.0.0.3')])
     return query(`s${i}.nacos.`, 'A')
   })
-  const table = new UsageTable(createUsageMemory({ namesMax: 500_000, pairsMax: 200_000 }, 1))
+  const memory = createUsageMemory({ namesMax: 500_000, pairsMax: 200_000 }, 1)
+  const table = new UsageTable(memory)
+  const queue = new LookupQueue(memory, 0)
   const rng = new SeededRng(1)
   const client = new DnsClient()
   const bytes = new Uint8Array(2_000)
   const view = new DataView(bytes.buffer)
-  const open = (usage?: UsageTable): FastPath =>
+  const open = (usage?: LookupQueue): FastPath =>
     new FastPath({ memory: dns.memory, settings: { ...dns.settings, usage }, rng, client })
   const time = (fast: FastPath): number => {
     const before = performance.now()
@@ -48,11 +51,13 @@ function measureInProcess(clients: number, namesPerClient: number): void {
       bytes.set(packet)
       assert(fast.respond(view, 0, packet.length, bytes.length) > 0)
     }
-    table.now++
     return ((performance.now() - before) * 1e6) / ANSWERS
   }
-  const [plain, recording] = [open(), open(table)]
-  const rounds = Array.from({ length: ROUNDS }, () => [time(plain), time(recording)] as const)
+  const [plain, recording] = [open(), open(queue)]
+  const rounds = Array.from({ length: ROUNDS }, (_, i) => {
+    if (i % 200 === 0) queue.tick(++table.now)
+    return [time(plain), time(recording)] as const
+  })
   const base = formatMedian(rounds.map(([without]) => without))
   const added = formatMedian(rounds.map(([without, total]) => total - without))
   console.log(`${clients} clients, ${table.pairs.size} pairs: ${base} + ${added} ns per answer`)

@@ -55,7 +55,7 @@ import type {
   ToWorker,
   DnsWorkerData,
 } from './worker-data.ts'
-import { UsageTable } from '../../core/dns/usage/usage-table.ts'
+import { LookupQueue } from '../../core/dns/usage/lookup-queue.ts'
 
 /** Interval at which the worker reports liveness and the zone serial that it sees. */
 const ALIVE_MS = 250
@@ -99,6 +99,7 @@ class DnsWorker {
   #forwardHandler: ForwardStatusHandler | undefined
   /** Changed in place, because every responder holds this array. */
   readonly #localNets: number[]
+  readonly #usage: LookupQueue | undefined
   readonly #alive: NodeJS.Timeout
 
   constructor(data: DnsWorkerData, secure: TlsServerFactories | undefined) {
@@ -115,7 +116,7 @@ class DnsWorker {
     const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
     const updates = (this.updates = openUpdateGate(data, counters))
     const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
-    const usage = data.usage && new UsageTable(data.usage, data.worker)
+    const usage = (this.#usage = data.usage && new LookupQueue(data.usage, data.worker))
     const settings = { ...data.responder, nameAliases: this.aliases, transfer, usage, ...hooks }
     const rng = (this.#rng = new SeededRng(data.seed))
     this.setQueryLog(data.queryLog)
@@ -159,15 +160,15 @@ class DnsWorker {
     this.#dot = secure?.openDot(tcp(2))
     const doh = { ...handlerDeps, settings: data.tcp, output: tcpOutput }
     this.#doh = secure?.openDoh(doh)
-    this.#alive = this.#startReports(table, usage)
+    this.#alive = this.#startReports(table)
   }
 
   /** Keeps this thread's clocks and gauges current. */
-  #startReports(table: TableMemory, usage: UsageTable | undefined): NodeJS.Timeout {
+  #startReports(table: TableMemory): NodeJS.Timeout {
     const counters = this.#counters
     const reportAlive = (): void => {
       this.#cookies.unixSeconds = Math.floor(Date.now() / 1_000)
-      if (usage !== undefined) usage.now = this.#cookies.unixSeconds
+      this.#usage?.tick(this.#cookies.unixSeconds)
       counters.set('alive_ms', performance.timeOrigin + performance.now())
       this.#udp.reportLosses()
       this.#forwarding.updateGauges()
@@ -291,6 +292,7 @@ class DnsWorker {
     this.#doh?.stop()
     this.#keeper.retain(() => false)
     this.#forwarding.close()
+    this.#usage?.flush()
     post({ kind: 'stopped' })
   }
 

@@ -73,7 +73,7 @@ function CallerRow({ ip, hostName, services, names, lastAskedAt }: CallerJson) {
         <a class="name" href={linkTo(['hosts', ip])}>
           {ip}
         </a>
-        {hostName !== null && <div class="quiet">{hostName}</div>}
+        {hostName !== null && <div>{hostName}</div>}
       </td>
       <td class="long tall">
         {services.map((service) => (

@@ -5,11 +5,11 @@ import type { UsageTable } from './usage-table.ts'
 
 /** Records the current client's lookups of blocks in the zone table. */
 export class LookupRecorder {
-  readonly #usage: UsageTable
+  readonly #usage: Pick<UsageTable, 'record'>
   readonly #table: DataView
   readonly #client: DnsClient
 
-  constructor(usage: UsageTable, table: DataView, client: DnsClient) {
+  constructor(usage: Pick<UsageTable, 'record'>, table: DataView, client: DnsClient) {
     this.#usage = usage
     this.#table = table
     this.#client = client

@@ -1,7 +1,12 @@
 /** The words that every row begins with. The key and other fields follow. */
 export const ROW = { TIME: 0, NEXT: 1, WORDS: 8 } as const
+const { TIME, NEXT, WORDS } = ROW
 
-const HEADER = { SIZE: 0, ALLOCATED: 1, FREE: 2, WORDS: 16 } as const
+/**
+ * The header begins with an empty row 0. Its length aligns the rows with the cache lines, because
+ * glibc puts a large buffer 16 bytes into a page.
+ */
+const HEADER = { SIZE: 8, ALLOCATED: 9, FREE: 10, WORDS: 12 } as const
 
 /**
  * A chained hash table in shared memory. A row is named by the index of its first word, and 0 is no
@@ -13,6 +18,8 @@ export class RowSet {
   /** The same memory, for the fields that hold Unix seconds. */
   readonly times: Uint32Array
   readonly capacity: number
+  /** Keeps the compiler from dropping the loads of `prefetch`. */
+  loaded = 0
   readonly #mask: number
   readonly #firstRow: number
 
@@ -20,14 +27,14 @@ export class RowSet {
     this.words = new Int32Array(buffer)
     this.times = new Uint32Array(buffer)
     this.capacity = capacity
-    this.#firstRow = this.words.length - capacity * ROW.WORDS
+    this.#firstRow = this.words.length - capacity * WORDS
     this.#mask = this.#firstRow - HEADER.WORDS - 1
   }
 
   /** Returns the memory for a set whose chains have at most `load` rows on average. */
   static createBuffer(capacity: number, load: number): SharedArrayBuffer {
     const buckets = 2 ** Math.ceil(Math.log2(Math.max(16, capacity / load)))
-    return new SharedArrayBuffer(4 * (HEADER.WORDS + buckets + capacity * ROW.WORDS))
+    return new SharedArrayBuffer(4 * (HEADER.WORDS + buckets + capacity * WORDS))
   }
 
   get size(): number {
@@ -47,11 +54,27 @@ export class RowSet {
     return this.words[HEADER.WORDS + (hash & this.#mask)] ?? 0
   }
 
+  /**
+   * Stores the first row for each item's field `hash` in its field `row`, and loads two rows of that
+   * chain into the processor's cache. The loads of a short loop wait for the memory together.
+   */
+  prefetch(items: Int32Array, end: number, hash: number, row: number): void {
+    const { words } = this
+    const mask = this.#mask
+    for (let at = 0; at < end; at += WORDS) {
+      items[at + row] = words[HEADER.WORDS + ((items[at + hash] ?? 0) & mask)] ?? 0
+    }
+    let loaded = 0
+    for (let at = row; at < end; at += WORDS)
+      loaded |= words[(words[(items[at] ?? 0) + NEXT] ?? 0) + NEXT] ?? 0
+    this.loaded = loaded
+  }
+
   get(row: number, field: number): number {
     return this.words[row + field] ?? 0
   }
 
-  timeOf(row: number, field: number = ROW.TIME): number {
+  timeOf(row: number, field: number = TIME): number {
     return this.times[row + field] ?? 0
   }
 
@@ -63,8 +86,8 @@ export class RowSet {
   /** Yields the rows in use among the allocated ones from `start` to before `end`. */
   *list(start = 0, end: number = Infinity): Generator<number, void> {
     for (let i = start; i < Math.min(end, this.allocated); i++) {
-      const row = this.#firstRow + i * ROW.WORDS
-      if (Atomics.load(this.times, row + ROW.TIME) !== 0) yield row
+      const row = this.#firstRow + i * WORDS
+      if (Atomics.load(this.times, row + TIME) !== 0) yield row
     }
   }
 
@@ -74,16 +97,16 @@ export class RowSet {
     const free = words[HEADER.FREE] ?? 0
     words[HEADER.SIZE] = this.size + 1
     if (free === 0) words[HEADER.ALLOCATED] = allocated + 1
-    else words[HEADER.FREE] = this.get(free, ROW.WORDS - 1)
-    const row = free || this.#firstRow + allocated * ROW.WORDS
-    words[row + ROW.WORDS - 1] = 0
+    else words[HEADER.FREE] = this.get(free, WORDS - 1)
+    const row = free || this.#firstRow + allocated * WORDS
+    words[row + WORDS - 1] = 0
     return row
   }
 
   /** Makes a row whose key has been written visible to readers. */
   publish(row: number, hash: number, time: number): void {
-    this.words[row + ROW.NEXT] = this.first(hash)
-    Atomics.store(this.times, row + ROW.TIME, time)
+    this.words[row + NEXT] = this.first(hash)
+    Atomics.store(this.times, row + TIME, time)
     Atomics.store(this.words, HEADER.WORDS + (hash & this.#mask), row)
   }
 
@@ -91,10 +114,10 @@ export class RowSet {
   remove(row: number, hash: number): void {
     const { words } = this
     let link = HEADER.WORDS + (hash & this.#mask)
-    while (words[link] !== row) link = (words[link] ?? 0) + ROW.NEXT
-    Atomics.store(words, link, this.get(row, ROW.NEXT))
-    words.fill(0, row, row + ROW.WORDS)
-    words[row + ROW.WORDS - 1] = words[HEADER.FREE] ?? 0
+    while (words[link] !== row) link = (words[link] ?? 0) + NEXT
+    Atomics.store(words, link, this.get(row, NEXT))
+    words.fill(0, row, row + WORDS)
+    words[row + WORDS - 1] = words[HEADER.FREE] ?? 0
     words[HEADER.FREE] = row
     words[HEADER.SIZE] = this.size - 1
   }

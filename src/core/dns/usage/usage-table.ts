@@ -8,9 +8,10 @@
  * - A lookup refreshes a row without the lock only if that row is too recent to expire.
  */
 import { formatIpBytes, parseIpBytes } from '../../../kernel/ip.ts'
-import type { DnsClient } from '../message/client.ts'
+import { DnsClient } from '../message/client.ts'
 import { highWordOf, joinWords, lowWordOf, type NameId } from '../table/name-id.ts'
 import { ROW, RowSet } from './row-set.ts'
+import { READERS_MAX } from '../table/layout.ts'
 
 const DAY_SECONDS = 86_400
 export const CLIENT_SECONDS: number = 35 * DAY_SECONDS
@@ -19,11 +20,18 @@ export const NAME_SECONDS: number = 400 * DAY_SECONDS
 /** Keeps forged sources that ask for one name from filling the table. */
 export const NEW_CLIENTS_PER_DAY = 1_024
 
+const { TIME, NEXT } = ROW
 const NAME = { LOW: 2, HIGH: 3, FIRST_PAIR: 4, MISSED_AT: 5, DAY: 6, GAINED: 7 } as const
 /** An address has four words. An IPv4 address is mapped (RFC 4291 §2.5.5.2). */
 const PAIR = { NAME: 2, SIBLING: 3, ADDRESS: 4 } as const
 const SHARED = { LOCK: 0, NAME_MISSED_AT: 1, WORDS: 2 } as const
+/** A lookup that waits to be recorded. It is as long as a row. */
+const LOOKUP = { LOW: 0, HIGH: 1, ADDRESS: 2, HASH: 6, ROW: 7, WORDS: 8 } as const
+export const LOOKUP_WORDS: number = LOOKUP.WORDS
+export const QUEUE_WORDS: number = 256 * LOOKUP.WORDS
 const MAPPED = 0xffff
+/** The first word of an unknown address. It is multicast, so no client has it. */
+const UNKNOWN = -1
 const MAIN_THREAD = 0xffff
 /** The lock is held for under a microsecond, unless its holder loses the processor. */
 const SPINS = 200
@@ -41,6 +49,8 @@ export interface UsageMemory extends UsageLimits {
   readonly shared: SharedArrayBuffer
   readonly names: SharedArrayBuffer
   readonly pairs: SharedArrayBuffer
+  /** `QUEUE_WORDS` for each worker. */
+  readonly queues: SharedArrayBuffer
   /** Keeps a client from choosing addresses that collide. */
   readonly seed: number
 }
@@ -60,7 +70,9 @@ export function createUsageMemory({ namesMax, pairsMax }: UsageLimits, seed: num
   const shared = new SharedArrayBuffer(4 * SHARED.WORDS)
   // Few sites come near the limit of names, and every bucket's page is soon in use.
   const names = RowSet.createBuffer(namesMax, 8)
-  return { namesMax, pairsMax, seed, shared, names, pairs: RowSet.createBuffer(pairsMax, 1) }
+  const pairs = RowSet.createBuffer(pairsMax, 1)
+  const queues = new SharedArrayBuffer(4 * QUEUE_WORDS * READERS_MAX)
+  return { namesMax, pairsMax, seed, shared, names, pairs, queues }
 }
 
 /** One thread's view of the table. `record` does not allocate. */
@@ -72,8 +84,8 @@ export class UsageTable {
   readonly #shared: Int32Array
   readonly #seed: number
   readonly #owner: number
-  /** The address that the private methods work on. */
-  readonly #address = new Int32Array(4)
+  readonly #lookup = new Int32Array(LOOKUP.WORDS)
+  readonly #client = new DnsClient()
 
   constructor(memory: UsageMemory, worker: number = MAIN_THREAD) {
     this.names = new RowSet(memory.names, memory.namesMax)
@@ -92,19 +104,49 @@ export class UsageTable {
 
   /** Records a lookup of the name whose ID has these words. */
   record(low: number, high: number, client: DnsClient): void {
+    this.writeLookup(this.#lookup, 0, low, high, client)
+    this.recordAll(this.#lookup, LOOKUP.WORDS)
+  }
+
+  /** Writes a lookup for `recordAll`, which takes `LOOKUP_WORDS` from `at`. */
+  writeLookup(lookups: Int32Array, at: number, low: number, high: number, client: DnsClient): void {
+    const { v4, v6, isV6 } = client
+    const to = at + LOOKUP.ADDRESS
+    const a = (lookups[to] = isV6 ? readWord(v6, 0) : v4 < 0 ? UNKNOWN : 0)
+    const b = (lookups[to + 1] = isV6 ? readWord(v6, 4) : 0)
+    const c = (lookups[to + 2] = isV6 ? readWord(v6, 8) : MAPPED)
+    const d = (lookups[to + 3] = isV6 ? readWord(v6, 12) : v4 | 0)
+    lookups[at + LOOKUP.LOW] = low
+    lookups[at + LOOKUP.HIGH] = high
+    lookups[at + LOOKUP.HASH] = mix(mix(mix(mix(this.#seed ^ low, d), c), b), a)
+  }
+
+  /** Records the lookups in the words before `end`. */
+  recordAll(lookups: Int32Array, end: number): void {
     const { names, pairs, now } = this
+    const { words: nameWords, times: nameTimes } = names
+    const { words, times } = pairs
     const recent = Math.max(1, now - DAY_SECONDS)
-    const name = this.#findName(low, high, recent) || this.#putName(low, high, now)
-    if (name === 0) return
-    names.advance(name, ROW.TIME, now)
-    if (pairs.capacity === 0) return
-    if (client.v4 >= 0) this.#setV4(client.v4)
-    else if (client.isV6) this.#setOctets(client.v6)
-    else return names.advance(name, NAME.MISSED_AT, now)
-    const pair = this.#findPair(name, low)
-    if (pair !== 0 && pairs.timeOf(pair) >= recent) pairs.advance(pair, ROW.TIME, now)
-    else if (pair !== 0 || this.#hasRoom(name)) this.#putPair(name, now)
-    else names.advance(name, NAME.MISSED_AT, now)
+    if (pairs.isFull) names.prefetch(lookups, end, LOOKUP.LOW, LOOKUP.ROW)
+    pairs.prefetch(lookups, end, LOOKUP.HASH, LOOKUP.ROW)
+    // Nearly every lookup refreshes a known pair, which leads to its name without a search.
+    for (let at = 0; at < end; at += LOOKUP.WORDS) {
+      const last = lookups[at + LOOKUP.ADDRESS + 3]
+      let pair = lookups[at + LOOKUP.ROW] ?? 0
+      while (pair !== 0 && words[pair + PAIR.ADDRESS + 3] !== last) pair = words[pair + NEXT] ?? 0
+      const time = times[pair + TIME] ?? 0
+      const name = words[pair + PAIR.NAME] ?? 0
+      const isKnown =
+        time >= recent &&
+        nameWords[name + NAME.LOW] === lookups[at + LOOKUP.LOW] &&
+        nameWords[name + NAME.HIGH] === lookups[at + LOOKUP.HIGH] &&
+        hasAddress(words, pair, lookups, at)
+      if (!isKnown) this.#recordOne(lookups, at, recent, pair !== 0)
+      else if (time < now) {
+        times[pair + TIME] = now
+        if ((nameTimes[name + TIME] ?? 0) < now) nameTimes[name + TIME] = now
+      }
+    }
   }
 
   /** Returns the time of a name's last lookup, or 0. */
@@ -125,7 +167,8 @@ export class UsageTable {
     const clients: ClientTime[] = []
     let pair = from === Infinity ? 0 : Atomics.load(names.words, name + NAME.FIRST_PAIR)
     for (; pair !== 0; pair = pairs.get(pair, PAIR.SIBLING)) {
-      if (pairs.timeOf(pair) >= from) clients.push([this.#formatAddress(pair), pairs.timeOf(pair)])
+      if (pairs.timeOf(pair) >= from)
+        clients.push([formatIpBytes(this.#readAddress(pair)), pairs.timeOf(pair)])
     }
     const id = joinWords(names.get(name, NAME.LOW), names.get(name, NAME.HIGH))
     return [id, names.timeOf(name), names.timeOf(name, NAME.MISSED_AT), clients]
@@ -133,8 +176,7 @@ export class UsageTable {
 
   /** Returns when an address last asked for a row of `names`, or 0. */
   clientTimeOf(name: number, octets: Uint8Array): number {
-    this.#setOctets(octets)
-    const pair = this.#findPair(name, this.names.get(name, NAME.LOW))
+    const pair = this.#findPair(name, this.#toLookup(name, octets), 0)
     return pair && this.pairs.timeOf(pair)
   }
 
@@ -146,8 +188,7 @@ export class UsageTable {
     for (const [address, askedAt] of clients) {
       const octets = parseIpBytes(address)
       if (octets === undefined) continue
-      this.#setOctets(octets)
-      this.#putPair(name, askedAt)
+      this.#putPair(name, askedAt, this.#toLookup(name, octets), 0)
       this.names.words[name + NAME.GAINED] = 0
     }
   }
@@ -183,9 +224,9 @@ export class UsageTable {
     const clamp = (set: RowSet, row: number, field: number): void => {
       if (set.timeOf(row, field) > now) set.times[row + field] = now
     }
-    for (const pair of pairs.list()) clamp(pairs, pair, ROW.TIME)
+    for (const pair of pairs.list()) clamp(pairs, pair, TIME)
     for (const name of names.list()) {
-      clamp(names, name, ROW.TIME)
+      clamp(names, name, TIME)
       clamp(names, name, NAME.MISSED_AT)
     }
     if (this.nameMissedAt > now) Atomics.store(this.#shared, SHARED.NAME_MISSED_AT, now)
@@ -195,33 +236,34 @@ export class UsageTable {
   #findName(low: number, high: number, from: number): number {
     const { words, times } = this.names
     let row = this.names.first(low)
-    for (; row !== 0; row = words[row + ROW.NEXT] ?? 0) {
-      if ((times[row + ROW.TIME] ?? 0) < from) continue
+    for (; row !== 0; row = words[row + NEXT] ?? 0) {
+      if ((times[row + TIME] ?? 0) < from) continue
       if (words[row + NAME.LOW] === low && words[row + NAME.HIGH] === high) break
     }
     return row
   }
 
-  #findPair(name: number, low: number): number {
+  #findPair(name: number, lookups: Int32Array, at: number): number {
     const { words } = this.pairs
-    const address = this.#address
-    let row = this.pairs.first(this.#hashPair(low))
-    for (; row !== 0; row = words[row + ROW.NEXT] ?? 0) {
-      const at = row + PAIR.ADDRESS
-      if (words[row + PAIR.NAME] !== name || words[at + 3] !== address[3]) continue
-      if (words[at] === address[0] && words[at + 1] === address[1] && words[at + 2] === address[2])
-        break
+    let row = this.pairs.first(lookups[at + LOOKUP.HASH] ?? 0)
+    for (; row !== 0; row = words[row + NEXT] ?? 0) {
+      if (words[row + PAIR.NAME] === name && hasAddress(words, row, lookups, at)) break
     }
     return row
   }
 
-  #hashPair(low: number): number {
-    let hash = this.#seed ^ low
-    for (let i = 0; i < 4; i++) {
-      hash = Math.imul(hash ^ (this.#address[i] ?? 0), 0x85eb_ca6b)
-      hash ^= hash >>> 15
-    }
-    return hash
+  #recordOne(lookups: Int32Array, at: number, recent: number, mayBeKnown: boolean): void {
+    const { names, pairs, now } = this
+    const low = lookups[at + LOOKUP.LOW] ?? 0
+    const high = lookups[at + LOOKUP.HIGH] ?? 0
+    const name = this.#findName(low, high, recent) || this.#putName(low, high, now)
+    if (name === 0) return
+    names.advance(name, TIME, now)
+    if (pairs.capacity === 0) return
+    const pair = mayBeKnown ? this.#findPair(name, lookups, at) : 0
+    if (pairs.timeOf(pair) >= recent) pairs.advance(pair, TIME, now)
+    else if (pair !== 0 || this.#hasRoom(name)) this.#putPair(name, now, lookups, at)
+    else names.advance(name, NAME.MISSED_AT, now)
   }
 
   #hasRoom(name: number): boolean {
@@ -236,7 +278,7 @@ export class UsageTable {
     const { names } = this
     const isLocked = this.#lock()
     let name = isLocked ? this.#findName(low, high, 1) : 0
-    if (name !== 0) names.advance(name, ROW.TIME, time)
+    if (name !== 0) names.advance(name, TIME, time)
     else if (!isLocked || names.isFull) this.#missName(time)
     else {
       name = names.allocate()
@@ -252,19 +294,20 @@ export class UsageTable {
     if (this.nameMissedAt < time) Atomics.store(this.#shared, SHARED.NAME_MISSED_AT, time)
   }
 
-  #putPair(name: number, time: number): void {
+  #putPair(name: number, time: number, lookups: Int32Array, at: number): void {
     const { names, pairs } = this
-    const low = names.get(name, NAME.LOW)
+    const from = at + LOOKUP.ADDRESS
+    if (lookups[from] === UNKNOWN) return names.advance(name, NAME.MISSED_AT, time)
     const isLocked = this.#lock()
-    const found = this.#findPair(name, low)
-    if (isLocked && found !== 0) pairs.advance(found, ROW.TIME, time)
+    const found = this.#findPair(name, lookups, at)
+    if (isLocked && found !== 0) pairs.advance(found, TIME, time)
     else if (!isLocked || !this.#hasRoom(name)) names.advance(name, NAME.MISSED_AT, time)
     else {
       const pair = pairs.allocate()
       pairs.words[pair + PAIR.NAME] = name
       pairs.words[pair + PAIR.SIBLING] = names.get(name, NAME.FIRST_PAIR)
-      pairs.words.set(this.#address, pair + PAIR.ADDRESS)
-      pairs.publish(pair, this.#hashPair(low), time)
+      for (let i = 0; i < 4; i++) pairs.words[pair + PAIR.ADDRESS + i] = lookups[from + i] ?? 0
+      pairs.publish(pair, lookups[at + LOOKUP.HASH] ?? 0, time)
       Atomics.store(names.words, name + NAME.FIRST_PAIR, pair)
       const day = Math.floor(this.now / DAY_SECONDS)
       const gained = names.get(name, NAME.DAY) === day ? names.get(name, NAME.GAINED) : 0
@@ -297,28 +340,26 @@ export class UsageTable {
     const sibling = pairs.get(pair, PAIR.SIBLING)
     if (previous === 0) names.words[name + NAME.FIRST_PAIR] = sibling
     else pairs.words[previous + PAIR.SIBLING] = sibling
-    for (let i = 0; i < 4; i++) this.#address[i] = pairs.get(pair, PAIR.ADDRESS + i)
-    pairs.remove(pair, this.#hashPair(names.get(name, NAME.LOW)))
+    pairs.remove(pair, this.#toLookup(name, this.#readAddress(pair))[LOOKUP.HASH] ?? 0)
   }
 
-  #setV4(v4: number): void {
-    const address = this.#address
-    address[0] = address[1] = 0
-    address[2] = MAPPED
-    address[3] = v4
+  /** Returns a hashed lookup of a row of `names`. It is valid until the next call. */
+  #toLookup(name: number, octets: Uint8Array): Int32Array {
+    const lookup = this.#lookup
+    const client = this.#client
+    if (octets.length === 4) client.setV4(readWord(octets, 0) >>> 0)
+    else client.setV6(octets)
+    this.writeLookup(lookup, 0, this.names.get(name, NAME.LOW), 0, client)
+    return lookup
   }
 
-  #setOctets(octets: Uint8Array): void {
-    if (octets.length === 4) return this.#setV4(readWord(octets, 0))
-    for (let i = 0; i < 4; i++) this.#address[i] = readWord(octets, 4 * i)
-  }
-
-  #formatAddress(pair: number): string {
-    const octets = new Uint8Array(16)
+  /** The result is valid until the next call. */
+  #readAddress(pair: number): Uint8Array {
+    const octets = this.#client.v6
     for (let i = 0; i < 16; i++) {
       octets[i] = this.pairs.get(pair, PAIR.ADDRESS + (i >> 2)) >>> (24 - 8 * (i & 3))
     }
-    return formatIpBytes(octets)
+    return octets
   }
 
   /** Returns false after a tenth of a second, because an answer matters more than its record. */
@@ -335,6 +376,22 @@ export class UsageTable {
   #unlock(): void {
     Atomics.compareExchange(this.#shared, SHARED.LOCK, this.#owner, 0)
   }
+}
+
+function hasAddress(words: Int32Array, pair: number, lookups: Int32Array, at: number): boolean {
+  const a = pair + PAIR.ADDRESS
+  const b = at + LOOKUP.ADDRESS
+  return (
+    words[a] === lookups[b] &&
+    words[a + 1] === lookups[b + 1] &&
+    words[a + 2] === lookups[b + 2] &&
+    words[a + 3] === lookups[b + 3]
+  )
+}
+
+function mix(hash: number, word: number): number {
+  const product = Math.imul(hash ^ word, 0x85eb_ca6b)
+  return product ^ (product >>> 15)
 }
 
 function readWord(octets: Uint8Array, at: number): number {

@@ -15,6 +15,8 @@ import { SEED } from '../../../support/seed.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture, query } from '../answer/fixture.ts'
 import { setClient } from '../../../../src/adapters/dns/client-address.ts'
+import { LookupQueue } from '../../../../src/core/dns/usage/lookup-queue.ts'
+import { DnsClient } from '../../../../src/core/dns/message/client.ts'
 
 const DAY = 86_400
 const START = 1_800_000_000
@@ -111,6 +113,22 @@ test('many sources on one name leave room for the clients of another', () => {
   usage.now += DAY
   recordLookup(usage, flooded, '10.0.0.3')
   expect(usage.read(flooded, usage.now)?.[3]).toEqual([['10.0.0.3', usage.now]])
+})
+
+test('a busy worker loses no queued lookup, even if it dies', () => {
+  const memory = createUsageMemory({ namesMax: 10, pairsMax: 1_000 }, 7)
+  const { pairs } = new UsageTable(memory)
+  const queue = new LookupQueue(memory, 1)
+  const client = new DnsClient()
+  queue.tick(START)
+  for (let i = 0; i < 1_000; i++) {
+    client.setV4(i >> 1)
+    queue.record(5, 0, client)
+    if (i === 0) expect(pairs.size).toBe(1)
+  }
+  expect(pairs.size).toBeLessThan(500)
+  new LookupQueue(memory, 1).tick(START)
+  expect(pairs.size).toBe(500)
 })
 
 test('a worker frees the lock with which its predecessor died', () => {

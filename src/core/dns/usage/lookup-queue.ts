@@ -1,0 +1,43 @@
+import type { DnsClient } from '../message/client.ts'
+import { LOOKUP_WORDS, QUEUE_WORDS, UsageTable, type UsageMemory } from './usage-table.ts'
+
+/** So many lookups after each tick are recorded at once, so that a quiet server shows no delay. */
+const DIRECT_MAX = 32
+/** The last lookup's room holds the number of words in use. */
+const END = QUEUE_WORDS - LOOKUP_WORDS
+
+/**
+ * Collects a busy thread's lookups until its queue is full or its next tick, because the cache
+ * misses of a batch overlap. The queue is in shared memory, so it outlives a thread that dies.
+ */
+export class LookupQueue {
+  readonly #table: UsageTable
+  readonly #words: Int32Array
+  #directLeft = 0
+
+  constructor(memory: UsageMemory, worker: number) {
+    this.#table = new UsageTable(memory, worker)
+    this.#words = new Int32Array(memory.queues, 4 * QUEUE_WORDS * worker, QUEUE_WORDS)
+  }
+
+  record(low: number, high: number, client: DnsClient): void {
+    const words = this.#words
+    const at = words[END] ?? 0
+    this.#table.writeLookup(words, at, low, high, client)
+    words[END] = at + LOOKUP_WORDS
+    if (at + LOOKUP_WORDS === END || this.#directLeft > 0) this.flush()
+  }
+
+  /** Sets the time in Unix seconds. Call it before the first lookup, and several times a second. */
+  tick(now: number): void {
+    this.#table.now = now
+    this.flush()
+    this.#directLeft = DIRECT_MAX
+  }
+
+  flush(): void {
+    this.#table.recordAll(this.#words, this.#words[END] ?? 0)
+    this.#words[END] = 0
+    this.#directLeft--
+  }
+}

@@ -42,6 +42,12 @@ export const SCOPE_FLAGS: FlagSpecs<ScopeFlag> = {
   namespace: valueFlag('NAMESPACE', 'ID, name or DNS alias; default: public'),
   group: valueFlag('NAME', 'default: DEFAULT_GROUP'),
 }
+export const NOT_ASKED_FLAG: FlagSpecs<'not-asked-for'> = {
+  'not-asked-for': valueFlag(
+    'DURATION',
+    'only those without a DNS lookup in this time, such as 30d',
+  ),
+}
 export const SHORT_FLAGS: Readonly<Record<string, string>> = {
   output: 'o',
   namespace: 'n',

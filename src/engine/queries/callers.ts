@@ -143,8 +143,8 @@ export class CallerQueries {
   #checkAddresses(grant: Grant<AdminAction>): void {
     if (this.#deps.nameUsage.maySeeAddresses(grant)) return
     const message =
-      'authentication is or was disabled on the network, so only sudo cairn on the server can see ' +
-      'or reset the addresses of DNS clients'
+      'authentication is or was disabled on the network, so only sudo cairn on the server can ' +
+      'see or reset the addresses of DNS clients'
     throw new CairnError('permission_denied', message, { reason: 'records_locked' })
   }
 

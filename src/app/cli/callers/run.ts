@@ -11,7 +11,7 @@ import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { serviceParams } from '../services/instance-params.ts'
 import { requestExplanation } from '../services/lookups.ts'
 import { describeScope, findService, resolveService } from '../services/resolve-service.ts'
-import { describeLastLookup, listUnknowns } from './observation.ts'
+import { describeLastLookup, listUnknowns } from '../observation.ts'
 import type { CallersArgs } from './usage.ts'
 
 interface Callers extends CallersResponse {

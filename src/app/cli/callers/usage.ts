@@ -10,17 +10,10 @@ import {
   type CommandArgs,
   type ScopeFlag,
 } from '../define-command.ts'
-import { isOn, type FlagSpecs, type FlagValues } from '../flags.ts'
+import { isOn, type FlagValues } from '../flags.ts'
 
 type CallersFlag = ScopeFlag | 'from' | 'reset'
 export type CallersArgs = CommandArgs<string, CallersFlag>
-
-export const NOT_ASKED_FLAG: FlagSpecs<'not-asked-for'> = {
-  'not-asked-for': valueFlag(
-    'DURATION',
-    'only those without a DNS lookup in this time, such as 30d',
-  ),
-}
 
 export const CALLERS_USAGE: CommandUsage<string, CallersFlag> = defineCommand({
   name: 'callers',

@@ -18,7 +18,7 @@ import { describeUnknownTarget, warnOfHiddenTypes, warnOfUnknownTarget } from '.
 import type { RecordArgs } from './usage.ts'
 import { describeRisk } from '../risks.ts'
 import type { Risk } from '../../../api/risks.ts'
-import { fetchLookups, NotAskedFilter, summarizeLookups } from '../callers/observation.ts'
+import { fetchLookups, NotAskedFilter, summarizeLookups } from '../observation.ts'
 
 const SOURCE_NOTES: Readonly<Record<string, string>> = {
   file: 'zone file, read-only',

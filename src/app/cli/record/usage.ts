@@ -1,6 +1,7 @@
 import type { CommandUsage } from '../command-types.ts'
 import {
   defineCommand,
+  NOT_ASKED_FLAG,
   OUTPUT_FLAG,
   parseArguments,
   switchFlag,
@@ -10,7 +11,6 @@ import {
   SAFE_FLAG,
 } from '../define-command.ts'
 import { isOn, type FlagValues } from '../flags.ts'
-import { NOT_ASKED_FLAG } from '../callers/usage.ts'
 
 export type WriteFlag = 'dry-run' | 'wait' | 'safe' | 'skip-upstream'
 type RecordVerb =

@@ -11,7 +11,7 @@ import type { ServiceArgs, ScopedName } from './usage.ts'
 import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
 import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace-lookup.ts'
 import { findTerminal } from '../terminal.ts'
-import { NotAskedFilter } from '../callers/observation.ts'
+import { NotAskedFilter } from '../observation.ts'
 
 /** The largest page size that the server allows. */
 const PAGE_SIZE = 10_000

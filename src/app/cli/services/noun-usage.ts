@@ -4,6 +4,7 @@ import { isOn, BOOLEAN_VALUES, type FlagValues } from '../flags.ts'
 import {
   choiceFlag,
   defineCommand,
+  NOT_ASKED_FLAG,
   formatTerm,
   parseArguments,
   SCOPE_FLAGS,
@@ -24,7 +25,6 @@ import {
   type ServiceFlag,
 } from './usage.ts'
 import type { CommandUsage } from '../command-types.ts'
-import { NOT_ASKED_FLAG } from '../callers/usage.ts'
 
 type CommonVerb = 'list' | 'add' | 'set' | 'delete'
 export type ServiceNounVerb = CommonVerb | 'show'

@@ -24,7 +24,7 @@ import { fetchNamespaceLabels, rejectMissingNamespace } from '../namespace-looku
 import { fetchServices } from './list.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { isOn } from '../flags.ts'
-import { fetchLookups, summarizeLookups } from '../callers/observation.ts'
+import { fetchLookups, summarizeLookups } from '../observation.ts'
 
 /** Keeps `cairn service show` near one screen. Instances with problems come first. */
 const SHOWN_MAX = 30

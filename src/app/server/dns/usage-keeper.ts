@@ -53,7 +53,7 @@ export class UsageKeeper implements UsageSource {
     this.#observedAt = options.clock.wall()
   }
 
-  /** Loads the saved lookups. DNS need not wait: until then, the observation has only just begun. */
+  /** Loads the saved lookups. DNS need not wait: until then, the observation has just begun. */
   start(): Promise<void> {
     const { since: startedAt } = this.observe()
     this.#timer = this.#options.clock.every(SAVE_MS, () => void this.#enqueue(() => this.#save()))

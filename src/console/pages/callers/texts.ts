@@ -20,8 +20,8 @@ export const callerTexts = defineTexts(
       `${plural(count, 'name', 'names')} since ${since}.`,
     noAddresses: 'Addresses are not kept, because dns.callers is none.',
     hidden:
-      'Only administrators see the addresses of DNS clients. If authentication is or was disabled ' +
-      'on the network, run sudo cairn callers on a server.',
+      'Only administrators see the addresses of DNS clients. If authentication is or was ' +
+      'disabled on the network, run sudo cairn callers on a server.',
     incomplete:
       'This list is incomplete: some clients did not fit. cairn callers --reset makes room.',
     silent: (member: string) => `Member ${member} did not answer, so its lookups are unknown.`,

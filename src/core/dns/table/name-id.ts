@@ -2,8 +2,8 @@ import type { ServiceRef } from '../../registry/state.ts'
 import { hashName } from './name-hash.ts'
 
 /**
- * A 53-bit hash under which the lookups of a name are recorded. Members exchange and save it, so the
- * hash must never change. Its low word is never 0, which marks a block that is not observed.
+ * A 53-bit hash under which the lookups of a name are recorded. Members exchange and save it, so
+ * the hash must never change. Its low word is never 0, which marks a block that is not observed.
  */
 export type NameId = number
 

@@ -55,8 +55,8 @@ export class RowSet {
   }
 
   /**
-   * Stores the first row for each item's field `hash` in its field `row`, and loads two rows of that
-   * chain into the processor's cache. The loads of a short loop wait for the memory together.
+   * Stores the first row for each item's field `hash` in its field `row`, and loads two rows of
+   * that chain into the processor's cache. The loads of a short loop overlap.
    */
   prefetch(items: Int32Array, end: number, hash: number, row: number): void {
     const { words } = this

@@ -1,12 +1,12 @@
 /** Words what the servers know of lookups, and what they do not know. */
-import type { CallersResponse, ObservationJson } from '../../../api/callers.ts'
-import { parseDuration } from '../../../kernel/duration.ts'
-import { CairnError, hasCode, invalid } from '../../../kernel/errors.ts'
-import { callRoute, type Form } from '../../remote/api-client.ts'
-import { countOf, warn } from '../changes.ts'
-import type { ClientCommandContext } from '../command-types.ts'
-import type { FlagValues } from '../flags.ts'
-import { humanize } from '../terminal.ts'
+import type { CallersResponse, ObservationJson } from '../../api/callers.ts'
+import { parseDuration } from '../../kernel/duration.ts'
+import { CairnError, hasCode, invalid } from '../../kernel/errors.ts'
+import { callRoute, type Form } from '../remote/api-client.ts'
+import { countOf, warn } from './changes.ts'
+import type { ClientCommandContext } from './command-types.ts'
+import type { FlagValues } from './flags.ts'
+import { humanize } from './terminal.ts'
 
 /** Lists why lookups after the time `after`, in Unix ms, may be missing. */
 export function listUnknowns(observation: ObservationJson, after = 0): readonly string[] {
@@ -26,7 +26,7 @@ export function describeLastLookup(at: string | null, { since }: ObservationJson
   return at ?? `none since the observation began, ${since}`
 }
 
-/** Fetches the time and the count for `show`. Returns undefined from a server that is too old. */
+/** Fetches the facts for `show`. Returns undefined from an old or overloaded server. */
 export async function fetchLookups(
   url: string,
   route: 'GET /service/callers' | 'GET /record/callers',
@@ -39,7 +39,7 @@ export async function fetchLookups(
     })
     return { lastAskedAt, clientCount, observation }
   } catch (error) {
-    if (hasCode(error, 'not_found')) return undefined
+    if (hasCode(error, 'not_found', 'unavailable')) return undefined
     throw error
   }
 }

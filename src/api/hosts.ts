@@ -8,6 +8,8 @@ export interface HostListResponse {
 /** An address or host name, with the number of its instances in each state. */
 interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
   readonly ip: string
+  /** A stored name with this address, if the caller may read one. Since 0.10.0. */
+  readonly hostName?: string | undefined
   /** How many of the `off` instances a drain has disabled. Absent if none. */
   readonly offDrained?: number | undefined
   /** Present if a rule drains the instances that register on the host. */

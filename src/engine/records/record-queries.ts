@@ -8,7 +8,7 @@ import {
 } from '../../core/dns/stored/storage-format.ts'
 import { findFileSerial, listFileRecords } from '../../core/dns/stored/file-records.ts'
 import { hidesRecords } from '../../core/dns/stored/name-source.ts'
-import { listSuffixes } from '../../core/dns/stored/names.ts'
+import { isWildcard, listSuffixes } from '../../core/dns/stored/names.ts'
 import {
   countValues,
   findClaimant,
@@ -30,6 +30,8 @@ import { needsZone } from '../../core/dns/stored/stored-table.ts'
 
 /** Each scan visits every name, and an export holds them all. */
 const SCANS_MAX = 16
+/** A proxy's address can have thousands of names. */
+const HOST_NAMES_MAX = 20
 
 export interface RecordFilter {
   /** Lower-case text that the name or a value contains. */
@@ -93,6 +95,21 @@ export class RecordQueries {
   /** Returns a page of the stored records and those of zone files, sorted by name. */
   list(grant: Grant<ReadRecords>, filter: RecordFilter): Promise<RecordPage> {
     return this.#scan(this.#list(grant, filter))
+  }
+
+  /** Returns a readable stored name of an address, preferring the one that has its PTR. */
+  findHostName(
+    grant: Pick<Grant<ReadRecords>, 'mayAccessRecords'>,
+    address: string,
+  ): string | undefined {
+    const { holders, tree } = this.#deps.store
+    const names = holders.namesOf(address).take(HOST_NAMES_MAX).toArray()
+    const readable = names.filter(
+      (name) => !isWildcard(name) && grant.mayAccessRecords('read', name, false),
+    )
+    const hasPtr = (name: string): boolean =>
+      tree.nodes.get(name)?.entry?.sets.some(({ reverse }) => reverse?.includes(address)) === true
+    return (readable.find(hasPtr) ?? readable[0])?.slice(0, -1)
   }
 
   listZones(grant: Grant<ReadRecords>): Promise<readonly ListedZone[]> {

@@ -11,6 +11,7 @@ import { connect } from 'node:http2'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { sendRequest } from '../../support/send-request.ts'
 import type { Finding } from '../../../src/app/cli/doctor/finding.ts'
 import { hasOpenssl, makeCertificate, tlsFlags } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
@@ -287,13 +288,27 @@ test('a stored record is served, and why names it', async () => {
   expect(saved.stdout).toContain('10.9.0.5 ; cairn: reverse')
 })
 
+async function outputOf(line: string): Promise<string> {
+  return (await runCairn([...line.split(' '), `--server=${server().url}`])).stdout
+}
+
+test('a service shows its aliases, and a host is known by its record', async () => {
+  await outputOf('record add wiki.example pages.nacos')
+  expect(await outputOf('record show wiki.example')).toContain('target missing')
+  await define('pages', { instances: ['10.9.7.1:80'], check: { type: 'none' } })
+  expect(await outputOf('service show pages')).toMatch(/aliases:? +wiki\.example/i)
+  expect(await outputOf('why pages')).toContain('Aliases: wiki.example')
+  await outputOf('record add vm7.example 10.9.7.1')
+  expect(await outputOf('host show vm7.example')).toContain('pages')
+  const hosts = await sendRequest(`${server().url}/cairn/v1/hosts?search=10.9.7.1`)
+  expect(await hosts.json()).toMatchObject({ hosts: [{ hostName: 'vm7.example' }] })
+})
+
 test('an ALIAS follows its service, and commands take its name', async () => {
-  const cairn = async (line: string): Promise<string> =>
-    (await runCairn([...line.split(' '), `--server=${server().url}`])).stdout
-  await cairn('record add store.example ALIAS store.nacos')
-  expect(await cairn('why store.example')).toContain("the ALIAS's service does not exist")
+  await outputOf('record add store.example ALIAS store.nacos')
+  expect(await outputOf('why store.example')).toContain("the ALIAS's service does not exist")
   await define('store', { instances: ['10.9.1.1:80'], check: { type: 'none' } })
   await expectAnswer('store.example', '10.9.1.1')
-  expect(await cairn('why store.example')).toMatch(/ALIAS of: store\.nacos\.[^]*10\.9\.1\.1:80/)
-  expect(await cairn('instance list store.example')).toContain('10.9.1.1:80')
+  expect(await outputOf('why store.example')).toMatch(/ALIAS of: store\.nacos\.[^]*10\.9\.1\.1:80/)
+  expect(await outputOf('instance list store.example')).toContain('10.9.1.1:80')
 })

@@ -26,7 +26,10 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     access: listsNamespaces,
     async handle({ search, limit }, grant) {
       const { count, hosts } = await hostQueries.list(grant, search, limit)
-      const rows = await stringifyRows(clock, hosts, (host) => host)
+      const rows = await stringifyRows(clock, hosts, (host) => ({
+        ...host,
+        hostName: deps.records.queries.findHostName(grant, host.ip),
+      }))
       return listReply({ count }, 'hosts', rows)
     },
   })

@@ -5,7 +5,7 @@ import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.
 import { fetchNamespaceLabels } from '../namespace-lookup.ts'
 import { describeState } from '../services/instance-state.ts'
 import type { HostArgs } from './usage.ts'
-import { fetchHost, LIMIT } from './host-state.ts'
+import { fetchNamedHost, LIMIT } from './host-state.ts'
 import { drainHost, undrainHost } from './drain.ts'
 import type { Host } from '../../remote/host-instances.ts'
 import { namesAtRiskOf } from '../../remote/old-servers/fallbacks.ts'
@@ -57,7 +57,7 @@ async function show(
   args: HostArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
-  const { instances, kept, rules } = await fetchHost(args, url)
+  const { instances, kept, rules } = await fetchNamedHost(args, url)
   const labelOf = await fetchNamespaceLabels(url)
   const rows = [...instances, ...kept].map((instance: HostInstanceJson | HostAddressJson) => ({
     service: instance.name,

@@ -268,7 +268,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   records_hidden: [
     '{members} 上的区域 {subjects} 遮蔽了 {detail} 个名称的已存储记录。',
     'DNS 使用该区域应答，忽略已存储的记录。',
-    '如已导入该区域文件，请将其删除，否则请删除这些记录。列出记录：',
+    '如果该域是 dns.zone，请让服务改用子域；如果来自区域文件，请删除该文件或这些记录。列出记录：',
   ],
   alias_broken: [
     '客户端正在查询形成循环或没有目标的别名：{detail}。',

@@ -57,12 +57,13 @@ function HostTable({ count, hosts }: HostListResponse) {
         heads={[texts.host, texts.instances, [texts.services, 'wide']]}
         items={rows}
         keyOf={({ ip }) => ip}
-        row={({ ip, services = [], hasMoreServices, ...counts }) => (
+        row={({ ip, hostName, services = [], hasMoreServices, ...counts }) => (
           <tr>
             <td>
               <a class="name" href={linkTo(['hosts', ip])}>
                 {ip}
-              </a>
+              </a>{' '}
+              {hostName && <span class="quiet long">{hostName}</span>}
             </td>
             <td>
               <span class="health">

@@ -22,7 +22,13 @@ import { InstanceDetails } from './instance-details.tsx'
 import { instanceOwners, OwnerWarning } from './owners.tsx'
 import { PrimaryPanel } from './primary-panel.tsx'
 import { CanaryNotes } from './canary-notes.tsx'
-import { InvalidMetadataNotes, RoleSetupNote, RouteNote, StatusNotes } from './routing-notes.tsx'
+import {
+  InvalidMetadataNotes,
+  RoleSetupNote,
+  RouteNote,
+  SharedAddressNote,
+  StatusNotes,
+} from './routing-notes.tsx'
 import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
 import { previewShares, editsSince, weightForShare, type WeightDraft } from './weight-shares.ts'
@@ -54,6 +60,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
         <InvalidMetadataNotes service={service} />
         <RoleSetupNote {...{ serviceId, service, refetch }} tab="" />
         <RouteNote service={service} />
+        <SharedAddressNote service={service} />
         <CanaryNotes {...{ serviceId, service, refetch }} />
         <section class="panel">
           {service.instances.length === 0 ? (

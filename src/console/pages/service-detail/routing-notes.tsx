@@ -64,6 +64,16 @@ export function RouteNote({ service }: { service: ServiceResponse }) {
   )
 }
 
+/** Says that A and AAAA answers cannot tell apart the instances that share an address. */
+export function SharedAddressNote({ service }: { service: ServiceResponse }) {
+  const byAddress = Map.groupBy(
+    service.instances.filter(({ state }) => state === 'well'),
+    ({ ip }) => ip,
+  )
+  const [ip] = [...byAddress].find(([, all]) => all.some(({ port }) => port !== all[0]?.port)) ?? []
+  return ip === undefined ? null : <p class="note">{serviceTexts().sharedAddress(ip)}</p>
+}
+
 /** Lists the mistakes in a service's `dns.*` metadata. */
 export function InvalidMetadataNotes({ service }: { service: ServiceResponse }) {
   return (

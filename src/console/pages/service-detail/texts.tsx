@@ -55,6 +55,8 @@ export const serviceTexts = defineTexts(
     hasHostDrain: 'Its host is drained. The other instances on the host stay drained.',
     staysDrained: (address: string) =>
       `${address} stays drained until you select Return to service.`,
+    sharedAddress: (ip: string) =>
+      `Several instances have the address ${ip}. Only SRV answers tell their ports apart.`,
     zeroShare: 'A version at 0% would get all lookups',
     zeroShareDetail: 'No other version would have a healthy instance.',
     remove: 'Remove now',
@@ -132,6 +134,7 @@ export const serviceTexts = defineTexts(
     hasOwnDrain: '该实例已被单独摘流。',
     hasHostDrain: '所在主机已整机摘流，主机上的其他实例保持摘流。',
     staysDrained: (address) => `${address} 仍处于摘流状态，点击“恢复流量”可取消。`,
+    sharedAddress: (ip) => `多个实例使用地址 ${ip}，只有 SRV 应答能区分它们的端口。`,
     zeroShare: '比例为 0% 的版本将接收全部解析',
     zeroShareDetail: '其他版本将没有健康实例。',
     remove: '立即移除',

@@ -40,7 +40,9 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     },
     describe: ({ on, subject, detail }) => ({
       message: `The zone ${subject} on ${on} hides the stored records of ${detail} name(s).`,
-      advice: 'Delete the zone file if you have imported it, or else those records. To list them',
+      advice:
+        'If dns.zone has that domain, give the services a subdomain. If a zone file has it, ' +
+        'delete either the file or those records. To list them',
       command: `cairn record list --zone ${subject}`,
     }),
   },

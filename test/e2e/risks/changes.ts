@@ -136,8 +136,9 @@ function pickDefinition(scene: Scene, name: string, hasExtra: boolean): Form {
       metadata: { version: VERSIONS[ip] },
     }
   })
-  const [route, split] = [pick(['', '', ...ROUTES]), pick(['', ...SPLITS])]
-  const names = { extra: pick(ROUTES) || '*' }
+  const route = pick([undefined, undefined, ...ROUTES.slice(1)])?.split(';')
+  const split = pick([undefined, { 'version=v2': pick([0, 10, 100]) }])
+  const names = { extra: (pick(ROUTES) || '*').split(';') }
   return { instances, ...(route && { route }), ...(split && { split }), ...(hasExtra && { names }) }
 }
 

@@ -49,13 +49,13 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   if (IS_LONG) {
     // Generation 32 is healthy throughout, but the file gives it no traffic.
     await shop.listen(32)
-    shop.write([31, 32], 'split = "v=32:0"')
+    shop.write([31, 32], 'split = { "v=32" = 0 }')
     const child = spawnCairn([...APPLY, '--server', server.url], { folder: server.folder })
-    await once(child.stderr ?? child, 'data')
+    expect(String(await once(child.stderr ?? child, 'data'))).toContain('waiting')
     child.kill('SIGKILL')
     await once(child, 'exit')
     await shop.listen(31)
-    expect(await shop.apply([31, 32], 'split = "v=32:0"')).toMatchObject({ code: 0 })
+    expect(await shop.apply([31, 32], 'split = { "v=32" = 0 }')).toMatchObject({ code: 0 })
     await shop.waitForRequests()
     expect(hostsOf(31)).toContain(shop.served.at(-1))
     expect(shop.served.filter((host) => hostsOf(32).includes(host))).toEqual([])
@@ -69,6 +69,7 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
   expect(await cairn('record delete new.corp.example')).toMatchObject({ code: 0, stderr: '' })
 
   await cairn('instance add legacy 127.0.0.7:0')
+  await cairn('record add shop.corp.example ALIAS legacy.nacos')
   using dns = new DnsClient(server.dns)
   await dns.query('legacy.nacos', 'A')
   const { code, stderr } = await cairn('service delete legacy --safe')
@@ -76,6 +77,7 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
   expect(stderr).toContain(
     'legacy.nacos would be deleted. 1 client has asked for it, last 127.0.0.1',
   )
+  expect(stderr).toContain('shop.corp.example is an alias of legacy.nacos')
   expect(stderr).toContain('crm.file.example is an alias of legacy.nacos')
 })
 
@@ -116,8 +118,8 @@ function formatDatabase(password: string): string {
 test('a reader checks files, and learns neither a password nor an alias', async () => {
   await cairn('apply input.toml --owner db', formatDatabase('right'))
   await cairn('record add secret.corp.example db.nacos')
-  await cairn('user add boss --admin')
-  await cairn('user add ci')
+  await cairn('user add boss --admin --generate')
+  await cairn('user add ci --without-password')
   await cairn('role grant ci reader@public')
   const key = /cairn_\S+/.exec((await cairn('key add ci')).stdout)?.[0]
   expect(await cairn('auth enable --yes')).toMatchObject({ code: 0 })

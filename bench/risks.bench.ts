@@ -10,11 +10,12 @@ import { TestServer } from '../test/support/server.ts'
 const [count = '100000', command] = process.argv.slice(2)
 const ROUNDS = 501
 const PREVIEW = 'dryRun=true&risks=true'
+const DEFINITIONS = JSON.stringify([{ serviceName: 's0', definition: '{"route":"a=b"}' }])
 const CHANGES = {
   'delete a record': `DELETE /cairn/v1/record?name=h0.kept.example&${PREVIEW}`,
   'add an alias': `POST /cairn/v1/record?name=new.kept.example&values=none.nacos&${PREVIEW}`,
   'delete a service': 'POST /cairn/v1/service/impact?serviceName=s0&remove=true',
-  apply: `POST /cairn/v1/definitions/impact?definitions=${JSON.stringify([{ serviceName: 's0', definition: '{"route":"a=b"}' }])}`,
+  apply: `POST /cairn/v1/definitions/impact?definitions=${DEFINITIONS}`,
   'drain a host': 'POST /cairn/v1/host/impact?ip=127.1.0.0',
 }
 
@@ -43,7 +44,8 @@ async function start(records: number, services: number): Promise<TestServer> {
       ? `h${i} A 10.${i >> 16}.${(i >> 8) & 255}.${i & 255}\n`
       : `h${i} CNAME h${i - 1}\n`
   })
-  const content = `$ORIGIN kept.example.\n$TTL 60\n@ SOA ns admin 1 1h 1h 1w 5\n@ NS h0\n${lines.join('')}`
+  const apex = '$ORIGIN kept.example.\n$TTL 60\n@ SOA ns admin 1 1h 1h 1w 5\n@ NS h0\n'
+  const content = apex + lines.join('')
   for (const query of ['dryRun=true', PREVIEW, '']) {
     const ms = await time(() => send(server, `POST /cairn/v1/records/import?${query}`, { content }))
     console.log(`import of ${records} records ${query}: ${ms.toFixed(0)} ms`)

@@ -96,7 +96,7 @@ function explainRefusal({
   unobservedNames = 0,
 }: MaybeReport): string | undefined {
   if (risks === undefined)
-    return 'the risks are unknown, because the server is older than 0.10.0 or you lack read permission'
+    return 'finding the risks requires read permission and a server of 0.10.0 or later'
   const count = risks.length + unlistedRisks
   if (count > 0) return `the change has ${countOf(count, 'risk')}`
   if (unobservedNames === 0) return undefined
@@ -134,9 +134,10 @@ function describeEffect(risk: Risk): string {
     case 'hides_domain':
       return describeHiddenDomain(name, 'resolves', target && `${target}.`)
     case 'delegation_unresolved':
-      return `${name} is delegated, so hosts can resolve its names only with a rule in dns.forward_zones`
+      return `${name} is delegated, so its names resolve only with a rule in dns.forward_zones`
     case 'name_in_use':
-      return `${name} would ${types.length > 0 ? 'lose its addresses' : 'be deleted'}. ${describeUse(risk)}`
+      if (types.length > 0) return `${name} would lose its addresses. ${describeUse(risk)}`
+      return `${name} would be deleted. ${describeUse(risk)}`
     default:
       // A later server may know more kinds.
       return `${name}: ${String(kind satisfies never)}`

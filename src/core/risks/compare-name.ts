@@ -118,7 +118,7 @@ function findNewFault(from: Trace, to: Trace, comparison: Comparison): Risk | un
   const wasBroken = (): boolean =>
     formerTargets.some((at) => at.kind === 'loop' || isUnresolved(at, before) || isDenied(at, to))
   const isLost = (at: AliasEnd): boolean => {
-    if (isBare(at)) return existed && !from.some(isBare)
+    if (isBare(at)) return existed && !from.some(isBare) && !wasBroken()
     // While a name is local, nobody can ask the upstream servers about it.
     if (at.kind === 'outside' && before.lookup(at.name).kind !== 'outside') return true
     return isUnresolved(at, after) || isDenied(at, from)

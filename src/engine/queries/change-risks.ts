@@ -70,14 +70,13 @@ export class ChangeRisks {
     services: readonly ServiceChange[],
     settled?: readonly ServiceChange[],
   ): Promise<RiskReport> {
-    const found = await this.#queue(grant, { services })
-    if (settled === undefined) return this.#report(grant, found)
-    const { risks } = await this.#queue(grant, { services: settled })
-    const lasting = new Set(risks.map(idOf))
-    for (const risk of found.risks) {
-      if (!lasting.has(idOf(risk))) risks.push({ ...risk, isTemporary: true })
-    }
-    return this.#report(grant, { ...found, risks })
+    const facts = new UpstreamFacts(true)
+    const found = await this.#queue(grant, { services }, facts)
+    const later = settled && (await this.#queue(grant, { services: settled }, facts))
+    const mayChange = services.every(({ ref }) => grant.toWrite(ref) !== undefined)
+    await this.#decide(grant, later ? [found, later] : [found], facts, mayChange)
+    const risks = later ? markTemporary(found.risks, later.risks) : found.risks
+    return this.#report(grant, { ...found, risks }, facts)
   }
 
   /** Edits the instances on a host, in all services that the caller may write. */
@@ -113,7 +112,10 @@ export class ChangeRisks {
       Array.from(group.services.values(), (after) => ({ ref: after.ref, after })),
     )
     const labelAliases = namespaces.aliases.labelsWith(id, alias)
-    return this.#report(grant, await this.#queue(grant, { services, labelAliases }))
+    const facts = new UpstreamFacts(true)
+    const found = await this.#queue(grant, { services, labelAliases }, facts)
+    await this.#decide(grant, [found], facts, true)
+    return this.#report(grant, found, facts)
   }
 
   /** The caller must be permitted to write the draft. */
@@ -122,33 +124,40 @@ export class ChangeRisks {
     draft: RecordDraft,
     { asksUpstream, isBulk }: Readonly<Record<'asksUpstream' | 'isBulk', boolean>>,
   ): Promise<RiskReport> {
+    const facts = new UpstreamFacts(isBulk)
+    const found = await runSliced(this.#deps.clock, this.#find({ draft }, facts))
+    await this.#decide(grant, [found], facts, asksUpstream)
+    return this.#report(grant, found, facts)
+  }
+
+  /** Adds the risks of the names that depend on the upstream servers. */
+  async #decide(
+    grant: Grant<Action>,
+    all: readonly Findings[],
+    facts: UpstreamFacts,
+    asksUpstream: boolean,
+  ): Promise<void> {
     const { clock, upstream } = this.#deps
-    const facts = new UpstreamFacts()
-    const steps = this.#find({ draft }, (name, role) => facts.want(name, role, isBulk))
-    const found = await runSliced(clock, steps)
     // Behind a proxy that is not configured, an unauthenticated client appears to be local.
     if (asksUpstream && upstream && !grant.isUnprivileged)
       await facts.ask(upstream, clock, grant.address)
-    const comparison = { ...found, findUpstream: (name: string) => facts.find(name) }
     function* decide(): Generator<undefined, void> {
-      for (const name of found.undecided)
-        yield void found.risks.push(...compareName(name, comparison))
+      for (const { risks, undecided, ...views } of all) {
+        const comparison = { ...views, findUpstream: (name: string) => facts.find(name) }
+        for (const name of undecided) yield void risks.push(...compareName(name, comparison))
+      }
     }
     await runSliced(clock, decide())
-    return {
-      ...(await this.#report(grant, found)),
-      uncheckedNames: facts.uncheckedCount,
-      uncheckedZones: facts.unansweredZones.map(withoutDot),
-    }
   }
 
-  #queue(grant: Grant<Action>, change: Change): Promise<Findings> {
-    return this.#scans.enqueue(grant.client, () => runSliced(this.#deps.clock, this.#find(change)))
+  #queue(grant: Grant<Action>, change: Change, facts: UpstreamFacts): Promise<Findings> {
+    const { clock } = this.#deps
+    return this.#scans.enqueue(grant.client, () => runSliced(clock, this.#find(change, facts)))
   }
 
   *#find(
     { draft = new RecordDraft(this.#deps.store.tree), services = [], labelAliases }: Change,
-    want?: (...question: Parameters<Comparison['findUpstream']>) => void,
+    facts: UpstreamFacts,
   ): Generator<undefined, Findings> {
     const { localNames, store, registry } = this.#deps
     const [before, after] = [localNames.view(), localNames.view(draft, labelAliases)]
@@ -169,8 +178,8 @@ export class ChangeRisks {
       yield undefined
       if (this.#isSecondName(name, found)) continue
       const findUpstream: Comparison['findUpstream'] = (outside, role) => {
-        if (want === undefined || before.ruleOf(outside) === undefined) return undefined
-        want(outside, role)
+        if (before.ruleOf(outside) === undefined) return undefined
+        facts.want(outside, role)
         if (found.undecided.at(-1) !== name) found.undecided.push(name)
         return undefined
       }
@@ -217,7 +226,7 @@ export class ChangeRisks {
   }
 
   /** Keeps the disappearing names that are in use, and hides what the caller may not read. */
-  async #report(grant: Grant<Action>, found: Findings): Promise<RiskReport> {
+  async #report(grant: Grant<Action>, found: Findings, facts: UpstreamFacts): Promise<RiskReport> {
     const { clock, nameUsage } = this.#deps
     const subjectOf = (name: string): UsedName => {
       if (found.before.sourceOf(name).kind !== 'generated') return this.#findLongName(name) ?? name
@@ -271,14 +280,25 @@ export class ChangeRisks {
       risks,
       ...counts,
       unlistedTemporaryRisks: temporary || undefined,
-      uncheckedNames: 0,
-      uncheckedZones: [],
+      uncheckedNames: facts.uncheckedCount,
+      uncheckedZones: facts.unansweredZones.map(withoutDot),
     }
   }
 }
 
-function idOf({ kind, name, selector, site }: Risk): string {
-  return JSON.stringify([kind, name, selector, site])
+/**
+ * Marks the risks of the names that have none once pending instances pass their checks. Adds the
+ * aliases that the host names of those instances would break.
+ */
+function markTemporary(now: readonly Risk[], later: readonly Risk[]): Risk[] {
+  const lasting = new Set(later.map(({ name }) => name))
+  const known = new Set(now.map(({ kind, name }) => `${kind} ${name}`))
+  return [
+    ...now
+      .values()
+      .map((risk): Risk => (lasting.has(risk.name) ? risk : { ...risk, isTemporary: true })),
+    ...later.filter(({ kind, name }) => kind.startsWith('alias_') && !known.has(`${kind} ${name}`)),
+  ]
 }
 
 function withoutDot(name: string): string {

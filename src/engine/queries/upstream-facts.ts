@@ -22,6 +22,12 @@ export class UpstreamFacts {
   readonly #facts = new Map<string, UpstreamFact>()
   /** The names to ask about: zones first, and then the shortest. */
   readonly #chosen: string[] = []
+  readonly #isBulk: boolean
+
+  /** `isBulk` leaves out short and private reverse names, unless they are zones. */
+  constructor(isBulk: boolean) {
+    this.#isBulk = isBulk
+  }
 
   get uncheckedCount(): number {
     const known = this.#facts.values().filter((fact) => fact !== 'unknown' && fact !== 'refused')
@@ -38,10 +44,9 @@ export class UpstreamFacts {
     return this.#facts.get(name)
   }
 
-  /** `isBulk` leaves out short and private reverse names, unless they are zones. */
-  want(name: string, role: Role, isBulk: boolean): void {
+  want(name: string, role: Role): void {
     const isPrivate = parentOf(name) === undefined || isPrivateReverse(name)
-    if (isBulk && isPrivate && role !== 'zone') return
+    if (this.#isBulk && isPrivate && role !== 'zone') return
     const known = this.#wanted.get(name)
     if (known === undefined || known === 'target') this.#wanted.set(name, role)
     if (known !== undefined) return

@@ -98,6 +98,7 @@ const PARAMS = new URLSearchParams({
   healthChecker: '{"type":"TCP"}',
   check: '{"type":"tcp"}',
   definition: '{}',
+  definitions: '[{"serviceName":"a","definition":"{}"}]',
   owner: 'a',
   selector: '{"type":"none"}',
   entry: 'pushEnabled',
@@ -195,7 +196,8 @@ test.each(CALLERS)(
       fixture.clock.pass(2_000)
       const target = `${method} ${path.replaceAll(':name', 'public')}?${query.toString()}`
       const { status, text } = await fixture.request(target, undefined, sent)
-      const isGet = method === 'GET' && ACROSS_NAMESPACES.test(path)
+      const isGet =
+        (method === 'GET' || path.endsWith('/host/impact')) && ACROSS_NAMESPACES.test(path)
       // Checking a draft needs no permission on a config.
       const isNames = who === 'ann' && (isGet || path.endsWith('/config/check'))
       if (status === 400 && WITH_BODY.has(route)) continue

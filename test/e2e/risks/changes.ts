@@ -24,10 +24,11 @@ export interface Scene {
 }
 
 /**
- * Health is frozen: Cairn never checks port 0, and nothing listens at the dead address, which
- * stays pending.
+ * Health is frozen. Cairn checks only the cluster `dead`, whose instance stays pending. Instances
+ * that can outlive their service's checks have port 0, which is never checked.
  */
-const DEAD = { ip: '127.0.0.9', port: 1 }
+const DEAD = { ip: '127.0.0.9', port: 1, cluster: 'dead' }
+const CHECKS = { check: { type: 'none' }, clusters: { dead: { check: { type: 'tcp' } } } }
 export const VERSIONS: Readonly<Record<string, string>> = {
   '127.0.0.2': 'v1',
   '127.0.0.3': 'v1',
@@ -127,19 +128,26 @@ function onInstance(
 
 function pickDefinition(scene: Scene, name: string, hasExtra: boolean): Form {
   const { id, pick } = scene
-  if (name === 'quiet') return { instances: ['127.0.0.8:0'] }
+  if (name === 'quiet') return { ...CHECKS, instances: ['127.0.0.8:80'] }
   if (name === 'link')
-    return { instances: [`${pick([`a.${id}.example`, serviceName(id, 'api')])}:0`] }
+    return { ...CHECKS, instances: [`${pick([`a.${id}.example`, serviceName(id, 'api')])}:80`] }
   const instances = HOSTS.filter(() => pick([true, true, false])).map((ip) => {
     return {
-      address: `${ip}:${ip === DEAD.ip ? DEAD.port : 0}`,
+      address: `${ip}:${ip === DEAD.ip ? DEAD.port : 80}`,
+      ...(ip === DEAD.ip && { cluster: DEAD.cluster }),
       metadata: { version: VERSIONS[ip] },
     }
   })
   const route = pick([undefined, undefined, ...ROUTES.slice(1)])?.split(';')
   const split = pick([undefined, { 'version=v2': pick([0, 10, 100]) }])
   const names = { extra: (pick(ROUTES) || '*').split(';') }
-  return { instances, ...(route && { route }), ...(split && { split }), ...(hasExtra && { names }) }
+  return {
+    ...CHECKS,
+    instances,
+    ...(route && { route }),
+    ...(split && { split }),
+    ...(hasExtra && { names }),
+  }
 }
 
 function toToml(value: unknown): string {
@@ -172,13 +180,14 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     const { id, pick } = scene
     const holder = pick(['api', 'web', 'none'])
     const tables = SERVICES.filter(() => pick([true, true, true, false])).map((name) => {
-      return `${name} = ${toToml({ namespace: id, ...pickDefinition(scene, name, name === holder) })}\n`
+      const definition = pickDefinition(scene, name, name === holder)
+      return `${name} = ${toToml(definition)}\n`
     })
     const name = pick(SERVICES)
     return {
       ...define(scene, name, pickDefinition(scene, name, name === holder)),
       argv: ['apply', 'input.toml', '--owner', id, '--prune', '--force'],
-      file: `[service]\n${tables.join('')}`,
+      file: `namespace = "${id}"\n[service]\n${tables.join('')}`,
     }
   },
   'DELETE /service/definition': (scene) => define(scene, scene.pick(SERVICES)),
@@ -255,11 +264,16 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     }
   }),
   'PUT /service/check': onService(() => {
-    const form = { check: { type: 'http' } }
-    return { form, impact: form, argv: ['service', 'set', 'check=http'] }
+    const form = { check: { type: 'http' }, clusterName: 'spare' }
+    return { form, impact: form, argv: ['service', 'set', 'check=http', '--cluster=spare'] }
   }),
   'DELETE /service/check': onService(() => {
-    return { form: {}, impact: { check: null }, argv: ['service', 'set', 'check='] }
+    const form = { clusterName: 'spare' }
+    return {
+      form,
+      impact: { ...form, check: null },
+      argv: ['service', 'set', 'check=', '--cluster=spare'],
+    }
   }),
   'DELETE /nacos/v3/admin/ns/service': onService(({ instances }) => {
     const first = instances.map(({ ip, port }): Request => {

@@ -6,9 +6,9 @@ import { startUpstream } from './answers.ts'
 import { CHANGES } from './changes.ts'
 import { Judge, startObservingServer } from './judge.ts'
 
-const COUNT = Number(process.env['JUDGE_CHANGES'] ?? runCount(120, 30))
+const COUNT = Number(process.env['TESTS_JUDGE_CHANGES'] ?? runCount(240, 40))
 /** The `cairn` command of another build to judge. */
-const COMMAND = process.env['JUDGE_COMMAND']
+const COMMAND = process.env['TESTS_JUDGE_COMMAND']
 const KINDS = [
   'no_healthy_instance',
   'empty_share',
@@ -19,6 +19,9 @@ const KINDS = [
   'delegation_unresolved',
   'name_in_use',
 ]
+const COMMANDS = 'apply record zone namespace service canary instance register host'
+  .split(' ')
+  .map((name) => `cairn ${name}`)
 const WITHOUT_RISKS = [
   // These store nothing.
   /^GET |\/impact$|\/check\/test$/,
@@ -44,10 +47,11 @@ test(
     await using server = await startObservingServer(upstream, COMMAND)
     using judge = new Judge(server, SEED, COMMAND)
     await judge.run(COUNT)
-    if (process.env['JUDGE_CHANGES'] !== undefined)
+    if (process.env['TESTS_JUDGE_CHANGES'] !== undefined)
       process.stderr.write(`${JSON.stringify([...judge.counts])}\n`)
     expect(judge.faults).toEqual([])
-    const expected = COUNT < 1_000 ? [] : [...KINDS, ...Object.keys(CHANGES), 'unasked name']
+    const expected =
+      COUNT < 1_000 ? [] : [...KINDS, ...Object.keys(CHANGES), ...COMMANDS, 'unasked name']
     expect(expected.filter((key) => !judge.counts.has(key))).toEqual([])
     expect(KINDS.some((kind) => judge.counts.has(kind))).toBe(true)
   },

@@ -48,7 +48,7 @@ export function startObservingServer(upstream: Upstream, command?: string): Prom
 
 export class Judge implements Disposable {
   readonly faults: string[] = []
-  /** How often each route has succeeded, and each kind of risk has occurred. */
+  /** How often each route and command has succeeded, and each kind of risk has occurred. */
   readonly counts: Map<string, number> = new Map()
   readonly #server: TestServer
   readonly #dns: DnsClient
@@ -81,7 +81,7 @@ export class Judge implements Disposable {
         const way = isCommand ? [change.argv?.join(' '), change.file] : [route, change.form]
         this.#compare(id, [before, site], said ?? { text: '' }, `${made} ${JSON.stringify(way)}`)
         if (said === undefined) continue
-        this.#count(route)
+        this.#count(isCommand ? `cairn ${change.argv?.[0]}` : route)
         if (before.services.has('quiet') && !site.services.has('quiet')) this.#count('unasked name')
         made++
       }
@@ -169,8 +169,8 @@ export class Judge implements Disposable {
       const service = JSON.parse(text) as ServiceResponse
       const isChanging = service.instances.some(({ port, state, drain }) => {
         const isLeaving =
-          state !== 'off' && drain !== null && Date.parse(drain.outAt) + 100 > Date.now()
-        return isLeaving || (port === 0 && state === 'unhealthy')
+          state !== 'off' && drain !== null && Date.parse(drain.outAt) + 200 > Date.now()
+        return isLeaving || (port === 80 && state === 'unhealthy')
       })
       if (isChanging) throw new Error(`${name} is still changing`)
       services.set(name, service)

@@ -29,6 +29,7 @@ import { millis } from '../../../kernel/brand.ts'
 /** A definition is parsed and compared on the main thread, so its size is limited. */
 const BODY_BYTES_MAX = 4 * 1_024 * 1_024
 const VALUES_MAX = 100_000
+const SLICE_MS = 4
 const SERVICES_MAX = 1_000
 
 /** Returns the endpoints behind `cairn apply` and `cairn export`. */
@@ -126,6 +127,7 @@ function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): 
       if (!Array.isArray(items) || items.length > SERVICES_MAX)
         throw invalid(`definitions must be a JSON list of at most ${SERVICES_MAX} objects`)
       const changes: Projection[] = []
+      let resumedAt = clock.wall()
       for (const item of asObjects<DefinitionChangeJson>(items)) {
         const fields = (['namespaceId', 'serviceName'] as const).map(
           (key) => [key, asString(item[key])] as const,
@@ -142,7 +144,9 @@ function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): 
             limits: limits.metadata,
           }),
         )
+        if (Math.abs(clock.wall() - resumedAt) < SLICE_MS) continue
         await new Promise<void>((resolve) => void clock.after(millis(0), resolve))
+        resumedAt = clock.wall()
       }
       const settled = changes.map(({ ref, settled: after }) => ({ ref, after }))
       const undecided = changes

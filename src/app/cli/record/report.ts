@@ -25,7 +25,7 @@ interface ChangeHooks<Response> {
   readonly describe?: (risk: Risk, response: Response) => string
 }
 
-/** Sends a change and shows its risks. A dry run comes first only if `--safe` or a hook needs it. */
+/** Sends a change and shows its risks. A dry run comes first if `--safe` or a hook needs it. */
 export async function sendChange<Name extends ChangeRoute>(
   args: WriteArgs,
   context: ClientCommandContext,

@@ -44,7 +44,7 @@ export interface CallersResponse {
   readonly observation: ObservationJson
 }
 
-export interface LookupJson {
+interface LookupJson {
   readonly name: string
   readonly lastAskedAt: string
   /** Null for a record. */

@@ -122,9 +122,6 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
             .split(/(?<=\.)/)
             .flatMap((label, i) => [label, <wbr key={i} />])}
         </a>
-        <a class="caller-link quiet" href={linkTo(['records', name])}>
-          {callerTexts().callers}
-        </a>
       </td>
       <td>{type}</td>
       <td class="long tall">
@@ -140,6 +137,9 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
       </td>
       <td class="num narrow">{ttl}</td>
       <td class="num">
+        <a class="quiet nowrap" href={linkTo(['records', name])}>
+          {callerTexts().callers}
+        </a>{' '}
         {mayChange && (
           <Menu label={texts.actionsOf(labelOf(set))}>
             <Button variant="small plain" text={texts.edit} onClick={() => onEdit(set)} />

@@ -7,6 +7,8 @@ services:
       context: ../..
       dockerfile: src/packaging/Containerfile.source
     environment:
+      # The log's links would otherwise have the container's ID as their host.
+      CAIRN_SERVER_NAME: localhost
       CAIRN_ACCESS_ALLOW_UNAUTHENTICATED: 'true'
       CAIRN_ACCESS_UNLOCK_RECORDS: 'true'
       # Without this list, any web page could reach the open server through DNS rebinding.

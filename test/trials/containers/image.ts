@@ -40,7 +40,6 @@ async function network(): Promise<void> {
   copyFileSync(deb, `${checkout}/packages/cairn_0_amd64.deb`)
   const recipe = readRecipe(GUIDE, 'serve-network').replace(/^src.*packages\.sh.*/m, '')
   const output = shell(recipe)
-  console.log(output)
   const [, password = ''] = /password\b.*?(\S+)$/im.exec(output) ?? []
   const outside = ['-t', machines.inside()[1] ?? '', '-n']
   await tryJava(outside, '10.0.0.1', 53, ['ops', password])
@@ -48,23 +47,16 @@ async function network(): Promise<void> {
     machines.operate("curl -si 10.0.0.1:8848/cairn/v1/services --noproxy '*'"),
     /^HTTP\S+ 40[13]/,
   )
+  assert.match(shell('podman logs cairn'), /console +http:..a:8848/)
   shell('podman healthcheck run cairn; podman exec cairn cairn record add nas.lan 10.0.0.20')
   for (const source of ['10.0.0.100', STRANGER])
     expectAnswer(outside, `@10.0.0.1 -b ${source} example.com`, '')
-  console.log(
-    shell(
-      'podman logs cairn; podman exec cairn cairn status; podman exec cairn cairn doctor || true',
-    ),
-  )
   assert.equal(shell('podman stop cairn >/dev/null; podman wait cairn'), '0\n')
   const [start = ''] = /^podman run[^]*--wait.*/m.exec(recipe) ?? []
   shell(`podman rm cairn\n${start.replace(' -d ', ' -d -e CAIRN_DNS_FORWARD=10.0.0.100 ')}`)
   expectAnswer(outside, `@10.0.0.1 -b ${STRANGER} nas.lan`, '10.0.0.20')
   expectAnswer(outside, '@10.0.0.1 example.com', UPSTREAM_ANSWER)
   expectAnswer(outside, `@10.0.0.1 -b ${STRANGER} example.com`, '')
-  console.log(
-    machines.operate('dig @10.0.0.1 ns0.nacos nacos NS; curl -s 10.0.0.1:8848/nacos/serverlist'),
-  )
   shell('podman rm -f cairn; podman rmi -af')
   logStep('a new container has the data, and forwards only for private addresses')
 }
@@ -76,13 +68,15 @@ async function compose(): Promise<void> {
     '.',
     '-C',
     fetchDownloads(),
-    'root',
-    'etc/apt/sources.list',
+    'root/.npm',
+    'root/.npmrc',
+    'etc/apt/apt.conf',
   ])
   // Podman has no BuildKit.
   shell(
     readRecipe(GUIDE, 'compose-up').replace('docker compose', 'DOCKER_BUILDKIT=0 docker-compose'),
   )
+  assert.match(shell(`${COMPOSE} logs`), /console +http:..localhost:8848/)
   logStep('Compose has built the image from source')
   const host = ['-t', machines.leaderOf('a'), '-n']
   await tryJava(host, '127.0.0.1', 5300, [])
@@ -111,7 +105,7 @@ async function compose(): Promise<void> {
 function fetchDownloads(): string {
   const root = join(machines.directory, 'downloads')
   const script = `mkdir -p ${root}/root ${root}/etc/apt ${root}/work; cd ${root}/work
-    : >../etc/apt/sources.list; echo offline=true >../root/.npmrc
+    echo 'Dir::Etc::SourceList "/dev/null";' >../etc/apt/apt.conf; echo offline=true >../root/.npmrc
     for from in ${checkout} ${checkout}/src/launcher/runtime; do
       cp $from/package*.json .; npm ci --silent --ignore-scripts --no-audit --cache ../root/.npm
     done`

@@ -12,6 +12,16 @@ const COMPOSE = `${CACHE}docker-compose`
 /** The controllers that runc needs on a host with cgroup v1. */
 const CONTROLLERS = ['devices', 'freezer', 'pids']
 
+/** Each layer copies the whole image, so it omits these directories. */
+const UNUSED = [
+  'dev',
+  'usr/share/locale',
+  'usr/share/man',
+  'usr/include',
+  'var/cache/apt',
+  'var/lib/apt/lists',
+]
+
 /** A machine is itself a container, which has no keyring and cannot nest overlays. */
 const SET_UP = `set -e
 cat >/etc/containers/containers.conf <<END
@@ -84,7 +94,10 @@ export class PodmanHosts extends BootedMachines {
 
   /** Like `do`, but inside the machine's cgroups, where its containers must start. */
   shell(name: string, script: string): string {
-    writeFileSync(this.pathOn(name, 'script'), `exec 2>&1; export ${DOCKER_HOST}\n${script}`)
+    writeFileSync(
+      this.pathOn(name, 'script'),
+      `exec 2>&1; export BUILDAH_LAYERS=false ${DOCKER_HOST}\n${script}`,
+    )
     return this.do(
       name,
       'systemd-run --quiet --pipe --wait -p KillMode=process -p User=root sh -e /script',
@@ -97,8 +110,7 @@ export class PodmanHosts extends BootedMachines {
     execFileSync('tar', [
       '-cf',
       archive,
-      '--exclude=./dev/*',
-      '--exclude=./usr/share/locale',
+      ...UNUSED.map((path) => `--exclude=./${path}/*`),
       ...files,
     ])
     const path = '-c ENV=PATH=/usr/local/bin:/usr/sbin:/usr/bin'

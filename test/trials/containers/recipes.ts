@@ -88,7 +88,7 @@ async function trySidecar(): Promise<void> {
     )
   machines.do('a', recipe('sidecar-check'))
   for (const host of HOSTS) {
-    machines.shell(host, 'podman build --layers=false --format docker -t cairn /srv/packages')
+    machines.shell(host, 'podman build --format docker -t cairn /srv/packages')
     writeFileSync(machines.pathOn(host, 'srv/cart/compose.yaml'), recipe('sidecar'))
     compose(host, 'up -d')
   }

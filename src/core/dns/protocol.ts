@@ -99,7 +99,7 @@ export const TYPE = {
   KEYDATA: 65_533,
 } as const
 
-/** Types of stored sets that no message carries. Their codes exceed 16 bits, so no query matches. */
+/** Types of stored sets that no message carries. The codes exceed 16 bits, unlike any query's. */
 export const PSEUDO_TYPE = {
   /** The one value names the service whose addresses the name has. */
   ALIAS: 0x1_0001,

@@ -8,6 +8,8 @@ import { isAddressType } from '../../core/dns/stored/values.ts'
 import { LEVELS } from '../../core/registry/features.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import type { WriteRecords } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EnginePorts } from '../ports.ts'
 
@@ -19,13 +21,18 @@ export interface AliasGuardDeps extends Pick<EnginePorts, 'listSecondaries' | 'h
 /** Throws if the service, a member or a listed secondary could not answer for the name. */
 export function checkNewAlias(
   deps: AliasGuardDeps,
+  grant: Pick<Grant<WriteRecords>, 'may'>,
   draft: RecordDraft,
   name: string,
   target: string,
 ): void {
   deps.featureGate?.checkOperation('add an ALIAS record', LEVELS.V0_10)
   const answer = deps.lookUpName(target)
-  if (answer.kind === 'service' && answer.hasOnlyHosts) {
+  if (
+    answer.kind === 'service' &&
+    answer.hasOnlyHosts &&
+    grant.may({ verb: 'read', subject: 'naming', ...answer.service.ref })
+  ) {
     const message = `${target} answers only with host names, which an ALIAS cannot return`
     const detail = { reason: 'alias_host_names', values: [target] } as const
     throw new CairnError('conflict', `${message}: use a CNAME, or register addresses`, detail)
@@ -47,7 +54,7 @@ export function warnOfAlias(
   const target = findAliasTarget(draft.setsOf(name))
   if (target === undefined || !(isAddressType(type) || type === PSEUDO_TYPE.ALIAS)) return undefined
   if (isAddressType(type) && after !== undefined) {
-    const message = `${name} follows ${target} by its ALIAS, so only secondaries serve its addresses`
+    const message = `${name} is an ALIAS of ${target}, so only secondaries serve its addresses`
     return { code: 'beside_alias', name, others: [target], message }
   }
   const zone = findZoneWithoutAddress(draft, name)

@@ -272,7 +272,7 @@ export class RecordChanges {
     return {
       others: this.#deps.store.others,
       mayChange: (name, isBelow) => grant.mayAccessRecords('write', name, isBelow),
-      checkNewAlias: (draft, name, target) => checkNewAlias(this.#deps, draft, name, target),
+      checkNewAlias: (draft, name, target) => checkNewAlias(this.#deps, grant, draft, name, target),
     }
   }
 

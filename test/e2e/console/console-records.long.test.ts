@@ -173,3 +173,33 @@ test.skipIf(!HAS_CHROMIUM)(
     )
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  'an address becomes an ALIAS, is explained, and comes back (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    await api.register('shop', '10.0.0.31', 443)
+    await api.call('POST', '/cairn/v1/record?name=shop.example&values=192.0.2.1')
+    using dns = new DnsClient(server.dns)
+    await browser.visit(`${server.url}/#/records`, async (page) => {
+      const dialog = page.getByRole('dialog')
+      const convert = async (from: string, to: string, value: string): Promise<void> => {
+        await page.getByRole('button', { name: `Actions for shop.example ${from}` }).click()
+        await page.getByRole('button', { name: 'Edit', exact: true }).click()
+        await dialog.locator('[name=type]').selectOption(to)
+        await dialog.locator('[name=values]').fill(value)
+        await dialog.getByRole('button', { name: 'Save' }).click()
+        await dialog.waitFor({ state: 'detached' })
+      }
+      await convert('A', 'ALIAS', 'shop.nacos')
+      await page.getByText('only for secondaries').waitFor()
+      expect(await dns.addresses('shop.example')).toEqual(['10.0.0.31'])
+      await page.getByRole('row', { name: /ALIAS/ }).getByRole('link').first().click()
+      await page.getByText('shop.example is an alias of shop.nacos').waitFor()
+      await page.goBack()
+      await convert('ALIAS', 'A', '192.0.2.2')
+      expect(await dns.addresses('shop.example')).toEqual(['192.0.2.2'])
+    })
+  },
+)

@@ -63,6 +63,26 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   expect(shop.failures).toEqual([])
 })
 
+test('a lookup of an ALIAS counts for its service, which --safe keeps', async () => {
+  const add = 'record add till.corp.example ALIAS till.nacos --safe'
+  expect(await cairn(add)).toMatchObject({ code: 3 })
+  await cairn('instance add till 127.0.0.6:0')
+  expect(await cairn(add)).toMatchObject({ code: 0 })
+  using dns = new DnsClient(server.dns)
+  await dns.query('till.corp.example', 'A')
+  const { code, stdout } = await cairn('service delete till --safe -o json')
+  expect(code).toBe(3)
+  expect(JSON.parse(stdout)).toMatchObject([
+    {
+      risks: [
+        { kind: 'name_in_use', name: 'till.nacos', clients: 1 },
+        { kind: 'alias_without_target', name: 'till.corp.example' },
+      ],
+    },
+  ])
+  expect((await cairn('record delete till.corp.example')).stderr).toContain('127.0.0.1')
+})
+
 test('--safe keeps a name whose use is unknown, and names its callers and aliases', async () => {
   await cairn('record add new.corp.example 10.0.0.1')
   expect(await cairn('record delete new.corp.example --safe --dry-run')).toMatchObject({ code: 3 })

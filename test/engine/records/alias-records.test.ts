@@ -6,10 +6,11 @@ import { readZone } from '../../../src/core/dns/zone-file/read-zone.ts'
 import { at, DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { refOf, setRoles, withMetadata } from '../../core/dns/answer/routing-fixture.ts'
 import { MemoryStore } from '../memory-store.ts'
-import { Site } from './site.ts'
+import { editsOf, Site } from './site.ts'
 import { UpdateSite } from './update-site.ts'
 import { LEVELS } from '../../../src/core/registry/features.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 
 const SHOP = refOf('shop')
 const GENERIC = String.raw`\# 12 0473686F70056E61636F7300`
@@ -237,6 +238,12 @@ test('an ALIAS is among the aliases of its service, for as long as that has an a
   register('lb.cloud.example')
   expect(localNames.view().follow('lan.')).toEqual({ kind: 'missing', name: 'shop.nacos.' })
   await expect(site.run('add b.lan ALIAS shop.nacos')).rejects.toThrow('only with host names')
+  // A writer of records learns nothing about a service that it may not read.
+  const grant = internalGrant({ action: 'write_records' })
+  vi.spyOn(grant, 'may').mockReturnValue(false)
+  await site.settle(
+    site.records.changes.change(grant, { edits: editsOf('add b.lan ALIAS shop.nacos') }),
+  )
 })
 
 test('a member of 0.9.0 prevents a new ALIAS', async () => {

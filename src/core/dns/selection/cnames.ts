@@ -30,7 +30,7 @@ export function countCnames(
   selectors: Selectors,
 ): number {
   if (section === 0 || !hasCnames(table, section)) return 0
-  // In a resolver's cache, a CNAME would hide the other records of the ALIAS's name, even with TTL 0.
+  // In a cache, a CNAME would hide the other records of the ALIAS's name, even with TTL 0.
   if (selectors.isForAlias) return 0
   if (type !== TYPE.A && type !== TYPE.AAAA && type !== TYPE.CNAME) return 0
   const v6Count = table.getInt32(section + SECTION.AAAA_COUNT, true)

@@ -171,6 +171,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/dns/stored/change-warning.ts',
       'src/core/registry/route-summary.ts',
       'src/core/risks/risk.ts',
+      'src/core/risks/target-status.ts',
     ],
   },
   'src/engine/ports.ts': { imports: [KERNEL, 'src/core/'] },

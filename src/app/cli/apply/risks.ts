@@ -6,6 +6,8 @@ import { findRefusal, tryPreview } from '../risks.ts'
 import type { FileService } from './read-files.ts'
 import type { ApplyArgs } from './usage.ts'
 
+/** Long enough for the largest service on a slow disk. */
+export const REQUEST_TIMEOUT_MS = 60_000
 const POLL_MS = 250
 /** The services and characters of one request. A larger change is judged in parts. */
 const SERVICES_MAX = 1_000
@@ -51,7 +53,12 @@ export async function fetchRisks(
   }
   for (const part of splitIntoRequests(targets)) {
     const form = { ...options, definitions: JSON.stringify(part.map(toChange)) }
-    const request = callRoute(url, 'POST /definitions/impact', form)
+    const request = callRoute(
+      url,
+      'POST /definitions/impact',
+      form,
+      AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    )
     const report = await tryPreview(args.isSafe === true, request)
     if (report === undefined) return undefined
     sum = {

@@ -19,7 +19,14 @@ import type { ApplyArgs } from './usage.ts'
 import { waitUntilUp } from './wait.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 import { findRefusal, printRisks, toRiskFields, type RiskFields } from '../risks.ts'
-import { fetchRisks, isRollout, waitUntilSafe, withoutTemporary, type Target } from './risks.ts'
+import {
+  fetchRisks,
+  isRollout,
+  waitUntilSafe,
+  withoutTemporary,
+  type Target,
+  REQUEST_TIMEOUT_MS,
+} from './risks.ts'
 import { warn } from '../changes.ts'
 import type { DifferenceJson } from '../../../api/definitions.ts'
 import { PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
@@ -28,8 +35,6 @@ import { didYouMean } from '../../settings/suggest.ts'
 
 /** Concurrent requests let the server commit several services with one disk write. */
 export const CONCURRENCY = 16
-/** Long enough for the largest service on a slow disk. */
-const REQUEST_TIMEOUT_MS = 60_000
 
 /** The errors that concern one service, so that the other services can still be checked. */
 const SERVICE_ERRORS: ReadonlySet<ErrorCode> = new Set([
@@ -133,7 +138,7 @@ async function review(
   warn(context, ...run.errors.map(({ what }) => what))
   context.write(formatReport([...added.values()], args, toRiskFields(last)))
   throw new Error(
-    `the new instances are not ready after ${args.waitSeconds} s, so the old ones keep serving. ` +
+    'the new instances are not ready, so the old ones keep serving. ' +
       'The new ones stay, with weight 0. Repeat the command, or apply the old files with --prune',
   )
 }

@@ -11,7 +11,7 @@ import type { Transport } from '../../../client/transport.ts'
 import type { ClientRuntime } from '../../../client/runtime.ts'
 import { CHECK_KEY, PENDING_KEY } from '../../../core/registry/clusters.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { CairnError, hasCode } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
 import {
   callRoute,
@@ -144,7 +144,11 @@ async function reviewRegistration(
     pending: check !== undefined,
   })
   const change = { ...edit, ...(check && checkEdit(args, readCheckSpec(check))) }
-  const impact = fetchImpact(args, context.url, change)
+  const impact = fetchImpact(args, context.url, change).catch((error: unknown) => {
+    // A server before 0.10.0 cannot preview a new service.
+    if (hasCode(error, 'not_found')) return {}
+    throw error
+  })
   if (isOn(args.flags, 'safe')) return reviewImpact(args, context, await impact)
   // An application must be able to start while the server is down.
   const patience = isOn(args.flags, 'persistent') ? RESPONSE_MS : LOOKUP_MS

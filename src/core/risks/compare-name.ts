@@ -111,6 +111,7 @@ function findNewFault(from: Trace, to: Trace, comparison: Comparison): Risk | un
   if (was === undefined || is === undefined) return undefined
   const { name } = is
   const existed = was.kind === 'service' || was.kind === 'record'
+  const isNewAlias = is.kind === 'record' && listTargets(is)[0] !== listTargets(was)[0]
   const isDenied = (at: AliasEnd, others: Trace): boolean =>
     at.kind === 'outside' &&
     !others.some((other) => other.kind === 'outside' && other.name === at.name) &&
@@ -121,11 +122,10 @@ function findNewFault(from: Trace, to: Trace, comparison: Comparison): Risk | un
     if (isBare(at)) return existed && !from.some(isBare) && !wasBroken()
     // While a name is local, nobody can ask the upstream servers about it.
     if (at.kind === 'outside' && before.lookup(at.name).kind !== 'outside') return true
-    return isUnresolved(at, after) || isDenied(at, from)
+    return isUnresolved(at, after) || isDenied(at, isNewAlias ? [] : from)
   }
   const end = targets.find(({ kind }) => kind === 'loop') ?? targets.find(isLost)
   if (end !== undefined) {
-    const isNewAlias = is.kind === 'record' && listTargets(is)[0] !== listTargets(was)[0]
     if (!isNewAlias && wasBroken()) return undefined
     if (end.kind === 'loop') return { kind: 'alias_loop', name }
     return { kind: 'alias_without_target', name, target: end.name }

@@ -38,10 +38,10 @@ export async function startUpstream(): Promise<Upstream> {
     const { id, questions = [] } = decode(message)
     const { name = '', type } = questions[0] ?? {}
     upstream.asked.push(name.toLowerCase())
-    const exists = /^(?:(?:www\.)?\w+\.example|\.)$/i.test(name)
+    const isKnown = /^(?:(?:www\.)?\w+\.example|\.)$/i.test(name)
     const answers: Answer[] =
-      exists && type === 'A' ? [{ name, type, ttl: 0, data: PUBLIC_ADDRESS }] : []
-    const flags = RECURSION_AVAILABLE | (exists ? 0 : NXDOMAIN)
+      isKnown && type === 'A' ? [{ name, type, ttl: 0, data: PUBLIC_ADDRESS }] : []
+    const flags = RECURSION_AVAILABLE | (isKnown ? 0 : NXDOMAIN)
     const response = encode({ type: 'response', id, flags, questions, answers })
     if (!upstream.isDead) socket.send(response, port, '127.0.0.1')
   })
@@ -75,8 +75,6 @@ export async function observe(dns: DnsClient, name: string, split?: string): Pro
 
 /** Returns the kinds of risk that a name in use has suffered. */
 export function listHarms(name: string, was: Observed, is: Observed): readonly string[] {
-  const exists = ({ state, target }: Observed): boolean =>
-    target !== undefined || !['missing', 'public', 'delegated'].includes(state)
   const isBroken = (it: Observed): boolean =>
     exists(it) && ['missing', 'delegated', 'loop'].includes(it.state)
   const hadAddresses = was.state === 'ok' || was.state === 'down'
@@ -100,4 +98,9 @@ export function listHarms(name: string, was: Observed, is: Observed): readonly s
       (hasLostAddresses && is.target === undefined),
   }
   return Object.entries(harms).flatMap(([kind, isHarmed]) => (isHarmed ? kind : []))
+}
+
+/** Returns true if Cairn itself has the name. */
+export function exists({ state, target }: Observed): boolean {
+  return target !== undefined || !['missing', 'public', 'delegated'].includes(state)
 }

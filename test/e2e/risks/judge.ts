@@ -13,7 +13,7 @@ import { runInProcess } from '../../support/in-process.ts'
 import { seedObservation } from '../../support/name-usage.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
-import { listHarms, observe, type Observed, type Upstream } from './answers.ts'
+import { exists, listHarms, observe, type Observed, type Upstream } from './answers.ts'
 import {
   CHANGES,
   recordNames,
@@ -23,6 +23,7 @@ import {
   type Request,
   type Scene,
 } from './changes.ts'
+import { LOOKUP_WORDS, QUEUE_WORDS } from '../../../src/core/dns/usage/usage-table.ts'
 
 const ROUND = 40
 const BUILDERS = ['PUT /service/definition', 'POST /records/import', 'PUT /record']
@@ -52,6 +53,7 @@ export class Judge implements Disposable {
   readonly counts: Map<string, number> = new Map()
   readonly #server: TestServer
   readonly #dns: DnsClient
+  readonly #asked = new Set<string>()
   readonly #rng: SeededRng
   readonly #command: string | undefined
 
@@ -188,7 +190,22 @@ export class Judge implements Disposable {
       const split = services.get(name.split('.')[0] ?? '')?.metadata['dns.split']
       return [name, await observe(this.#dns, name, split)] as const
     })
-    return { services, names: new Map(await Promise.all(observed)) }
+    const site = { services, names: new Map(await Promise.all(observed)) }
+    await this.#flushFirstLookups(site)
+    return site
+  }
+
+  /** A busy DNS thread records its lookups only at its next tick, or when its queue is full. */
+  async #flushFirstLookups({ services, names }: Site): Promise<void> {
+    const holders = SERVICES.filter((it) => services.get(it)?.metadata['dns.name.extra'])
+    const existing = [...names].filter(([name, it]) => exists(it) && !name.startsWith('sub.'))
+    const { size } = this.#asked
+    for (const [name] of existing)
+      this.#asked.add(plain(name) + (name.startsWith('extra.') ? holders.join() : ''))
+    if (this.#asked.size === size) return
+    const [name = ''] = existing[0] ?? []
+    for (let sent = 0; sent < QUEUE_WORDS / LOOKUP_WORDS; sent += 32)
+      await Promise.all(Array.from({ length: 32 }, () => this.#dns.query(name, 'CNAME')))
   }
 
   #compare(

@@ -84,6 +84,7 @@ export class ClusterUsage {
     const silent: MemberName[] = []
     const rows = new Map<NameId, NameRow[]>()
     const subscribed = new Set<string>()
+    const observed: UsageReply[] = []
     let replies: readonly UsageReply[] = []
     for (let page = 0; page < (pages || 1) || replies.some(({ hasMore }) => hasMore); page++) {
       const request = build(page)
@@ -94,6 +95,8 @@ export class ClusterUsage {
       ])
       silent.push(...(remote?.silent ?? []))
       replies = [own, ...(remote?.answers.map(parseReply) ?? [])]
+      // A member may load its saved rows between two pages, so every page limits the observation.
+      observed.push(...replies)
       for (const reply of replies) {
         for (const row of reply.rows) rows.getOrInsertComputed(row[0], () => []).push(row)
         for (const id of reply.subscribed) subscribed.add(id)
@@ -102,7 +105,7 @@ export class ClusterUsage {
     return {
       rows,
       subscribed,
-      observation: { ...intersect(replies, clock.wall()), silent, outdated },
+      observation: { ...intersect(observed, clock.wall()), silent, outdated },
     }
   }
 
@@ -162,7 +165,8 @@ function intersect(replies: readonly UsageReply[], now: number): MemberObservati
   const since = Math.max(...replies.map((reply) => reply.since))
   const starts = replies.map((reply) => reply.clientsSince ?? Infinity)
   const clientsSince = Math.max(now - CLIENT_SECONDS * 1_000, ...starts)
-  const gaps = replies.flatMap((reply) =>
+  const latest = new Map(replies.map((reply) => [reply.member, reply]))
+  const gaps = [...latest.values()].flatMap((reply) =>
     reply.gaps.map(({ from, to }) => ({ from, to, member: reply.member })),
   )
   return {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { OPERATOR_ACCOUNT } from '../../../../src/core/auth/ids.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { ref } from '../../../core/registry/build.ts'
@@ -62,6 +62,15 @@ test('only the operator key sees addresses on a server that is or was open to th
     { state: 'in_use', latestClient: { address: CLIENT } },
     { state: 'not_asked' },
   ])
+})
+
+test('a name that was read before the saved lookups were loaded is unknown', async () => {
+  await using http = new HttpFixture()
+  const starting = { since: http.clock.wall(), gaps: [], clientsSince: undefined }
+  vi.spyOn(http.usage, 'observe').mockReturnValueOnce(starting)
+  const names = Array.from({ length: 2_001 }, (_, i) => `host${i}.lan.`)
+  const { uses } = await http.member.nameUsage.read(OPERATOR, names)
+  expect(uses[0]?.state).toBe('unknown')
 })
 
 test('the lists select the names without a recent lookup, beyond the first page of the table', async () => {

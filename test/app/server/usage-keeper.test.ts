@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -52,6 +52,15 @@ test.each(['memory', 'none', 'reset'] as const)('%s erases the saved addresses',
   const keeper = await start(how === 'reset' ? 'disk' : how)
   if (how === 'reset') await keeper.forgetClients()
   expect([isOnDisk(), keeper.table.timeOf(ID)]).toEqual([false, time])
+})
+
+test.each(['memory', 'reset'] as const)('%s erases them even if saving fails', async (how) => {
+  const { start, path } = await runOnce('disk')
+  mkdirSync(`${path}.part`)
+  const keeper = await start(how === 'reset' ? 'disk' : how)
+  expect(existsSync(path)).toBe(how === 'reset')
+  await keeper.forgetClients()
+  expect(existsSync(path)).toBe(false)
 })
 
 test.each(['a kill', 'a long stop', 'an older release'])(

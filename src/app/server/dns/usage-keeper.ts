@@ -40,6 +40,8 @@ export class UsageKeeper implements UsageSource {
   #gaps: readonly ObservationGap[] = []
   #peers: readonly string[] = []
   #observedAt: number
+  /** True while the file has addresses that must be erased, even at the cost of its times. */
+  #mustErase = false
   #timer: Disposable | undefined
   /** Tasks that remove or save rows must not overlap. */
   #tasks: Promise<void> = Promise.resolve()
@@ -93,6 +95,7 @@ export class UsageKeeper implements UsageSource {
     return this.#enqueue(async () => {
       await runSliced(this.#options.clock, this.table.forgetClients())
       this.#clientsSince = Infinity
+      this.#mustErase ||= this.#options.settings.callers === 'disk'
       if (this.#timer !== undefined) await this.#save()
     })
   }
@@ -110,13 +113,14 @@ export class UsageKeeper implements UsageSource {
   }
 
   async #load(startedAt: number): Promise<void> {
-    const { path, clock, telemetry, lastRanAt = 0 } = this.#options
+    const { path, settings, clock, telemetry, lastRanAt = 0 } = this.#options
     try {
       const { head, rows } = await readUsageFile(path)
       await runSliced(clock, this.#restore(rows))
       const { savedAt } = head
       this.#since = head.since
       this.#clientsSince = head.clientsSince ?? this.#clientsSince
+      this.#mustErase = head.clientsSince !== undefined && settings.callers !== 'disk'
       this.#gaps = head.gaps
       this.#peers = head.peers
       this.#observedAt = Math.max(this.#observedAt, savedAt)
@@ -152,9 +156,11 @@ export class UsageKeeper implements UsageSource {
     })
     try {
       await writeUsageFile(path, encodeUsage(head, rows))
+      this.#mustErase = false
     } catch (error) {
       telemetry.event('warn', 'name_usage_not_saved', { message: errorMessage(error) })
       await rm(`${path}.part`, { force: true }).catch(ignore)
+      if (this.#mustErase) await rm(path, { force: true }).catch(ignore)
     }
   }
 }

@@ -80,7 +80,7 @@ export class Membership {
     return this.#owners
   }
 
-  /** The living members whose last status report said that they are unfit. See `Fitness`. */
+  /** The living members whose last status report showed that they are unfit. See `Fitness`. */
   get unfit(): readonly MemberName[] {
     return this.#living.filter((name) => this.#unfit.has(name))
   }

@@ -26,7 +26,8 @@ type RecordAnswer = Extract<AliasEnd, { kind: 'record' }>
  * because its use is not known here.
  */
 export function compareName(name: string, comparison: Comparison): readonly Risk[] {
-  const [from, to] = [comparison.before.trace(name), comparison.after.trace(name)]
+  const to = comparison.after.trace(name)
+  const from = traceBefore(name, to, comparison.before)
   const [[was], [is]] = [from, to]
   if (was === undefined || is === undefined) return []
   const isCut = is.kind === 'delegated' && is.owner === name && was.kind !== 'delegated'
@@ -38,6 +39,18 @@ export function compareName(name: string, comparison: Comparison): readonly Risk
     findLoss(from, is, comparison),
     hasOwnAnswer || hadOwnAnswer ? findNewFault(from, to, comparison) : undefined,
   ].filter((risk) => risk !== undefined)
+}
+
+/** Host names that were already dead do not excuse the loss of the last one that works. */
+function traceBefore(name: string, to: Trace, before: NameView): Trace {
+  const from = before.trace(name)
+  const stillWorks = to[0]?.kind !== 'outside' && to.some(isWorkingEnd)
+  if (stillWorks || !from.some(isWorkingEnd)) return from
+  return from.filter((at) => isWorkingEnd(at) || listTargets(at).length > 0)
+}
+
+function isWorkingEnd(answer: AliasEnd): boolean {
+  return hasAddresses(answer) && listTargets(answer).length === 0
 }
 
 function findHiddenDomain(

@@ -101,6 +101,15 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
   expect(stderr).toContain('crm.file.example is an alias of legacy.nacos')
 })
 
+test('a name with one dead host name can still lose its working one', async () => {
+  await cairn('instance add east 127.0.0.8:0')
+  await cairn('instance add front east.nacos:0')
+  await cairn('instance add front west.nacos:0')
+  expect(await cairn('instance delete front east.nacos:0 --safe')).toMatchObject({ code: 3 })
+  expect(await cairn('service delete front --safe')).toMatchObject({ code: 3 })
+  expect(await cairn('instance delete front west.nacos:0 --safe')).toMatchObject({ code: 0 })
+})
+
 test('a record that takes a name from a wildcard is a risk', async () => {
   await cairn('zone add wild.corp.example')
   await cairn('record add *.wild.corp.example 10.0.0.2')

@@ -141,7 +141,7 @@ async function reviewRegistration(
     ...values,
     register: true,
     isEphemeral: !isOn(args.flags, 'persistent'),
-    pending: check !== undefined,
+    pending: check !== undefined || isOn(args.flags, 'use-check'),
   })
   const change = { ...edit, ...(check && checkEdit(args, readCheckSpec(check))) }
   const impact = fetchImpact(args, context.url, change).catch((error: unknown) => {

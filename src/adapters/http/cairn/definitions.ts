@@ -13,7 +13,7 @@ import type { MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { countJsonValues } from '../../../core/nacos/json.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
-import { groupedName } from '../../../core/registry/state.ts'
+import { groupedName, serviceId } from '../../../core/registry/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseJson, asObjects, asString } from '../../../kernel/json.ts'
 import { readsService, writesService, listsNamespaces } from '../auth-actions.ts'
@@ -127,12 +127,16 @@ function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): 
       if (!Array.isArray(items) || items.length > SERVICES_MAX)
         throw invalid(`definitions must be a JSON list of at most ${SERVICES_MAX} objects`)
       const changes: Projection[] = []
+      const seen = new Set<string>()
       let resumedAt = clock.wall()
       for (const item of asObjects<DefinitionChangeJson>(items)) {
         const fields = (['namespaceId', 'serviceName'] as const).map(
           (key) => [key, asString(item[key])] as const,
         )
         const ref = parseServiceRef(withMultipartFields(new Map(), fields))
+        // Each item holds copies of its service, which may be large.
+        if (seen.has(serviceId(ref))) throw invalid(`definitions lists ${ref.name} more than once`)
+        seen.add(serviceId(ref))
         const text = asString(item.definition)
         const definition = text === '' ? undefined : readDefinition(text, limits.metadata)
         const step = isRollout && definition ? 'switch' : undefined

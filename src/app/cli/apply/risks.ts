@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DefinitionChangeJson, RiskReport } from '../../../api/risks.ts'
 import { groupedName } from '../../../core/registry/state.ts'
+import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { findRefusal, tryPreview } from '../risks.ts'
 import type { FileService } from './read-files.ts'
@@ -31,7 +32,7 @@ export function isRollout({ isSafe, waitSeconds }: ApplyArgs): boolean {
   return isSafe === true && waitSeconds !== undefined
 }
 
-/** Returns the risks of applying the services together, or undefined if the server cannot tell. */
+/** Returns the risks of applying the services together, or undefined if the server is too old. */
 export async function fetchRisks(
   targets: readonly Target[],
   args: ApplyArgs,
@@ -59,7 +60,7 @@ export async function fetchRisks(
       form,
       AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     )
-    const report = await tryPreview(args.isSafe === true, request)
+    const report = await tryPreview(true, request).catch(explainFailure)
     if (report === undefined) return undefined
     sum = {
       risks: [...sum.risks, ...report.risks],
@@ -71,6 +72,12 @@ export async function fetchRisks(
     }
   }
   return sum
+}
+
+/** Avoids exit code 1, which means that a dry run has found a difference and no risk. */
+function explainFailure(error: unknown): never {
+  const code = hasCode(error, 'permission_denied') ? 'permission_denied' : 'unavailable'
+  throw new CairnError(code, `could not find the risks: ${errorMessage(error)}`)
 }
 
 /** Leaves out the risks that a rollout avoids. */

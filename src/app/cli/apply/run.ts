@@ -115,7 +115,12 @@ async function review(
   context: ClientCommandContext,
 ): Promise<RiskFields> {
   const { args, url, progress } = run
-  const all = await fetchRisks(changed, args, url)
+  const all = await fetchRisks(changed, args, url).catch((error: unknown) => {
+    if (args.isSafe === true) throw error
+    progress?.[Symbol.dispose]()
+    warn(context, errorMessage(error))
+    return undefined
+  })
   const report = (all && isRollout(args) ? withoutTemporary(all) : all) ?? {}
   const fields = toRiskFields(report)
   const hasRisks = all !== undefined && findRefusal(all) !== undefined

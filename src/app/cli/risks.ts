@@ -1,6 +1,6 @@
 /** Shows the risks that the server has found in a change, and enforces `--safe`. */
 import type { Risk, RiskReport } from '../../api/risks.ts'
-import { hasCode } from '../../kernel/errors.ts'
+import { errorMessage, hasCode } from '../../kernel/errors.ts'
 import { countOf, warn } from './changes.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import { RiskError } from './exit-codes.ts'
@@ -10,7 +10,10 @@ import { formatAge } from './terminal.ts'
 import { MissingRouteError } from '../remote/foreign-response.ts'
 
 /** A report without `risks` comes from a server that cannot tell. */
-export type MaybeReport = Partial<RiskReport>
+export type MaybeReport = Partial<RiskReport> & {
+  /** The error with which the server failed to find the risks. */
+  readonly failure?: string
+}
 
 export interface RiskArgs {
   readonly flags: FlagValues<'safe'>
@@ -23,23 +26,19 @@ export type RiskFields = Partial<Omit<RiskReport, 'uncheckedZones' | 'unlistedTe
 type Output = Pick<ClientCommandContext, 'write' | 'writeStderr'>
 
 /** Awaits the preview of a change. Without `--safe`, its failure must not prevent the change. */
-export async function tryPreview<Report>(
+export async function tryPreview<Report extends MaybeReport>(
   isSafe: boolean,
   request: Promise<Report>,
-): Promise<Report | undefined> {
+): Promise<Report | MaybeReport> {
   try {
     return await request
   } catch (error) {
-    if (error instanceof MissingRouteError) return undefined
-    const isRejected = hasCode(
-      error,
-      'not_found',
-      'permission_denied',
-      'invalid_argument',
-      'conflict',
-    )
-    if (!isSafe && (isRejected || hasCode(error, 'unavailable', 'too_large', 'internal')))
-      return undefined
+    if (error instanceof MissingRouteError) return {}
+    if (isSafe) throw error
+    // The change itself reports these errors.
+    if (hasCode(error, 'not_found', 'permission_denied', 'invalid_argument', 'conflict')) return {}
+    if (hasCode(error, 'unavailable', 'overloaded', 'too_large', 'internal'))
+      return { failure: errorMessage(error) }
     throw error
   }
 }
@@ -61,10 +60,11 @@ export function reviewRisks(
 
 export function printRisks(
   context: Output,
-  { risks = [], unlistedRisks = 0, uncheckedNames = 0 }: MaybeReport,
+  { risks = [], unlistedRisks = 0, uncheckedNames = 0, failure }: MaybeReport,
   warnings: readonly string[] = risks.map(describeRisk),
 ): void {
   warn(context, ...new Set(warnings))
+  if (failure !== undefined) warn(context, `could not find the risks: ${failure}`)
   if (unlistedRisks > 0) {
     const count = countOf(unlistedRisks, 'risk')
     warn(context, `${count} not shown: you may not read the names, or there are too many`)

@@ -3,7 +3,8 @@ import type { DefinitionChangeJson, RiskReport } from '../../../api/risks.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
-import { findRefusal, tryPreview } from '../risks.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
+import { findRefusal } from '../risks.ts'
 import type { FileService } from './read-files.ts'
 import type { ApplyArgs } from './usage.ts'
 
@@ -60,7 +61,7 @@ export async function fetchRisks(
       form,
       AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     )
-    const report = await tryPreview(true, request).catch(explainFailure)
+    const report = await request.catch(explainFailure)
     if (report === undefined) return undefined
     sum = {
       risks: [...sum.risks, ...report.risks],
@@ -75,7 +76,8 @@ export async function fetchRisks(
 }
 
 /** Avoids exit code 1, which means that a dry run has found a difference and no risk. */
-function explainFailure(error: unknown): never {
+function explainFailure(error: unknown): undefined {
+  if (error instanceof MissingRouteError) return undefined
   const code = hasCode(error, 'permission_denied') ? 'permission_denied' : 'unavailable'
   throw new CairnError(code, `could not find the risks: ${errorMessage(error)}`)
 }

@@ -163,11 +163,7 @@ export async function undrainHost(args: HostArgs, context: ClientCommandContext)
   return reportFailures(outcome, context)
 }
 
-function fetchRisks(
-  { flags }: HostArgs,
-  url: string,
-  form: Form,
-): Promise<MaybeReport | undefined> {
+function fetchRisks({ flags }: HostArgs, url: string, form: Form): Promise<MaybeReport> {
   return tryPreview(isOn(flags, 'safe'), callRoute(url, 'POST /host/impact', form))
 }
 

@@ -29,7 +29,7 @@ export async function fetchImpact(
   const params = serviceParams(args)
   if (!(await mayReadService(url, params))) return {}
   const request = callRoute(url, 'POST /service/impact', { ...params, ...change })
-  return (await tryPreview(isOn(args.flags, 'safe'), request)) ?? {}
+  return tryPreview(isOn(args.flags, 'safe'), request)
 }
 
 /** Returns the warnings for the fields that servers before 0.10.0 also send. */

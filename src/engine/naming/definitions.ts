@@ -128,7 +128,9 @@ export class Definitions {
     if (plan.differences.length === 0) return plan
     if (request.step === 'prepare') {
       const service = findService(this.#deps.registry.snapshot, grant.action.service)
-      return this.apply(grant, toPreparation(service, request, plan))
+      const prepared = await this.apply(grant, toPreparation(service, request, plan))
+      // Its notes would call everything but the new instances unlisted.
+      return { ...prepared, notes: [] }
     }
     for (const part of partsOf(request, plan)) await this.#carryOut(grant, part, BATCH_MAX + 10)
     await this.#carryOut(grant, request, plan.puts.length + plan.removals.length + 10)

@@ -43,6 +43,7 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   expect(await shop.apply([30], 'check = { type = "tcp" }')).toMatchObject({ code: 3, stdout: '' })
   const dead = await shop.apply([30], '', '--timeout=0')
   expect(dead).toMatchObject({ code: 1, stdout: expect.stringContaining('+ 127.1.30.1') })
+  expect(dead.stdout).not.toContain('no longer listed')
   await shop.waitForRequests()
   expect(hostsOf(last)).toContain(shop.served.at(-1))
 
@@ -161,4 +162,5 @@ test('a reader checks files, and learns neither a password nor an alias', async 
   const pruned = await cairn(`${check} --safe`, '[service]\n', key)
   expect(pruned).toMatchObject({ code: 3, stderr: expect.stringContaining('1 risk not shown') })
   expect(JSON.stringify(pruned)).not.toContain('secret')
+  expect((await cairn('callers a.wild.corp.example', '', key)).stderr).toContain('may not read')
 })

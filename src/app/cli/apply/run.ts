@@ -144,7 +144,7 @@ async function review(
   context.write(formatReport([...added.values()], args, toRiskFields(last)))
   throw new Error(
     'the new instances are not ready, so the old ones keep serving. ' +
-      'The new ones stay, with weight 0. Repeat the command, or apply the old files with --prune',
+      'Any added ones stay, with weight 0. Repeat the command, or apply the old files with --prune',
   )
 }
 

@@ -96,7 +96,8 @@ async function fetchCallers(
     findService(url, { ...params, limit: '0' }).catch(ignoreMissing)
   if (await exists(serviceParams(typed))) return fetchForService(url, serviceParams(typed))
   const scope = describeScope(typed)
-  if (scope === '' && (await callRoute(url, 'GET /me')).mayReadRecords) {
+  const triesRecords = scope === '' && (await callRoute(url, 'GET /me')).mayReadRecords
+  if (triesRecords) {
     const record = await callRoute(url, 'GET /record/callers', { name }).catch(ignoreMissing)
     if (record !== undefined) return record
   }
@@ -105,7 +106,10 @@ async function fetchCallers(
   // The server tells a missing service from a missing permission.
   const callers = await fetchForService(url, params).catch(ignoreMissing)
   if (callers === undefined) {
-    throw new CairnError('not_found', `no service or record is named ${name}${scope}`)
+    const kinds = triesRecords ? 'service or record' : 'service'
+    const denial = scope === '' && !triesRecords ? ', and you may not read records' : ''
+    const advice = name.includes('.') ? '' : '; for an extra name, give its full DNS name'
+    throw new CairnError('not_found', `no ${kinds} is named ${name}${scope}${denial}${advice}`)
   }
   if (callers.names.length === 1) return callers
   const { route } = await requestExplanation(url, { name, type: 'SRV', forward: 'false' })

@@ -127,9 +127,9 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
   'add-record': {
     route: '#/records',
     open: press('Add record'),
-    fill: type({ Name: 'git.lan', Value: 'USER.lan' }),
+    fill: type({ Name: 'git.lan', Value: 'USER.example' }),
     message: 'second CNAME',
-    stored: ['GET /cairn/v1/records?name=git.lan', '["ann.lan."]'],
+    stored: ['GET /cairn/v1/records?name=git.lan', '["ann.example."]'],
     isAudited: true,
   },
   'edit-record': {

@@ -160,7 +160,8 @@ async function listUnhealthy(args: ServiceArgs, context: ClientCommandContext): 
   }
   const labelOf = await fetchNamespaceLabels(url)
   const rows = found.map(({ service, group, namespace, ...instance }) => {
-    const { address = '', status = '', note = '' } = instanceRow(instance)
+    const shown = args.output === 'yaml' ? { ...instance, isCheckSkipped: undefined } : instance
+    const { address = '', status = '', note = '' } = instanceRow(shown)
     return { service, address, status, group, namespace: labelOf(namespace), note }
   })
   context.write(args.output === 'json' ? formatJson(found) : formatRows(rows, args.output))

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
 import { describeState } from '../../../../src/app/cli/services/instance-state.ts'
+import { listInstances } from '../../../../src/app/cli/services/show.ts'
 import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import type { InstanceJson } from '../../../../src/api/services.ts'
@@ -74,4 +75,31 @@ test('register says that a declared check does not run, and --use-check runs it'
     expect(await cairn(url, 'checks cart')).toMatch(/livez[^]*127\.0\.0\.2:9 .*pending/)
   })
   expect(checked).not.toContain('does not run')
+})
+
+test('the YAML list of all unhealthy instances keeps its released notes', async () => {
+  await using fixture = new HttpFixture()
+  fixture.members = []
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const instance = 'serviceName=cart&ip=127.0.0.2&port=9&healthy=false'
+  await fetch(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
+  await cairn(url, 'policy cart check=http:/livez')
+  const args = parseServiceCommand('checks', ['cart'], new Map())
+  if (typeof args === 'string') throw new Error(args)
+  for (const output of ['table', 'yaml'] as const) {
+    let printed = ''
+    const write = (text: string): string => (printed += text)
+    await listInstances(
+      { ...args, name: '', output },
+      {
+        url,
+        zone: 'nacos.',
+        write,
+        writeStderr: write,
+        waitForSignal: () => Promise.resolve(true),
+      },
+    )
+    expect(printed).toContain('127.0.0.2:9')
+    expect(printed.includes('check does not run')).toBe(output === 'table')
+  }
 })

@@ -122,7 +122,7 @@ test.each([
   ['a.lan. ALIAS lb.example.', "a service's full DNS name"],
   ['a.lan. ALIAS nacos.', "a service's full DNS name"],
   ['a.lan. ALIAS _all.shop.nacos.', 'without a prefix'],
-  [`a.lan. TYPE65401 ${FOREIGN} ; ALIAS lb.example.`, "a service's full DNS name"],
+  [`a.lan.\t60\tIN\tTYPE65401\t${FOREIGN} ; ALIAS lb.example.`, "a service's full DNS name"],
   ['*.lan. ALIAS shop.nacos.', 'a wildcard cannot'],
   ['a.lan. ALIAS a.nacos.\n ALIAS b.nacos.', 'only one ALIAS'],
   ['a.lan. ALIAS a.nacos.\n CNAME b.nacos.', 'cannot coexist'],
@@ -220,6 +220,32 @@ test('an unreadable set is kept and reported, and hides no other set', async () 
   expect(site.fixture.member.durable.unreadable).toBe(1)
   await site.run('delete lan UNREADABLE')
   expect(site.fixture.member.durable.unreadable).toBe(0)
+})
+
+test.each([
+  [1, 'set a.lan b.lan'],
+  [5, 'add a.lan TXT a'],
+])('an unreadable set of type %i prevents "%s"', async (type, line) => {
+  const store = new MemoryStore()
+  await (await startShop({ store })).run('add a.lan 192.0.2.2')
+  const value = JSON.stringify({ since: 1, sets: [{ type, ttl: 5, values: [] }] })
+  for (const [key, entry] of store.entries)
+    if (key === 'dns/name/a.lan.') store.entries.set(key, { ...entry, value })
+  await expect((await Site.start({ store })).run(line)).rejects.toThrow('cannot read')
+})
+
+test('a static address that replaces an ALIAS takes its short name', async () => {
+  const site = await startShop()
+  await site.run('add git.lan ALIAS shop.nacos', { hasShortName: true })
+  await site.import('git.lan. 60 A 192.0.2.2')
+  await site.run('set git.lan 192.0.2.2')
+  expect(site.dns.lookup('git')).toBe('192.0.2.2')
+})
+
+test('a comment does not make an ALIAS of a TYPE65401 record with an outside target', async () => {
+  const site = await startShop()
+  await site.import(`a.lan. 60 IN TYPE65401 ${FOREIGN} ; ALIAS to the load balancer`)
+  expect(site.dns.query('a.lan', 65_401).answers).toHaveLength(1)
 })
 
 test('an ALIAS is among the aliases of its service, for as long as that has an address', async () => {

@@ -71,7 +71,9 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
   )
   const all = after === undefined ? others : [...others, after]
   if (action === 'delete' || !mayHaveShortName(type)) return draft.put(name, all)
-  const isKept = before === undefined ? hasShortName(sets) : before.short
+  const isKept = hasShortName(
+    before === undefined ? sets : sets.filter((set) => !others.includes(set)),
+  )
   const short = (edit.hasShortName ?? isKept) || undefined
   // An explicit choice holds for both address families.
   const withShort = (set: RecordSet): RecordSet =>

@@ -9,7 +9,7 @@ import { GENERIC_ALIAS_TYPE, toGenericAlias } from './alias-format.ts'
 export const ALL_RECORDS_HEADER = '; cairn: all records'
 
 /** Follows the generic form of an ALIAS, and precedes its target. */
-export const ALIAS_COMMENT = ' ; ALIAS '
+const ALIAS_COMMENT = ' ; ALIAS '
 
 /** Cannot match inside a value, because a string ends with a quote. */
 const ANNOTATION = new RegExp(
@@ -46,6 +46,11 @@ export function formatSet(name: string, set: RecordSet, isGenerated: boolean): s
 function formatData(type: number, value: string): string {
   if (type !== PSEUDO_TYPE.ALIAS) return `${typeName(type)}\t${value}`
   return `${typeName(GENERIC_ALIAS_TYPE)}\t${toGenericAlias(value)}${ALIAS_COMMENT}${value}`
+}
+
+/** A person's comment on an alias of PowerDNS may have the same words, so the layout counts too. */
+export function isExportedAlias(line: string): boolean {
+  return line.includes(`\tIN\t${typeName(GENERIC_ALIAS_TYPE)}\t`) && line.includes(ALIAS_COMMENT)
 }
 
 export function readAnnotation(line: string): Annotation {

@@ -6,7 +6,7 @@ import { formatRdata } from '../rdata/rdata.ts'
 import type { SourceRecord } from '../zone-file/diagnostics.ts'
 import { EntryReader, type ZoneParseContext } from '../zone-file/entry-reader.ts'
 import { mayHaveShortName } from './edits.ts'
-import { ALIAS_COMMENT, ALL_RECORDS_HEADER, readAnnotation } from './export-format.ts'
+import { ALL_RECORDS_HEADER, isExportedAlias, readAnnotation } from './export-format.ts'
 import {
   type ImportLimits,
   checkErrors,
@@ -157,8 +157,8 @@ function* readZoneLines(
 
 function addRecord(file: ImportedFile, record: SourceRecord, text: string): void {
   const { ttl, position } = record
-  const isExportedAlias = record.type === GENERIC_ALIAS_TYPE && text.includes(ALIAS_COMMENT)
-  const type = isExportedAlias ? PSEUDO_TYPE.ALIAS : record.type
+  const isAlias = record.type === GENERIC_ALIAS_TYPE && isExportedAlias(text)
+  const type = isAlias ? PSEUDO_TYPE.ALIAS : record.type
   const { line } = position
   const name = checkOwnerName(toNameText(record.owner))
   const value = formatRdata(type, record.rdata)

@@ -240,12 +240,13 @@ function checkAlias(
   context.checkNewAlias?.(draft, name, newTarget)
 }
 
-/** The version that can read a set must not find a second one of its type. */
+/** The version that can read a set must find no second one, and no CNAME beside other sets. */
 function checkUnreadable(draft: RecordDraft, name: string, grown: readonly RecordSet[]): void {
   for (const json of findSet(draft.setsOf(name), PSEUDO_TYPE.UNREADABLE)?.values ?? []) {
     const type = Number(asObject(parseJson(json))['type'])
     const isAlias = type === GENERIC_ALIAS_TYPE && findAliasTarget(grown) !== undefined
-    if (!isAlias && findSet(grown, type) === undefined) continue
+    const hasCname = type === TYPE.CNAME || findSet(grown, TYPE.CNAME) !== undefined
+    if (!isAlias && !hasCname && findSet(grown, type) === undefined) continue
     const problem = `${name} has ${typeName(type)} records that this version cannot read`
     throw new CairnError('conflict', `${problem}: upgrade, or delete its type UNREADABLE`)
   }

@@ -125,11 +125,13 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     stored: [SERVICE, 'ann-orders', 'bob-orders'],
   },
   'add-record': {
+    // Without the wildcard, the record would hide an upstream answer, about which the form asks.
+    prepare: [['POST /cairn/v1/record', { name: '*.dev.lan', values: '10.0.0.99' }]],
     route: '#/records',
     open: press('Add record'),
-    fill: type({ Name: 'git.lan', Value: 'USER.example' }),
+    fill: type({ Name: 'git.dev.lan', Value: 'USER.lan' }),
     message: 'second CNAME',
-    stored: ['GET /cairn/v1/records?name=git.lan', '["ann.example."]'],
+    stored: ['GET /cairn/v1/records?name=git.dev.lan', '["ann.lan."]'],
     isAudited: true,
   },
   'edit-record': {

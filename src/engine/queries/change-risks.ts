@@ -294,9 +294,9 @@ function markTemporary(now: readonly Risk[], later: readonly Risk[]): Risk[] {
   const lasting = new Set(later.map(({ name }) => name))
   const known = new Set(now.map(({ kind, name }) => `${kind} ${name}`))
   return [
-    ...now
-      .values()
-      .map((risk): Risk => (lasting.has(risk.name) ? risk : { ...risk, isTemporary: true })),
+    ...Array.from(now, (risk): Risk =>
+      lasting.has(risk.name) ? risk : { ...risk, isTemporary: true },
+    ),
     ...later.filter(({ kind, name }) => kind.startsWith('alias_') && !known.has(`${kind} ${name}`)),
   ]
 }

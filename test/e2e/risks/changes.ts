@@ -2,7 +2,7 @@
 import type { InstanceJson, ServiceResponse } from '../../../src/api/services.ts'
 import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
 
-export type Form = Readonly<Record<string, unknown>>
+type Form = Readonly<Record<string, unknown>>
 export type Request = readonly [route: string, form: Form]
 
 export interface Change {
@@ -134,7 +134,7 @@ function pickDefinition(scene: Scene, name: string, hasExtra: boolean): Form {
   const instances = HOSTS.filter(() => pick([true, true, false])).map((ip) => {
     return {
       address: `${ip}:${ip === DEAD.ip ? DEAD.port : 80}`,
-      ...(ip === DEAD.ip && { cluster: DEAD.cluster }),
+      cluster: ip === DEAD.ip ? DEAD.cluster : undefined,
       metadata: { version: VERSIONS[ip] },
     }
   })

@@ -98,6 +98,7 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
   expect(stderr).toContain(
     'legacy.nacos would be deleted. 1 client has asked for it, last 127.0.0.1',
   )
+  expect(stderr).not.toContain('no healthy instance')
   expect(stderr).toContain('shop.corp.example is an alias of legacy.nacos')
   expect(stderr).toContain('crm.file.example is an alias of legacy.nacos')
 })

@@ -62,12 +62,13 @@ export function reviewImpact(
   context: ClientCommandContext,
   impact: Impact,
 ): RiskFields {
-  const { risks = [], namesOnZeroShare = [] } = impact
+  const { risks = [], namesAtRisk = [], namesOnZeroShare = [] } = impact
+  const deleted = new Set(risks.filter((it) => it.kind === 'name_in_use').map((it) => it.name))
   const others = risks.filter(
     (it) => it.kind !== 'empty_share' || !namesOnZeroShare.includes(it.name),
   )
   return reviewRisks(args, context, impact, [
-    ...describeOutages(impact),
+    ...describeOutages({ ...impact, namesAtRisk: namesAtRisk.filter((it) => !deleted.has(it)) }),
     ...others.map(describeRisk),
   ])
 }

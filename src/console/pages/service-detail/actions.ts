@@ -204,7 +204,7 @@ export class InstanceActions {
 
   async #putWeights(weights: SaveWeightsBody['weights'], mayUndo: boolean): Promise<boolean> {
     const texts = serviceTexts()
-    const edits = weights.map(({ from: _, to, ...target }) => ({ ...target, weight: to }))
+    const edits = weights.map(({ from: _from, to, ...target }) => ({ ...target, weight: to }))
     const impact = await previewChange({ ...this.#serviceId }, edits)
     if (!(await this.#confirmRisk(impact, texts.saveWeights))) return false
     const body = { ...this.#serviceId, weights }

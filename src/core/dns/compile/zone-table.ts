@@ -335,7 +335,11 @@ export class ZoneTable {
     const { memory } = this.#writer
     const finder = new NameFinder(memory)
     return this.#views.some((_, view) => {
-      const block = finder.find(new DataView(name.with(-1, view).buffer), 0, name.length)
+      const block = finder.find(
+        new DataView(name.with(name.length - 1, view).buffer),
+        0,
+        name.length,
+      )
       const flags = block === 0 ? 0 : memory.view.getInt32(block + BLOCK.FLAGS, true)
       return (flags & BLOCK_FLAG.DYNAMIC) !== 0
     })

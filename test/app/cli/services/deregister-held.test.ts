@@ -98,7 +98,11 @@ test('deregister waits for an older server to remove the instance of a gRPC clie
     if (method === 'DELETE') staleReads = 1
     response.setHeader('content-type', 'application/json')
     response.end(
-      JSON.stringify(method === 'DELETE' ? { code: 0, data: 'ok' } : { instances, namespaces: [] }),
+      JSON.stringify(
+        method === 'DELETE'
+          ? { code: 0, data: 'ok' }
+          : { instances, namespaces: [], namesAtRisk: [] },
+      ),
     )
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

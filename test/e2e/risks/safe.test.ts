@@ -64,6 +64,17 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   expect(shop.failures).toEqual([])
 })
 
+test('a drain counts beside an edit, and when metadata begins it', async () => {
+  await cairn('instance add relay gone.nacos:0')
+  await cairn('instance set relay gone.nacos:0 --enabled=false')
+  await cairn('host drain gone.nacos')
+  const enabled = await cairn('instance set relay gone.nacos:0 --enabled=true --safe')
+  expect(enabled).toMatchObject({ code: 0 })
+  await cairn('instance add spool 127.0.0.16:0')
+  const drained = await cairn('instance set spool 127.0.0.16:0 --metadata dns.drain=true --safe')
+  expect(drained).toMatchObject({ code: 3 })
+})
+
 test('a lookup of an ALIAS counts for its service, which --safe keeps', async () => {
   const add = 'record add till.corp.example ALIAS till.nacos --safe'
   expect(await cairn(add)).toMatchObject({ code: 3 })

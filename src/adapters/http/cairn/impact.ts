@@ -30,7 +30,7 @@ import { jsonReply } from './json-replies.ts'
 import { parseDecision } from './canary.ts'
 import { risksToJson } from './risk-replies.ts'
 import { instanceKey, parseHost } from '../../../core/registry/ids.ts'
-import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { drainsOf, HOST_MARK, requestsDrain } from '../../../core/registry/drain-marks.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { emptyService } from '../../../core/registry/state.ts'
 import { parseCheckParam, parseCluster } from './health-checks.ts'
@@ -94,7 +94,9 @@ function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
       if (names === undefined && !change.added?.length && !isRemoval) throw serviceNotFound()
       // A new service leaves its name to the service that has it.
       const service = deps.naming.find(grant) ?? { ...emptyService(ref), yields: true }
-      const after = isRemoval ? undefined : applyIntent(service, change)
+      // `namesAtRisk` ignores a drain by metadata, about which released commands ask no question.
+      const edit = (one: Instance): Instance => followDrainKey(change.edit(one))
+      const after = isRemoval ? undefined : applyIntent(service, { ...change, edit })
       const report = await deps.changeRisks.ofServices(grant, [{ ref, after }])
       return jsonReply({
         ...impactToJson(names ?? NO_IMPACT, deps.dns().zone),
@@ -170,7 +172,7 @@ function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
       address,
       cluster: spec.cluster,
       isEphemeral: isEphemeral === true,
-      apply: (before) => ({ ...before, ...spec, healthy: before.healthy }),
+      apply: (before) => keepDrains(before, { ...before, ...spec, healthy: before.healthy }),
       added: { ...spec, ...health, key, since: millis(0), drain: undefined },
     }
   }
@@ -179,7 +181,16 @@ function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
     const undrained =
       json.undrain === true ? undrain(instance, asString(json.owner) || undefined) : instance
     const base = json.replaceMetadata === true ? { ...undrained, metadata: NO_METADATA } : undrained
-    return { ...base, ...patch(base) }
+    return keepDrains(undrained, { ...base, ...patch(base) })
   }
   return { address, cluster, isEphemeral, apply }
+}
+
+/** Enabling an instance does not end a drain that began while the instance was disabled. */
+function keepDrains(before: Instance, after: Instance): Instance {
+  return !before.enabled && drainsOf(before) !== undefined ? disable(after) : after
+}
+
+function followDrainKey(instance: Instance): Instance {
+  return requestsDrain(instance.metadata) ? disable(instance) : instance
 }

@@ -41,14 +41,21 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     const api = new NacosApi(server().url)
     await api.register('twice', '10.0.1.1', 80)
     await browser.visit(`${server().url}/#/services/DEFAULT_GROUP/twice`, async (page) => {
-      await page.getByRole('button', { name: 'Live' }).click()
       await page.getByLabel('Weight of 10.0.1.1:80').fill('3')
       const other = 'serviceName=twice&ip=10.0.1.1&port=80&ephemeral=false&weight=7'
       await api.call('PUT', `/nacos/v3/admin/ns/instance/partial?${other}`)
+      // The page has loaded the other weight, which the edited field hides.
+      await api.register('twice', '10.0.1.2', 80)
+      await page.getByLabel('Weight of 10.0.1.2:80').waitFor()
       await page.getByRole('button', { name: 'Save weights' }).click()
       await page.getByText('A weight has changed since you loaded this page.').waitFor()
-      const text = await api.call('GET', '/nacos/v1/ns/instance/list?serviceName=twice')
-      expect(JSON.parse(text)).toMatchObject({ hosts: [{ weight: 7 }] })
+      const read = async () =>
+        JSON.parse(
+          await api.call('GET', '/nacos/v1/ns/instance?serviceName=twice&ip=10.0.1.1&port=80'),
+        ) as unknown
+      expect(await read()).toMatchObject({ weight: 7 })
+      await page.getByRole('button', { name: 'Save weights' }).click()
+      await expect.poll(read).toMatchObject({ weight: 3 })
     })
   })
 

@@ -192,17 +192,21 @@ export class InstanceActions {
     if (choice === takeOffline) await this.setEnabled(instance, false)
   }
 
-  /** Saves all edited weights atomically. Returns false if nothing was saved. */
-  async saveWeights(draft: WeightDraft): Promise<boolean> {
+  /**
+   * Saves all edited weights atomically, if they still have the values in `seen`. Returns false if
+   * nothing was saved.
+   */
+  async saveWeights(draft: WeightDraft, seen: WeightDraft, onConflict: () => void): Promise<boolean> {
     const weights = this.#service.instances.flatMap((instance) => {
-      const { ip, port, cluster, weight: from } = instance
+      const { ip, port, cluster, weight } = instance
+      const from = seen.get(instanceRowKey(instance)) ?? weight
       const to = draft.get(instanceRowKey(instance))
-      return to === undefined || to === from ? [] : [{ ip, port, cluster, from, to }]
+      return to === undefined || to === weight ? [] : [{ ip, port, cluster, from, to }]
     })
-    return this.#putWeights(weights, true)
+    return this.#putWeights(weights, true, onConflict)
   }
 
-  async #putWeights(weights: SaveWeightsBody['weights'], mayUndo: boolean): Promise<boolean> {
+  async #putWeights(weights: SaveWeightsBody['weights'], mayUndo: boolean, onConflict?: () => void): Promise<boolean> {
     const texts = serviceTexts()
     const edits = weights.map(({ from: _from, to, ...target }) => ({ ...target, weight: to }))
     const impact = await previewChange({ ...this.#serviceId }, edits)
@@ -213,6 +217,7 @@ export class InstanceActions {
     // selection.
     const saving = sending.then(this.#setService, (error: unknown) => {
       const isConflict = error instanceof ApiRequestError && error.status === 409
+      if (isConflict) onConflict?.()
       throw isConflict ? new ApiRequestError(409, texts.weightsChanged) : error
     })
     if (!(await this.#run(saving))) return false

@@ -169,15 +169,20 @@ function tableHeads() {
 /** Holds the weights that the user has edited but not saved. */
 function useWeightDraft(actions: InstanceActions) {
   const [draft, setDraft] = useState(NO_DRAFT)
+  // The weights at the start of each edit. An edited field hides any later change by somebody else.
+  const [seen] = useState(() => new Map<string, number>())
   const setWeight = (instance: InstanceJson, weight: number | undefined): void => {
+    const key = instanceRowKey(instance)
+    if (!draft.has(key)) seen.set(key, instance.weight)
     const next = new Map(draft)
-    if (weight === undefined || weight === instance.weight) next.delete(instanceRowKey(instance))
-    else next.set(instanceRowKey(instance), weight)
+    if (weight === undefined || weight === instance.weight) next.delete(key)
+    else next.set(key, weight)
     setDraft(next)
   }
   const save = async (): Promise<void> => {
-    if (draft.size > 0 && (await actions.saveWeights(draft)))
-      setDraft((now) => editsSince(draft, now))
+    if (draft.size === 0 || !(await actions.saveWeights(draft, seen, () => seen.clear()))) return
+    for (const [key, weight] of draft) seen.set(key, weight)
+    setDraft((now) => editsSince(draft, now))
   }
   return { draft, setWeight, save, discard: () => setDraft(NO_DRAFT) }
 }

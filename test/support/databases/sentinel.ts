@@ -11,7 +11,10 @@ import type { Redis } from './redis.ts'
 /** Whether the Debian package redis-sentinel is installed. */
 export const HAS_SENTINEL: boolean = hasProgram('redis-sentinel')
 
-/** A real Redis Sentinel with a quorum of one. It starts a failover after 1 s without a reply. */
+/** A primary that stalls on a busy host must not cause a failover that no test expects. */
+const PATIENT_MS = 120_000
+
+/** A real Redis Sentinel with a quorum of one. */
 export class Sentinel implements AsyncDisposable {
   readonly #port: number
   readonly #dir = mkdtempSync(join(tmpdir(), 'cairn-sentinel-'))
@@ -28,7 +31,7 @@ export class Sentinel implements AsyncDisposable {
       'bind 127.0.0.1',
       `port ${sentinel.#port}`,
       `sentinel monitor db ${primary.host} ${primary.port} 1`,
-      'sentinel down-after-milliseconds db 1000',
+      `sentinel down-after-milliseconds db ${PATIENT_MS}`,
       'sentinel failover-timeout db 5000',
     ]
     writeFileSync(file, `${settings.join('\n')}\n`)
@@ -45,6 +48,14 @@ export class Sentinel implements AsyncDisposable {
       const replicas = (await this.#run('REPLICAS', 'db')).split(/ (?=ip )/)
       if (!replicas.some((replica) => isUsable.test(replica))) throw new Error(replicas.join('\n'))
     })
+  }
+
+  /** Replaces a primary that has not replied for 1 s, while `waitForPromotion` runs. */
+  async replaceLostPrimary(waitForPromotion: () => Promise<number>): Promise<number> {
+    await this.#run('SET', 'db', 'down-after-milliseconds', '1000')
+    const promotedAt = await waitForPromotion()
+    await this.#run('SET', 'db', 'down-after-milliseconds', `${PATIENT_MS}`)
+    return promotedAt
   }
 
   /** Starts a failover although the primary is up. */

@@ -163,7 +163,7 @@ async function startRedis(): Promise<DatabasePair> {
       await server.start('--replicaof', other.host, `${PORT}`)
       await sentinel.waitForReplica(server)
     },
-    promote: () => waitForRedisPromotion(server),
+    promote: () => sentinel.replaceLostPrimary(() => waitForRedisPromotion(server)),
     switchOver: async () => {
       await sentinel.forceFailover()
       const promotedAt = await waitForRedisPromotion(other)

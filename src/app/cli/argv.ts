@@ -198,6 +198,9 @@ class CommandLineParser {
     for (const [option, typed] of this.#spellings) {
       if (commandsWith(option).includes(command)) continue
       const advice = suggestCommandFlag(command, this.#args[0] ?? '', option)
+      // Another command's switch is read as a flag with a value.
+      const misread = this.#errors.indexOf(`--${option} needs a value`)
+      if (misread !== -1) this.#errors.splice(misread, 1)
       this.#errors.push(`${typed} does not apply to ${command}${advice}`)
     }
   }

@@ -255,6 +255,11 @@ test.each([
   expect('text' in command && command.text.split('\n')).toContain(`cairn: ${what}`)
 })
 
+test("another command's switch is not said to need a value", () => {
+  const command = run('service delete web --dry-run')
+  expect('text' in command && command.text).toMatch(/^cairn: --dry-run does not apply to service/)
+})
+
 test('all wrong flags are reported at once', () => {
   // 5 is a flag value, not a command.
   const command = run('serv --nope --http.prot 5')

@@ -133,8 +133,11 @@ test('a backup can include the settings, which a restore only extracts to a new 
   writeFileSync(join(folder, 'etc/cairn.toml'), '')
   writeFileSync(join(folder, 'etc/conf.d/port.toml'), dropIn)
   const run = (...args: string[]) => runCairn([...args, '--config=etc/cairn.toml'], { folder })
-  const made = await run('backup', '--with-settings', 'all', `--http.port=${server.http}`)
+  mkdirSync(join(folder, 'etc/data'))
+  const flags = [`--http.port=${server.http}`, '--server.data-dir=etc/data']
+  const made = await run('backup', '--with-settings', 'all', ...flags)
   expect(made).toMatchObject({ code: 0, stderr: '' })
+  expect(made.stdout).not.toContain('etc/data')
   expect(made.stdout).toContain('not included: files outside etc, ephemeral instances')
 
   writeFileSync(join(folder, 'etc/conf.d/port.toml'), '')

@@ -73,7 +73,8 @@ export async function makeBackup(
   print(`${target}: ${kindOf(written)} of ${source} and ${settingsDir}, ${written.bytes} bytes`)
   print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
   for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
-    print(`not included: ${path}`)
+    // The backup has the data, although it lacks the directory's files.
+    if (resolve(path) !== resolve(dataDir)) print(`not included: ${path}`)
   }
   if (settings.backup.recipients.length === 0 && findServerPath(dirname(target)) !== undefined) {
     print(

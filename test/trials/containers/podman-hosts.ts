@@ -12,7 +12,7 @@ const COMPOSE = `${CACHE}docker-compose`
 /** The controllers that runc needs on a host with cgroup v1. */
 const CONTROLLERS = ['devices', 'freezer', 'pids']
 
-/** Each layer copies the whole image, so it omits these directories. */
+/** A base image omits these directories. */
 const UNUSED = [
   'dev',
   'usr/share/locale',
@@ -22,7 +22,7 @@ const UNUSED = [
   'var/lib/apt/lists',
 ]
 
-/** A machine is itself a container, which has no keyring and cannot nest overlays. */
+/** A machine is itself a container, which has no keyring. */
 const SET_UP = `set -e
 cat >/etc/containers/containers.conf <<END
 [containers]
@@ -37,7 +37,7 @@ network_backend = "netavark"
 END
 cat >/etc/containers/storage.conf <<END
 [storage]
-driver = "vfs"
+driver = "overlay"
 runroot = "/run/containers/storage"
 graphroot = "/storage"
 END
@@ -73,14 +73,13 @@ export class PodmanHosts extends BootedMachines {
   async addHost(name: string, address: string): Promise<void> {
     await this.add(name, address)
     await this.powerOff(name)
-    // The driver vfs copies each layer, which is too much for the machine's disk in memory.
-    const [disk, storage] = [join(this.directory, `${name}.storage`), this.pathOn(name, 'storage')]
-    for (const directory of [disk, storage]) mkdirSync(directory)
-    execFileSync('mount', ['--bind', disk, storage])
+    // The machine's disk is an overlay, which cannot hold the layers of another.
+    const storage = this.pathOn(name, 'storage')
+    execFileSync('mount', ['--mkdir', '-t', 'tmpfs', 'tmpfs', storage])
     this.#cleanUp.defer(() => void spawnSync('umount', [storage]))
     await this.powerOn(name, address)
     copyFileSync(`${COMPOSE}/bin/docker-compose`, this.pathOn(name, 'usr/local/bin/docker-compose'))
-    // Podman's units have already run with the default driver.
+    // Podman's units have already run with the default storage.
     this.do(
       name,
       'systemctl stop podman.service; rm -rf /var/lib/containers /run/containers /run/libpod',

@@ -14,6 +14,9 @@ import { LABEL_MAX, lowerOctet } from './name.ts'
  * - `svc[.svc…].grp.ns`: full form, in which the service name may contain dots
  */
 
+/** The service zone, unless `dns.zone` names others. */
+export const DEFAULT_ZONE = 'nacos.'
+
 export type LabelRole = 'service' | 'group' | 'namespace' | 'cluster'
 
 /** A service, or an extra name in a service's group and namespace. */

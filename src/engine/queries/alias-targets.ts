@@ -1,3 +1,4 @@
+import { DEFAULT_ZONE } from '../../core/dns/labels.ts'
 import { TYPE } from '../../core/dns/protocol.ts'
 import { findAliasTarget, type RecordSet } from '../../core/dns/stored/storage-format.ts'
 import { listNames } from '../../core/problems/list-names.ts'
@@ -55,7 +56,7 @@ export class AliasTargets {
       const hasTarget = set.type === TYPE.NS ? set.name !== set.zone : aliasTargetOf([set])
       if (!hasTarget || set.source !== 'stored' || !set.isServed) return undefined
       const end = view.follow(set.name)
-      const state = this.#stateOf(end, [set])
+      const state = this.#stateOf(view, end, [set])
       if (state === undefined) return undefined
       if (end.kind !== 'service') return { state }
       const { namespace, group, name } = end.service.ref
@@ -106,7 +107,7 @@ export class AliasTargets {
     const own = view.lookup(name)
     // The name may have been deleted or hidden.
     if (!('owner' in own) || own.owner !== name || view.sourceOf(name).kind === 'file') return false
-    const state = this.#stateOf(view.follow(name), own.kind === 'record' ? own.sets : [])
+    const state = this.#stateOf(view, view.follow(name), own.kind === 'record' ? own.sets : [])
     // A service that is down is a problem of its own.
     return (
       state === 'missing' ||
@@ -117,13 +118,23 @@ export class AliasTargets {
   }
 
   /** Returns undefined if this server cannot tell. */
-  #stateOf(end: AliasEnd, sets: readonly RecordSet[]): TargetState | undefined {
+  #stateOf(view: NameView, end: AliasEnd, sets: readonly RecordSet[]): TargetState | undefined {
     const { naming, upstream } = this.#deps
-    if (end.kind === 'outside' || naming.isLoading) return undefined
+    if (naming.isLoading) return undefined
+    if (end.kind === 'outside') return isFormerName(view, end.name) ? 'missing' : undefined
     if (end.kind === 'service' && end.hasOnlyHosts && findAliasTarget(sets)) return 'no_address'
     if (end.kind === 'service') return end.isUp ? 'ok' : 'down'
     // Without forwarding, the clients are resolvers, which follow a referral.
     if (end.kind === 'delegated') return upstream?.listDomains().length ? 'unforwarded' : undefined
     return end.kind === 'record' ? 'ok' : end.kind
   }
+}
+
+/**
+ * Returns true if an outside name is a local service's name in the default zone, which `dns.zone`
+ * has replaced. No public server has such a name, but the server of a forwarding rule may.
+ */
+function isFormerName(view: NameView, name: string): boolean {
+  if (!name.endsWith(`.${DEFAULT_ZONE}`) || (view.ruleOf(name) ?? '.') !== '.') return false
+  return view.services.lookup(name, DEFAULT_ZONE) !== undefined
 }

@@ -1,14 +1,17 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { parseName } from '../../../src/core/dns/name.ts'
+import { at, DnsFixture } from '../../core/dns/answer/fixture.ts'
+import { refOf } from '../../core/dns/answer/routing-fixture.ts'
 import { FakeUsage } from '../../support/name-usage.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { Site } from './site.ts'
 
-async function start() {
+async function start(dns = new DnsFixture()) {
   const time = { clock: new SimClock() }
   const usage = new FakeUsage({ wall: () => time.clock.wall() })
   const domains = ['.']
   const upstream = { listDomains: () => domains } as never
-  const site = await Site.start({ ports: { usage, upstream } })
+  const site = await Site.start({ dns, ports: { usage, upstream } })
   time.clock = site.fixture.clock
   await site.addZone('lan.')
   const faults = () =>
@@ -60,4 +63,18 @@ test('a dead alias among thousands is found, and stays while the search goes on'
   ask('last.lan.')
   const found = ['alias_broken last.lan']
   expect([faults(), faults(), faults()]).toEqual([[], found, found])
+})
+
+test('an alias is dead once its service has moved to another domain', async () => {
+  const dns = new DnsFixture({ table: { zones: [parseName('svc.example.')] } })
+  const { site, domains, faults, ask } = await start(dns)
+  dns.put(refOf('shop'), [at('10.0.0.7')])
+  vi.spyOn(site.fixture.member.registry, 'snapshot', 'get').mockReturnValue(dns.snapshot)
+  for (const name of ['shop', 'elsewhere']) {
+    await site.run(`add ${name}.lan ${name}.nacos`)
+    ask(`${name}.lan.`)
+  }
+  expect(faults()).toEqual(['alias_broken shop.lan'])
+  domains.push('nacos.')
+  expect(faults()).toEqual([])
 })

@@ -51,7 +51,7 @@ function Callers({ names, clients, clientCount, isWhole, observation }: CallersR
       {shown.length > 0 && (
         <DataTable
           caption={texts.dnsClients}
-          heads={[texts.client, texts.runs, [texts.askedFor, 'narrow'], texts.lastLookup]}
+          heads={[texts.client, texts.runs, [texts.via, 'narrow'], texts.lastLookup]}
         >
           {shown.map((client) => (
             <CallerRow key={client.ip} {...client} />

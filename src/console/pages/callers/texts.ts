@@ -9,7 +9,7 @@ export const callerTexts = defineTexts(
     client: 'Client',
     runs: 'Runs',
     name: 'Name',
-    askedFor: 'Asked for',
+    via: 'Via',
     lastLookup: 'Last lookup',
     asked: (name: string, at: string) => `${name} was last asked for on ${at}.`,
     notAsked: (name: string, since: string) =>
@@ -40,7 +40,7 @@ export const callerTexts = defineTexts(
     client: '客户端',
     runs: '运行的服务',
     name: '域名',
-    askedFor: '查询的域名',
+    via: '经由',
     lastLookup: '最近查询',
     asked: (name, at) => `${name} 最近一次被查询是在 ${at}。`,
     notAsked: (name, since) => `自 ${since} 开始观测以来，${name} 未被查询过。`,

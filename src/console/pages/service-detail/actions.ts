@@ -196,7 +196,11 @@ export class InstanceActions {
    * Saves all edited weights atomically, if they still have the values in `seen`. Returns false if
    * nothing was saved.
    */
-  async saveWeights(draft: WeightDraft, seen: WeightDraft, onConflict: () => void): Promise<boolean> {
+  async saveWeights(
+    draft: WeightDraft,
+    seen: WeightDraft,
+    onConflict: () => void,
+  ): Promise<boolean> {
     const weights = this.#service.instances.flatMap((instance) => {
       const { ip, port, cluster, weight } = instance
       const from = seen.get(instanceRowKey(instance)) ?? weight
@@ -206,7 +210,11 @@ export class InstanceActions {
     return this.#putWeights(weights, true, onConflict)
   }
 
-  async #putWeights(weights: SaveWeightsBody['weights'], mayUndo: boolean, onConflict?: () => void): Promise<boolean> {
+  async #putWeights(
+    weights: SaveWeightsBody['weights'],
+    mayUndo: boolean,
+    onConflict?: () => void,
+  ): Promise<boolean> {
     const texts = serviceTexts()
     const edits = weights.map(({ from: _from, to, ...target }) => ({ ...target, weight: to }))
     const impact = await previewChange({ ...this.#serviceId }, edits)

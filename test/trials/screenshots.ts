@@ -1,4 +1,4 @@
-// Renews the README's pictures of the console, `.github/console-light.png` and `console-dark.png`.
+// Renews the pictures of the console in both READMEs and in the manual.
 // Requires chromium-headless-shell and fonts-noto-cjk.
 import { fileURLToPath } from 'node:url'
 import { chromium } from 'playwright-core'
@@ -39,7 +39,7 @@ await using browser = await chromium.launch({
   executablePath: '/usr/bin/chromium-headless-shell',
   args,
 })
-const page = await browser.newPage({ locale: 'en-GB', viewport: { width: 1_440, height: 820 } })
+const page = await browser.newPage({ locale: 'en-GB', viewport: { width: 1_500, height: 820 } })
 page.setDefaultTimeout(HANG_MS)
 await page.goto(`${server.url}/#/services/DEFAULT_GROUP/orders`)
 await page.getByRole('textbox', { name: 'Username' }).fill('ops')
@@ -52,16 +52,33 @@ await page.mouse.move(0, 0)
 // Reloading removes the notification and the focus.
 await page.reload()
 await page.getByText('10.2.3.25:8080 drained').waitFor()
-for (const colorScheme of ['light', 'dark'] as const) {
-  await page.emulateMedia({ colorScheme })
-  const file = new URL(`../../.github/console-${colorScheme}.png`, import.meta.url)
-  await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })
-}
-await page.emulateMedia({ colorScheme: 'light' })
+const serviceUrl = page.url()
+await saveBothThemes('.github/console')
 for (const [name, text] of Object.entries({ Hosts: '10.2.4.1', Overview: 'orders' })) {
   await page.getByRole('link', { name }).first().click()
   await page.reload()
   await page.getByText(text).first().waitFor()
-  const file = new URL(`../../docs/console-${name.toLowerCase()}.png`, import.meta.url)
+  await save(`docs/console-${name.toLowerCase()}.png`)
+}
+await page.goto(serviceUrl)
+await page.getByRole('button', { name: '中文' }).click()
+await page.mouse.move(0, 0)
+await page.reload()
+await page
+  .getByText(/10\.2\.3\.25:8080 \S*摘流/)
+  .first()
+  .waitFor()
+await saveBothThemes('.github/console-zh')
+
+/** Leaves the page in the light theme. */
+async function saveBothThemes(prefix: string): Promise<void> {
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme })
+    await save(`${prefix}-${colorScheme}.png`)
+  }
+}
+
+async function save(path: string): Promise<void> {
+  const file = new URL(`../../${path}`, import.meta.url)
   await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })
 }

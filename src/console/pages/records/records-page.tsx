@@ -118,16 +118,14 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           class="name"
           href={linkTo(['dns'], { name, type: /^(?:ALIAS|UNREADABLE)$/.test(type) ? 'A' : type })}
         >
-          {displayName(name)
-            .split(/(?<=\.)/)
-            .flatMap((label, i) => [label, <wbr key={i} />])}
+          {breakAtDots(displayName(name))}
         </a>
       </td>
       <td>{type}</td>
       <td class="long tall">
         {values.slice(0, VALUES_SHOWN).map((value) => (
           <div key={value} class="mono">
-            {value}
+            {type === 'A' || type === 'TXT' ? value : breakAtDots(value)}
           </div>
         ))}
         {values.length > VALUES_SHOWN && <div>…</div>}
@@ -153,6 +151,11 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
       </td>
     </tr>
   )
+}
+
+/** Lets a narrow column wrap a name between its labels. */
+function breakAtDots(text: string) {
+  return text.split(/(?<=\.)/).flatMap((label, i) => [label, <wbr key={i} />])
 }
 
 function Target({ state, service }: NonNullable<RecordSetJson['target']>) {

@@ -304,6 +304,13 @@ test('a service shows its aliases, and a host is known by its record', async () 
   expect(await hosts.json()).toMatchObject({ hosts: [{ hostName: 'vm7.example' }] })
 })
 
+test('a service notes unequal shares of two ports on one address', async () => {
+  const instances = [{ address: '10.9.8.1:81', weight: 9 }, '10.9.8.1:82']
+  await define('twins', { instances, check: { type: 'none' } })
+  const { stderr } = await runCairn(['service', 'show', 'twins', `--server=${server().url}`])
+  expect(stderr).toContain('only SRV answers')
+})
+
 test('an ALIAS follows its service, and commands take its name', async () => {
   await outputOf('record add store.example ALIAS store.nacos')
   expect(await outputOf('why store.example')).toContain("the ALIAS's service does not exist")

@@ -32,7 +32,7 @@ const SHOWN_MAX = 30
 /** Runs `cairn service show`. */
 export async function showService(
   args: ServiceArgs,
-  { url, write }: ClientCommandContext,
+  { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
   const service = await requireService(args, url)
   const checks = await callRoute(url, 'GET /service/checks', serviceParams(args))
@@ -53,7 +53,20 @@ export async function showService(
   if (rows.length > 0) write(`\n${formatRows(rows, 'table')}`)
   const more = totalOf(service) - rows.length
   if (more > 0) write(`For ${more} more: ${formatCommand('instance list', [service.dns])}\n`)
+  if (hasUnequalPorts(service)) {
+    writeStderr('several instances have one address, and only SRV answers tell their ports apart\n')
+  }
   return 0
+}
+
+/** Returns true if two ports of an address have different shares, which A answers cannot keep. */
+function hasUnequalPorts({ instances }: ServiceResponse): boolean {
+  const healthy = instances.filter(({ state }) => state === 'well')
+  return Map.groupBy(healthy, ({ ip }) => ip)
+    .values()
+    .some(([first, ...others]) =>
+      others.some(({ port, share }) => port !== first?.port && share !== first?.share),
+    )
 }
 
 function keyOf({ address, cluster }: OutputRow): string {

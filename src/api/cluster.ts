@@ -19,7 +19,7 @@ export interface ClusterResponse {
   /** Empty without `cluster.floating_address`. Has two entries while that setting is changed. */
   readonly floatingAddresses: readonly FloatingAddressJson[]
 }
-interface FloatingAddressJson {
+export interface FloatingAddressJson {
   readonly address: string
   /** The names of the reachable members that hold the address, normally one. */
   readonly holders: readonly string[]

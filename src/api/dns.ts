@@ -106,7 +106,7 @@ export interface DnsExplainResponse {
   readonly out: number
   readonly instances: readonly ExplainedInstance[]
 }
-interface AnswerRecordJson {
+export interface AnswerRecordJson {
   readonly name: string
   readonly type: string
   readonly ttl: number

@@ -105,7 +105,7 @@ export interface RecordExportResponse {
   readonly content: string
 }
 
-interface PastRecordChangeJson extends RecordChangeJson {
+export interface PastRecordChangeJson extends RecordChangeJson {
   readonly at: string
   readonly by: string | null
 }

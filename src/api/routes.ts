@@ -57,7 +57,7 @@ export interface ApiResponses {
   'PUT /service/weights': services.ServiceResponse
   'PUT /service/metadata': services.ServiceResponse
   'GET /service/routing': services.RoutingResponse
-  'POST /service/impact': services.ServiceImpactResponse
+  'POST /service/impact': services.ImpactResponse
   'POST /definitions/impact': risks.DefinitionsImpactResponse
   'POST /host/impact': risks.RiskReport
   'POST /namespace/impact': risks.RiskReport

@@ -259,9 +259,9 @@ export interface InstanceEditJson extends InstanceSelector {
   readonly owner?: string | undefined
 }
 
-export interface ServiceImpactResponse extends ImpactResponse, RiskReport {}
+export interface ImpactResponse extends ServiceImpactJson, RiskReport {}
 
-export interface ImpactResponse {
+export interface ServiceImpactJson {
   /** The DNS names that have a healthy instance, and would have none after the change. */
   readonly namesAtRisk: readonly string[]
   /** The names whose lookups would go to a version that the split gives 0%. Absent if none. */

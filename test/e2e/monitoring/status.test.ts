@@ -43,5 +43,6 @@ test('cairn status and the metrics name a dead upstream, a failed join and a bad
     expect(page).toContain(
       `cairn_server_problems{problem="forwarding_down",subject="${upstream}"} 1`,
     )
+    expect(page).toContain('cairn_server_problems{problem="records_need_upgrade",subject=""} 0')
   })
 })

@@ -1,4 +1,4 @@
-import type { ImpactResponse, InstanceEditJson } from '../../../api/services.ts'
+import type { ServiceImpactJson, InstanceEditJson } from '../../../api/services.ts'
 import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
 import {
   booleanParam,
@@ -117,7 +117,7 @@ function parseCheckEdit(params: RequestParams): IntendedChange['editChecks'] {
 export function impactToJson(
   { namesAtRisk, namesOnZeroShare, sitesAtRisk }: Impact<string>,
   zone: string,
-): ImpactResponse {
+): ServiceImpactJson {
   const qualify = (name: string): string => `${name}.${zone}`
   const sites = sitesAtRisk.map(({ name, site, reason }) => ({ name: qualify(name), site, reason }))
   return {

@@ -1,4 +1,4 @@
-import type { ImpactResponse, InstanceEditJson } from '../../../api/services.ts'
+import type { ServiceImpactJson, InstanceEditJson } from '../../../api/services.ts'
 import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
 import { confirm, warn } from '../changes.ts'
@@ -18,7 +18,7 @@ import { isOn } from '../flags.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 
 /** What a change means for DNS. A server may send any part of it. */
-export type Impact = Partial<ImpactResponse> & MaybeReport
+export type Impact = Partial<ServiceImpactJson> & MaybeReport
 
 /** Returns no facts if the caller may not read the service, or the server cannot tell. */
 export async function fetchImpact(

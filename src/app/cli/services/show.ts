@@ -6,6 +6,8 @@ import type {
 import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
+import { listNames } from '../../../core/problems/list-names.ts'
+import { findTerminal } from '../terminal.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
 import { callRoute } from '../../remote/api-client.ts'
@@ -124,7 +126,10 @@ export async function listInstances(
   const service = await requireService(args, context.url)
   const all = service.instances
   const instances = selectInstances(service, args)
+  // In a pipe, a note on a healthy instance would shift the fields after it.
+  const isPiped = args.output === 'table' && findTerminal() === undefined
   const rows = Array.from(instances, (instance) => {
+    const shown = isPiped ? { ...instance, isCheckSkipped: undefined } : instance
     // YAML keeps the released statuses `disabled` and `healthy`.
     const released = {
       ...instance,
@@ -133,13 +138,17 @@ export async function listInstances(
       isCheckSkipped: undefined,
     }
     return {
-      ...instanceRow(args.output === 'yaml' ? released : instance),
+      ...instanceRow(args.output === 'yaml' ? released : shown),
       kind: instance.isEphemeral ? 'ephemeral' : 'persistent',
       metadata: metadataOf(instance),
     }
   })
   context.write(args.output === 'json' ? formatJson(instances) : formatRows(rows, args.output))
   if (rows.length === 0 && args.output === 'table') context.writeStderr('no instances found\n')
+  const skipped = instances
+    .filter(({ isCheckSkipped }) => isPiped && isCheckSkipped)
+    .map(({ ip, port }) => formatAddress(ip, port))
+  if (skipped.length > 0) warn(context, `the check does not run on ${listNames(skipped)}`)
   if (all.length < totalOf(service))
     warn(context, `showing ${all.length} of ${totalOf(service)} instances`)
   return 0

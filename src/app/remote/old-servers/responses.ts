@@ -86,7 +86,7 @@ export type Responses = Replace<
     >
     'GET /overview': OverviewResponse
     'GET /service': ServiceResponse
-    'POST /service/impact': Optional<services.ServiceImpactResponse, keyof RiskReport>
+    'POST /service/impact': Optional<services.ImpactResponse, keyof RiskReport>
     'PUT /service/metadata': ServiceResponse
     'GET /services': Replace<
       services.ServiceListResponse,

@@ -1,9 +1,9 @@
-import type { ImpactResponse, InstanceEditJson } from '../../../api/services.ts'
+import type { ServiceImpactJson, InstanceEditJson } from '../../../api/services.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
 import { toFailedPreview, type RiskPreview } from '../../components/risks.ts'
 import type { InstanceId, ServiceIdParams } from './instance-params.ts'
 
-export type ServicePreview = RiskPreview & Partial<ImpactResponse>
+export type ServicePreview = RiskPreview & Partial<ServiceImpactJson>
 
 /** Returns what a change of a service would break. Never rejects. */
 export function previewChange(

@@ -102,4 +102,14 @@ test('the YAML list of all unhealthy instances keeps its released notes', async 
     expect(printed).toContain('127.0.0.2:9')
     expect(printed.includes('check does not run')).toBe(output === 'table')
   }
+  const piped = { stdout: '', stderr: '' }
+  await listInstances(args, {
+    url,
+    zone: 'nacos.',
+    write: (text) => (piped.stdout += text),
+    writeStderr: (text) => (piped.stderr += text),
+    waitForSignal: () => Promise.resolve(true),
+  })
+  expect(piped.stdout).not.toContain('does not run')
+  expect(piped.stderr).toContain('the check does not run on 127.0.0.2:9')
 })

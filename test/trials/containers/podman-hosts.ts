@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { BootedMachines } from '../cluster/booted.ts'
 import { fetchPackages } from '../nacos/client.ts'
 import { CACHE } from '../nacos/clients/list.ts'
@@ -128,7 +128,7 @@ export class PodmanHosts extends BootedMachines {
       new RegExp(`:${controller}:(.*)`).exec(readFileSync('/proc/self/cgroup', 'utf8')) ?? []
     const parent = `/sys/fs/cgroup/${controller}${own}`
     if (own === undefined || !existsSync(parent)) return
-    const group = join(parent, `cairn-podman-${process.pid}`)
+    const group = join(parent, basename(this.directory))
     mkdirSync(group)
     writeFileSync(`${group}/cgroup.procs`, '0')
     this.#cleanUp.defer(() => {

@@ -34,7 +34,7 @@ const DNS_E2E = [
   'dns/dns-untrusted',
   'dns/dns-workers',
   'dns/dns-zone',
-  'dns/dot-doh',
+  'dns/dot-doh.long',
   'server/features',
   'dns/explain',
   'dns/forward',
@@ -42,7 +42,7 @@ const DNS_E2E = [
   'clients/nacos-client',
   'dns/rrl',
   'dns/transfer',
-  'dns/zones',
+  'dns/zones-reload',
 ].map((name) => `test/e2e/${name}*.test.ts`)
 const HAS_OTHER_ENGINE = process.env['TESTS_DNS_ENGINE'] !== undefined
 const ROOT = `${import.meta.dirname}/`

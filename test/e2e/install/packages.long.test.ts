@@ -173,12 +173,13 @@ test.skipIf(!hasDpkg)(
 test.skipIf(!hasLintian)(
   'lintian has no errors or warnings apart from the bundled Node (skipped without lintian)',
   () => {
-    // Node is removed first, because lintian needs minutes to scan it.
-    const repack = `dpkg-deb -R "$1" tree; rm tree/usr/lib/cairn/node
-      sed -i '/ usr.lib.cairn.node$/d' tree/DEBIAN/md5sums
+    // lintian needs minutes to scan Node. Both packages have the same bundles, so one keeps them.
+    const repack = `dpkg-deb -R "$1" tree
+      find tree -regextype egrep -regex "tree/usr/lib/cairn/($3)" -delete
+      sed -Ei "\\, usr/lib/cairn/($3)$,d" tree/DEBIAN/md5sums
       dpkg-deb --root-owner-group -Zgzip -z1 -b tree "$2"; rm -r tree`
-    run('sh', ['-ec', repack, 'sh', built(/^cairn_/), 'server.deb'])
-    run('sh', ['-ec', repack, 'sh', built(/^cairn-cli_/), 'cli.deb'])
+    run('sh', ['-ec', repack, 'sh', built(/^cairn_/), 'server.deb', 'node'])
+    run('sh', ['-ec', repack, 'sh', built(/^cairn-cli_/), 'cli.deb', 'node|.*[.](js|map)'])
     expect(run('lintian', ['--fail-on=none', 'server.deb', 'cli.deb'])).toBe('')
   },
 )

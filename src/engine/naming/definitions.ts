@@ -117,7 +117,7 @@ export class Definitions {
     const isPreparable =
       request.definition !== undefined && !takesName && canPrepare(before, plan, fitsOneWrite(plan))
     const isRollout = request.step !== undefined
-    const after = settle((one) => !(isRollout && isPreparable) && !healthCheckOf(one, settings))
+    const after = settle((one) => !isRollout && !healthCheckOf(one, settings))
     const settled = isRollout && !isPreparable ? after : settle(() => true)
     return { ref, after, settled, isPreparable }
   }

@@ -64,6 +64,14 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   expect(shop.failures).toEqual([])
 })
 
+test('a rollout that cannot prepare refuses even instances without a check', async () => {
+  const apply = 'apply input.toml --owner plain --prune --wait --safe'
+  const before = `[service.plain]\ninstances = ["127.0.0.1:${server.http}"]\n`
+  expect(await cairn(apply, before)).toMatchObject({ code: 0 })
+  const after = '[service.plain]\ncheck = { type = "none" }\ninstances = ["127.0.0.2:80"]\n'
+  expect(await cairn(apply, after)).toMatchObject({ code: 3 })
+})
+
 test('a drain counts beside an edit, and when metadata begins it', async () => {
   await cairn('instance add relay gone.nacos:0')
   await cairn('instance set relay gone.nacos:0 --enabled=false')

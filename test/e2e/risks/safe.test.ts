@@ -72,6 +72,36 @@ test('a rollout that cannot prepare refuses even instances without a check', asy
   expect(await cairn(apply, after)).toMatchObject({ code: 3 })
 })
 
+test('names that two services swap in a rollout resolve throughout', async () => {
+  const apply = 'apply input.toml --owner colours --prune --wait --safe'
+  const names = ['live', 'preview']
+  const swap = async (): Promise<void> => {
+    names.reverse()
+    const tables = ['blue', 'green'].map(
+      (colour, i) =>
+        `[service.${colour}]\nnames.${names[i]} = ["v=1", "*"]\n` +
+        `check = { type = "none" }\ninstances = ["127.0.2.${i + 1}:80"]\n`,
+    )
+    expect(await cairn(apply, tables.join(''))).toMatchObject({ code: 0 })
+  }
+  await swap()
+  using dns = new DnsClient(server.dns)
+  const done = new AbortController()
+  const failures = new Set<string>()
+  const traffic = names.map(async (name) => {
+    while (!done.signal.aborted)
+      if ((await dns.addresses(`${name}.nacos`)).length === 0) failures.add(name)
+  })
+  try {
+    for (let i = 0; i < 10; i++) await swap()
+  } finally {
+    done.abort()
+    await Promise.all(traffic)
+  }
+  expect(failures).toEqual(new Set())
+  await expect.poll(() => dns.addresses('live.nacos')).toEqual(['127.0.2.2'])
+})
+
 test('a drain counts beside an edit, and when metadata begins it', async () => {
   await cairn('instance add relay gone.nacos:0')
   await cairn('instance set relay gone.nacos:0 --enabled=false')

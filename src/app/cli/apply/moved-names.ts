@@ -1,6 +1,7 @@
 import { extraNameRef, preferredCaseVariant } from '../../../core/dns/compile/name-claims.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
+import { asObject, type JsonObject } from '../../../kernel/json.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import type { FileService } from './read-files.ts'
 import type { ServiceResult } from './report.ts'
@@ -35,9 +36,22 @@ export function findTakenNames(
 
 /** Returns true if a plan removes an extra name, which another service may be about to get. */
 export function removesName(plan: ServiceResult | undefined): boolean {
-  return (plan?.changes ?? []).some(
-    ({ action, name }) => action === 'remove' && name.startsWith('names.'),
-  )
+  return listRemovedNames(plan).length > 0
+}
+
+/** Returns a service's definition with the extra names that its plan removes. */
+export function withRemovedNames(json: JsonObject, plan: ServiceResult | undefined): JsonObject {
+  const names = Object.fromEntries(listRemovedNames(plan))
+  return { ...json, metadata: { ...names, ...asObject(json['metadata']) } }
+}
+
+/** Returns entries of the service's metadata. */
+function listRemovedNames(
+  plan: ServiceResult | undefined,
+): readonly (readonly [string, unknown])[] {
+  return (plan?.changes ?? [])
+    .filter(({ action, name }) => action === 'remove' && name.startsWith('names.'))
+    .map(({ name, from }) => [NAME_PREFIX + name.slice('names.'.length), from])
 }
 
 function nameId(ref: ServiceRef, label: string): string {

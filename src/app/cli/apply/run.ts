@@ -12,7 +12,7 @@ import { addressWarning } from '../services/address-warning.ts'
 import { fetchServices } from '../services/list.ts'
 import { localAddressFor } from '../services/local-address.ts'
 import { warnOfIgnoredRouting } from '../services/subscriber-warnings.ts'
-import { findTakenNames, removesName } from './moved-names.ts'
+import { findTakenNames, removesName, withRemovedNames } from './moved-names.ts'
 import { readServiceFiles, type FileService } from './read-files.ts'
 import { formatReport, type ServiceResult } from './report.ts'
 import type { ApplyArgs } from './usage.ts'
@@ -65,8 +65,9 @@ export async function runApply(
   const unlisted = args.isPrune ? await findUnlisted(files.services, args, url) : []
   const targets: readonly Target[] = [...files.services, ...unlisted]
   const readable = await inspectNamespaces(targets, args, context)
-  const run = { url, args, errors, progress, readable }
-  const planned = await sendAll(targets, 'preview', run, new Map())
+  const planned = new Map<Target, ServiceResult>()
+  const run = { url, args, errors, progress, readable, planned }
+  await sendAll(targets, 'preview', run, planned)
   errors.push(...findTakenNames(files.services, (service) => planned.get(service)))
   const applied = new Map<Target, ServiceResult>()
   const listResults = (...maps: readonly ReadonlyMap<Target, ServiceResult>[]): ServiceResult[] =>
@@ -79,10 +80,14 @@ export async function runApply(
   const isMove = (target: Target): boolean =>
     stageOf(target) > 0 || planned.get(target)?.movedNames !== undefined
   const ordered = changed.toSorted((a, b) => Number(isMove(b)) - Number(isMove(a)))
-  const risks = errors.length > 0 ? {} : await review(ordered, planned, run, context)
+  const risks = errors.length > 0 ? {} : await review(ordered, run, context)
   try {
     for (const stage of args.isDryRun ? [] : [0, 1, 2]) {
       const batch = changed.filter((target) => stageOf(target) === stage)
+      // Services that swap names all get their new names before any loses its old one.
+      const swapping = batch.filter((target) => planned.get(target)?.movedNames !== undefined)
+      if (errors.length === 0 && stage === 1 && isRollout(args))
+        await sendAll(swapping, 'overlap', run, applied)
       if (errors.length === 0)
         await sendAll(batch, isRollout(args) ? 'switch' : 'apply', run, applied)
     }
@@ -110,11 +115,10 @@ export async function runApply(
 /** Shows the risks, and prepares a rollout. Throws if `--safe` forbids the change. */
 async function review(
   changed: readonly Target[],
-  planned: ReadonlyMap<Target, ServiceResult>,
   run: Run,
   context: ClientCommandContext,
 ): Promise<RiskFields> {
-  const { args, url, progress } = run
+  const { args, url, progress, planned } = run
   const all = await fetchRisks(changed, args, url).catch((error: unknown) => {
     if (args.isSafe === true) throw error
     progress?.[Symbol.dispose]()
@@ -221,9 +225,11 @@ async function findUnlisted(
     .map((ref) => ({ ref, locate: () => 'cairn' }))
 }
 
-type Step = 'preview' | 'apply' | 'prepare' | 'switch'
+/** `overlap` is a `switch` that removes no extra name yet. */
+type Step = 'preview' | 'apply' | 'prepare' | 'overlap' | 'switch'
 
 interface Run {
+  readonly planned: ReadonlyMap<Target, ServiceResult>
   readonly readable: ReadonlySet<Target>
   readonly url: string
   readonly args: ApplyArgs
@@ -265,9 +271,10 @@ async function sendAll(
 async function send(
   target: Target,
   step: Step,
-  { url, args, readable }: Run,
+  { url, args, readable, planned }: Run,
 ): Promise<ServiceResult> {
-  const { ref, json } = target
+  const { ref, json: listed } = target
+  const json = listed && step === 'overlap' ? withRemovedNames(listed, planned.get(target)) : listed
   const form = {
     namespaceId: ref.namespace,
     serviceName: groupedName(ref),
@@ -275,6 +282,7 @@ async function send(
     dryRun: String(step === 'preview'),
     ...(readable.has(target) && { readOnly: 'true' }),
     ...((step === 'prepare' || step === 'switch') && { step }),
+    ...(step === 'overlap' && { step: 'switch' }),
     ...(args.isByOwnUnit === true && { ownUnit: 'true' }),
   }
   const options = { prune: String(args.isPrune), force: String(args.isForce) }

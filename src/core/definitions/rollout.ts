@@ -35,8 +35,15 @@ export function canPrepare(
   const after = plan.pruned ?? plan.settings ?? before
   if (usesRoles(before) || usesRoles(after)) return false
   if (service !== undefined && !hasSameChecks(before, after)) return false
+  return fitsOneWrite || !changesRouting(service, plan)
+}
+
+/** Returns true if a plan changes which metadata the service's names select. */
+export function changesRouting(service: RegistryService | undefined, plan: Plan): boolean {
+  const before = service?.settings ?? DEFAULT_SETTINGS
+  const after = plan.pruned ?? plan.settings ?? before
   const keys = [...before.metadata.keys(), ...after.metadata.keys()].filter(isRoutingKey)
-  return fitsOneWrite || keys.every((key) => before.metadata.get(key) === after.metadata.get(key))
+  return keys.some((key) => before.metadata.get(key) !== after.metadata.get(key))
 }
 
 function hasSameChecks(a: ServiceSettings, b: ServiceSettings): boolean {

@@ -26,7 +26,7 @@ import type { ServiceChange } from '../../core/risks/service-view.ts'
 import { applyIntent, withoutUncheckedRoles } from '../../core/routing/impact.ts'
 import { operatorHealth } from '../../core/health/health-precedence.ts'
 import { healthCheckOf } from '../../core/health/check.ts'
-import { canPrepare, toPreparation } from '../../core/definitions/rollout.ts'
+import { canPrepare, changesRouting, toPreparation } from '../../core/definitions/rollout.ts'
 import { usesRoles } from '../../core/registry/routing.ts'
 
 /** Each added or removed entry also needs a marker in the write (see `guardWrite`). */
@@ -107,16 +107,21 @@ export class Definitions {
       return { ref, after: undefined, settled: undefined, isPreparable: false }
     const settings = kept.length < changes.length ? DEFAULT_SETTINGS : changed.settings
     const service = withoutUncheckedRoles({ ...changed, settings }, before ?? changed)
+    const isRollout = request.step !== undefined
+    // The routing of a large plan is written first, so it cannot count on the edited instances.
+    const isRoutingFirst = isRollout && !fitsOneWrite(plan) && changesRouting(before, plan)
+    const late = new Set(isRoutingFirst ? plan.puts.map((put) => put.before?.key) : [])
     const settle = (passes: (instance: Instance) => boolean): RegistryService => {
-      const edit = (one: Instance): Instance =>
-        one.pending && passes(one) ? { ...one, ...operatorHealth(one, true) } : one
+      const edit = (one: Instance): Instance => {
+        if (late.has(one.key)) return { ...one, ...operatorHealth(one, false) }
+        return one.pending && passes(one) ? { ...one, ...operatorHealth(one, true) } : one
+      }
       return applyIntent(service, { edit })
     }
     // Creating such a service takes the name at once.
     const takesName = !before && collisions.findMovedNames(grant, settings).includes(ref.name)
     const isPreparable =
       request.definition !== undefined && !takesName && canPrepare(before, plan, fitsOneWrite(plan))
-    const isRollout = request.step !== undefined
     const after = settle((one) => !isRollout && !healthCheckOf(one, settings))
     const settled = isRollout && !isPreparable ? after : settle(() => true)
     return { ref, after, settled, isPreparable }

@@ -72,6 +72,24 @@ test('a rollout that cannot prepare refuses even instances without a check', asy
   expect(await cairn(apply, after)).toMatchObject({ code: 3 })
 })
 
+function formatFleet(size: number, version: number): string {
+  const instances = Array.from(
+    { length: size },
+    (_, i) => `{ address = "127.0.3.${i + 1}:80", metadata = { v = "${version}" } }`,
+  )
+  const policy = `check = { type = "none" }\nroute = "v=${version}"`
+  return `[service.fleet${size}]\n${policy}\ninstances = [${instances.join()}]\n`
+}
+
+test.each([
+  [40, 0],
+  [60, 3],
+])('a rollout that relabels and reroutes %i instances exits with %i', async (size, code) => {
+  const apply = `apply input.toml --owner fleet${size} --prune --wait`
+  expect(await cairn(apply, formatFleet(size, 1))).toMatchObject({ code: 0 })
+  expect(await cairn(`${apply} --safe`, formatFleet(size, 2))).toMatchObject({ code })
+})
+
 test('names that two services swap in a rollout resolve throughout', async () => {
   const apply = 'apply input.toml --owner colours --prune --wait --safe'
   const names = ['live', 'preview']

@@ -40,7 +40,9 @@ export async function fetchNamedHost(args: HostArgs, url: string): Promise<Host>
 }
 
 async function fetchAddresses(name: string, url: string): Promise<readonly string[]> {
-  // The caller may not read records, or the server may be too old to have any.
+  // The server would count a denied attempt.
+  if (!(await callRoute(url, 'GET /me')).mayReadRecords) return []
+  // The text may be no DNS name.
   const list = await callRoute(url, 'GET /records', { name }).catch(() => undefined)
   return (
     list?.records.flatMap(({ type, values }) => (type === 'A' || type === 'AAAA' ? values : [])) ??

@@ -2,6 +2,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { describePlainClients } from '../../../../src/app/cli/auth/auth-mode.ts'
 import { runAccessCommand } from '../../../../src/app/cli/auth/commands.ts'
 import { ACCESS_COMMAND_NAMES, parseAccessCommand } from '../../../../src/app/cli/auth/usage.ts'
+import { runHost } from '../../../../src/app/cli/host/commands.ts'
+import type { HostArgs } from '../../../../src/app/cli/host/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 
 let fixture: HttpFixture
@@ -82,6 +84,22 @@ test('a key is printed once, and works until it is removed', async () => {
   await expect(cairn('user key shop', { days: '0' })).rejects.toThrow(
     'days must be between 1 and 36500',
   )
+})
+
+test('host show causes no denial for a user who may not read records', async () => {
+  await cairn('user add shop', { 'without-password': 'true', role: 'client@public' })
+  const key = (await cairn('user key shop')).trim()
+  await cairn('auth enable')
+  const args: HostArgs = {
+    verb: 'show',
+    positionals: ['web01.lan'],
+    flags: new Map(),
+    output: 'table',
+    mayAsk: false,
+  }
+  const context = { ...QUIET, url: url.replace(/operator:[^@]+/, `shop:${key}`), write: String }
+  await expect(runHost(args, context)).rejects.toThrow('does not exist')
+  expect(await cairn('auth status')).not.toContain('denied')
 })
 
 test('roles are lists of permissions', async () => {

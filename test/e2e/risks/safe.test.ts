@@ -227,6 +227,8 @@ test('a reader checks files, and learns neither a password nor an alias', async 
   expect(right).toMatchObject({ code: 0, stdout: expect.stringContaining('write permission') })
   expect(await cairn(check, formatDatabase('wrong'), key)).toEqual(right)
   expect((await cairn('apply input.toml', formatDatabase('wrong'), key)).code).toBe(77)
+  const elsewhere = await cairn(check, 'namespace = "prd"\n[service.a]\nttl = 1\n', key)
+  expect(elsewhere).toMatchObject({ code: 77, stderr: expect.stringContaining('role reader@prd') })
   const pruned = await cairn(`${check} --safe`, '[service]\n', key)
   expect(pruned).toMatchObject({ code: 3, stderr: expect.stringContaining('1 risk not shown') })
   expect(JSON.stringify(pruned)).not.toContain('secret')

@@ -1,6 +1,6 @@
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { isStandby, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
-import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
+import { groupedName, serviceId } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage, type ErrorCode, ignore } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import type { SettingsError } from '../../settings/toml.ts'
@@ -255,7 +255,7 @@ async function sendAll(
     } catch (error) {
       const isOfService = error instanceof CairnError && SERVICE_ERRORS.has(error.code)
       if (isOfService) rejections.set(target, error.message.trim())
-      else failures.push(explainFailure(error, target.ref))
+      else failures.push(explainFailure(error, target, run))
     }
     progress?.step()
   })
@@ -294,13 +294,17 @@ async function send(
   return callRoute(url, `${method} /service/definition`, fields, signal)
 }
 
-function explainFailure(error: unknown, { namespace, name }: ServiceRef): unknown {
+function explainFailure(error: unknown, target: Target, { args, readable }: Run): unknown {
+  const { namespace, name } = target.ref
   // These would exit with code 1, which means that a dry run found a difference.
   if (!(error instanceof CairnError) || error.code === 'internal') {
     return new CairnError('unavailable', `service ${name}: ${errorMessage(error)}`)
   }
   if (error.code !== 'permission_denied') return error
-  const need = `service ${name} requires write permission, such as the role client@${namespace}`
+  // Only an older server refuses a dry run to a reader.
+  const needsRead = args.isDryRun && !readable.has(target)
+  const [verb, role] = needsRead ? ['read', 'reader'] : ['write', 'client']
+  const need = `service ${name} requires ${verb} permission, such as the role ${role}@${namespace}`
   return new CairnError(error.code, `${need}: ${error.message}`)
 }
 

@@ -559,6 +559,7 @@ test.each([{}, { cluster: 'east' }] as Record<string, string>[])(
 )
 
 test('policy warns about a split selector that matches no instance', async () => {
+  await cairn('register api :79', PERSISTENT)
   await cairn('register api :80', { ...PERSISTENT, metadata: 'version=v2' })
   expect(await cairn('policy api split=version=v2:5')).toBe('set split to version=v2:5\n')
   expect(await cairn('policy api split=version=v3:5')).toContain(

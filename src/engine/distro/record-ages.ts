@@ -2,6 +2,7 @@ import { GONE, isHeldBy, OPEN, type ConnectionOwner } from '../../core/distro/re
 import { RECONNECT_MAX_MS, ReconnectWave } from '../../core/health/reconnect-wave.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
+import { isUnheard } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
@@ -59,8 +60,11 @@ export class RecordAges {
     if (replica.stage === GONE) return { ageMs: now - replica.lastSeenAt }
     const lease = this.#deps.health.findLease(replica.ref, replica.key)
     if (lease === undefined || isDisconnectedLease(lease.times)) {
+      // Once a connection has expired, contact with its member is no sign of its client.
+      const instance = this.#deps.registry.find(replica.ref, replica.key)
+      const hasExpired = instance !== undefined && isUnheard(instance)
       const evidence = lease
-        ? this.connectionEvidenceOf(replica, lease.renewedAt)
+        ? this.connectionEvidenceOf(hasExpired ? undefined : replica, lease.renewedAt)
         : this.#localEvidenceOf(replica)
       // The instance is imported, or its client is connected to this member.
       if (evidence === undefined) return { ageMs: 0 }

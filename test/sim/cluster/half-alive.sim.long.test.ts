@@ -33,6 +33,8 @@ const REGRESSION_SEEDS = [
   51_150,
   // A service moves to a member that is heard, but hears nobody.
   52_431,
+  // Without expiry, a member says goodbye after a long pause, and restarts with a dead client.
+  73_248,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

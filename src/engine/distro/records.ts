@@ -513,7 +513,8 @@ export class DistroRecords {
     if (lease === undefined || health.judge(lease).silentAt < clock.now() + HEARTBEAT_SKEW_MS)
       return
     // A heartbeat that was nearly overdue when the instance became unhealthy does not restore it.
-    const verdictAt = Math.min(clock.wall(), instance.since)
+    // Without an origin, the sender may have given its own verdict since, so it must be timely now.
+    const verdictAt = origin === undefined ? clock.wall() : Math.min(clock.wall(), instance.since)
     const heartbeat = { kind: 'heartbeat', at: clock.wall() - ageMs } as const
     const { silentAt } = judgeLease(heartbeat, lease.times, plainSituation(verdictAt))
     if (silentAt < verdictAt + HEARTBEAT_SKEW_MS) return

@@ -35,6 +35,8 @@ const REGRESSION_SEEDS = [
   52_431,
   // Without expiry, a member says goodbye after a long pause, and restarts with a dead client.
   73_248,
+  // Without expiry, a client returns to one of two servers during their cut, and dies again.
+  74_327,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -121,9 +121,14 @@ export function mergeRecord(
   if (isOld && !isSuccessor && context.removesInstances) return { rejected: record }
   const checked = withCheckResult(withSharedMetadata(after, before), before)
   const staysExpired = isOld && stage === OPEN && holder && (hasExpired || before === undefined)
+  // An excuse keeps an instance in DNS, but only a recent heartbeat brings one back.
+  const isSilent = checksAge && before?.healthy === false && after.connection === undefined
+  const staysSilent = isSilent && isAboutToExpire(sent, after, undefined, context)
   const merged = staysExpired
     ? { ...checked, healthy: false, unheardConnection: after.connection }
-    : checked
+    : staysSilent
+      ? { ...checked, healthy: false }
+      : checked
   if (before !== undefined && !isRepeated && isRepeatedRegistration(before, merged))
     return { record, isHeartbeat: true }
   const update = isRepeated ? 'recovered' : 'updated'

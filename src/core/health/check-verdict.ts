@@ -34,9 +34,13 @@ export const UNDECIDED: CheckState = {
   counted: 0,
 }
 
-/** Returns the state in which a member repeats its first checks, such as after a stall. */
-export function restartedState(isHealthy: boolean): CheckState {
-  return isHealthy ? UNDECIDED : { ...UNDECIDED, phase: 'failure_in_doubt' }
+/**
+ * Returns the state in which a member repeats its first checks, such as after a stall. `failed` is
+ * the number of a healthy instance's latest failures that still count.
+ */
+export function restartedState(isHealthy: boolean, failed: number = 0): CheckState {
+  if (!isHealthy) return { ...UNDECIDED, phase: 'failure_in_doubt' }
+  return { ...UNDECIDED, streak: { passed: 0, failed } }
 }
 
 /** Forgets the latest failures, which a member's loss of its network may have caused. */

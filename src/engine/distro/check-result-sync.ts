@@ -22,7 +22,10 @@ import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
 
 export interface CheckResultDeps extends DistroDeps {
-  readonly probes: Pick<ProbeDriver, 'undecided' | 'isUndecided' | 'restart' | 'releaseForeign'>
+  readonly probes: Pick<
+    ProbeDriver,
+    'undecided' | 'isUndecided' | 'restart' | 'restartAll' | 'releaseForeign'
+  >
   readonly durable: Pick<StoreClient, 'afterSync'>
 }
 
@@ -120,7 +123,7 @@ export class CheckResultSync {
     if (this.#returnedAt !== state.current.undisturbedSince) {
       this.#returnedAt = state.current.undisturbedSince
       this.#changed.clear()
-      probes.restart()
+      probes.restartAll(this.#returnedAt === state.current.resumedAt ? 'stall' : 'cut')
     }
     if (this.#syncedAt < this.#returnedAt && !this.#isSyncing) void this.#sync()
   }

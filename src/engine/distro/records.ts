@@ -516,8 +516,9 @@ export class DistroRecords {
     // Without an origin, the sender may have given its own verdict since, so it must be timely now.
     const verdictAt = origin === undefined ? clock.wall() : Math.min(clock.wall(), instance.since)
     const heartbeat = { kind: 'heartbeat', at: clock.wall() - ageMs } as const
-    const { silentAt } = judgeLease(heartbeat, lease.times, plainSituation(verdictAt))
-    if (silentAt < verdictAt + HEARTBEAT_SKEW_MS) return
+    const { silentAt, expiresAt } = judgeLease(heartbeat, lease.times, plainSituation(verdictAt))
+    // No excuse brings back an instance whose latest heartbeat has expired.
+    if (silentAt < verdictAt + HEARTBEAT_SKEW_MS || expiresAt < clock.wall()) return
     const after = withInstanceFields(instance, { healthy: true }, clock.wall())
     registry.commit([
       { kind: 'instance_put', ref, after, reason: 'recovered', ageMs, origin: 'member' },

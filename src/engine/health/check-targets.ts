@@ -152,8 +152,9 @@ export class CheckTargets {
   }
 
   /** Begins a target's first checks again, and discards those that are running. */
-  restart(before: ProbeTarget): void {
-    const target = { ...before, started: 0, state: restartedState(before.isHealthy) }
+  restart(before: ProbeTarget, keepsFailures: boolean = false): void {
+    const failed = keepsFailures ? before.state.streak.failed : 0
+    const target = { ...before, started: 0, state: restartedState(before.isHealthy, failed) }
     this.#remove(before.ref, before.key)
     this.#targets.set(idOf(before.ref, before.key), target)
     this.#onAdded(target, false)

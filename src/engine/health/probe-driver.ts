@@ -264,12 +264,20 @@ export class ProbeDriver implements Disposable {
     return target !== undefined && isUndecided(target)
   }
 
+  /** Discards what the checks have decided of an instance, and repeats the first checks. */
+  restart({ ref, key }: Pick<ProbeTarget, 'ref' | 'key'>): void {
+    const target = this.#targets.find(ref, key)
+    if (target && followsOwner(target)) this.#targets.restart(target)
+    this.#arm()
+  }
+
   /**
-   * Discards what the checks have decided of one instance or of all, and repeats the first checks.
+   * Works like `restart` for all instances. A stall did not cause the failures that preceded it, so
+   * they still count. Otherwise an owner that keeps stalling would never complete a streak.
    */
-  restart(only?: Pick<ProbeTarget, 'ref' | 'key'>): void {
-    const targets = only ? [this.#targets.find(only.ref, only.key)] : [...this.#targets.all()]
-    for (const target of targets) if (target && followsOwner(target)) this.#targets.restart(target)
+  restartAll(cause: 'stall' | 'cut'): void {
+    for (const target of this.#targets.all().filter(followsOwner).toArray())
+      this.#targets.restart(target, cause === 'stall')
     this.#arm()
   }
 

@@ -172,6 +172,8 @@ test.skipIf(!HAS_MYSQL)(
     await expect.poll(() => names.readAfter('applier_stopped|diverged')).toEqual([])
     await b.run("drop schema twice; start replica for channel 'named'")
     await whileWriting(a, names.waitFor(a, b))
+    // The first sign of a running applier only begins a trial, which a stopped replication fails.
+    await Promise.all([names.granted, names.bare].map((each) => each.waitForChecks(b, 3)))
 
     // Without GTIDs, only the grants show replication.
     await switchOver(a, b, 'three')

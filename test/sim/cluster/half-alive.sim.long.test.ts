@@ -37,6 +37,10 @@ const REGRESSION_SEEDS = [
   73_248,
   // Without expiry, a client returns to one of two servers during their cut, and dies again.
   74_327,
+  // The same, after a restart of the other server, which has only the first registration.
+  75_058,
+  // A host fails while its owner keeps stalling, and the other server misses the store's changes.
+  75_447,
 ]
 const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 

@@ -11,7 +11,7 @@ interface Address {
 interface CheckedInstance {
   readonly ip: string
   readonly role?: string | null
-  readonly checks: { readonly results: readonly { readonly error: string }[] }
+  readonly checks: { readonly results: readonly { readonly at: string; readonly error: string }[] }
 }
 
 /** A real Cairn with the names `db.nacos` for the primary and `db-read.nacos` for the replicas. */
@@ -58,6 +58,18 @@ export class RoleNames implements AsyncDisposable {
     const { instances } = JSON.parse(await this.#checks()) as { instances: CheckedInstance[] }
     const { role, checks } = instances.find(({ ip }) => ip === host) ?? {}
     return { role: role ?? undefined, errors: checks?.results.map(({ error }) => error) ?? [] }
+  }
+
+  /** Waits until a server has been checked this many more times. */
+  async waitForChecks({ host }: Address, count: number): Promise<void> {
+    const since = new Date().toISOString()
+    await eventually(async () => {
+      const { instances } = JSON.parse(await this.#checks()) as { instances: CheckedInstance[] }
+      const results = instances.find(({ ip }) => ip === host)?.checks.results ?? []
+      if (results.filter(({ at }) => at > since).length >= count) return
+      await sleep(100)
+      throw new Error(`${host} has had fewer than ${count} checks since ${since}`)
+    })
   }
 
   /** Waits until Cairn lists a problem whose JSON matches. */

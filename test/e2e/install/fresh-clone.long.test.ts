@@ -119,12 +119,12 @@ async function expectDnsAnswer(command: string): Promise<void> {
   }
 }
 
-test('npm pack runs npm run build, and the build and the tarball answer DNS', SLOW, async () => {
+// The test of a git URL installs such a tarball, because npm packs the clone for it.
+test('npm pack runs npm run build, and the build answers DNS', SLOW, async () => {
   const clone = await freshClone()
   await run(clone, 'npm', 'pack')
   await expectDnsAnswer(join(clone, 'dist/cairn'))
-  const tarball = readdirSync(clone).find((name) => name.endsWith('.tgz')) ?? 'missing.tgz'
-  await expectDnsAnswer(await install(join(clone, tarball)))
+  expect(readdirSync(clone).filter((name) => name.endsWith('.tgz'))).toHaveLength(1)
 })
 
 test('npm install PATH builds the clone and links a command that answers DNS', SLOW, async () => {

@@ -123,7 +123,10 @@ export class CheckResultSync {
     if (this.#returnedAt !== state.current.undisturbedSince) {
       this.#returnedAt = state.current.undisturbedSince
       this.#changed.clear()
-      probes.restartAll(this.#returnedAt === state.current.resumedAt ? 'stall' : 'cut')
+      // An unfit member is an owner only if no member is fit. If each of its stalls ended the
+      // streaks of failures, a failed instance could stay for ever.
+      const hasStalled = this.#returnedAt === state.current.resumedAt
+      probes.restartAll({ keepsFailures: hasStalled && !state.may('own_services') })
     }
     if (this.#syncedAt < this.#returnedAt && !this.#isSyncing) void this.#sync()
   }

@@ -271,13 +271,10 @@ export class ProbeDriver implements Disposable {
     this.#arm()
   }
 
-  /**
-   * Works like `restart` for all instances. A stall did not cause the failures that preceded it, so
-   * they still count. Otherwise an owner that keeps stalling would never complete a streak.
-   */
-  restartAll(cause: 'stall' | 'cut'): void {
+  /** Works like `restart` for all instances, but can keep the latest failures of healthy ones. */
+  restartAll({ keepsFailures }: { readonly keepsFailures: boolean }): void {
     for (const target of this.#targets.all().filter(followsOwner).toArray())
-      this.#targets.restart(target, cause === 'stall')
+      this.#targets.restart(target, keepsFailures)
     this.#arm()
   }
 

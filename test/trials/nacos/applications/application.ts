@@ -1,4 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { eventually } from '../../../support/server.ts'
 
@@ -21,7 +23,9 @@ export class Application implements Disposable {
     // With two cores, Java's client for configs logs in only once.
     const options = `-XX:ActiveProcessorCount=4 -XX:TieredStopAtLevel=1 -Duser.home=${folder}`
     const env = { ...process.env, HOME: folder, JAVA_TOOL_OPTIONS: options }
-    this.#child = spawn(file, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'ignore'] })
+    const errors = openSync(join(folder, 'stderr.log'), 'a')
+    this.#child = spawn(file, args, { cwd: folder, env, stdio: ['ignore', 'pipe', errors] })
+    closeSync(errors)
     const { stdout } = this.#child
     if (stdout === null) return
     createInterface({ input: stdout }).on('line', (line) => {

@@ -26,6 +26,8 @@ import type { BatchSocket } from '../../../../src/adapters/dns/worker-data.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import type { DnsFixture } from '../../../core/dns/answer/fixture.ts'
 
+/** The engine also reads this once. Fake timers replace it with the time at which they start. */
+const TIME_ORIGIN = performance.timeOrigin
 const GATE: RrlSettings = {
   rate: { perSecond: 0, slip: 2, seed: [1, 2] },
   exempt: ['127.0.0.0/8', '::1/128'],
@@ -130,7 +132,7 @@ export function openBatchServer(
     sockets: () => sockets,
     count: (scalar) => readScalar([slots], scalar)[0] ?? 0,
     busiest: () => {
-      const counted = readTopNames([names], performance.timeOrigin + performance.now(), 0)
+      const counted = readTopNames([names], TIME_ORIGIN + performance.now(), 0)
       return counted.names.map(({ name, count }) => `${name} ${count}`)
     },
   }

@@ -52,6 +52,8 @@ test.skipIf(!hasEtcd)(`a follower that gets only heartbeats has no leader ${NO_E
   const writes = Array.fromAsync({ length: 100 }, write)
   for (let i = 0; i < 5; i++) expect(await roles()).toEqual(['follower', 'follower', 'leader'])
   await writes
+  // A heartbeat still commits the entries that the follower already has, which counts as progress.
+  await eventually(async () => expect((await read()).map(({ lag }) => lag)).toEqual([0, 0, 0]))
 
   // A follower fetches the entries over one connection to each peer.
   const stuck = links.filter(({ request }) => request.includes(`/msgapp/${follower?.id} `))

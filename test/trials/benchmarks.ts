@@ -26,6 +26,7 @@ const RUNS: readonly TinyRun[] = [
     figure: /\| cairn +\| \d+\.\d[^]*\| cairn-dgram +\| \d+\.\d/,
   },
   { command: 'answers.bench.ts', figure: /ALIAS to a service.*: [1-9]/ },
+  { command: 'callers.bench.ts 1000', figure: /missing names \{"answered":[1-9]/ },
   { command: 'grpc.bench.ts 100', figure: /µs CPU per push.*\| [1-9]/ },
   { command: 'idle.bench.ts --runs 1 --seconds 11 --dist dist', figure: /RSS, MiB: [1-9]/ },
   { command: 'scale.bench.ts --instances 1000 --settle 1', figure: /RSS.* [1-9]/ },

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import { buildServer } from './built-server.ts'
 import { startMembers, type BenchMember } from './cluster/members.ts'
 import { Site } from './cluster/site.ts'
+import { median } from './dns/report.ts'
 import { describeMachine, readCpu, readRss } from './process.ts'
 
 const USAGE = `Usage: unshare -n sh -c 'ip link set lo up; src/launcher/node bench/site.bench.ts [OPTIONS]'
@@ -64,14 +65,15 @@ async function main(): Promise<number> {
   console.log(await site.work(seconds))
   for (const read of meters) console.log(read())
 
-  const [client, host, database] = await Promise.all([
+  const [client, hosts, database] = await Promise.all([
     site.killClient(),
-    site.silenceHost(),
+    site.silenceHosts(),
     site.failOver(),
     site.work(20),
   ])
   console.log(`a killed client has left DNS after ${client.toFixed(2)} s`)
-  console.log(`a silent host has left DNS after ${host.toFixed(1)} s`)
+  const spread = `${Math.min(...hosts).toFixed(1)} to ${Math.max(...hosts).toFixed(1)} s`
+  console.log(`a silent host has left DNS after ${median(hosts).toFixed(1)} s (${spread})`)
   console.log(`a promoted database is in DNS after ${database.toFixed(1)} s`)
   return 0
 }

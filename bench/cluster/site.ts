@@ -11,6 +11,8 @@ const TENTH = { clients: 100, checkedServices: 100, queriesPerMember: 100 }
 const INSTANCES_PER_CLIENT = 20
 const DNS_PORT = 5300
 const CLIENT_DOWN_MS = 5_000
+/** The default check has a random interval, so one host's time says little. */
+const SILENT_HOSTS = 20
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index)
 const checkedAddress = (index: number): string => `127.50.${index >> 8}.${index & 255}`
@@ -100,15 +102,17 @@ export class Site {
     })
   }
 
-  /** Drops all packets to one checked host. Returns the seconds until it has left DNS. */
-  silenceHost(): Promise<number> {
-    const host = checkedAddress(1)
+  /** Drops all packets to some checked hosts. Returns the seconds until each has left DNS. */
+  silenceHosts(): Promise<readonly number[]> {
+    const hosts = range(SILENT_HOSTS).map((nth) => checkedAddress(nth * INSTANCES_PER_SERVICE + 1))
     const drop = `add table inet site; add chain inet site i { type filter hook input priority 0; };
-      add rule inet site i ip daddr ${host} drop`
-    return this.#timeChange(
-      'web-0',
-      (addresses) => !addresses.includes(host),
-      () => run(['nft', drop]),
+      add rule inet site i ip daddr { ${hosts.join()} } drop`
+    let dropped: Promise<string> | undefined
+    const silence = (): Promise<string> => (dropped ??= run(['nft', drop]))
+    return Promise.all(
+      hosts.map((host, service) =>
+        this.#timeChange(`web-${service}`, (addresses) => !addresses.includes(host), silence),
+      ),
     )
   }
 

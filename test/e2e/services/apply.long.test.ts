@@ -210,7 +210,9 @@ test.skipIf(!hasOpenssl || !hasEtcd)(
     expect(third.stdout).toBe('no changes\n')
     expect((await run(2, 'export')).stdout.match(/:1"/g)).toHaveLength(260)
     for (const n of [0, 1]) write(`${n}.toml`, '[service]')
-    expect(await applyAll()).toEqual(['0', '0'])
+    // A run warns if the other owner has removed its instances, but not yet its claim.
+    const warning = 'warning: big.nacos would have no healthy instance\n'
+    expect((await applyAll()).map((result) => result.replace(warning, ''))).toEqual(['0', '0'])
     await eventually(async () => expect((await run(2, 'export')).code).toBe(4))
   },
 )

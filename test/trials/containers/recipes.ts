@@ -41,8 +41,7 @@ try {
   await tryUnit('a Compose project', 'shop-web-1')
   await trySidecar()
 } catch (error) {
-  for (const host of HOSTS)
-    console.log(machines.run(host, "journalctl -u 'cairn-register@*' -u shop -n 60").stdout)
+  for (const host of HOSTS) console.log(machines.run(host, 'journalctl').stdout)
   console.log(machines.run('cairn', 'cairn why shop').stdout)
   throw error
 }

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import type { CallersResponse } from '../src/api/callers.ts'
 import { FastPath } from '../src/core/dns/answer/fast-path.ts'
 import { DnsClient } from '../src/core/dns/message/client.ts'
-import { createUsageMemory, UsageTable } from '../src/core/dns/usage/usage-table.ts'
+import { createUsageMemory, UsageTable } from '../src/core/dns/callers/caller-table.ts'
 import { SeededRng } from '../src/kernel/rng.ts'
 import { at, DnsFixture, query } from '../test/core/dns/answer/fixture.ts'
 import { ref } from '../test/core/registry/build.ts'
@@ -20,7 +20,7 @@ import { writePackets } from './dns/packets-file.ts'
 import { buildPackets, INSTANCES, questionsOf, type Mix } from './dns/packets.ts'
 import { populate } from './http/populate.ts'
 import { sleep } from './process.ts'
-import { LookupQueue } from '../src/core/dns/usage/lookup-queue.ts'
+import { LookupQueue } from '../src/core/dns/callers/lookup-queue.ts'
 
 const NAMES = 2_000
 /** Most rounds are so short that no other process interrupts them. */

@@ -24,8 +24,8 @@ import type { ServiceRef, Snapshot } from '../core/registry/state.ts'
 import type { WebhookTransport } from '../core/notify/webhook.ts'
 import type { Metadata } from '../core/registry/instance.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
-import type { MemberObservation } from '../core/dns/usage/name-use.ts'
-import type { UsageTable } from '../core/dns/usage/usage-table.ts'
+import type { MemberObservation } from '../core/dns/callers/name-use.ts'
+import type { UsageTable } from '../core/dns/callers/caller-table.ts'
 import type { UpstreamFact } from '../core/risks/compare-name.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */

@@ -125,9 +125,9 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/dns/update/': dns('rdata', 'message', 'transfer', 'stored'),
   'src/core/dns/query-log/': dns('message'),
   'src/core/dns/top-names/': dns(),
-  'src/core/dns/usage/': dns('table', 'message'),
+  'src/core/dns/callers/': dns('table', 'message'),
   'src/core/dns/answer/': dns(
-    'usage',
+    'callers',
     'rdata',
     'table',
     'message',
@@ -196,6 +196,8 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     ...engine('auth', 'config', 'cluster', 'notify', 'name-status'),
     types: [API, 'src/engine/roles/', 'src/engine/records/'],
   },
+  'src/engine/callers/': engine('auth', 'push', 'cluster', 'records'),
+  'src/engine/risks/': engine('auth', 'namespaces', 'records', 'callers'),
   'src/engine/queries/': {
     ...engine(
       'auth',
@@ -209,6 +211,8 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'name-status',
       'history',
       'records',
+      'callers',
+      'risks',
     ),
     types: [API, 'src/engine/bridge/', 'src/engine/distro/', 'src/engine/roles/'],
   },

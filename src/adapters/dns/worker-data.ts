@@ -11,7 +11,7 @@ import type {
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
 import type { FromUpdateGate, ToUpdateGate } from './update-relay.ts'
-import type { UsageMemory } from '../../core/dns/usage/usage-table.ts'
+import type { UsageMemory } from '../../core/dns/callers/caller-table.ts'
 
 /** Startup data of a DNS worker. Must be structured-cloneable. */
 export interface DnsWorkerData {

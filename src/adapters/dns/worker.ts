@@ -55,7 +55,7 @@ import type {
   ToWorker,
   DnsWorkerData,
 } from './worker-data.ts'
-import { LookupQueue } from '../../core/dns/usage/lookup-queue.ts'
+import { LookupQueue } from '../../core/dns/callers/lookup-queue.ts'
 
 /** Interval at which the worker reports liveness and the zone serial that it sees. */
 const ALIVE_MS = 250

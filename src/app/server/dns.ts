@@ -38,7 +38,7 @@ import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
 import type { Systemd } from './systemd.ts'
 import { createUpstreamPort } from './dns/upstream-port.ts'
-import { UsageKeeper } from './dns/usage-keeper.ts'
+import { UsageKeeper } from './dns/caller-keeper.ts'
 
 /**
  * How often to check that the other cluster members are reachable. While one is unreachable, this

@@ -1,7 +1,7 @@
 // Which replicas lastingly do not follow a working primary. DNS does not depend on the result.
 
 import { isObstacle, judgeFollowing, type Obstacle } from './following.ts'
-import type { Candidate } from './observation.ts'
+import type { Candidate } from './checked-role.ts'
 
 /** The time that a replica has to reconnect, or to be pointed to a new primary. */
 const GRACE_MS = 30_000

@@ -6,7 +6,7 @@ import {
 } from '../health/check-streak.ts'
 import { PASSED, type CheckThresholds, type ProbeResult } from '../health/check.ts'
 import type { Instance } from '../registry/instance.ts'
-import type { Observation } from './observation.ts'
+import type { Observation } from './checked-role.ts'
 
 interface HealthInput {
   readonly instance: Instance

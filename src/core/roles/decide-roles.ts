@@ -12,7 +12,7 @@ import {
   EXPIRY_INTERVALS,
   type Candidate,
   type Claimant,
-} from './observation.ts'
+} from './checked-role.ts'
 import {
   distinctRivals,
   splitRecordedAddress,

@@ -3,7 +3,7 @@
 
 import type { LogPosition } from '../health/check.ts'
 import { isBeyond } from './lag.ts'
-import type { Candidate, Observation } from './observation.ts'
+import type { Candidate, Observation } from './checked-role.ts'
 import { findOrigin } from './replication.ts'
 
 /** Why a server does not count as a replica of the primary, each with the end of a sentence. */

@@ -1,7 +1,7 @@
 // How superseded marks follow the data.
 
 import { isObstacle, judgeFollowing, type Obstacle } from './following.ts'
-import type { Candidate } from './observation.ts'
+import type { Candidate } from './checked-role.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 import { findOrigin } from './replication.ts'
 

@@ -1,6 +1,6 @@
 // What the replicas' sources and the servers' lineages show about a service's databases.
 
-import type { Candidate, Observation } from './observation.ts'
+import type { Candidate, Observation } from './checked-role.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 
 /** Longer chains of replicas are taken for cycles. */

@@ -12,7 +12,7 @@ import type { LogPosition } from '../health/check.ts'
 import { readEvidence, readLineage } from '../health/evidence.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { parseInstanceKey, type InstanceKey } from '../registry/ids.ts'
-import { BEFORE_LOCKOUT, type Observation } from './observation.ts'
+import { BEFORE_LOCKOUT, type Observation } from './checked-role.ts'
 import { readContest, type Contest } from './primary-record.ts'
 
 /** A member's latest check result of one instance. */

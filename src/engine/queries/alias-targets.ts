@@ -12,8 +12,8 @@ import type { Grant } from '../auth/authorizer.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { ListedSet } from '../records/record-queries.ts'
 import type { RecordStore } from '../records/record-store.ts'
-import type { LocalNames } from './local-names.ts'
-import type { NameUsage } from './name-usage.ts'
+import type { LocalNames } from '../risks/local-names.ts'
+import type { NameUsage } from '../callers/name-use-reader.ts'
 
 /** As for a service without instances, a lookup counts as demand for an hour. */
 const DEMAND_MS = 3_600_000

@@ -44,10 +44,10 @@ import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
-import { LocalNames } from './local-names.ts'
-import { NameUsage } from './name-usage.ts'
-import { ChangeRisks } from './change-risks.ts'
-import { CallerQueries } from './callers.ts'
+import { LocalNames } from '../risks/local-names.ts'
+import { NameUsage } from '../callers/name-use-reader.ts'
+import { ChangeRisks } from '../risks/change-risks.ts'
+import { CallerQueries } from '../callers/caller-queries.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {

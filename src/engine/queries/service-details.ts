@@ -33,7 +33,7 @@ import type { ServiceListRow, ServiceQueries } from './services.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 import type { IntendedChange, Impact } from '../../core/routing/impact.ts'
-import { listNamesAtRisk } from './names-at-risk.ts'
+import { listNamesAtRisk } from '../risks/names-at-risk.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** Number of instances described per event-loop tick. */

@@ -36,7 +36,7 @@ import {
   EXPIRY_INTERVALS,
   type Candidate,
   type CheckPace,
-} from '../../core/roles/observation.ts'
+} from '../../core/roles/checked-role.ts'
 import {
   addressOf,
   distinctRivals,

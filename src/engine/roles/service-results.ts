@@ -1,12 +1,12 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { findHealthVerdict, mergeObservations } from '../../core/roles/merge-observations.ts'
+import { findHealthVerdict, mergeObservations } from '../../core/roles/merge-checked-roles.ts'
 import {
   limitExpiry,
   restartLockout,
   type CheckPace,
   type Observation,
-} from '../../core/roles/observation.ts'
+} from '../../core/roles/checked-role.ts'
 import type { ReceivedResult } from '../../core/roles/role-messages.ts'
 import { isNewer, type MessageOrigin } from './role-exchange.ts'
 

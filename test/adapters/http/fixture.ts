@@ -48,7 +48,7 @@ import { SimProber } from '../../sim/prober.ts'
 import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
 import { checkAgainstSchema } from '../../support/api-schemas.ts'
 import { BorrowedServer } from './borrowed-server.ts'
-import { FakeUsage } from '../../support/name-usage.ts'
+import { FakeUsage } from '../../support/caller-table.ts'
 
 type HttpServer = ReturnType<typeof createHttpServer>
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { BrokenReplicas } from '../../../src/core/roles/broken-replicas.ts'
-import { observe, type Candidate } from '../../../src/core/roles/observation.ts'
+import { observe, type Candidate } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 type Script = (second: number) => Partial<ProbeResult>

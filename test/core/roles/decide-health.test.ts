@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { decideHealth } from '../../../src/core/roles/decide-health.ts'
-import { observe } from '../../../src/core/roles/observation.ts'
+import { observe } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 test('a database that a peer has seen recover is healthy at once, and its failures count anew', () => {

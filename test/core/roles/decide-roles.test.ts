@@ -6,7 +6,7 @@ import {
   type RoleDecision,
   type RoleInput,
 } from '../../../src/core/roles/decide-roles.ts'
-import { observe, type Candidate, type Observation } from '../../../src/core/roles/observation.ts'
+import { observe, type Candidate, type Observation } from '../../../src/core/roles/checked-role.ts'
 import {
   addressOf,
   NO_RECORD,

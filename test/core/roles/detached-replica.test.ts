@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { judgeFollowing } from '../../../src/core/roles/following.ts'
-import { observe, type Observation } from '../../../src/core/roles/observation.ts'
+import { observe, type Observation } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 function check(log: number, isReplicating?: boolean, before?: Observation): Observation {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Candidate, Observation } from '../../../src/core/roles/observation.ts'
+import type { Candidate, Observation } from '../../../src/core/roles/checked-role.ts'
 import { findOrigin } from '../../../src/core/roles/replication.ts'
 import { instance } from '../registry/build.ts'
 

@@ -7,7 +7,7 @@ import {
   observe,
   type Candidate,
   type Observation,
-} from '../../../src/core/roles/observation.ts'
+} from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 function server(address: string, fields: Partial<Observation>): Candidate {

@@ -10,7 +10,7 @@ import type { ServiceResponse } from '../../../src/api/services.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { runInProcess } from '../../support/in-process.ts'
-import { seedObservation } from '../../support/name-usage.ts'
+import { seedObservation } from '../../support/caller-table.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { exists, listHarms, observe, type Observed, type Upstream } from './answers.ts'
@@ -23,7 +23,7 @@ import {
   type Request,
   type Scene,
 } from './changes.ts'
-import { LOOKUP_WORDS, QUEUE_WORDS } from '../../../src/core/dns/usage/usage-table.ts'
+import { LOOKUP_WORDS, QUEUE_WORDS } from '../../../src/core/dns/callers/caller-table.ts'
 
 const ROUND = 40
 const BUILDERS = ['PUT /service/definition', 'POST /records/import', 'PUT /record']

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import { parseName } from '../../../src/core/dns/name.ts'
 import { at, DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { refOf } from '../../core/dns/answer/routing-fixture.ts'
-import { FakeUsage } from '../../support/name-usage.ts'
+import { FakeUsage } from '../../support/caller-table.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { Site } from './site.ts'
 

@@ -2,7 +2,7 @@ import type { Mutant } from '../mutants/list.ts'
 
 const RULES = 'src/core/roles/decide-roles.ts'
 const MARKS = 'src/core/roles/marks.ts'
-const OBSERVATION = 'src/core/roles/observation.ts'
+const OBSERVATION = 'src/core/roles/checked-role.ts'
 const RECORD = 'src/core/roles/primary-record.ts'
 const OPERATOR = 'src/core/roles/operator-decisions.ts'
 const RECORDS = 'src/engine/roles/primary-records.ts'

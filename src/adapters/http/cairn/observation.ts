@@ -1,5 +1,5 @@
 import type { ObservationJson } from '../../../api/callers.ts'
-import type { Observation } from '../../../core/dns/usage/name-use.ts'
+import type { Observation } from '../../../core/dns/callers/name-use.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'

@@ -1,4 +1,4 @@
-import type { UsageTable } from '../../../core/dns/usage/usage-table.ts'
+import type { UsageTable } from '../../../core/dns/callers/caller-table.ts'
 import type { MetricCollectors } from './collectors.ts'
 
 export function declareCallerMetrics({ gauge }: MetricCollectors<UsageTable>): void {

@@ -23,7 +23,7 @@ import { isCanonicalName, type NameAliases } from './name-variants.ts'
 import type { ResponderSettings } from './responder.ts'
 import { ResponseSummary } from './response-summary.ts'
 import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
-import { LookupRecorder } from '../usage/lookup-recorder.ts'
+import { LookupRecorder } from '../callers/lookup-recorder.ts'
 
 /**
  * Header flags. RD is copied from the query, and RA is set if the client may recurse. AA applies to

@@ -12,7 +12,7 @@ import type { DnsQuery } from '../message/query.ts'
 import type { ServiceAnswer } from './service-answer.ts'
 import { isSameNameAt, readLowerName } from './wire-name.ts'
 import { startsWithWhy } from '../selection/selectors.ts'
-import type { LookupRecorder } from '../usage/lookup-recorder.ts'
+import type { LookupRecorder } from '../callers/lookup-recorder.ts'
 
 /** Maximum number of CNAMEs followed in one response. A longer chain is cut off. */
 export const HOPS_MAX = 16

@@ -30,8 +30,8 @@ import { Resolver } from './resolver.ts'
 import type { NameAliases } from './name-variants.ts'
 import { withoutUpstreamError } from '../forward/upstream-error.ts'
 import { TRY_AGAIN } from '../update/outcome.ts'
-import { LookupRecorder } from '../usage/lookup-recorder.ts'
-import type { UsageTable } from '../usage/usage-table.ts'
+import { LookupRecorder } from '../callers/lookup-recorder.ts'
+import type { UsageTable } from '../callers/caller-table.ts'
 
 export interface ResponderSettings extends SelectionSettings {
   /** Maximum size of a UDP response in bytes (512 … 4096), also advertised in EDNS. */

@@ -2,7 +2,7 @@
 
 import type { ProbeResult } from '../../../../src/core/health/check.ts'
 import { decideRoles } from '../../../../src/core/roles/decide-roles.ts'
-import { observe, type Observation } from '../../../../src/core/roles/observation.ts'
+import { observe, type Observation } from '../../../../src/core/roles/checked-role.ts'
 import { restoredRecord } from '../../../../src/core/roles/operator-decisions.ts'
 import {
   NO_RECORD,

@@ -1,7 +1,7 @@
 import type { DnsClient } from '../message/client.ts'
 import { TYPE } from '../protocol.ts'
 import { BLOCK } from '../table/layout.ts'
-import type { UsageTable } from './usage-table.ts'
+import type { UsageTable } from './caller-table.ts'
 
 /** Records the current client's lookups of blocks in the zone table. */
 export class LookupRecorder {

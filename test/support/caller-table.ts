@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setClient } from '../../src/adapters/dns/client-address.ts'
-import { encodeUsage } from '../../src/adapters/dns/usage-file.ts'
+import { encodeUsage } from '../../src/adapters/dns/caller-file.ts'
 import { DnsClient } from '../../src/core/dns/message/client.ts'
 import { parseName } from '../../src/core/dns/name.ts'
 import {
@@ -10,8 +10,8 @@ import {
   recordNameId,
   serviceNameId,
 } from '../../src/core/dns/table/name-id.ts'
-import type { MemberObservation, UsedName } from '../../src/core/dns/usage/name-use.ts'
-import { createUsageMemory, UsageTable } from '../../src/core/dns/usage/usage-table.ts'
+import type { MemberObservation, UsedName } from '../../src/core/dns/callers/name-use.ts'
+import { createUsageMemory, UsageTable } from '../../src/core/dns/callers/caller-table.ts'
 import type { EngineClock, UsageSource } from '../../src/engine/ports.ts'
 
 const HOUR_MS = 3_600_000

@@ -7,15 +7,15 @@ import {
   NAME_SECONDS,
   NEW_CLIENTS_PER_DAY,
   UsageTable,
-} from '../../../../src/core/dns/usage/usage-table.ts'
+} from '../../../../src/core/dns/callers/caller-table.ts'
 import { formatIPv4 } from '../../../../src/kernel/ip.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
-import { recordLookup } from '../../../support/name-usage.ts'
+import { recordLookup } from '../../../support/caller-table.ts'
 import { SEED } from '../../../support/seed.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture, query } from '../answer/fixture.ts'
 import { setClient } from '../../../../src/adapters/dns/client-address.ts'
-import { LookupQueue } from '../../../../src/core/dns/usage/lookup-queue.ts'
+import { LookupQueue } from '../../../../src/core/dns/callers/lookup-queue.ts'
 import { DnsClient } from '../../../../src/core/dns/message/client.ts'
 
 const DAY = 86_400

@@ -4,9 +4,9 @@
  */
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
-import type { MemberObservation } from '../../core/dns/usage/name-use.ts'
-import { itemsOf, parseNameRow, parseObservation } from '../../core/dns/usage/usage-format.ts'
-import type { NameRow } from '../../core/dns/usage/usage-table.ts'
+import type { MemberObservation } from '../../core/dns/callers/name-use.ts'
+import { itemsOf, parseNameRow, parseObservation } from '../../core/dns/callers/caller-format.ts'
+import type { NameRow } from '../../core/dns/callers/caller-table.ts'
 import { invalid } from '../../kernel/errors.ts'
 import { parseRecordJson } from '../../kernel/json.ts'
 

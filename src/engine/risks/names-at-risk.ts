@@ -1,13 +1,15 @@
 import { isPublishableHost } from '../../core/dns/compile/address.ts'
 import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
-import type { RegistryService } from '../../core/registry/state.ts'
+import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import { findNamesAtRisk, type IntendedChange, type Impact } from '../../core/routing/impact.ts'
 import type { EngineClock } from '../ports.ts'
-import type { ServiceQueries } from './services.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 interface Deps {
-  readonly serviceQueries: ServiceQueries
+  readonly serviceQueries: {
+    describe(service: RegistryService): { readonly dns: string }
+    nameOf(ref: ServiceRef): string
+  }
   readonly clock: Pick<EngineClock, 'wall'>
   readonly answers: AnswerPolicy
 }

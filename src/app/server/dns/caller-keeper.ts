@@ -1,13 +1,13 @@
 import { randomInt } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { encodeUsage, readUsageFile, writeUsageFile } from '../../../adapters/dns/usage-file.ts'
-import type { MemberObservation, ObservationGap } from '../../../core/dns/usage/name-use.ts'
+import { encodeUsage, readUsageFile, writeUsageFile } from '../../../adapters/dns/caller-file.ts'
+import type { MemberObservation, ObservationGap } from '../../../core/dns/callers/name-use.ts'
 import {
   createUsageMemory,
   UsageTable,
   type NameRow,
   type UsageMemory,
-} from '../../../core/dns/usage/usage-table.ts'
+} from '../../../core/dns/callers/caller-table.ts'
 import type { EngineClock, Telemetry, UsageSource } from '../../../engine/ports.ts'
 import { runSliced } from '../../../engine/records/run-sliced.ts'
 import { millis } from '../../../kernel/brand.ts'

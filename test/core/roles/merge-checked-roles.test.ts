@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
-import { findHealthVerdict, mergeObservations } from '../../../src/core/roles/merge-observations.ts'
-import type { Observation } from '../../../src/core/roles/observation.ts'
+import {
+  findHealthVerdict,
+  mergeObservations,
+} from '../../../src/core/roles/merge-checked-roles.ts'
+import type { Observation } from '../../../src/core/roles/checked-role.ts'
 import {
   decodeRoleMessage,
   encodeRoleMessage,

@@ -1,5 +1,5 @@
 import type { DnsClient } from '../message/client.ts'
-import { LOOKUP_WORDS, QUEUE_WORDS, UsageTable, type UsageMemory } from './usage-table.ts'
+import { LOOKUP_WORDS, QUEUE_WORDS, UsageTable, type UsageMemory } from './caller-table.ts'
 
 /** So many lookups after each tick are recorded at once, so that a quiet server shows no delay. */
 const DIRECT_MAX = 32

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { UsageKeeper } from '../../../src/app/server/dns/usage-keeper.ts'
+import { UsageKeeper } from '../../../src/app/server/dns/caller-keeper.ts'
 import { SimClock } from '../../sim/clock.ts'
-import { recordLookup } from '../../support/name-usage.ts'
+import { recordLookup } from '../../support/caller-table.ts'
 
 const ID = 42
 const CLIENT = '10.1.2.3'

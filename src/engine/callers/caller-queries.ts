@@ -2,12 +2,13 @@ import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
 import { findFileSets, listFileNames } from '../../core/dns/stored/file-records.ts'
 import { listServedSets, observedNameOf } from '../../core/dns/stored/record-tree.ts'
 import type { NameId } from '../../core/dns/table/name-id.ts'
-import type { Caller, Observation, UsedName } from '../../core/dns/usage/name-use.ts'
-import { CLIENT_SECONDS } from '../../core/dns/usage/usage-table.ts'
+import type { Caller, Observation, UsedName } from '../../core/dns/callers/name-use.ts'
+import { CLIENT_SECONDS } from '../../core/dns/callers/caller-table.ts'
 import { serviceNotFound } from '../../core/registry/not-found.ts'
 import { findService, serviceId, type RegistryService } from '../../core/registry/state.ts'
 import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Action, AdminAction, ReadRecords, ReadService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -16,8 +17,7 @@ import type { Records } from '../records/records.ts'
 import { runSliced } from '../records/run-sliced.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
-import { mapInSteps, mergeRows, type NameUsage } from './name-usage.ts'
-import type { ServiceQueries } from './services.ts'
+import { mapInSteps, mergeRows, type NameUsage } from './name-use-reader.ts'
 
 export interface CallerList {
   readonly lastAskedAt: number | undefined
@@ -50,7 +50,7 @@ interface Deps {
   readonly nameUsage: NameUsage
   readonly records: Pick<Records, 'store'>
   readonly registry: Pick<Registry, 'snapshot'>
-  readonly serviceQueries: Pick<ServiceQueries, 'nameOf'>
+  readonly serviceQueries: { nameOf(ref: ServiceRef): string }
   readonly audit: Pick<Audit, 'log'>
   readonly clock: EngineClock
 }

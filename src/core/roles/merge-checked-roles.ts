@@ -1,7 +1,7 @@
 // How the results of several members for one instance become one result. A member that cannot reach
 // an instance knows nothing about it, so any response outweighs a failure.
 
-import { BEFORE_LOCKOUT, type Observation } from './observation.ts'
+import { BEFORE_LOCKOUT, type Observation } from './checked-role.ts'
 
 /**
  * Returns the observation on which a decision about an instance rests, given the latest one of each

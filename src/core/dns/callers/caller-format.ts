@@ -1,7 +1,7 @@
 /** Reads the JSON that members exchange and save. */
 import { isObject, objectsIn } from '../../../kernel/json.ts'
 import type { MemberObservation } from './name-use.ts'
-import type { ClientTime, NameRow } from './usage-table.ts'
+import type { ClientTime, NameRow } from './caller-table.ts'
 
 export function itemsOf(json: unknown): readonly unknown[] {
   return Array.isArray(json) ? json : []

@@ -13,14 +13,14 @@ import {
   type NameUse,
   type Observation,
   type UsedName,
-} from '../../core/dns/usage/name-use.ts'
-import type { NameRow, UsageTable } from '../../core/dns/usage/usage-table.ts'
+} from '../../core/dns/callers/name-use.ts'
+import type { NameRow, UsageTable } from '../../core/dns/callers/caller-table.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Records } from '../records/records.ts'
 import { runSliced } from '../records/run-sliced.ts'
-import { ClusterUsage, type ClusterUsageDeps } from './cluster-usage.ts'
+import { ClusterUsage, type ClusterUsageDeps } from './cluster-lookups.ts'
 
 /** The number of services in the label of an address. */
 const SERVICES_MAX = 5

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import type { CallersResponse } from '../src/api/callers.ts'
 import { FastPath } from '../src/core/dns/answer/fast-path.ts'
 import { DnsClient } from '../src/core/dns/message/client.ts'
-import { createUsageMemory, UsageTable } from '../src/core/dns/callers/caller-table.ts'
+import { createCallerMemory, CallerTable } from '../src/core/dns/callers/caller-table.ts'
 import { SeededRng } from '../src/kernel/rng.ts'
 import { at, DnsFixture, query } from '../test/core/dns/answer/fixture.ts'
 import { ref } from '../test/core/registry/build.ts'
@@ -33,15 +33,15 @@ function measureInProcess(clients: number, namesPerClient: number): void {
     dns.put(ref(`s${i}`), [at('10.0.0.1'), at('10.0.0.2'), at('10.0.0.3')])
     return query(`s${i}.nacos.`, 'A')
   })
-  const memory = createUsageMemory({ namesMax: 500_000, pairsMax: 200_000 }, 1)
-  const table = new UsageTable(memory)
+  const memory = createCallerMemory({ namesMax: 500_000, pairsMax: 200_000 }, 1)
+  const table = new CallerTable(memory)
   const queue = new LookupQueue(memory, 0)
   const rng = new SeededRng(1)
   const client = new DnsClient()
   const bytes = new Uint8Array(2_000)
   const view = new DataView(bytes.buffer)
-  const open = (usage?: LookupQueue): FastPath =>
-    new FastPath({ memory: dns.memory, settings: { ...dns.settings, usage }, rng, client })
+  const open = (callers?: LookupQueue): FastPath =>
+    new FastPath({ memory: dns.memory, settings: { ...dns.settings, callers }, rng, client })
   const time = (fast: FastPath): number => {
     const before = performance.now()
     for (let i = 0; i < ANSWERS; i++) {

@@ -25,7 +25,7 @@ import type { WebhookTransport } from '../core/notify/webhook.ts'
 import type { Metadata } from '../core/registry/instance.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { MemberObservation } from '../core/dns/callers/name-use.ts'
-import type { UsageTable } from '../core/dns/callers/caller-table.ts'
+import type { CallerTable } from '../core/dns/callers/caller-table.ts'
 import type { UpstreamFact } from '../core/risks/compare-name.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
@@ -437,7 +437,7 @@ export interface EnginePorts {
   readonly hasTransfers?: (() => boolean) | undefined
   readonly listSecondaries?: (() => readonly SecondarySerial[]) | undefined
   /** Absent if the engine serves no DNS. */
-  readonly usage?: UsageSource | undefined
+  readonly callers?: CallerSource | undefined
   readonly telemetry: Telemetry
   readonly store: DurableStore
   readonly copy: EphemeralStore
@@ -459,8 +459,8 @@ export interface EnginePorts {
 }
 
 /** The lookups that this member's DNS threads have recorded. */
-export interface UsageSource {
-  readonly table: UsageTable
+export interface CallerSource {
+  readonly table: CallerTable
   observe(): MemberObservation
   /** Erases the addresses, also on the disk. Never rejects. */
   forgetClients(): Promise<void>

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setClient } from '../../src/adapters/dns/client-address.ts'
-import { encodeUsage } from '../../src/adapters/dns/caller-file.ts'
+import { encodeCallerFile } from '../../src/adapters/dns/caller-file.ts'
 import { DnsClient } from '../../src/core/dns/message/client.ts'
 import { parseName } from '../../src/core/dns/name.ts'
 import {
@@ -11,8 +11,8 @@ import {
   serviceNameId,
 } from '../../src/core/dns/table/name-id.ts'
 import type { MemberObservation, UsedName } from '../../src/core/dns/callers/name-use.ts'
-import { createUsageMemory, UsageTable } from '../../src/core/dns/callers/caller-table.ts'
-import type { EngineClock, UsageSource } from '../../src/engine/ports.ts'
+import { createCallerMemory, CallerTable } from '../../src/core/dns/callers/caller-table.ts'
+import type { EngineClock, CallerSource } from '../../src/engine/ports.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -22,19 +22,19 @@ export function seedObservation(dataDir: string, hours = 48): void {
   const since = savedAt - hours * HOUR_MS
   const head = { since, clientsSince: since, gaps: [], savedAt, isFinal: true, peers: [] }
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-  writeFileSync(join(dataDir, 'name-usage'), [...encodeUsage(head, [])].join(''))
+  writeFileSync(join(dataDir, 'name-usage'), [...encodeCallerFile(head, [])].join(''))
 }
 
-export function recordLookup(table: UsageTable, id: number, address: string): void {
+export function recordLookup(table: CallerTable, id: number, address: string): void {
   const client = new DnsClient()
   setClient(client, address)
   table.record(lowWordOf(id), highWordOf(id), client)
 }
 
 /** A real table without DNS threads or a file, which has observed for some hours. */
-export class FakeUsage implements UsageSource {
-  readonly table: UsageTable = new UsageTable(
-    createUsageMemory({ namesMax: 30_000, pairsMax: 1_000 }, 1),
+export class FakeCallerSource implements CallerSource {
+  readonly table: CallerTable = new CallerTable(
+    createCallerMemory({ namesMax: 30_000, pairsMax: 1_000 }, 1),
   )
   readonly #clock: Pick<EngineClock, 'wall'>
   readonly #since: number

@@ -1,5 +1,5 @@
 /**
- * The saved lookups are lines of JSON: a `UsageFileHead`, each `NameRow`, and the CRC-32 of all
+ * The saved lookups are lines of JSON: a `CallerFileHead`, each `NameRow`, and the CRC-32 of all
  * lines before it.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises'
@@ -15,7 +15,7 @@ const NEWLINE = 0x0a
 /** Other work runs between two chunks. */
 const CHUNK_LENGTH = 32_768
 
-export interface UsageFileHead extends MemberObservation {
+export interface CallerFileHead extends MemberObservation {
   /** The file has every lookup before this time, in Unix ms. */
   readonly savedAt: number
   /** True if DNS had stopped, so that no later lookup is missing. */
@@ -24,7 +24,10 @@ export interface UsageFileHead extends MemberObservation {
   readonly peers: readonly string[]
 }
 
-export function* encodeUsage(head: UsageFileHead, rows: Iterable<NameRow>): Generator<string> {
+export function* encodeCallerFile(
+  head: CallerFileHead,
+  rows: Iterable<NameRow>,
+): Generator<string> {
   let chunk = `${JSON.stringify({ format: FORMAT, ...head })}\n`
   let checksum = 0
   for (const row of rows) {
@@ -38,15 +41,15 @@ export function* encodeUsage(head: UsageFileHead, rows: Iterable<NameRow>): Gene
   yield `${chunk}${crc32(chunk, checksum)}`
 }
 
-export async function writeUsageFile(path: string, chunks: Iterable<string>): Promise<void> {
+export async function writeCallerFile(path: string, chunks: Iterable<string>): Promise<void> {
   await writeFile(`${path}.part`, chunks, { mode: 0o600, flush: true })
   await rename(`${path}.part`, path)
 }
 
 /** Rejects if the file is missing or damaged. */
-export async function readUsageFile(
+export async function readCallerFile(
   path: string,
-): Promise<{ readonly head: UsageFileHead; readonly rows: Iterable<NameRow> }> {
+): Promise<{ readonly head: CallerFileHead; readonly rows: Iterable<NameRow> }> {
   const bytes = await readFile(path)
   const body = bytes.subarray(0, bytes.lastIndexOf(NEWLINE) + 1)
   if (bytes.toString('utf8', body.length) !== String(crc32(body))) throw invalid('wrong checksum')

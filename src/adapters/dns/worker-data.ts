@@ -11,7 +11,7 @@ import type {
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
 import type { FromUpdateGate, ToUpdateGate } from './update-relay.ts'
-import type { UsageMemory } from '../../core/dns/callers/caller-table.ts'
+import type { CallerMemory } from '../../core/dns/callers/caller-table.ts'
 
 /** Startup data of a DNS worker. Must be structured-cloneable. */
 export interface DnsWorkerData {
@@ -33,7 +33,7 @@ export interface DnsWorkerData {
   /** Buffer of `EMPTY_ANSWERS_BYTES`, which all workers share. */
   readonly emptyAnswers?: SharedArrayBuffer
   /** The table of lookups, which all workers share. */
-  readonly usage?: UsageMemory
+  readonly callers?: CallerMemory
   readonly seed: number
   readonly responder: Omit<ResponderSettings, 'nameAliases' | 'transfer' | 'rrl'>
   /** TSIG keys and the access rules for zone transfers. */

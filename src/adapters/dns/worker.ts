@@ -99,7 +99,7 @@ class DnsWorker {
   #forwardHandler: ForwardStatusHandler | undefined
   /** Changed in place, because every responder holds this array. */
   readonly #localNets: number[]
-  readonly #usage: LookupQueue | undefined
+  readonly #callers: LookupQueue | undefined
   readonly #alive: NodeJS.Timeout
 
   constructor(data: DnsWorkerData, secure: TlsServerFactories | undefined) {
@@ -116,8 +116,8 @@ class DnsWorker {
     const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
     const updates = (this.updates = openUpdateGate(data, counters))
     const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
-    const usage = (this.#usage = data.usage && new LookupQueue(data.usage, data.worker))
-    const settings = { ...data.responder, nameAliases: this.aliases, transfer, usage, ...hooks }
+    const callers = (this.#callers = data.callers && new LookupQueue(data.callers, data.worker))
+    const settings = { ...data.responder, nameAliases: this.aliases, transfer, callers, ...hooks }
     const rng = (this.#rng = new SeededRng(data.seed))
     this.setQueryLog(data.queryLog)
     const keeper = (this.#keeper = openKeeper(data))
@@ -127,7 +127,7 @@ class DnsWorker {
       new Responder(table, own, rng, output, forwarding.forwardedNames)
     this.#createForwardHandler = () => {
       const output = new Uint8Array(TCP_OUTPUT_BYTES)
-      const responder = createResponder(output, { ...settings, usage: undefined })
+      const responder = createResponder(output, { ...settings, callers: undefined })
       return new ForwardStatusHandler({ responder, output, reader, forwarding })
     }
     const tcpOutput = new Uint8Array(TCP_OUTPUT_BYTES)
@@ -168,7 +168,7 @@ class DnsWorker {
     const counters = this.#counters
     const reportAlive = (): void => {
       this.#cookies.unixSeconds = Math.floor(Date.now() / 1_000)
-      this.#usage?.tick(this.#cookies.unixSeconds)
+      this.#callers?.tick(this.#cookies.unixSeconds)
       counters.set('alive_ms', performance.timeOrigin + performance.now())
       this.#udp.reportLosses()
       this.#forwarding.updateGauges()
@@ -292,7 +292,7 @@ class DnsWorker {
     this.#doh?.stop()
     this.#keeper.retain(() => false)
     this.#forwarding.close()
-    this.#usage?.flush()
+    this.#callers?.flush()
     post({ kind: 'stopped' })
   }
 

@@ -5,7 +5,7 @@ import type { DisconnectReason } from '../../engine/naming/connections.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { clientNetworkOf } from '../../kernel/ip.ts'
 import { BanList } from './ban-list.ts'
-import { GrpcConnection, type GrpcUsage } from './connection.ts'
+import { GrpcConnection, type GrpcTotals } from './connection.ts'
 import type { ReceiveBudget } from '../../kernel/grpc-framing.ts'
 import type { Http2Peer } from '../http2/transport.ts'
 import { UnsentBytes } from '../responses/unsent-bytes.ts'
@@ -63,7 +63,7 @@ type Cause = (typeof CAUSES)[number]
 
 /** Tracks the open gRPC connections and closes those that misbehave, exceed limits or are dead. */
 export class GrpcClients {
-  readonly #shared: GrpcUsage = { unread: new UnsentBytes(), watches: 0 }
+  readonly #shared: GrpcTotals = { unread: new UnsentBytes(), watches: 0 }
   readonly arriving: ReceiveBudget
   readonly #banned = new BanList()
   readonly #deps: GrpcDeps

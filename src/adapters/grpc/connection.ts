@@ -18,7 +18,7 @@ const GRANTS_MAX = 10
 const DELAYED_MS = 1_000
 
 /** Usage counters shared by all gRPC connections. */
-export interface GrpcUsage {
+export interface GrpcTotals {
   readonly unread: UnsentBytes
   watches: number
 }
@@ -95,13 +95,13 @@ export class GrpcConnection {
   /** The highest value of `extraCalls` in the current second. */
   extraCallsPeak = 0
   readonly #peer: Http2Peer
-  readonly #shared: GrpcUsage
+  readonly #shared: GrpcTotals
   #pushes: PushStream | undefined
   #clientInfo: NamingClient | undefined
   readonly #watches = new Map<string, Disposable>()
   readonly #grants = new Map<string, Grant<Action>>()
 
-  constructor(peer: Http2Peer, shared: GrpcUsage, now: number, wall: number) {
+  constructor(peer: Http2Peer, shared: GrpcTotals, now: number, wall: number) {
     const { address, port } = peer
     this.#peer = peer
     this.#shared = shared

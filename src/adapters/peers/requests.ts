@@ -20,7 +20,7 @@ const EXCHANGE_MS = 30_000
 const PER_ADDRESS_MAX = 4
 const OPEN_MAX = 32
 
-export interface Caller {
+export interface RequestSender {
   readonly address: string
   /** The certificate whose private key the caller has proved to hold, if any. */
   readonly certificate: X509Certificate | undefined
@@ -29,12 +29,12 @@ export interface Caller {
 }
 
 /** Returns the reply to a request. The caller receives the message of a thrown `CairnError`. */
-export type RequestHandler = (request: JsonObject, caller: Caller) => Promise<JsonObject>
+export type RequestHandler = (request: JsonObject, caller: RequestSender) => Promise<JsonObject>
 
 /** Answers the requests on connections that have negotiated `REQUEST_PROTOCOL`. */
 export class RequestServer {
   handler: RequestHandler | undefined
-  readonly #open = new Map<TLSSocket, Caller>()
+  readonly #open = new Map<TLSSocket, RequestSender>()
 
   /** Takes over a connection. Returns false if too many are open. */
   accept(socket: TLSSocket): boolean {
@@ -58,7 +58,7 @@ export class RequestServer {
     for (const socket of this.#open.keys()) socket.destroy()
   }
 
-  async #answer(socket: TLSSocket, caller: Caller): Promise<void> {
+  async #answer(socket: TLSSocket, caller: RequestSender): Promise<void> {
     const deadline = setTimeout(() => socket.destroy(), REQUEST_MS).unref()
     const request = await readMessage(socket, REQUEST_BYTES_MAX).catch(() => undefined)
     clearTimeout(deadline)

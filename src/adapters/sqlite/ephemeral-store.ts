@@ -95,7 +95,7 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
     this.#partnerOf = partnerOf
   }
 
-  usage(): SqliteStats {
+  stats(): SqliteStats {
     const { counts, bytes } = this.#thread
     return { counts, bytes, waiting: this.#pending.size + this.#writing }
   }

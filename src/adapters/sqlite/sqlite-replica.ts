@@ -132,7 +132,7 @@ export class SqliteReplica implements AsyncDisposable {
     return this.#feed.subscribe(from, onEvent, scope)
   }
 
-  usage(): SqliteStats {
+  stats(): SqliteStats {
     const { counts, bytes } = this.#thread
     return { counts, bytes, waiting: 0 }
   }

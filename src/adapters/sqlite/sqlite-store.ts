@@ -92,7 +92,7 @@ export class SqliteStore implements DurableStore, AsyncDisposable {
     return this.#feed.subscribe(from, onEvent, scope)
   }
 
-  usage(): SqliteStats {
+  stats(): SqliteStats {
     const { counts, bytes } = this.#thread
     return { counts, bytes, waiting: this.#pending.size }
   }

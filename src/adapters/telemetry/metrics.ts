@@ -134,7 +134,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareHistoryMetrics(from(sources.history))
   declareBackupMetrics(from(sources.backups))
   declareRecordMetrics(from(() => engine()?.records))
-  declareCallerMetrics(from(() => engine()?.nameUsage.table))
+  declareCallerMetrics(from(() => engine()?.nameUses.table))
   declareNotifyMetrics(from(() => engine()?.notifier?.stats))
   declareCheckMetrics(from(() => engine()?.probes.read()))
   const render = declareNamingMetrics(registry, sources)

@@ -1,6 +1,6 @@
 import { createHash, type X509Certificate } from 'node:crypto'
 import type { CertificateKeyPair } from '../../adapters/certificates/authority.ts'
-import type { Caller } from '../../adapters/peers/requests.ts'
+import type { RequestSender } from '../../adapters/peers/requests.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { parseIpAddress } from '../../kernel/address.ts'
 import { CairnError, errorMessage, invalid } from '../../kernel/errors.ts'
@@ -56,7 +56,7 @@ export class ClusterRequests {
     this.#deps = deps
   }
 
-  async answer(request: JsonObject, caller: Caller): Promise<JsonObject> {
+  async answer(request: JsonObject, caller: RequestSender): Promise<JsonObject> {
     const { paths } = this.#deps
     const { kind } = request
     if (kind === 'ca') return { ca: readIdentity(paths).ca }
@@ -81,7 +81,7 @@ export class ClusterRequests {
     return { caKey: authority.key }
   }
 
-  async #join(request: JsonObject, caller: Caller): Promise<JsonObject> {
+  async #join(request: JsonObject, caller: RequestSender): Promise<JsonObject> {
     const { clock, telemetry } = this.#deps
     const { address } = caller
     if (clock.now() - this.#windowStart > REFUSAL_WINDOW_MS) {
@@ -109,7 +109,7 @@ export class ClusterRequests {
     }
   }
 
-  async #admit(request: JsonObject, { certificate, address }: Caller): Promise<JsonObject> {
+  async #admit(request: JsonObject, { certificate, address }: RequestSender): Promise<JsonObject> {
     const { paths, store, clock, telemetry } = this.#deps
     const member = parseMemberSetting(asString(request['member']))
     if (member === undefined || certificate === undefined) {

@@ -38,7 +38,7 @@ import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
 import type { Systemd } from './systemd.ts'
 import { createUpstreamPort } from './dns/upstream-port.ts'
-import { UsageKeeper } from './dns/caller-keeper.ts'
+import { CallerKeeper } from './dns/caller-keeper.ts'
 
 /**
  * How often to check that the other cluster members are reachable. While one is unreachable, this
@@ -67,7 +67,7 @@ export class DnsSubsystem {
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly network: HostNetwork
-  readonly usage: UsageKeeper
+  readonly callers: CallerKeeper
   readonly #follower: NetworkFollower
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
@@ -88,7 +88,7 @@ export class DnsSubsystem {
   constructor(options: DnsSubsystemOptions) {
     const { settings, build, clock, telemetry, observeDelay, systemd } = options
     const path = resolve(settings.server.dataDir, 'name-usage')
-    this.usage = new UsageKeeper({ ...options, path, settings: settings.dns })
+    this.callers = new CallerKeeper({ ...options, path, settings: settings.dns })
     const memory = makeTable(settings)
     this.#aliases = makeNameAliases(settings.dns.groupAliases, settings.dns.namespaceAliases)
     const { aliases } = this.#aliases
@@ -131,7 +131,7 @@ export class DnsSubsystem {
       ports: dnsPorts(settings),
       memory,
       telemetry,
-      shared: { ...shared, emptyAnswers, usage: this.usage.memory },
+      shared: { ...shared, emptyAnswers, callers: this.callers.memory },
       systemd,
       logSample: settings.log.dnsSample,
       seed: () => randomBytes(4).readInt32LE(0),
@@ -188,7 +188,7 @@ export class DnsSubsystem {
     this.#hasLoadedZones = true
     this.#follower.update()
     await this.workers.start()
-    void this.usage.start()
+    void this.callers.start()
     this.#follower.start()
     await this.#zones.watch()
     this.#transfers?.start()
@@ -256,7 +256,7 @@ export class DnsSubsystem {
     this.history[Symbol.dispose]()
     await this.#savedZones.settled
     await this.workers.stop(leaveStored)
-    await Promise.all([this.#transfers?.stop(), this.usage.stop()])
+    await Promise.all([this.#transfers?.stop(), this.callers.stop()])
   }
 
   get certificateExpiries(): CertificateExpiries | undefined {

@@ -333,7 +333,7 @@ function createSubsystems(
     telemetry,
     zones: dns.publisher,
     ...dns.recordPorts,
-    usage: dns.usage,
+    callers: dns.callers,
     rng,
     prober,
     passwords,
@@ -346,7 +346,7 @@ function createSubsystems(
       : { ...localPorts, peers: cluster.peers, features: cluster.peers, hangs: cluster.peers }
   const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
   engine.namespaces.aliases.onChange = (aliases) => dns.setNamespaceAliases(aliases)
-  dns.usage.listPeers = () => cluster?.peers.others ?? []
+  dns.callers.listPeers = () => cluster?.peers.others ?? []
   dns.workers.updates = engine.records.updates
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)
   const pushes = (subsystems.pushes = new UdpPushes({

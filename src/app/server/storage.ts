@@ -122,7 +122,7 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
       const files = [durable, copy, clockFile, ...(history === undefined ? [] : [history])]
       await Promise.all(files.map((file) => file[Symbol.asyncDispose]()))
     }
-    const read = (): ReturnType<Storage['read']> => [durable.read(), ['copy', copy.usage()]]
+    const read = (): ReturnType<Storage['read']> => [durable.read(), ['copy', copy.stats()]]
     const { store, shared } = durable
     const downtimeMs = isIntact && clockState ? Math.abs(Date.now() - clockState.time) : Infinity
     const facts = { isNew, downtimeMs, lastRanAt: clockState?.time, crashes, fullFiles }
@@ -199,7 +199,7 @@ async function openStandalone(
   return {
     store,
     shared: undefined,
-    read: () => ['durable', store.usage()],
+    read: () => ['durable', store.stats()],
     [Symbol.asyncDispose]: () => store[Symbol.asyncDispose](),
   }
 }
@@ -219,7 +219,7 @@ async function openShared(
   return {
     store: shared.store,
     shared,
-    read: () => ['replica', shared.replica.usage()],
+    read: () => ['replica', shared.replica.stats()],
     [Symbol.asyncDispose]: () => shared[Symbol.asyncDispose](),
   }
 }

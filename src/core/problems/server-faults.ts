@@ -13,7 +13,7 @@ export interface ServerFault extends ServerProblemFacts {
   readonly detail: string
 }
 
-interface DiskUsage {
+interface DiskFill {
   readonly path: string
   readonly freeBytes: number
   readonly totalBytes: number
@@ -54,7 +54,7 @@ export function serverFault(code: ServerProblemCode, subject = '', detail = ''):
   return { code, subject, detail }
 }
 
-export function findDiskFaults(disk: DiskUsage): readonly ServerFault[] {
+export function findDiskFaults(disk: DiskFill): readonly ServerFault[] {
   const { path, freeBytes, totalBytes, hasFailedWrite } = disk
   // Some file systems report no size.
   if (hasFailedWrite || (totalBytes > 0 && freeBytes < MIB)) return [serverFault('disk_full', path)]

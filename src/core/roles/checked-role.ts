@@ -18,7 +18,7 @@ export interface CheckPace {
 }
 
 /** The latest check result of an instance. */
-export interface Observation extends Ancestry {
+export interface CheckedRole extends Ancestry {
   readonly role: ProbeResult['role']
   /** True if the check failed. A claim of a failing instance only blocks other claimants. */
   readonly hasFailed: boolean
@@ -39,7 +39,7 @@ export interface Observation extends Ancestry {
   readonly previousPosition?: LogPosition | undefined
   readonly lockout?: Lockout | undefined
   /** Set if the check could not run. Holds the result of the last check that did, if any. */
-  readonly untried?: { readonly last: Observation | undefined } | undefined
+  readonly untried?: { readonly last: CheckedRole | undefined } | undefined
 }
 
 /** The results that may precede a lockout. Among members, an earlier entry counts more. */
@@ -62,19 +62,19 @@ export interface Candidate {
   /** True if the instance is drained or disabled. */
   readonly isWithdrawn?: boolean
   /** Undefined if this member has no result yet. */
-  readonly seen: Observation | undefined
+  readonly seen: CheckedRole | undefined
 }
 
 export interface Claimant extends Candidate {
-  readonly seen: Observation
+  readonly seen: CheckedRole
 }
 
 /** Returns an instance's observation after a check result. */
-export function observe(
-  before: Observation | undefined,
+export function updateCheckedRole(
+  before: CheckedRole | undefined,
   result: ProbeResult,
   times: CheckPace & { readonly startedAt: number; readonly now: number },
-): Observation {
+): CheckedRole {
   const { startedAt, now } = times
   const isCurrent = before !== undefined && before.expiresAt > now
   const isInformative = (before?.role ?? before?.lockout) !== undefined
@@ -112,7 +112,7 @@ export function observe(
  * Returns a member's observation with its lockout beginning anew, if `merged` shows that another
  * member has since read the role. A lockout of one member alone must not use up the login rule.
  */
-export function restartLockout(own: Observation, merged: Observation): Observation {
+export function restartLockout(own: CheckedRole, merged: CheckedRole): CheckedRole {
   const { lockout } = own
   if (lockout === undefined || merged.role === undefined || merged.startedAt <= lockout.since) {
     return own
@@ -120,7 +120,7 @@ export function restartLockout(own: Observation, merged: Observation): Observati
   return { ...own, lockout: { since: merged.startedAt, after: resultKindOf(merged) } }
 }
 
-function resultKindOf(seen: Observation | undefined): Lockout['after'] {
+function resultKindOf(seen: CheckedRole | undefined): Lockout['after'] {
   if (seen === undefined) return 'nothing'
   if (seen.role === 'replica') return 'replica'
   return seen.role === 'primary' && !seen.hasFailed ? 'primary' : 'failure'
@@ -136,7 +136,7 @@ function lifetimeMs({ intervalMs, timeoutMs }: CheckPace, tookMs: number): numbe
 }
 
 /** Applies the current pace to a result of a check that may have had a slower one. */
-export function limitExpiry(seen: Observation, pace: CheckPace): Observation {
+export function limitExpiry(seen: CheckedRole, pace: CheckPace): CheckedRole {
   const expiresAt = seen.startedAt + lifetimeMs(pace, pace.timeoutMs)
   return expiresAt < seen.expiresAt ? { ...seen, expiresAt } : seen
 }

@@ -6,7 +6,7 @@ import {
 } from '../health/check-streak.ts'
 import { PASSED, type CheckThresholds, type ProbeResult } from '../health/check.ts'
 import type { Instance } from '../registry/instance.ts'
-import type { Observation } from './checked-role.ts'
+import type { CheckedRole } from './checked-role.ts'
 
 interface HealthInput {
   readonly instance: Instance
@@ -15,7 +15,7 @@ interface HealthInput {
   /** This member's result, if it has just arrived. Only those count towards `rise` and `fall`. */
   readonly own: ProbeResult | undefined
   /** The result, of any member, that counts in place of this member's. */
-  readonly verdict: Observation | undefined
+  readonly verdict: CheckedRole | undefined
   /** True if the login rule keeps the instance, so that its failed checks do not count. */
   readonly isKept: boolean
   readonly isHealthyOnPeer: boolean
@@ -43,6 +43,6 @@ export function decideHealth(input: HealthInput): HealthDecision {
   return isChanged || hasNewFailure(instance, result) ? { streak, change: result } : { streak }
 }
 
-function resultOf({ hasFailed, error = '' }: Observation): ProbeResult {
+function resultOf({ hasFailed, error = '' }: CheckedRole): ProbeResult {
   return hasFailed ? { outcome: 'failed', error } : PASSED
 }

@@ -3,7 +3,7 @@
 
 import type { LogPosition } from '../health/check.ts'
 import { isBeyond } from './lag.ts'
-import type { Candidate, Observation } from './checked-role.ts'
+import type { Candidate, CheckedRole } from './checked-role.ts'
 import { findOrigin } from './replication.ts'
 
 /** Why a server does not count as a replica of the primary, each with the end of a sentence. */
@@ -52,7 +52,7 @@ export function judgeFollowing(
 }
 
 /** Returns true if a replica has advanced in a stream in which it lacked changes of the primary. */
-function hasGained({ position = {}, previousPosition }: Observation, goal: LogPosition): boolean {
+function hasGained({ position = {}, previousPosition }: CheckedRole, goal: LogPosition): boolean {
   if (previousPosition === undefined) return false
   return Object.entries(goal).some(([stream, count]) => {
     return Math.min(count, position[stream] ?? 0) > (previousPosition[stream] ?? 0)
@@ -60,7 +60,7 @@ function hasGained({ position = {}, previousPosition }: Observation, goal: LogPo
 }
 
 /** Judges a replica that has not gained on the primary. Either result may be the older one. */
-function comparePositions(replica: Observation, primary: Observation): Following {
+function comparePositions(replica: CheckedRole, primary: CheckedRole): Following {
   const [own = {}, goal = {}] = [replica.position, primary.position]
   if (isBeyond(own, goal)) {
     return isBeyond(own, replica.previousPosition ?? {}) ? 'unproven' : 'diverged'

@@ -1,16 +1,16 @@
 // How the results of several members for one instance become one result. A member that cannot reach
 // an instance knows nothing about it, so any response outweighs a failure.
 
-import { BEFORE_LOCKOUT, type Observation } from './checked-role.ts'
+import { BEFORE_LOCKOUT, type CheckedRole } from './checked-role.ts'
 
 /**
  * Returns the observation on which a decision about an instance rests, given the latest one of each
  * member. Returns undefined if there is none.
  */
-export function mergeObservations(
-  all: readonly Observation[],
+export function mergeCheckedRoles(
+  all: readonly CheckedRole[],
   now: number,
-): Observation | undefined {
+): CheckedRole | undefined {
   if (all.length <= 1) return all[0]
   const latestFirst = all.toSorted((a, b) => b.startedAt - a.startedAt)
   const claims = latestFirst.filter(({ role }) => role === 'primary')
@@ -30,7 +30,7 @@ export function mergeObservations(
 }
 
 /** An instance has been locked since the last member lost its access. */
-function mergeLockouts(latestFirst: readonly Observation[]): Observation | undefined {
+function mergeLockouts(latestFirst: readonly CheckedRole[]): CheckedRole | undefined {
   const lockouts = latestFirst.flatMap(({ lockout }) => lockout ?? [])
   const after = BEFORE_LOCKOUT.find((kind) => lockouts.some((each) => each.after === kind))
   const latest = latestFirst.find(({ lockout }) => lockout !== undefined)
@@ -45,11 +45,11 @@ function mergeLockouts(latestFirst: readonly Observation[]): Observation | undef
  * primary cannot see lag. Returns undefined if no member has read a role or passed a check.
  */
 export function findHealthVerdict(
-  all: readonly Observation[],
+  all: readonly CheckedRole[],
   now: number,
-): Observation | undefined {
+): CheckedRole | undefined {
   const fresh = all.filter(({ expiresAt }) => expiresAt > now)
-  const role = mergeObservations(fresh, now)?.role
+  const role = mergeCheckedRoles(fresh, now)?.role
   const agreeing = fresh.filter((seen) => seen.role === role)
   const failure = role === undefined ? undefined : agreeing.find(({ hasFailed }) => hasFailed)
   return failure ?? agreeing.find(({ hasFailed }) => !hasFailed)

@@ -1,6 +1,6 @@
 // What the replicas' sources and the servers' lineages show about a service's databases.
 
-import type { Candidate, Observation } from './checked-role.ts'
+import type { Candidate, CheckedRole } from './checked-role.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 
 /** Longer chains of replicas are taken for cycles. */
@@ -24,7 +24,7 @@ export function findOrigin(
 }
 
 function findSource(
-  { source, isReplicating, lineage }: Observation,
+  { source, isReplicating, lineage }: CheckedRole,
   candidates: readonly Candidate[],
 ): Candidate | undefined {
   if (source !== undefined) {
@@ -43,7 +43,7 @@ interface KnownLineages {
   readonly record: PrimaryRecord
   readonly candidates: readonly {
     readonly address: string
-    readonly seen?: Pick<Observation, 'lineage'> | undefined
+    readonly seen?: Pick<CheckedRole, 'lineage'> | undefined
   }[]
 }
 

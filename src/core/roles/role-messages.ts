@@ -12,7 +12,7 @@ import type { LogPosition } from '../health/check.ts'
 import { readEvidence, readLineage } from '../health/evidence.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { parseInstanceKey, type InstanceKey } from '../registry/ids.ts'
-import { BEFORE_LOCKOUT, type Observation } from './checked-role.ts'
+import { BEFORE_LOCKOUT, type CheckedRole } from './checked-role.ts'
 import { readContest, type Contest } from './primary-record.ts'
 
 /** A member's latest check result of one instance. */
@@ -20,7 +20,7 @@ export interface SharedResult {
   /** The service's ID. */
   readonly service: string
   readonly key: InstanceKey
-  readonly seen: Observation
+  readonly seen: CheckedRole
   /** Whether the instance is healthy on that member. */
   readonly isHealthy: boolean
   /** The service's contest or successor that the member knows of, and has not stored. */
@@ -99,7 +99,7 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
   const { role, error, since, detachedBootAt, isReplicating, isApplying, unstored } = json
   const lockout = asObject(json['lockout'])
   const after = BEFORE_LOCKOUT.find((kind) => kind === lockout['after'])
-  const seen: Observation = {
+  const seen: CheckedRole = {
     role: role === 'primary' || role === 'replica' ? role : undefined,
     hasFailed: json['hasFailed'] !== false,
     error: typeof error === 'string' ? readFailure(error) : undefined,

@@ -5,10 +5,14 @@ import type { NameId } from '../../core/dns/table/name-id.ts'
 import type { Caller, Observation, UsedName } from '../../core/dns/callers/name-use.ts'
 import { CLIENT_SECONDS } from '../../core/dns/callers/caller-table.ts'
 import { serviceNotFound } from '../../core/registry/not-found.ts'
-import { findService, serviceId, type RegistryService } from '../../core/registry/state.ts'
+import {
+  findService,
+  serviceId,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
 import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Action, AdminAction, ReadRecords, ReadService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -17,7 +21,7 @@ import type { Records } from '../records/records.ts'
 import { runSliced } from '../records/run-sliced.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
-import { mapInSteps, mergeRows, type NameUsage } from './name-use-reader.ts'
+import { mapInSteps, mergeRows, type NameUseReader } from './name-use-reader.ts'
 
 export interface CallerList {
   readonly lastAskedAt: number | undefined
@@ -47,7 +51,7 @@ interface IdleFilter {
 }
 
 interface Deps {
-  readonly nameUsage: NameUsage
+  readonly nameUses: NameUseReader
   readonly records: Pick<Records, 'store'>
   readonly registry: Pick<Registry, 'snapshot'>
   readonly serviceQueries: { nameOf(ref: ServiceRef): string }
@@ -90,10 +94,10 @@ export class CallerQueries {
 
   /** Lists the existing names that an address has asked for, the latest first. */
   listLookups(grant: Grant<AdminAction>, address: string): Promise<LookupList> {
-    const { nameUsage, clock } = this.#deps
+    const { nameUses, clock } = this.#deps
     this.#checkAddresses(grant)
     return this.#scans.enqueue(grant.client, async () => {
-      const { rows, observation } = await nameUsage.cluster.scan(address)
+      const { rows, observation } = await nameUses.cluster.scan(address)
       const times = new Map<NameId, number>()
       let isWhole = true
       for (const [id, ofName] of rows) {
@@ -107,13 +111,13 @@ export class CallerQueries {
 
   /** A service with a Nacos subscriber is never idle, because that client needs no lookup. */
   async createIdleFilter(grant: Grant<Action>, idleMs: number): Promise<IdleFilter> {
-    const { nameUsage, clock } = this.#deps
+    const { nameUses, clock } = this.#deps
     const from = Math.floor((clock.wall() - idleMs) / 1_000)
     const { rows, subscribed, observation } = await this.#scans.enqueue(grant.client, () =>
-      nameUsage.cluster.scan(),
+      nameUses.cluster.scan(),
     )
     const isIdleName = (name: UsedName): boolean =>
-      (rows.get(nameUsage.idOf(name)) ?? []).every(([, time]) => time < from)
+      (rows.get(nameUses.idOf(name)) ?? []).every(([, time]) => time < from)
     const isIdle: IdleFilter['isIdle'] = (subject) =>
       typeof subject === 'string'
         ? isIdleName(subject)
@@ -123,9 +127,9 @@ export class CallerQueries {
 
   /** Erases the addresses on all members. Returns the members that did not confirm. */
   async reset(grant: Grant<AdminAction>): Promise<readonly string[]> {
-    const { nameUsage, audit } = this.#deps
+    const { nameUses, audit } = this.#deps
     this.#checkAddresses(grant)
-    const done = this.#scans.enqueue(grant.client, () => nameUsage.cluster.forgetClients())
+    const done = this.#scans.enqueue(grant.client, () => nameUses.cluster.forgetClients())
     return (await audit.log(grant, 'callers_reset', 'all', done)).observation.silent
   }
 
@@ -141,7 +145,7 @@ export class CallerQueries {
   }
 
   #checkAddresses(grant: Grant<AdminAction>): void {
-    if (this.#deps.nameUsage.maySeeAddresses(grant)) return
+    if (this.#deps.nameUses.maySeeAddresses(grant)) return
     const message =
       'authentication is or was disabled on the network, so only sudo cairn on the server can ' +
       'see or reset the addresses of DNS clients'
@@ -153,14 +157,14 @@ export class CallerQueries {
     names: readonly UsedName[],
     limit: number,
   ): Promise<CallerList> {
-    const { nameUsage, clock } = this.#deps
-    const ids = names.map((name) => nameUsage.idOf(name))
-    const { rows, observation } = await nameUsage.cluster.read(ids, this.#oldestClient)
+    const { nameUses, clock } = this.#deps
+    const ids = names.map((name) => nameUses.idOf(name))
+    const { rows, observation } = await nameUses.cluster.read(ids, this.#oldestClient)
     const all = mergeRows([...rows.values()].flat())
     const each = ids.map((id) => mergeRows(rows.get(id) ?? []))
     const askers = each.map(({ clients }) => new Map(clients))
     const clients = mapInSteps(all.clients.slice(0, limit), ([address, time]) => ({
-      ...nameUsage.describeCaller(address, time),
+      ...nameUses.describeCaller(address, time),
       names: names.filter((_, i) => askers[i]?.has(address)),
     }))
     return {
@@ -168,7 +172,7 @@ export class CallerQueries {
       names: names.map((name, i) => ({ name, lastAskedAt: each[i]?.lastAskedAt })),
       clientCount: all.clients.length,
       isWhole: all.missedAt <= this.#oldestClient,
-      clients: nameUsage.maySeeAddresses(grant) ? await runSliced(clock, clients) : undefined,
+      clients: nameUses.maySeeAddresses(grant) ? await runSliced(clock, clients) : undefined,
       observation,
     }
   }
@@ -178,7 +182,7 @@ export class CallerQueries {
     const lookups: Lookup[] = []
     for (const name of this.#listAllNames()) {
       if (times.size === 0) break
-      const id = this.#deps.nameUsage.idOf(name)
+      const id = this.#deps.nameUses.idOf(name)
       const lastAskedAt = times.get(id)
       if (lastAskedAt !== undefined) lookups.push({ name, lastAskedAt })
       times.delete(id)

@@ -20,14 +20,14 @@ const ROWS_PER_REQUEST = 10_000
 const CLIENTS_PER_REPLY = 40_000
 
 /** A peer message. Times are Unix seconds. */
-type UsageRequest =
+type LookupsRequest =
   /** Some names, with the clients that have asked at `from` or later. */
   | { readonly kind: 'names'; readonly ids: readonly NameId[]; readonly from: number }
   /** A page of all names without clients, or of the names that one address may have asked for. */
   | { readonly kind: 'scan'; readonly page: number; readonly address: string | undefined }
   | { readonly kind: 'forget' }
 
-interface UsageReply extends MemberObservation {
+interface LookupsReply extends MemberObservation {
   readonly member: string | undefined
   readonly rows: readonly NameRow[]
   readonly hasMore: boolean
@@ -35,30 +35,30 @@ interface UsageReply extends MemberObservation {
   readonly subscribed: readonly string[]
 }
 
-export interface CollectedUsage {
+export interface CollectedLookups {
   /** For each name, one row from each member that has seen a lookup. */
   readonly rows: ReadonlyMap<NameId, readonly NameRow[]>
   readonly subscribed: ReadonlySet<string>
   readonly observation: Observation
 }
 
-export interface ClusterUsageDeps extends Pick<EnginePorts, 'usage' | 'features' | 'clock'> {
+export interface ClusterLookupsDeps extends Pick<EnginePorts, 'callers' | 'features' | 'clock'> {
   readonly queries: ClusterQueries | undefined
   readonly subscriptions: Pick<ServiceSubscriptions, 'listSubscribed'>
 }
 
 /** Collects rows from the lookup tables of all members. */
-export class ClusterUsage {
-  readonly #deps: ClusterUsageDeps
+export class ClusterLookups {
+  readonly #deps: ClusterLookupsDeps
 
-  constructor(deps: ClusterUsageDeps) {
+  constructor(deps: ClusterLookupsDeps) {
     this.#deps = deps
     deps.queries?.handle(TOPIC, (text) =>
       this.#answer(parseRecordJson(text)).then((reply) => JSON.stringify(reply)),
     )
   }
 
-  read(ids: readonly NameId[], fromMs: number): Promise<CollectedUsage> {
+  read(ids: readonly NameId[], fromMs: number): Promise<CollectedLookups> {
     const from = Math.floor(fromMs / 1_000)
     return this.#collect(Math.ceil(ids.length / IDS_PER_REQUEST), (page) => {
       const start = page * IDS_PER_REQUEST
@@ -66,16 +66,19 @@ export class ClusterUsage {
     })
   }
 
-  scan(address?: string): Promise<CollectedUsage> {
+  scan(address?: string): Promise<CollectedLookups> {
     return this.#collect(1, (page) => ({ kind: 'scan', page, address }))
   }
 
-  forgetClients(): Promise<CollectedUsage> {
+  forgetClients(): Promise<CollectedLookups> {
     return this.#collect(1, () => ({ kind: 'forget' }))
   }
 
   /** Asks for at least `pages` pages, and for more while a member has more. */
-  async #collect(pages: number, build: (page: number) => UsageRequest): Promise<CollectedUsage> {
+  async #collect(
+    pages: number,
+    build: (page: number) => LookupsRequest,
+  ): Promise<CollectedLookups> {
     const { queries, features, clock } = this.#deps
     const others = queries?.others ?? []
     const outdated = others.filter(
@@ -84,8 +87,8 @@ export class ClusterUsage {
     const silent: MemberName[] = []
     const rows = new Map<NameId, NameRow[]>()
     const subscribed = new Set<string>()
-    const observed: UsageReply[] = []
-    let replies: readonly UsageReply[] = []
+    const observed: LookupsReply[] = []
+    let replies: readonly LookupsReply[] = []
     for (let page = 0; page < (pages || 1) || replies.some(({ hasMore }) => hasMore); page++) {
       const request = build(page)
       const to = others.filter((name) => !outdated.includes(name) && !silent.includes(name))
@@ -109,11 +112,15 @@ export class ClusterUsage {
     }
   }
 
-  async #answer({ kind, ids, from, page, address }: JsonObject): Promise<UsageReply> {
-    const { usage, clock, queries, subscriptions } = this.#deps
-    if (kind === 'forget') await usage?.forgetClients()
+  async #answer({ kind, ids, from, page, address }: JsonObject): Promise<LookupsReply> {
+    const { callers, clock, queries, subscriptions } = this.#deps
+    if (kind === 'forget') await callers?.forgetClients()
     // Observe first: the saved rows are in the table before the observation includes their time.
-    const observed = usage?.observe() ?? { since: clock.wall(), gaps: [], clientsSince: undefined }
+    const observed = callers?.observe() ?? {
+      since: clock.wall(),
+      gaps: [],
+      clientsSince: undefined,
+    }
     const start = Number(page) * ROWS_PER_REQUEST
     const steps =
       kind === 'scan'
@@ -123,7 +130,7 @@ export class ClusterUsage {
       ...observed,
       member: queries?.self,
       rows: await runSliced(clock, steps),
-      hasMore: kind === 'scan' && start + ROWS_PER_REQUEST < (usage?.table.names.allocated ?? 0),
+      hasMore: kind === 'scan' && start + ROWS_PER_REQUEST < (callers?.table.names.allocated ?? 0),
       subscribed: page === 0 && address === undefined ? subscriptions.listSubscribed() : [],
     }
   }
@@ -132,7 +139,7 @@ export class ClusterUsage {
     const rows: NameRow[] = []
     let room = CLIENTS_PER_REPLY
     for (const id of ids) {
-      const row = this.#deps.usage?.table.read(id, from)
+      const row = this.#deps.callers?.table.read(id, from)
       if (row === undefined) continue
       const [, time, , clients] = row
       room -= clients.length
@@ -144,7 +151,7 @@ export class ClusterUsage {
   }
 
   *#scan(start: number, address: string | undefined): Generator<undefined, readonly NameRow[]> {
-    const table = this.#deps.usage?.table
+    const table = this.#deps.callers?.table
     if (table === undefined) return []
     const octets = parseIpBytes(address ?? '')
     const rows: NameRow[] = []
@@ -161,7 +168,7 @@ export class ClusterUsage {
 }
 
 /** Returns the time that all of the members have observed. */
-function intersect(replies: readonly UsageReply[], now: number): MemberObservation {
+function intersect(replies: readonly LookupsReply[], now: number): MemberObservation {
   const since = Math.max(...replies.map((reply) => reply.since))
   const starts = replies.map((reply) => reply.clientsSince ?? Infinity)
   const clientsSince = Math.max(now - CLIENT_SECONDS * 1_000, ...starts)
@@ -176,7 +183,7 @@ function intersect(replies: readonly UsageReply[], now: number): MemberObservati
   }
 }
 
-function parseReply(text: string): UsageReply {
+function parseReply(text: string): LookupsReply {
   const json = parseRecordJson(text)
   const { member, rows, hasMore, subscribed } = json
   return {

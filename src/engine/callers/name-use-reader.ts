@@ -14,13 +14,13 @@ import {
   type Observation,
   type UsedName,
 } from '../../core/dns/callers/name-use.ts'
-import type { NameRow, UsageTable } from '../../core/dns/callers/caller-table.ts'
+import type { NameRow, CallerTable } from '../../core/dns/callers/caller-table.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Records } from '../records/records.ts'
 import { runSliced } from '../records/run-sliced.ts'
-import { ClusterUsage, type ClusterUsageDeps } from './cluster-lookups.ts'
+import { ClusterLookups, type ClusterLookupsDeps } from './cluster-lookups.ts'
 
 /** The number of services in the label of an address. */
 const SERVICES_MAX = 5
@@ -42,23 +42,23 @@ interface MergedRows {
   readonly clients: readonly (readonly [address: string, lastAskedAt: number])[]
 }
 
-interface Deps extends ClusterUsageDeps, Pick<EnginePorts, 'zoneTable'> {
+interface Deps extends ClusterLookupsDeps, Pick<EnginePorts, 'zoneTable'> {
   readonly records: Pick<Records, 'store' | 'lock'>
 }
 
 /** Tells whether names are in use. Its callers check who may read those names. */
-export class NameUsage {
-  readonly cluster: ClusterUsage
+export class NameUseReader {
+  readonly cluster: ClusterLookups
   readonly #deps: Deps
 
   constructor(deps: Deps) {
     this.#deps = deps
-    this.cluster = new ClusterUsage(deps)
+    this.cluster = new ClusterLookups(deps)
   }
 
   /** This member's table, for the metrics. */
-  get table(): UsageTable | undefined {
-    return this.#deps.usage?.table
+  get table(): CallerTable | undefined {
+    return this.#deps.callers?.table
   }
 
   /** Returns when this member was last asked for a name, in Unix ms. */

@@ -13,7 +13,7 @@ import type { EnginePorts } from '../ports.ts'
 import type { ListedSet } from '../records/record-queries.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import type { LocalNames } from '../risks/local-names.ts'
-import type { NameUsage } from '../callers/name-use-reader.ts'
+import type { NameUseReader } from '../callers/name-use-reader.ts'
 
 /** As for a service without instances, a lookup counts as demand for an hour. */
 const DEMAND_MS = 3_600_000
@@ -26,7 +26,7 @@ const NAMES_MAX = 100
 interface Deps extends Pick<EnginePorts, 'clock' | 'upstream'> {
   readonly store: RecordStore
   readonly localNames: LocalNames
-  readonly nameUsage: Pick<NameUsage, 'lastAskedAt'>
+  readonly nameUses: Pick<NameUseReader, 'lastAskedAt'>
   readonly naming: { readonly isLoading: boolean }
 }
 
@@ -99,8 +99,8 @@ export class AliasTargets {
   }
 
   #isInDemand(name: string): boolean {
-    const { clock, nameUsage } = this.#deps
-    return clock.wall() - (nameUsage.lastAskedAt(name) ?? -Infinity) < DEMAND_MS
+    const { clock, nameUses } = this.#deps
+    return clock.wall() - (nameUses.lastAskedAt(name) ?? -Infinity) < DEMAND_MS
   }
 
   #isBroken(name: string, view: NameView): boolean {

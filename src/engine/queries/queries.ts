@@ -45,7 +45,7 @@ import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { LocalNames } from '../risks/local-names.ts'
-import { NameUsage } from '../callers/name-use-reader.ts'
+import { NameUseReader } from '../callers/name-use-reader.ts'
 import { ChangeRisks } from '../risks/change-risks.ts'
 import { CallerQueries } from '../callers/caller-queries.ts'
 
@@ -76,7 +76,7 @@ export interface Queries {
   /** The stored DNS records and zones. */
   readonly records: Records
   readonly localNames: LocalNames
-  readonly nameUsage: NameUsage
+  readonly nameUses: NameUseReader
   readonly changeRisks: ChangeRisks
   readonly callerQueries: CallerQueries
 }
@@ -160,7 +160,7 @@ export function createQueries(
   const lookUpName = (name: string): Answer => localNames.view().lookup(name)
   const records = new Records({ ...deps, isClustered, onChange, lookUpName }, recordSettings)
   const localNames = new LocalNames({ ...deps, store: records.store })
-  const nameUsage = new NameUsage({ ...deps, records })
+  const nameUses = new NameUseReader({ ...deps, records })
   return {
     nameStatuses,
     recentChanges,
@@ -169,14 +169,14 @@ export function createQueries(
     hookAdmin,
     records,
     localNames,
-    nameUsage,
-    changeRisks: new ChangeRisks({ ...deps, store: records.store, localNames, nameUsage }),
-    callerQueries: new CallerQueries({ ...deps, nameUsage, records, serviceQueries }),
+    nameUses,
+    changeRisks: new ChangeRisks({ ...deps, store: records.store, localNames, nameUses }),
+    callerQueries: new CallerQueries({ ...deps, nameUses, records, serviceQueries }),
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceQueries, failOpen }),
-    aliasTargets: new AliasTargets({ ...deps, store: records.store, localNames, nameUsage }),
+    aliasTargets: new AliasTargets({ ...deps, store: records.store, localNames, nameUses }),
     hostQueries: new HostQueries({ ...deps, serviceQueries }),
     hostTraffic: new HostTraffic(deps),
     dnsBarrier: new DnsBarrier(ports.zones),

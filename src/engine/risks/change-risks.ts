@@ -25,7 +25,7 @@ import { runSliced } from '../records/run-sliced.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import type { LocalNames } from './local-names.ts'
-import type { NameUsage } from '../callers/name-use-reader.ts'
+import type { NameUseReader } from '../callers/name-use-reader.ts'
 import { UpstreamFacts } from './upstream-facts.ts'
 
 const LISTED_MAX = 1_000
@@ -35,7 +35,7 @@ interface Deps extends Pick<EnginePorts, 'clock' | 'upstream'> {
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly store: RecordStore
   readonly localNames: LocalNames
-  readonly nameUsage: Pick<NameUsage, 'read'>
+  readonly nameUses: Pick<NameUseReader, 'read'>
   readonly answers: AnswerPolicy
 }
 
@@ -227,7 +227,7 @@ export class ChangeRisks {
 
   /** Keeps the disappearing names that are in use, and hides what the caller may not read. */
   async #report(grant: Grant<Action>, found: Findings, facts: UpstreamFacts): Promise<RiskReport> {
-    const { clock, nameUsage } = this.#deps
+    const { clock, nameUses } = this.#deps
     const subjectOf = (name: string): UsedName => {
       if (found.before.sourceOf(name).kind !== 'generated') return this.#findLongName(name) ?? name
       const answers = [found.before, found.after].map((view) => view.lookup(name))
@@ -246,7 +246,7 @@ export class ChangeRisks {
         if (kind === 'name_in_use') yield void lost.push(subjectOf(name))
     }
     await runSliced(clock, listLost())
-    const uses = (lost.length === 0 ? [] : (await nameUsage.read(grant, lost)).uses).values()
+    const uses = (lost.length === 0 ? [] : (await nameUses.read(grant, lost)).uses).values()
     const risks: Risk[] = []
     const counts = { unlistedRisks: 0, unobservedNames: 0 }
     let temporary = 0

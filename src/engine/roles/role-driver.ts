@@ -32,7 +32,7 @@ import {
 import type { Obstacle } from '../../core/roles/following.ts'
 import { findObstacle } from '../../core/roles/marks.ts'
 import {
-  observe,
+  updateCheckedRole,
   EXPIRY_INTERVALS,
   type Candidate,
   type CheckPace,
@@ -277,7 +277,7 @@ export class RoleDriver implements Disposable {
     const { tenure } = state
     if (startedAt < tenure.startedAt) return
     const before = tenure.results.own.get(key)
-    const after = observe(before, result, {
+    const after = updateCheckedRole(before, result, {
       startedAt,
       now: this.#deps.clock.now(),
       ...paceOf(check),

@@ -1,11 +1,11 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { findHealthVerdict, mergeObservations } from '../../core/roles/merge-checked-roles.ts'
+import { findHealthVerdict, mergeCheckedRoles } from '../../core/roles/merge-checked-roles.ts'
 import {
   limitExpiry,
   restartLockout,
   type CheckPace,
-  type Observation,
+  type CheckedRole,
 } from '../../core/roles/checked-role.ts'
 import type { ReceivedResult } from '../../core/roles/role-messages.ts'
 import { isNewer, type MessageOrigin } from './role-exchange.ts'
@@ -16,7 +16,7 @@ interface PeerResult extends ReceivedResult {
 
 /** The latest check results of a service's instances, from this member and from its peers. */
 export class ServiceResults {
-  readonly own: Map<InstanceKey, Observation> = new Map()
+  readonly own: Map<InstanceKey, CheckedRole> = new Map()
   readonly #peers = new Map<InstanceKey, Map<MemberName, PeerResult>>()
   readonly #reachableUntil: (member: MemberName) => number
 
@@ -58,23 +58,23 @@ export class ServiceResults {
   }
 
   /** Returns what the members together know of an instance. */
-  merge(key: InstanceKey, now: number, pace?: CheckPace): Observation | undefined {
+  merge(key: InstanceKey, now: number, pace?: CheckPace): CheckedRole | undefined {
     const all = this.#all(key, now).map((seen) => (pace ? limitExpiry(seen, pace) : seen))
-    const merged = mergeObservations(all, now)
+    const merged = mergeCheckedRoles(all, now)
     const own = this.own.get(key)
     if (own !== undefined && merged !== undefined) this.own.set(key, restartLockout(own, merged))
     return merged
   }
 
   /** Returns the result that decides an instance's health. See `findHealthVerdict`. */
-  verdictOn(key: InstanceKey, now: number): Observation | undefined {
+  verdictOn(key: InstanceKey, now: number): CheckedRole | undefined {
     return findHealthVerdict(this.#all(key, now), now)
   }
 
   /** Returns the result that decides an instance's health on a member that cannot check it. */
-  peerVerdictOn(key: InstanceKey, now: number): Observation | undefined {
+  peerVerdictOn(key: InstanceKey, now: number): CheckedRole | undefined {
     const all = this.ofPeers(key, now).map(({ seen }) => seen)
-    return findHealthVerdict(all, now) ?? mergeObservations(all, now)
+    return findHealthVerdict(all, now) ?? mergeCheckedRoles(all, now)
   }
 
   /** Returns the member with the most passed checks. `self` wins a tie. */
@@ -87,7 +87,7 @@ export class ServiceResults {
     return [...passes].reduce((best, next) => (next[1] > best[1] ? next : best))[0]
   }
 
-  #all(key: InstanceKey, now: number): readonly Observation[] {
+  #all(key: InstanceKey, now: number): readonly CheckedRole[] {
     const own = this.own.get(key)
     const ofPeers = this.ofPeers(key, now).map(({ seen }) => seen)
     return own === undefined ? ofPeers : [own, ...ofPeers]
@@ -99,7 +99,7 @@ export class ServiceResults {
 }
 
 /** Returns true if two results of an instance would lead to the same decision. */
-export function isSameFinding(a: Observation | undefined, b: Observation): boolean {
+export function isSameFinding(a: CheckedRole | undefined, b: CheckedRole): boolean {
   if (a === undefined || a.role !== b.role || a.hasFailed !== b.hasFailed) return false
   return (a.lockout === undefined) === (b.lockout === undefined)
 }

@@ -48,7 +48,7 @@ import { SimProber } from '../../sim/prober.ts'
 import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
 import { checkAgainstSchema } from '../../support/api-schemas.ts'
 import { BorrowedServer } from './borrowed-server.ts'
-import { FakeUsage } from '../../support/caller-table.ts'
+import { FakeCallerSource } from '../../support/caller-table.ts'
 
 type HttpServer = ReturnType<typeof createHttpServer>
 
@@ -104,7 +104,7 @@ class TableZones implements ZonePublisher {
 export class HttpFixture implements AsyncDisposable {
   readonly clock: SimClock
   readonly prober: SimProber
-  readonly usage: FakeUsage
+  readonly callerSource: FakeCallerSource
   readonly observed: string[] = []
   readonly faults: unknown[] = []
   readonly member: Engine
@@ -142,7 +142,7 @@ export class HttpFixture implements AsyncDisposable {
   ) {
     this.clock = clock
     this.prober = new SimProber(clock)
-    this.usage = new FakeUsage(clock)
+    this.callerSource = new FakeCallerSource(clock)
     const zones = this.table
     const { telemetry } = this
     this.member = createEngine(
@@ -150,7 +150,7 @@ export class HttpFixture implements AsyncDisposable {
         clock: this.clock,
         zones,
         zoneTable: zones.table,
-        usage: this.usage,
+        callers: this.callerSource,
         telemetry,
         store,
         copy,
@@ -258,7 +258,7 @@ export class HttpFixture implements AsyncDisposable {
       hostQueries: this.member.hostQueries,
       changeRisks: this.member.changeRisks,
       localNames: this.member.localNames,
-      nameUsage: this.member.nameUsage,
+      nameUses: this.member.nameUses,
       callerQueries: this.member.callerQueries,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,

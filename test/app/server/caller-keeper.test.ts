@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { UsageKeeper } from '../../../src/app/server/dns/caller-keeper.ts'
+import { CallerKeeper } from '../../../src/app/server/dns/caller-keeper.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { recordLookup } from '../../support/caller-table.ts'
 
@@ -18,10 +18,10 @@ async function runOnce(mode: Mode, isKilled = false) {
   const path = join(folder, 'name-usage')
   const clock = new SimClock()
   const events: string[] = []
-  const start = async (callers: Mode, lastRanAt?: number, peers = ['b']): Promise<UsageKeeper> => {
+  const start = async (callers: Mode, lastRanAt?: number, peers = ['b']): Promise<CallerKeeper> => {
     const settings = { callers, callersMax: 10, askedNamesMax: 10 }
     const telemetry = { event: (_: string, name: string) => void events.push(name) }
-    const keeper = new UsageKeeper({ path, settings, lastRanAt, clock, telemetry })
+    const keeper = new CallerKeeper({ path, settings, lastRanAt, clock, telemetry })
     keeper.listPeers = () => peers
     await keeper.start()
     return keeper

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { BrokenReplicas } from '../../../src/core/roles/broken-replicas.ts'
-import { observe, type Candidate } from '../../../src/core/roles/checked-role.ts'
+import { updateCheckedRole, type Candidate } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 type Script = (second: number) => Partial<ProbeResult>
@@ -26,7 +26,7 @@ function watch(script: Script, primaryAt: (second: number) => string = () => 'p'
     servers = results.map((result, index) => ({
       key: instance(index).key,
       address: index === 0 ? primaryAt(second) : 'r',
-      seen: observe(before[index]?.seen, { ...PASSED, lineage: '1', ...result }, times),
+      seen: updateCheckedRole(before[index]?.seen, { ...PASSED, lineage: '1', ...result }, times),
     }))
     replicas.review(primaryAt(second) === '' ? undefined : servers[0], servers, now)
     for (const { obstacle } of replicas.list()) reported.add(obstacle)

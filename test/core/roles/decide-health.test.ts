@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { decideHealth } from '../../../src/core/roles/decide-health.ts'
-import { observe } from '../../../src/core/roles/checked-role.ts'
+import { updateCheckedRole } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 test('a database that a peer has seen recover is healthy at once, and its failures count anew', () => {
@@ -10,7 +10,12 @@ test('a database that a peer has seen recover is healthy at once, and its failur
     streak: { passed: 0, failed: 5 },
     thresholds: { rise: 3, fall: 3 },
     own: undefined,
-    verdict: observe(undefined, PASSED, { startedAt: 0, now: 0, timeoutMs: 0, intervalMs: 1_000 }),
+    verdict: updateCheckedRole(undefined, PASSED, {
+      startedAt: 0,
+      now: 0,
+      timeoutMs: 0,
+      intervalMs: 1_000,
+    }),
     isKept: false,
   }
   expect(decideHealth({ ...input, isHealthyOnPeer: false })).toEqual({ streak: input.streak })

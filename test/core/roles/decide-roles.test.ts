@@ -6,7 +6,11 @@ import {
   type RoleDecision,
   type RoleInput,
 } from '../../../src/core/roles/decide-roles.ts'
-import { observe, type Candidate, type Observation } from '../../../src/core/roles/checked-role.ts'
+import {
+  updateCheckedRole,
+  type Candidate,
+  type CheckedRole,
+} from '../../../src/core/roles/checked-role.ts'
 import {
   addressOf,
   NO_RECORD,
@@ -19,7 +23,7 @@ import { instance } from '../registry/build.ts'
 const RECORD: PrimaryRecord = { primary: 'db1', term: 4, superseded: [] }
 
 /** Returns instance `n` with a result from a check at `startedAt`, in a run that began at `since`. */
-function seen(n: number, role: Observation['role'], startedAt: number, since = 0): Candidate {
+function seen(n: number, role: CheckedRole['role'], startedAt: number, since = 0): Candidate {
   const observation = { role, hasFailed: !role, startedAt, since, expiresAt: startedAt + 3_000 }
   return { key: instance(n).key, address: `db${n}`, seen: observation }
 }
@@ -39,7 +43,7 @@ function decide(record: PrimaryRecord, ...candidates: Candidate[]): RoleDecision
   return decideRoles({ ...INPUT, candidates, record })
 }
 
-function at(now: number): Parameters<typeof observe>[2] {
+function at(now: number): Parameters<typeof updateCheckedRole>[2] {
   return { startedAt: now, now, timeoutMs: 0, intervalMs: 1_000 }
 }
 
@@ -106,19 +110,22 @@ test('a rewritten record keeps the fields of a newer version', () => {
 })
 
 test('a check that could not run neither ends nor confirms a role', () => {
-  const primary = observe(undefined, { ...PASSED, role: 'primary' }, at(0))
+  const primary = updateCheckedRole(undefined, { ...PASSED, role: 'primary' }, at(0))
   const untried = { outcome: 'untried', error: 'unresolved' } as const
-  expect(observe(primary, untried, at(2_999))).toBe(primary)
-  expect(observe(primary, untried, at(3_000)).role).toBeUndefined()
+  expect(updateCheckedRole(primary, untried, at(2_999))).toBe(primary)
+  expect(updateCheckedRole(primary, untried, at(3_000)).role).toBeUndefined()
 })
 
 test('a check that could not run neither confirms nor interrupts a lockout', () => {
   const untried = { outcome: 'untried', error: 'busy' } as const
   const denied = { outcome: 'failed', error: 'authentication', denial: 'login' } as const
-  const primary = observe(undefined, { ...PASSED, role: 'primary' }, at(0))
-  const gap = observe(observe(primary, denied, at(1_000)), untried, at(9_000))
+  const primary = updateCheckedRole(undefined, { ...PASSED, role: 'primary' }, at(0))
+  const gap = updateCheckedRole(updateCheckedRole(primary, denied, at(1_000)), untried, at(9_000))
   expect(gap.lockout).toBeUndefined()
-  expect(observe(gap, denied, at(10_000)).lockout).toEqual({ since: 1_000, after: 'primary' })
+  expect(updateCheckedRole(gap, denied, at(10_000)).lockout).toEqual({
+    since: 1_000,
+    after: 'primary',
+  })
 })
 
 test.each([
@@ -149,7 +156,7 @@ test('addresses that 0.4.0 recorded in other spellings still name their instance
 
 const CONTEST = { term: 4, since: 1, rivals: [{ address: 'db1' }, { address: 'db2' }] }
 
-function withFields(candidate: Candidate, fields: Partial<Observation>): Candidate {
+function withFields(candidate: Candidate, fields: Partial<CheckedRole>): Candidate {
   return { ...candidate, seen: candidate.seen && { ...candidate.seen, ...fields } }
 }
 
@@ -223,11 +230,11 @@ test('a restore keeps who named the primary, unless it starts a contest', () => 
 
 test('a stored lockout outlasts a first check that could not run, and a joining member', () => {
   const record = { ...RECORD, keptSince: 45_000 }
-  const untried = observe(undefined, { outcome: 'untried', error: 'busy' }, at(1_000))
+  const untried = updateCheckedRole(undefined, { outcome: 'untried', error: 'busy' }, at(1_000))
   const primary = seen(1, undefined, 0)
   expect(decide(record, { ...primary, seen: untried }).write).toBeUndefined()
   const denied = { outcome: 'failed', error: 'authentication', denial: 'login' } as const
-  const candidates = [{ ...primary, seen: observe(untried, denied, at(1_500)) }]
+  const candidates = [{ ...primary, seen: updateCheckedRole(untried, denied, at(1_500)) }]
   const decision = decideRoles({ ...INPUT, record, candidates })
   expect(decision).toMatchObject({ isPrimaryKept: true, write: undefined })
   expect(decide(record, seen(1, undefined, 1_500)).write).toEqual(RECORD)

@@ -1,13 +1,17 @@
 import { expect, test } from 'vitest'
 import { judgeFollowing } from '../../../src/core/roles/following.ts'
-import { observe, type Observation } from '../../../src/core/roles/checked-role.ts'
+import { updateCheckedRole, type CheckedRole } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
-function check(log: number, isReplicating?: boolean, before?: Observation): Observation {
+function check(log: number, isReplicating?: boolean, before?: CheckedRole): CheckedRole {
   const role = isReplicating === undefined ? 'primary' : 'replica'
   const replication = { position: { log } }
   const times = { startedAt: 0, now: 0, intervalMs: 1_000, timeoutMs: 1_000 }
-  return observe(before, { outcome: 'passed', error: '', role, isReplicating, replication }, times)
+  return updateCheckedRole(
+    before,
+    { outcome: 'passed', error: '', role, isReplicating, replication },
+    times,
+  )
 }
 
 test.each([

@@ -4,25 +4,25 @@ import { judgeFollowing } from '../../../src/core/roles/following.ts'
 import { withUpdatedMarks } from '../../../src/core/roles/marks.ts'
 import {
   limitExpiry,
-  observe,
+  updateCheckedRole,
   type Candidate,
-  type Observation,
+  type CheckedRole,
 } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
-function server(address: string, fields: Partial<Observation>): Candidate {
+function server(address: string, fields: Partial<CheckedRole>): Candidate {
   const seen = { role: 'replica', hasFailed: false, startedAt: 1, since: 1, expiresAt: 9 } as const
   return { key: instance(1).key, address, seen: { ...seen, ...fields } }
 }
 
-function moved(from: number, to: number): Partial<Observation> {
+function moved(from: number, to: number): Partial<CheckedRole> {
   return { previousPosition: { log: from }, position: { log: to } }
 }
 
 const primaryAt = (count: number): Candidate =>
   server('b', { role: 'primary', ...moved(count, count) })
 
-test.each<[string, string, Partial<Observation>]>([
+test.each<[string, string, Partial<CheckedRole>]>([
   ['applies by its status, while far behind', 'follows', { isApplying: true, ...moved(1, 1) }],
   [
     'is level, with a stopped applier',
@@ -91,7 +91,12 @@ test('a server that stays detached with changes of its own fails its trial', () 
   const result = { ...PASSED, ...status, replication: { position: { log: 5, own: 1 } } }
   let { seen } = server('a', { isReplicating: true, isApplying: true })
   const marks = [2, 3].map((now) => {
-    seen = observe(seen, result, { intervalMs: 1_000, timeoutMs: 1_000, startedAt: now, now })
+    seen = updateCheckedRole(seen, result, {
+      intervalMs: 1_000,
+      timeoutMs: 1_000,
+      startedAt: now,
+      now,
+    })
     const candidates = [server('a', seen), primaryAt(5)]
     return withUpdatedMarks(trial, { candidates, recordSince: 0 }).superseded
   })
@@ -102,7 +107,7 @@ test('the end of the backlog from a lost source is no progress', () => {
   const { seen } = server('a', { isReplicating: false, isApplying: false, position: { log: 1 } })
   const result = { ...PASSED, isReplicating: false, replication: { position: { log: 2 } } }
   const times = { intervalMs: 1_000, timeoutMs: 1_000, startedAt: 2, now: 3 }
-  const replica = server('a', observe(seen, { ...result, role: 'replica' }, times))
+  const replica = server('a', updateCheckedRole(seen, { ...result, role: 'replica' }, times))
   expect(judgeFollowing(replica, 'b', [replica, primaryAt(5)])).toBe('detached')
 })
 
@@ -115,7 +120,11 @@ test.each([
   'with a timeout of %i ms, a role that took %i ms lasts until the next result',
   (timeoutMs, now) => {
     const pace = { intervalMs: 1_000, timeoutMs }
-    const seen = observe(undefined, { ...PASSED, role: 'primary' }, { ...pace, startedAt: 0, now })
+    const seen = updateCheckedRole(
+      undefined,
+      { ...PASSED, role: 'primary' },
+      { ...pace, startedAt: 0, now },
+    )
     const nextStart = Math.ceil(now / 1_000) * 1_000
     expect(limitExpiry(seen, pace).expiresAt).toBeGreaterThan(nextStart + timeoutMs)
   },

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import {
   findHealthVerdict,
-  mergeObservations,
+  mergeCheckedRoles,
 } from '../../../src/core/roles/merge-checked-roles.ts'
-import type { Observation } from '../../../src/core/roles/checked-role.ts'
+import type { CheckedRole } from '../../../src/core/roles/checked-role.ts'
 import {
   decodeRoleMessage,
   encodeRoleMessage,
@@ -14,18 +14,18 @@ import { instance } from '../registry/build.ts'
 const NOW = 2_000
 
 function seen(
-  role: Observation['role'],
+  role: CheckedRole['role'],
   startedAt: number,
-  more?: Partial<Observation>,
-): Observation {
+  more?: Partial<CheckedRole>,
+): CheckedRole {
   return { role, hasFailed: !role, startedAt, since: 0, expiresAt: startedAt + 3_000, ...more }
 }
 
-function locked(after: 'primary' | 'replica' | 'failure', since: number): Observation {
+function locked(after: 'primary' | 'replica' | 'failure', since: number): CheckedRole {
   return seen(undefined, 1_000, { lockout: { after, since } })
 }
 
-test.each<[string, Observation[], Partial<Observation>]>([
+test.each<[string, CheckedRole[], Partial<CheckedRole>]>([
   [
     'a claim outweighs a later failure',
     [seen('primary', 500), seen(undefined, 1_500)],
@@ -67,8 +67,8 @@ test.each<[string, Observation[], Partial<Observation>]>([
     { startedAt: 500 },
   ],
 ])('%s, on every member', (_name, all, expected) => {
-  expect(mergeObservations(all, NOW)).toMatchObject(expected)
-  expect(mergeObservations(all.toReversed(), NOW)).toMatchObject(expected)
+  expect(mergeCheckedRoles(all, NOW)).toMatchObject(expected)
+  expect(mergeCheckedRoles(all.toReversed(), NOW)).toMatchObject(expected)
 })
 
 test('lag that one member sees outweighs passed checks, but only while the role stays', () => {

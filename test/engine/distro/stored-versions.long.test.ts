@@ -47,7 +47,7 @@ test.each(['version', 'instance'])(
     // Virtual time would run on while the empty file is read.
     vi.spyOn(copy, 'load').mockResolvedValue()
     const { member, deliver } = await startClustered({ copy })
-    const flushed = (): Promise<void> => eventually(() => expect(copy.usage().waiting).toBe(0))
+    const flushed = (): Promise<void> => eventually(() => expect(copy.stats().waiting).toBe(0))
     deliver({ kind: 'records', records: recordsAt(1) })
     await flushed()
     const earlier = write.mock.calls.length

@@ -2,21 +2,21 @@ import { expect, test, vi } from 'vitest'
 import { parseName } from '../../../src/core/dns/name.ts'
 import { at, DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { refOf } from '../../core/dns/answer/routing-fixture.ts'
-import { FakeUsage } from '../../support/caller-table.ts'
+import { FakeCallerSource } from '../../support/caller-table.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { Site } from './site.ts'
 
 async function start(dns = new DnsFixture()) {
   const time = { clock: new SimClock() }
-  const usage = new FakeUsage({ wall: () => time.clock.wall() })
+  const callers = new FakeCallerSource({ wall: () => time.clock.wall() })
   const domains = ['.']
   const upstream = { listDomains: () => domains } as never
-  const site = await Site.start({ dns, ports: { usage, upstream } })
+  const site = await Site.start({ dns, ports: { callers, upstream } })
   time.clock = site.fixture.clock
   await site.addZone('lan.')
   const faults = () =>
     Array.from(site.fixture.member.aliasTargets.listFaults(), (it) => `${it.code} ${it.detail}`)
-  return { site, domains, faults, ask: (name: string) => usage.ask(name, '10.0.0.1') }
+  return { site, domains, faults, ask: (name: string) => callers.ask(name, '10.0.0.1') }
 }
 
 test('a dead alias is a problem only while clients ask for it', async () => {

@@ -9,7 +9,7 @@ import { DUBBO, DUBBO_JARS } from '../nacos/applications/dubbo.ts'
 import { buildSpringArguments, SPRING } from '../nacos/applications/spring.ts'
 import { CACHE, java, shell, type Packages } from '../nacos/clients/list.ts'
 
-export interface Caller {
+export interface CallingProgram {
   readonly name: string
   /** Returns the command of a caller that listens on `port`. */
   readonly command?: (port: number, folder: string) => readonly string[]
@@ -63,7 +63,7 @@ export function dubboCommand(property: string, ...args: readonly string[]): read
   return ['java', NO_DELAY, `-D${property}`, '-cp', classPath, 'shop.Locator', ...args]
 }
 
-function proxyCaller(name: string, balancer: Balancer): Caller {
+function proxyCaller(name: string, balancer: Balancer): CallingProgram {
   return {
     name,
     command(port, folder) {
@@ -74,7 +74,7 @@ function proxyCaller(name: string, balancer: Balancer): Caller {
   }
 }
 
-function javaCaller(version: string): Caller {
+function javaCaller(version: string): CallingProgram {
   const program = ['java', NO_DELAY, '-cp', `${java(version).needs}/*`, JAVA_CALLER]
   return {
     name: `Java ${version}`,
@@ -83,7 +83,7 @@ function javaCaller(version: string): Caller {
   }
 }
 
-function springCaller(name: string, settings: Readonly<Record<string, string>>): Caller {
+function springCaller(name: string, settings: Readonly<Record<string, string>>): CallingProgram {
   return {
     name,
     command(port) {
@@ -94,7 +94,7 @@ function springCaller(name: string, settings: Readonly<Record<string, string>>):
   }
 }
 
-function dubboCaller(level: 'application' | 'interface'): Caller {
+function dubboCaller(level: 'application' | 'interface'): CallingProgram {
   const property = `dubbo.application.service-discovery.migration=FORCE_${level.toUpperCase()}`
   return {
     name: `Dubbo by ${level}`,
@@ -105,7 +105,7 @@ function dubboCaller(level: 'application' | 'interface'): Caller {
   }
 }
 
-export const CALLERS: readonly Caller[] = [
+export const CALLERS: readonly CallingProgram[] = [
   { name: 'glibc', pickHost: () => Promise.resolve('orders.nacos'), needsCairn: true },
   proxyCaller('HAProxy', HAPROXY),
   proxyCaller('nginx, SRV', {

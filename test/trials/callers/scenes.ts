@@ -1,7 +1,7 @@
 // The operator's actions and the failures. All callers go through each scene together.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { printRow, recordFailure } from '../nacos/client.ts'
-import { DELAY_MS, type Caller } from './list.ts'
+import { DELAY_MS, type CallingProgram } from './list.ts'
 import { fetchText, FIRST, SECOND, type CallerSite } from './site.ts'
 
 /** For a share that weights decide. The tolerance is four standard deviations at 25:75. */
@@ -17,9 +17,9 @@ const RECOVERY_MS = 60_000
 /** Plays the scenes, and prints a row for each with the second provider's share of the requests. */
 export class Scenes {
   readonly #site: CallerSite
-  readonly #callers: readonly Caller[]
+  readonly #callers: readonly CallingProgram[]
 
-  constructor(site: CallerSite, callers: readonly Caller[]) {
+  constructor(site: CallerSite, callers: readonly CallingProgram[]) {
     this.#site = site
     this.#callers = callers
   }
@@ -98,7 +98,7 @@ export class Scenes {
     if (opened !== 0) recordFailure(new Error(`${scene}: ${opened} connections to ${ip}`))
   }
 
-  #expectShare(scene: string, percentOf: (caller: Caller) => number): Promise<void> {
+  #expectShare(scene: string, percentOf: (caller: CallingProgram) => number): Promise<void> {
     return this.#printScene(scene, async (caller) => {
       const expected = percentOf(caller)
       const { requests, tolerance } =
@@ -116,7 +116,10 @@ export class Scenes {
     })
   }
 
-  async #printScene(scene: string, check: (caller: Caller) => Promise<string>): Promise<void> {
+  async #printScene(
+    scene: string,
+    check: (caller: CallingProgram) => Promise<string>,
+  ): Promise<void> {
     const cells = this.#callers.map((caller) => check(caller).catch(recordFailure))
     printRow([scene, ...(await Promise.all(cells))])
   }

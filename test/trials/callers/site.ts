@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers'
 import { Nacos } from '../../../src/client/index.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 import { Application, APPLICATION_TIMEOUT_MS } from '../nacos/applications/application.ts'
-import { dubboCommand, type Caller } from './list.ts'
+import { dubboCommand, type CallingProgram } from './list.ts'
 
 export const FIRST = '10.9.0.1'
 export const SECOND = '10.9.0.2'
@@ -31,19 +31,19 @@ export async function fetchText(url: string, agent: Agent | false = false): Prom
 }
 
 export class CallerSite {
-  readonly #callers: readonly Caller[]
+  readonly #callers: readonly CallingProgram[]
   readonly #providers = new Map<string, readonly Application[]>()
   readonly #nacos = new Nacos('127.0.0.1')
   readonly #hasDubbo: boolean
   #server: TestServer
 
-  private constructor(server: TestServer, callers: readonly Caller[]) {
+  private constructor(server: TestServer, callers: readonly CallingProgram[]) {
     this.#server = server
     this.#callers = callers
     this.#hasDubbo = callers.some(({ name }) => name.startsWith('Dubbo'))
   }
 
-  static async start(callers: readonly Caller[], folder: string): Promise<CallerSite> {
+  static async start(callers: readonly CallingProgram[], folder: string): Promise<CallerSite> {
     const site = new CallerSite(await TestServer.start({ flags: FLAGS }, folder), callers)
     await Promise.all([FIRST, SECOND].map((ip) => site.#startProviders(ip)))
     for (const [i, { command }] of callers.entries()) {
@@ -54,7 +54,7 @@ export class CallerSite {
   }
 
   /** Sends one request through a caller, and returns the provider's address. Throws on failure. */
-  async call(caller: Caller): Promise<string> {
+  async call(caller: CallingProgram): Promise<string> {
     const port = FIRST_CALLER_PORT + this.#callers.indexOf(caller)
     const body = await (caller.pickHost === undefined
       ? fetchText(`http://127.0.0.1:${port}/ask`, POOL)

@@ -11,7 +11,7 @@ export const CALLERS = {
 } as const
 export type Topic = keyof typeof CALLERS
 export type CallerOf<T extends Topic> = (typeof CALLERS)[T][number]
-export type Caller = CallerOf<Topic>
+export type ChoreClient = CallerOf<Topic>
 
 export interface Sample {
   readonly topic: string
@@ -36,7 +36,7 @@ class Period implements Disposable {
   readonly #from: number
   #until = Infinity
 
-  constructor(callers: readonly Caller[], from: number = Date.now()) {
+  constructor(callers: readonly ChoreClient[], from: number = Date.now()) {
     this.#callers = callers
     this.#from = from
   }
@@ -80,21 +80,25 @@ export class Judge {
   }
 
   /** Lets callers fail and fall behind, in one topic or all, until the result is disposed. */
-  excuse(callers: readonly Caller[], topic?: Topic): Disposable {
+  excuse(callers: readonly ChoreClient[], topic?: Topic): Disposable {
     const period = new Period(callers)
     this.#excuses.push({ period, topic })
     return period
   }
 
   /** Forbids requests to an instance after `delayMs`, until the result is disposed. */
-  ban(instance: string, callers: readonly Caller[], delayMs = 0): Disposable {
+  ban(instance: string, callers: readonly ChoreClient[], delayMs = 0): Disposable {
     const period = new Period(callers, Date.now() + delayMs)
     this.#bans.push({ topic: 'orders', period, isWrong: (value) => value === instance })
     return period
   }
 
   /** Waits until each caller that has no excuse gets a value. Returns the callers that did. */
-  async expect(topic: Topic, value: string, callers?: readonly Caller[]): Promise<Caller[]> {
+  async expect(
+    topic: Topic,
+    value: string,
+    callers?: readonly ChoreClient[],
+  ): Promise<ChoreClient[]> {
     const now = { sentAt: Date.now(), endedAt: Date.now() }
     const judged = (callers ?? CALLERS[topic]).filter((caller) => {
       return !this.#isExcused({ caller, topic, ...now })
@@ -120,7 +124,7 @@ export class Judge {
   }
 
   /** Waits until a request of each kind has succeeded for each of the callers. */
-  async expectRecovery(callers: readonly Caller[]): Promise<void> {
+  async expectRecovery(callers: readonly ChoreClient[]): Promise<void> {
     const waits = Object.entries(CALLERS).map(async ([topic, all]) => {
       const judged = all.filter((caller) => callers.includes(caller))
       const late = await this.#awaitSamples(topic, judged, RECOVERY_MS, (seen) => !seen.isFailed)
@@ -163,10 +167,10 @@ export class Judge {
   /** Waits for a new matching sample of each caller, and returns the callers that have none. */
   async #awaitSamples(
     topic: string,
-    callers: readonly Caller[],
+    callers: readonly ChoreClient[],
     timeoutMs: number,
     matches: (sample: Sample) => boolean,
-  ): Promise<readonly Caller[]> {
+  ): Promise<readonly ChoreClient[]> {
     const since = Date.now()
     for (;;) {
       this.#read()

@@ -7,7 +7,7 @@ import { freeHttpPort, freePort } from '../../support/free-port.ts'
 import type { RegistryEndpoint } from './applications/application.ts'
 import { DUBBO, HELLO, startDubbo } from './applications/dubbo.ts'
 import { waitForConsumer, SPRING, startSpring } from './applications/spring.ts'
-import { Caller, leave } from './applications/traffic.ts'
+import { TrafficSource, leave } from './applications/traffic.ts'
 import { fetchPackages } from './client.ts'
 import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
@@ -69,8 +69,8 @@ async function moveSpring(): Promise<void> {
   await findAll(1)
   await Promise.all(callers.map((caller) => waitForConsumer(caller, 'ask', 'none')))
   logStep('Spring: a remote provider, and a caller on each side that finds it')
-  using atOther = new Caller('the remote caller', `http://127.0.0.1:${left}/ask`)
-  using atCairn = new Caller('the local caller', `http://127.0.0.1:${moved}/ask`)
+  using atOther = new TrafficSource('the remote caller', `http://127.0.0.1:${left}/ask`)
+  using atCairn = new TrafficSource('the local caller', `http://127.0.0.1:${moved}/ask`)
 
   using newProvider = startSpring('provider', local, folder, second)
   await newProvider.waitForLine('registered')

@@ -5,7 +5,7 @@ import { freeHttpPort, freePort } from '../../support/free-port.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import type { Application, RegistryEndpoint } from './applications/application.ts'
 import { SPRING, startSpring, waitForConsumer } from './applications/spring.ts'
-import { Caller, leave } from './applications/traffic.ts'
+import { TrafficSource, leave } from './applications/traffic.ts'
 import { fetchPackages } from './client.ts'
 import { logStep } from './log-step.ts'
 import { bridgeTo, endpointAt, requestRegistry } from './remote.ts'
@@ -26,7 +26,7 @@ interface Running {
 
 /** One provider and one consumer. Each is replaced by a process that uses the other registry. */
 class Shop implements Disposable {
-  readonly callers: Caller[] = []
+  readonly callers: TrafficSource[] = []
   readonly #started = new DisposableStack()
   #provider: Running | undefined
   #consumer: Running | undefined
@@ -59,7 +59,9 @@ class Shop implements Disposable {
     this.#consumer = await this.#start('consumer', registry)
     this.callers.at(-1)?.[Symbol.dispose]()
     const url = `http://127.0.0.1:${this.#consumer.port}/ask`
-    this.callers.push(this.#started.use(new Caller(`the consumer of ${registry.address}`, url)))
+    this.callers.push(
+      this.#started.use(new TrafficSource(`the consumer of ${registry.address}`, url)),
+    )
     if (old !== undefined) await leave(old.process, old.port)
   }
 

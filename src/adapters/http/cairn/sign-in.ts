@@ -168,7 +168,7 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     clientAddress: grant.address,
     mayReadRecords: grant.mayAccessSomeRecords('read'),
     mayWriteRecords: grant.mayAccessSomeRecords('write'),
-    maySeeCallers: deps.nameUsage.maySeeAddresses(grant),
+    maySeeCallers: deps.nameUses.maySeeAddresses(grant),
     ...(deps.sso !== undefined && { ssoUrl: deps.sso.consoleUrl }),
     ...(isExternal(deps.accounts.find(grant.account)) && { sso: true }),
   }

@@ -1,7 +1,7 @@
-import type { UsageTable } from '../../../core/dns/callers/caller-table.ts'
+import type { CallerTable } from '../../../core/dns/callers/caller-table.ts'
 import type { MetricCollectors } from './collectors.ts'
 
-export function declareCallerMetrics({ gauge }: MetricCollectors<UsageTable>): void {
+export function declareCallerMetrics({ gauge }: MetricCollectors<CallerTable>): void {
   gauge(
     'cairn_dns_callers',
     'Pairs of a name and an address that has asked for it.',

@@ -1,14 +1,18 @@
 import { randomInt } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { encodeUsage, readUsageFile, writeUsageFile } from '../../../adapters/dns/caller-file.ts'
+import {
+  encodeCallerFile,
+  readCallerFile,
+  writeCallerFile,
+} from '../../../adapters/dns/caller-file.ts'
 import type { MemberObservation, ObservationGap } from '../../../core/dns/callers/name-use.ts'
 import {
-  createUsageMemory,
-  UsageTable,
+  createCallerMemory,
+  CallerTable,
   type NameRow,
-  type UsageMemory,
+  type CallerMemory,
 } from '../../../core/dns/callers/caller-table.ts'
-import type { EngineClock, Telemetry, UsageSource } from '../../../engine/ports.ts'
+import type { EngineClock, Telemetry, CallerSource } from '../../../engine/ports.ts'
 import { runSliced } from '../../../engine/records/run-sliced.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { errorMessage, ignore, systemErrorCode } from '../../../kernel/errors.ts'
@@ -20,7 +24,7 @@ const SAVE_MS = millis(300_000)
 const PAUSE_MAX_MS = 600_000
 const GAPS_MAX = 8
 
-export interface UsageKeeperOptions {
+export interface CallerKeeperOptions {
   readonly path: string
   readonly settings: Pick<Settings['dns'], 'callers' | 'callersMax' | 'askedNamesMax'>
   /** When a server of any release last ran in the data directory. */
@@ -30,11 +34,11 @@ export interface UsageKeeperOptions {
 }
 
 /** Owns the table of lookups: expires and saves its rows, and knows which time they cover. */
-export class UsageKeeper implements UsageSource {
-  readonly memory: UsageMemory
-  readonly table: UsageTable
+export class CallerKeeper implements CallerSource {
+  readonly memory: CallerMemory
+  readonly table: CallerTable
   listPeers: () => readonly string[] = () => []
-  readonly #options: UsageKeeperOptions
+  readonly #options: CallerKeeperOptions
   #since = Infinity
   #clientsSince = Infinity
   #gaps: readonly ObservationGap[] = []
@@ -46,12 +50,12 @@ export class UsageKeeper implements UsageSource {
   /** Tasks that remove or save rows must not overlap. */
   #tasks: Promise<void> = Promise.resolve()
 
-  constructor(options: UsageKeeperOptions) {
+  constructor(options: CallerKeeperOptions) {
     this.#options = options
     const { callers, callersMax, askedNamesMax: namesMax } = options.settings
     const pairsMax = callers === 'none' ? 0 : callersMax
-    this.memory = createUsageMemory({ namesMax, pairsMax }, randomInt(2 ** 31))
-    this.table = new UsageTable(this.memory)
+    this.memory = createCallerMemory({ namesMax, pairsMax }, randomInt(2 ** 31))
+    this.table = new CallerTable(this.memory)
     this.#observedAt = options.clock.wall()
   }
 
@@ -115,7 +119,7 @@ export class UsageKeeper implements UsageSource {
   async #load(startedAt: number): Promise<void> {
     const { path, settings, clock, telemetry, lastRanAt = 0 } = this.#options
     try {
-      const { head, rows } = await readUsageFile(path)
+      const { head, rows } = await readCallerFile(path)
       await runSliced(clock, this.#restore(rows))
       const { savedAt } = head
       this.#since = head.since
@@ -155,7 +159,7 @@ export class UsageKeeper implements UsageSource {
       return [id, time, hasClients ? missedAt : 0, clients]
     })
     try {
-      await writeUsageFile(path, encodeUsage(head, rows))
+      await writeCallerFile(path, encodeCallerFile(head, rows))
       this.#mustErase = false
     } catch (error) {
       telemetry.event('warn', 'name_usage_not_saved', { message: errorMessage(error) })

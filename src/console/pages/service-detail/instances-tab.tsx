@@ -33,7 +33,7 @@ import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
 import { previewShares, editsSince, weightForShare, type WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
-import { UsageExamples } from './usage-examples.tsx'
+import { LookupExamples } from './lookup-examples.tsx'
 import { affectsService, instanceRowKey } from './instance-params.ts'
 
 const RECENT_CHANGES = 8
@@ -75,7 +75,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
             <Instances {...{ serviceId, service, refetch, put }} />
           )}
         </section>
-        <UsageExamples serviceId={serviceId} service={service} />
+        <LookupExamples serviceId={serviceId} service={service} />
       </div>
       <div class="stack">
         <DnsLookupPanel service={service} />

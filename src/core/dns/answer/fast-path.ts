@@ -75,7 +75,7 @@ export interface FastPathDeps {
     | 'nameAliases'
     | 'audiences'
     | 'emptyAnswers'
-    | 'usage'
+    | 'callers'
     | 'forwardedDomains'
   >
   readonly rng: Rng
@@ -138,7 +138,7 @@ export class FastPath {
     this.#cache = cache
     this.#forwardedDomains = settings.forwardedDomains
     this.#emptyAnswers = settings.emptyAnswers
-    this.#lookups = settings.usage && new LookupRecorder(settings.usage, table, client)
+    this.#lookups = settings.callers && new LookupRecorder(settings.callers, table, client)
     const { audiences: views = [] } = settings
     // Queries with an ECS option take the full path.
     this.#views =

@@ -31,7 +31,7 @@ import type { NameAliases } from './name-variants.ts'
 import { withoutUpstreamError } from '../forward/upstream-error.ts'
 import { TRY_AGAIN } from '../update/outcome.ts'
 import { LookupRecorder } from '../callers/lookup-recorder.ts'
-import type { UsageTable } from '../callers/caller-table.ts'
+import type { CallerTable } from '../callers/caller-table.ts'
 
 export interface ResponderSettings extends SelectionSettings {
   /** Maximum size of a UDP response in bytes (512 … 4096), also advertised in EDNS. */
@@ -69,7 +69,7 @@ export interface ResponderSettings extends SelectionSettings {
   /** Receives the service names that are queried in vain. Absent unless real clients are served. */
   readonly emptyAnswers?: EmptyAnswers | undefined
   /** Receives the lookups of local names. Absent unless real clients are served. */
-  readonly usage?: Pick<UsageTable, 'record'> | undefined
+  readonly callers?: Pick<CallerTable, 'record'> | undefined
 }
 
 /**
@@ -199,7 +199,7 @@ export class Responder {
       localZones: new LocalZones(memory),
       stopsAtServices,
       monotonicNow: settings.monotonicNow,
-      lookups: settings.usage && new LookupRecorder(settings.usage, table, client),
+      lookups: settings.callers && new LookupRecorder(settings.callers, table, client),
     })
   }
 

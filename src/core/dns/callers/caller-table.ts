@@ -38,14 +38,14 @@ const SPINS = 200
 const WAITS = 500
 const WAIT_MS = 0.2
 
-export interface UsageLimits {
+export interface CallerLimits {
   readonly namesMax: number
   /** The number of pairs. With 0, no address is kept. */
   readonly pairsMax: number
 }
 
 /** Structured-cloneable. */
-export interface UsageMemory extends UsageLimits {
+export interface CallerMemory extends CallerLimits {
   readonly shared: SharedArrayBuffer
   readonly names: SharedArrayBuffer
   readonly pairs: SharedArrayBuffer
@@ -66,7 +66,10 @@ export type NameRow = readonly [
   clients: readonly ClientTime[],
 ]
 
-export function createUsageMemory({ namesMax, pairsMax }: UsageLimits, seed: number): UsageMemory {
+export function createCallerMemory(
+  { namesMax, pairsMax }: CallerLimits,
+  seed: number,
+): CallerMemory {
   const shared = new SharedArrayBuffer(4 * SHARED.WORDS)
   // Few sites come near the limit of names, and every bucket's page is soon in use.
   const names = RowSet.createBuffer(namesMax, 8)
@@ -76,7 +79,7 @@ export function createUsageMemory({ namesMax, pairsMax }: UsageLimits, seed: num
 }
 
 /** One thread's view of the table. `record` does not allocate. */
-export class UsageTable {
+export class CallerTable {
   /** The time of lookups. The thread keeps it current. */
   now = 1
   readonly names: RowSet
@@ -87,7 +90,7 @@ export class UsageTable {
   readonly #lookup = new Int32Array(LOOKUP.WORDS)
   readonly #client = new DnsClient()
 
-  constructor(memory: UsageMemory, worker: number = MAIN_THREAD) {
+  constructor(memory: CallerMemory, worker: number = MAIN_THREAD) {
     this.names = new RowSet(memory.names, memory.namesMax)
     this.pairs = new RowSet(memory.pairs, memory.pairsMax)
     this.#shared = new Int32Array(memory.shared)

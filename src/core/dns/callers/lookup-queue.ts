@@ -1,5 +1,5 @@
 import type { DnsClient } from '../message/client.ts'
-import { LOOKUP_WORDS, QUEUE_WORDS, UsageTable, type UsageMemory } from './caller-table.ts'
+import { LOOKUP_WORDS, QUEUE_WORDS, CallerTable, type CallerMemory } from './caller-table.ts'
 
 /** So many lookups after each tick are recorded at once, so that a quiet server shows no delay. */
 const DIRECT_MAX = 32
@@ -11,12 +11,12 @@ const END = QUEUE_WORDS - LOOKUP_WORDS
  * misses of a batch overlap. The queue is in shared memory, so it outlives a thread that dies.
  */
 export class LookupQueue {
-  readonly #table: UsageTable
+  readonly #table: CallerTable
   readonly #words: Int32Array
   #directLeft = 0
 
-  constructor(memory: UsageMemory, worker: number) {
-    this.#table = new UsageTable(memory, worker)
+  constructor(memory: CallerMemory, worker: number) {
+    this.#table = new CallerTable(memory, worker)
     this.#words = new Int32Array(memory.queues, 4 * QUEUE_WORDS * worker, QUEUE_WORDS)
   }
 

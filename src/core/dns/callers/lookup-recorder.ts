@@ -1,16 +1,16 @@
 import type { DnsClient } from '../message/client.ts'
 import { TYPE } from '../protocol.ts'
 import { BLOCK } from '../table/layout.ts'
-import type { UsageTable } from './caller-table.ts'
+import type { CallerTable } from './caller-table.ts'
 
 /** Records the current client's lookups of blocks in the zone table. */
 export class LookupRecorder {
-  readonly #usage: Pick<UsageTable, 'record'>
+  readonly #callers: Pick<CallerTable, 'record'>
   readonly #table: DataView
   readonly #client: DnsClient
 
-  constructor(usage: Pick<UsageTable, 'record'>, table: DataView, client: DnsClient) {
-    this.#usage = usage
+  constructor(callers: Pick<CallerTable, 'record'>, table: DataView, client: DnsClient) {
+    this.#callers = callers
     this.#table = table
     this.#client = client
   }
@@ -19,6 +19,6 @@ export class LookupRecorder {
   record(block: number, type: number): void {
     const low = this.#table.getInt32(block + BLOCK.NAME_ID, true)
     if (low === 0 || type === TYPE.SOA) return
-    this.#usage.record(low, this.#table.getInt32(block + BLOCK.NAME_ID + 4, true), this.#client)
+    this.#callers.record(low, this.#table.getInt32(block + BLOCK.NAME_ID + 4, true), this.#client)
   }
 }

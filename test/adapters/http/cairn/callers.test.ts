@@ -19,8 +19,8 @@ async function populate(http: HttpFixture, login = ''): Promise<void> {
     `POST ${API}/record?name=nas.lan&values=10.0.0.5`,
   ])
     expect((await http.request(`${request}&${login}`)).status).toBe(200)
-  http.usage.ask({ ref: ref('orders') }, CLIENT)
-  http.usage.ask('nas.lan.', CLIENT)
+  http.callerSource.ask({ ref: ref('orders') }, CLIENT)
+  http.callerSource.ask('nas.lan.', CLIENT)
 }
 
 test('an administrator sees labelled addresses, and a reader only the time and count', async () => {
@@ -57,7 +57,7 @@ test('only the operator key sees addresses on a server that is or was open to th
     expect(await http.json(ORDERS)).toMatchObject({ clientCount: 1, clients: null })
     for (const request of ADMIN_ONLY) expect((await http.request(request)).status).toBe(403)
   }
-  const { uses } = await http.member.nameUsage.read(OPERATOR, ['nas.lan.', 'app.lan.'])
+  const { uses } = await http.member.nameUses.read(OPERATOR, ['nas.lan.', 'app.lan.'])
   expect(uses).toMatchObject([
     { state: 'in_use', latestClient: { address: CLIENT } },
     { state: 'not_asked' },
@@ -67,15 +67,15 @@ test('only the operator key sees addresses on a server that is or was open to th
 test('a name that was read before the saved lookups were loaded is unknown', async () => {
   await using http = new HttpFixture()
   const starting = { since: http.clock.wall(), gaps: [], clientsSince: undefined }
-  vi.spyOn(http.usage, 'observe').mockReturnValueOnce(starting)
+  vi.spyOn(http.callerSource, 'observe').mockReturnValueOnce(starting)
   const names = Array.from({ length: 2_001 }, (_, i) => `host${i}.lan.`)
-  const { uses } = await http.member.nameUsage.read(OPERATOR, names)
+  const { uses } = await http.member.nameUses.read(OPERATOR, names)
   expect(uses[0]?.state).toBe('unknown')
 })
 
 test('the lists select the names without a recent lookup, beyond the first page of the table', async () => {
   await using http = new HttpFixture()
-  for (let i = 0; i < 10_000; i++) http.usage.ask(`gone${i}.lan.`, '')
+  for (let i = 0; i < 10_000; i++) http.callerSource.ask(`gone${i}.lan.`, '')
   await populate(http)
   const list = (what: string): Promise<unknown> => http.json(`GET ${API}/${what}?notAskedFor=1h`)
   expect(await list('services')).toMatchObject({ services: [{ name: 'billing' }] })

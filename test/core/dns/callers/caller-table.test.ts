@@ -3,10 +3,10 @@ import { parseName } from '../../../../src/core/dns/name.ts'
 import { joinWords, recordNameId, serviceNameId } from '../../../../src/core/dns/table/name-id.ts'
 import {
   CLIENT_SECONDS,
-  createUsageMemory,
+  createCallerMemory,
   NAME_SECONDS,
   NEW_CLIENTS_PER_DAY,
-  UsageTable,
+  CallerTable,
 } from '../../../../src/core/dns/callers/caller-table.ts'
 import { formatIPv4 } from '../../../../src/kernel/ip.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
@@ -22,8 +22,8 @@ const DAY = 86_400
 const START = 1_800_000_000
 const ADDRESSES = ['10.0.0.1', '10.0.0.2', '255.0.0.1', 'fd00::1', 'fd01::1', 'fd00::a00:1']
 
-function createTable(namesMax: number, pairsMax: number): UsageTable {
-  const table = new UsageTable(createUsageMemory({ namesMax, pairsMax }, 7))
+function createTable(namesMax: number, pairsMax: number): CallerTable {
+  const table = new CallerTable(createCallerMemory({ namesMax, pairsMax }, 7))
   table.now = START
   return table
 }
@@ -34,23 +34,24 @@ test.each([
   ['is full of names', 8, 1_000],
 ])('a table that %s agrees with a map', (state, namesMax, pairsMax) => {
   const rng = new SeededRng(SEED)
-  const usage = createTable(namesMax, pairsMax)
-  const dns = new DnsFixture({ bytes: 1 << 20, responder: { usage } })
+  const callers = createTable(namesMax, pairsMax)
+  const dns = new DnsFixture({ bytes: 1 << 20, responder: { callers } })
   const model = new Map<string, { time: number; clients: Map<string, number> }>()
   const existing = new Set<string>()
   const losses = new Set<string>()
   const errors: string[] = []
   const compare = (name: string): void => {
     const { time = 0, clients = new Map<string, number>() } = model.get(name) ?? {}
-    const [, seenAt = 0, missedAt = 0, listed = []] = usage.read(serviceNameId(ref(name)), 0) ?? []
-    if (seenAt !== time && (seenAt !== 0 || usage.nameMissedAt < time))
+    const [, seenAt = 0, missedAt = 0, listed = []] =
+      callers.read(serviceNameId(ref(name)), 0) ?? []
+    if (seenAt !== time && (seenAt !== 0 || callers.nameMissedAt < time))
       errors.push(`time of ${name}`)
-    if (seenAt !== time && time >= usage.now - NAME_SECONDS) losses.add('is full of names')
+    if (seenAt !== time && time >= callers.now - NAME_SECONDS) losses.add('is full of names')
     if (listed.some(([ip, askedAt]) => clients.get(ip) !== askedAt))
       errors.push(`stranger at ${name}`)
     for (const [ip, askedAt] of clients) {
       const { length } = listed.filter(([address]) => address === ip)
-      if (length === 1 || (length === 0 && usage.nameMissedAt >= askedAt)) continue
+      if (length === 1 || (length === 0 && callers.nameMissedAt >= askedAt)) continue
       if (length === 0 && missedAt >= askedAt) losses.add('is full of pairs')
       else errors.push(`${ip} at ${name}`)
     }
@@ -59,14 +60,14 @@ test.each([
     const name = `s${rng.u32() % 20}`
     const choice = rng.u32() % 200
     if (choice === 0) {
-      usage.forgetClients().toArray()
+      callers.forgetClients().toArray()
       for (const { clients } of model.values()) clients.clear()
     } else if (choice < 12) {
-      usage.now += rng.u32() % ((choice === 1 ? 500 : 20) * DAY)
-      usage.expire().toArray()
+      callers.now += rng.u32() % ((choice === 1 ? 500 : 20) * DAY)
+      callers.expire().toArray()
       for (const entry of model.values()) {
         entry.clients = new Map(
-          [...entry.clients].filter(([, time]) => time >= usage.now - CLIENT_SECONDS),
+          [...entry.clients].filter(([, time]) => time >= callers.now - CLIENT_SECONDS),
         )
       }
     } else if (choice < 40) {
@@ -77,47 +78,47 @@ test.each([
       }
     } else {
       const address = ADDRESSES[rng.u32() % ADDRESSES.length] ?? ''
-      usage.now += rng.u32() % 3
+      callers.now += rng.u32() % 3
       setClient(dns.responder.client, address)
       const packet = query(`${name}.nacos.`, 'A')
       dns.responder.respond(new DataView(packet.buffer), packet.byteOffset, packet.length, 0)
       const clients = model.get(name)?.clients ?? new Map<string, number>()
       if (existing.has(name))
-        model.set(name, { time: usage.now, clients: clients.set(address, usage.now) })
+        model.set(name, { time: callers.now, clients: clients.set(address, callers.now) })
     }
     for (let i = 0; i < 20; i++) compare(`s${i}`)
   }
   expect(errors.slice(0, 3)).toEqual([])
   expect([...losses]).toEqual(state === 'has room' ? [] : [state])
-  usage.now += NAME_SECONDS + 1
-  usage.expire().toArray()
-  expect([usage.names.size, usage.pairs.size]).toEqual([0, 0])
+  callers.now += NAME_SECONDS + 1
+  callers.expire().toArray()
+  expect([callers.names.size, callers.pairs.size]).toEqual([0, 0])
 })
 
 test('many sources on one name leave room for the clients of another', () => {
-  const usage = createTable(10, 2_000)
+  const callers = createTable(10, 2_000)
   const [flooded, other] = [joinWords(5, 1), joinWords(5, 2)]
-  recordLookup(usage, flooded, '10.0.0.1')
-  for (let i = 0; i < 5_000; i++) recordLookup(usage, flooded, formatIPv4(i))
-  usage.now++
-  recordLookup(usage, flooded, '10.0.0.1')
-  recordLookup(usage, other, '10.0.0.2')
-  expect(usage.pairs.size).toBe(NEW_CLIENTS_PER_DAY + 1)
-  expect(usage.read(flooded, usage.now)).toEqual([
+  recordLookup(callers, flooded, '10.0.0.1')
+  for (let i = 0; i < 5_000; i++) recordLookup(callers, flooded, formatIPv4(i))
+  callers.now++
+  recordLookup(callers, flooded, '10.0.0.1')
+  recordLookup(callers, other, '10.0.0.2')
+  expect(callers.pairs.size).toBe(NEW_CLIENTS_PER_DAY + 1)
+  expect(callers.read(flooded, callers.now)).toEqual([
     flooded,
-    usage.now,
+    callers.now,
     START,
-    [['10.0.0.1', usage.now]],
+    [['10.0.0.1', callers.now]],
   ])
-  expect(usage.read(other, 0)).toEqual([other, usage.now, 0, [['10.0.0.2', usage.now]]])
-  usage.now += DAY
-  recordLookup(usage, flooded, '10.0.0.3')
-  expect(usage.read(flooded, usage.now)?.[3]).toEqual([['10.0.0.3', usage.now]])
+  expect(callers.read(other, 0)).toEqual([other, callers.now, 0, [['10.0.0.2', callers.now]]])
+  callers.now += DAY
+  recordLookup(callers, flooded, '10.0.0.3')
+  expect(callers.read(flooded, callers.now)?.[3]).toEqual([['10.0.0.3', callers.now]])
 })
 
 test('a busy worker loses no queued lookup, even if it dies', () => {
-  const memory = createUsageMemory({ namesMax: 10, pairsMax: 1_000 }, 7)
-  const { pairs } = new UsageTable(memory)
+  const memory = createCallerMemory({ namesMax: 10, pairsMax: 1_000 }, 7)
+  const { pairs } = new CallerTable(memory)
   const queue = new LookupQueue(memory, 1)
   const client = new DnsClient()
   queue.tick(START)
@@ -132,12 +133,12 @@ test('a busy worker loses no queued lookup, even if it dies', () => {
 })
 
 test('a worker frees the lock with which its predecessor died', () => {
-  const memory = createUsageMemory({ namesMax: 1, pairsMax: 1 }, 7)
+  const memory = createCallerMemory({ namesMax: 1, pairsMax: 1 }, 7)
   new Int32Array(memory.shared)[0] = 1
-  const other = new UsageTable(memory, 1)
+  const other = new CallerTable(memory, 1)
   recordLookup(other, 5, '10.0.0.1')
   expect([other.timeOf(5), other.nameMissedAt]).toEqual([0, 1])
-  recordLookup(new UsageTable(memory, 0), 5, '10.0.0.1')
+  recordLookup(new CallerTable(memory, 0), 5, '10.0.0.1')
   expect(other.timeOf(5)).toBe(1)
 })
 

@@ -2,7 +2,7 @@
 
 import type { ProbeResult } from '../../../../src/core/health/check.ts'
 import { decideRoles } from '../../../../src/core/roles/decide-roles.ts'
-import { observe, type Observation } from '../../../../src/core/roles/checked-role.ts'
+import { updateCheckedRole, type CheckedRole } from '../../../../src/core/roles/checked-role.ts'
 import { restoredRecord } from '../../../../src/core/roles/operator-decisions.ts'
 import {
   NO_RECORD,
@@ -20,12 +20,17 @@ import * as model from './databases.ts'
 
 export interface Rules {
   readonly decideRoles: typeof decideRoles
-  readonly observe: typeof observe
+  readonly observe: typeof updateCheckedRole
   readonly restoredRecord: typeof restoredRecord
   readonly deriveStatuses: typeof deriveStatuses
 }
 
-export const RULES: Rules = { decideRoles, observe, restoredRecord, deriveStatuses }
+export const RULES: Rules = {
+  decideRoles,
+  observe: updateCheckedRole,
+  restoredRecord,
+  deriveStatuses,
+}
 
 const INTERVAL_MS = 1_000
 const KEYS = [0, 1, 2].map((n) => instance(n).key)
@@ -43,7 +48,7 @@ export interface World extends model.Site {
   /** The record before the first event. */
   readonly backup: PrimaryRecord
   knownContest: Contest | undefined
-  seen: readonly (Observation | undefined)[]
+  seen: readonly (CheckedRole | undefined)[]
   roles: readonly (InstanceRole | undefined)[]
   /** Whether the recorded primary's drain is older than its role. Only the judge uses it. */
   isDrainForgotten: boolean

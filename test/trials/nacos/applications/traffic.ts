@@ -6,7 +6,7 @@ const SECOND = 1_000
 const LEAVE_MS = 5 * SECOND
 
 /** Sends ten requests per second until disposed. */
-export class Caller implements Disposable {
+export class TrafficSource implements Disposable {
   readonly #url: string
   readonly #name: string
   readonly #over = new AbortController()

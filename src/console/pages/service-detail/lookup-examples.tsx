@@ -18,7 +18,7 @@ type ProxyKind = (typeof PROXIES)[number]
 const HAPROXY_SLOTS_MIN = 10
 
 /** Shows copyable examples of how to reach the service, using this server's address. */
-export function UsageExamples({
+export function LookupExamples({
   serviceId,
   service,
 }: {

@@ -27,4 +27,4 @@ export type FeatureLevel = (typeof LEVELS)[Release]
 /** The level that this version announces. */
 export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_10
 /** The level of the oldest release that can share a cluster with this one (`upgrade-path.ts`). */
-export const PREVIOUS_LEVEL: FeatureLevel = LEVELS.V0_9
+export const PREVIOUS_LEVEL: FeatureLevel = LEVELS.V0_10

@@ -80,6 +80,10 @@ function commandsWith(flag: string): readonly string[] {
   )
 }
 
+function takesList(flag: string): boolean {
+  return COMMANDS.values().some(({ allFlags }) => allFlags[flag]?.isList === true)
+}
+
 type Known = Pick<SettingInfo, 'key' | 'flag' | 'short' | 'arity' | 'expects'> & {
   /** If true, the flag is accepted but never suggested. */
   readonly isHidden?: boolean
@@ -210,14 +214,18 @@ class CommandLineParser {
     if (switchName !== undefined) this.#switches.add(switchName)
     else if (token.name === 'config') this.#config = this.#valueOf(token, 'a file')
     else if (token.name === 'server') this.#server = this.#valueOf(token, 'a URL')
-    else if (commandsWith(token.name).length > 0) {
-      this.#spellings.set(token.name, token.rawName)
-      const isBare = token.value === undefined && this.#switchFlags.has(token.name)
-      this.#options.set(
-        token.name,
-        isBare ? this.#switchValue(token, next) : (this.#valueOf(token, 'a value') ?? ''),
-      )
-    } else this.#setting(token, next)
+    else if (commandsWith(token.name).length > 0) this.#commandFlag(token, next)
+    else this.#setting(token, next)
+  }
+
+  /** Reads a flag of a command. Unless the flag takes a list, its last value counts. */
+  #commandFlag(token: OptionToken, next: Token | undefined): void {
+    const { name } = token
+    this.#spellings.set(name, token.rawName)
+    const isBare = token.value === undefined && this.#switchFlags.has(name)
+    const value = isBare ? this.#switchValue(token, next) : (this.#valueOf(token, 'a value') ?? '')
+    const earlier = takesList(name) ? this.#options.get(name) : undefined
+    this.#options.set(name, earlier === undefined ? value : `${earlier},${value}`)
   }
 
   #valueOf({ name, value }: OptionToken, expected: string): string | undefined {

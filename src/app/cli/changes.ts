@@ -58,6 +58,20 @@ export class ChangeReport {
   }
 }
 
+/** Prints the changes that a command would make, and returns the exit code 0. */
+export function reportDryRun(
+  args: { readonly output: Format },
+  context: Output,
+  changes: readonly string[],
+  fields: OutputRow,
+): number {
+  const exitCode = new ChangeReport(args, context)
+    .add(...changes)
+    .finish({ dryRun: true, ...fields })
+  context.writeStderr('This was a dry run; nothing changed.\n')
+  return exitCode
+}
+
 /** Describes the change of a value, where '' is no value. Returns undefined if there is none. */
 export function describeChange(key: string, from: string, to: string): string | undefined {
   if (from === to) return undefined

@@ -31,8 +31,13 @@ export function choiceFlag(choices: readonly string[], text: string): FlagSpec {
 }
 
 export const YES_FLAG: FlagSpecs<'yes'> = { yes: switchFlag('do not ask for confirmation') }
-export const SAFE_FLAG: FlagSpecs<'safe'> = {
+export type SafeFlag = 'safe' | 'accept'
+export const SAFE_FLAGS: FlagSpecs<SafeFlag> = {
   safe: switchFlag('exit 3 instead of putting a name at risk'),
+  accept: {
+    ...valueFlag('NAME', "with --safe: accept this name's risks; repeatable"),
+    isList: true,
+  },
 }
 export const OUTPUT_FLAG: FlagSpecs<'output'> = { output: choiceFlag(FORMATS, '') }
 /** For a command that cannot print YAML. */
@@ -151,6 +156,7 @@ export function parseArguments(
   if (needsOneOf.length > 0 && !needsOneOf.some((flag) => flags.has(flag))) {
     return `usage: cairn ${command} ${synopsis}, with one of --${needsOneOf.join(', --')}`
   }
+  if (flags.has('accept') && !flags.has('safe')) return '--accept requires --safe'
   const error =
     checkArgumentCount(command, synopsis, positionals) ?? checkFlagValues(usage.allFlags, flags)
   const mayAsk = 'yes' in own && !isOn(flags, 'yes')

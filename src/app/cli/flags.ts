@@ -6,6 +6,8 @@ export interface FlagSpec {
   readonly value: string
   readonly text: string
   readonly choices?: readonly string[]
+  /** True if the flag can be repeated. The parser joins its values with commas. */
+  readonly isList?: boolean
 }
 export type FlagSpecs<Flag extends string = string> = Readonly<Record<Flag, FlagSpec>>
 
@@ -27,6 +29,14 @@ export function booleanFlag<Flag extends string>(
 /** Returns whether a switch is on. Unlike `flags.has`, returns false for `--wait=false`. */
 export function isOn<Flag extends string>(flags: FlagValues<Flag>, name: NoInfer<Flag>): boolean {
   return booleanFlag(flags, name) ?? false
+}
+
+/** Returns the values of a flag that can be repeated. */
+export function listFlag<Flag extends string>(
+  flags: FlagValues<Flag>,
+  name: NoInfer<Flag>,
+): readonly string[] {
+  return flags.get(name)?.split(',') ?? []
 }
 
 /** Returns the typed flags as an object, for destructuring. */

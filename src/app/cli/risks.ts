@@ -1,13 +1,18 @@
 /** Shows the risks that the server has found in a change, and enforces `--safe`. */
 import type { Risk, RiskReport } from '../../api/risks.ts'
+import { quoteWord } from '../../kernel/command-line.ts'
 import { errorMessage, hasCode } from '../../kernel/errors.ts'
 import { countOf, warn } from './changes.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import { RiskError } from './exit-codes.ts'
-import { isOn, type FlagValues, type Format } from './flags.ts'
-import { formatJson } from './format-output.ts'
+import type { SafeFlag } from './define-command.ts'
+import { isOn, listFlag, type FlagValues, type Format } from './flags.ts'
+import { formatJson, sanitizeForTerminal } from './format-output.ts'
 import { formatAge } from './terminal.ts'
 import { MissingRouteError } from '../remote/foreign-response.ts'
+
+/** The number of names that a refusal lists. */
+const NAMED_MAX = 10
 
 /** A report without `risks` comes from a server that cannot tell. */
 export type MaybeReport = Partial<RiskReport> & {
@@ -16,7 +21,7 @@ export type MaybeReport = Partial<RiskReport> & {
 }
 
 export interface RiskArgs {
-  readonly flags: FlagValues<'safe'>
+  readonly flags: FlagValues<SafeFlag>
   readonly output: Format
 }
 
@@ -52,7 +57,7 @@ export function reviewRisks(
 ): RiskFields {
   printRisks(context, report, warnings)
   const fields = output === 'json' ? toRiskFields(report) : {}
-  const refusal = isOn(flags, 'safe') ? findRefusal(report) : undefined
+  const refusal = isOn(flags, 'safe') ? findRefusal(report, readAcceptedNames(flags)) : undefined
   if (refusal === undefined) return fields
   if (output === 'json') context.write(formatJson([{ changed: false, changes: [], ...fields }]))
   throw refusal
@@ -74,34 +79,75 @@ export function printRisks(
 }
 
 export function toRiskFields(report: MaybeReport): RiskFields {
-  const { risks = [], unlistedRisks, unobservedNames, uncheckedNames } = report
+  const { risks = [], unlistedRisks, unobservedNames, unknownUses = [], uncheckedNames } = report
   return {
     ...(risks.length > 0 && { risks }),
     ...(unlistedRisks && { unlistedRisks }),
     ...(unobservedNames && { unobservedNames }),
+    ...(unknownUses.length > 0 && { unknownUses }),
     ...(uncheckedNames && { uncheckedNames }),
   }
 }
 
-/** Returns the error with which `--safe` refuses a change, or undefined if the change is safe. */
-export function findRefusal(report: MaybeReport): RiskError | undefined {
-  const reason = explainRefusal(report)
-  if (reason === undefined) return undefined
-  return new RiskError(`${reason}; nothing was changed. To accept that, omit --safe`)
+/** Returns the names of `--accept`, spelled as in a risk: in lower case, without a final dot. */
+export function readAcceptedNames(flags: FlagValues<'accept'>): ReadonlySet<string> {
+  return new Set(listFlag(flags, 'accept').map((name) => name.toLowerCase().replace(/\.$/, '')))
 }
 
-function explainRefusal({
-  risks,
-  unlistedRisks = 0,
-  unobservedNames = 0,
-}: MaybeReport): string | undefined {
-  if (risks === undefined)
-    return 'finding the risks requires read permission and a server of 0.10.0 or later'
-  const count = risks.length + unlistedRisks
-  if (count > 0) return `the change has ${countOf(count, 'risk')}`
-  if (unobservedNames === 0) return undefined
-  const names = countOf(unobservedNames, 'name')
-  return `${names} would disappear whose use in the last 24 hours is unknown (see cairn callers)`
+/**
+ * Returns the error with which `--safe` refuses a change, or undefined if it finds no risk beyond
+ * those of the `accepted` names.
+ *
+ * The error names what is at risk, and gives `--accept` as the way on. The warnings before it have
+ * the reason of each risk. An unknown use has no warning, so the error itself gives its reason.
+ * Only a risk without a name cannot be accepted, and leaves no other way than to omit `--safe`.
+ */
+export function findRefusal(
+  report: MaybeReport,
+  accepted: ReadonlySet<string>,
+): RiskError | undefined {
+  const { risks, unlistedRisks = 0, unobservedNames = 0, unknownUses = [] } = report
+  if (risks === undefined) {
+    const reason = 'finding the risks requires read permission and a server of 0.10.0 or later'
+    return new RiskError(`${reason}; nothing was changed. To go on unguarded, omit --safe`)
+  }
+  const isOpen = ({ name }: { readonly name: string }): boolean => !accepted.has(name.toLowerCase())
+  const atRisk = [...new Set(risks.filter(isOpen).map(({ name }) => name))]
+  const unknown = unknownUses.filter(isOpen)
+  const unnamedUses = unobservedNames - unknownUses.length
+
+  const reasons: string[] = []
+  if (atRisk.length > 0) reasons.push(`the change puts ${formatNames(atRisk)} at risk`)
+  for (const [reason, uses] of Map.groupBy(unknown, (use) => use.reason))
+    reasons.push(`${describeUnknownUse(formatNames(uses.map(({ name }) => name)))}: ${reason}`)
+  if (unlistedRisks > 0)
+    reasons.push(`the change has ${countOf(unlistedRisks, 'risk')} that cannot be shown`)
+  if (unnamedUses > 0)
+    reasons.push(`${describeUnknownUse(countOf(unnamedUses, 'name'))} (see cairn callers)`)
+  if (reasons.length === 0) return undefined
+
+  const advice =
+    unlistedRisks + unnamedUses > 0
+      ? '--accept covers only the names that are shown. To accept the others, omit --safe'
+      : adviseAccepting([...atRisk, ...unknown.map(({ name }) => name)])
+  return new RiskError(sanitizeForTerminal(`${reasons.join('; ')}; nothing was changed. ${advice}`))
+}
+
+function describeUnknownUse(subject: string): string {
+  return `the change deletes ${subject}, and Cairn cannot rule out a use in the last 24 hours`
+}
+
+function formatNames(names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : ''
+  return names.slice(0, NAMED_MAX).join(', ') + more
+}
+
+/** Returns the sentence that tells how to go on despite the risks of some names. */
+function adviseAccepting(names: readonly string[]): string {
+  const distinct = [...new Set(names)]
+  if (distinct.length > NAMED_MAX)
+    return 'To accept that, add --accept NAME for each name; -o json lists them'
+  return `To accept that, add ${distinct.map((name) => `--accept ${quoteWord(name)}`).join(' ')}`
 }
 
 export function describeRisk(risk: Risk): string {

@@ -30,6 +30,13 @@ export interface Risk {
   readonly isTemporary?: true | undefined
 }
 
+/** A name that would disappear while Cairn cannot tell whether it is in use. */
+export interface UnknownUse {
+  readonly name: string
+  /** Why lookups may have gone unnoticed, such as `member b did not answer`. */
+  readonly reason: string
+}
+
 /** What a change would break. */
 export interface RiskReport {
   /** The first 1,000 risks of names that the caller may read. */
@@ -40,6 +47,8 @@ export interface RiskReport {
   readonly unlistedTemporaryRisks?: number | undefined
   /** The number of names that would disappear while Cairn cannot tell whether they are in use. */
   readonly unobservedNames: number
+  /** The first 1,000 of those names that the caller may read. Absent if there are none. */
+  readonly unknownUses?: readonly UnknownUse[]
   /** The number of outside names about which no upstream server was asked, or none answered. */
   readonly uncheckedNames: number
   /** The new zones about which no upstream server answered. */

@@ -11,7 +11,7 @@ import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { listAffectedNames } from '../../core/risks/affected-names.ts'
 import { compareName, type Comparison } from '../../core/risks/compare-name.ts'
 import type { NameView } from '../../core/risks/name-view.ts'
-import type { Risk, RiskReport } from '../../core/risks/risk.ts'
+import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
 import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import { applyIntent, compareServices, findEmptyShares } from '../../core/routing/impact.ts'
@@ -246,7 +246,9 @@ export class ChangeRisks {
         if (kind === 'name_in_use') yield void lost.push(subjectOf(name))
     }
     await runSliced(clock, listLost())
-    const uses = (lost.length === 0 ? [] : (await nameUses.read(grant, lost)).uses).values()
+    const observed = lost.length === 0 ? undefined : await nameUses.read(grant, lost)
+    const uses = (observed?.uses ?? []).values()
+    const unknownUses: UnknownUse[] = []
     const risks: Risk[] = []
     const counts = { unlistedRisks: 0, unobservedNames: 0 }
     let temporary = 0
@@ -254,7 +256,11 @@ export class ChangeRisks {
       for (const { name, target, ...risk } of found.risks) {
         yield undefined
         const use = risk.kind === 'name_in_use' ? uses.next().value : undefined
-        if (use?.state === 'unknown') counts.unobservedNames++
+        if (use?.state === 'unknown') {
+          counts.unobservedNames++
+          if (unknownUses.length < LISTED_MAX && mayRead(name))
+            unknownUses.push({ name: withoutDot(name), reason: observed?.unknownReason ?? '' })
+        }
         if (use !== undefined && use.state !== 'in_use') continue
         // Each new zone has a question of its own.
         const isFull = risks.length >= LISTED_MAX && risk.kind !== 'hides_domain'
@@ -279,6 +285,7 @@ export class ChangeRisks {
     return {
       risks,
       ...counts,
+      ...(unknownUses.length > 0 && { unknownUses }),
       unlistedTemporaryRisks: temporary || undefined,
       uncheckedNames: facts.uncheckedCount,
       uncheckedZones: facts.unansweredZones.map(withoutDot),

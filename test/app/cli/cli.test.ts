@@ -256,7 +256,7 @@ test.each([
 })
 
 test("another command's switch is not said to need a value", () => {
-  const command = run('service delete web --dry-run')
+  const command = run('service show web --dry-run')
   expect('text' in command && command.text).toMatch(/^cairn: --dry-run does not apply to service/)
 })
 

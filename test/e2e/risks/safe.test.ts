@@ -170,6 +170,53 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
   expect(stderr).toContain('crm.file.example is an alias of legacy.nacos')
 })
 
+test('--accept retires one name, and a second mistake is still refused', async () => {
+  const apply = 'apply input.toml --owner retire --prune'
+  const tables = ['old', 'vital'].map((name) => `[service.${name}]\ninstances = ["127.0.0.9:1"]\n`)
+  await cairn(apply, tables.join(''))
+  using dns = new DnsClient(server.dns)
+  await dns.query('old.nacos', 'A')
+
+  const used = await cairn(`${apply} --safe`, tables[1])
+  expect(used).toMatchObject({ code: 3, stderr: expect.stringMatching(/--accept old.nacos\n$/) })
+  const mistake = await cairn(`${apply} --safe --accept old.nacos`, '[service]\n')
+  expect(mistake.code).toBe(3)
+  expect(mistake.stderr).toMatch(
+    /deletes vital.nacos, .* long enough.* add --accept vital.nacos\n$/,
+  )
+  expect(await cairn(`${apply} --accept old.nacos`, tables[1])).toMatchObject({ code: 2 })
+  const accepted = await cairn(`${apply} --safe --accept OLD.nacos. --accept x.nacos`, tables[1])
+  expect(accepted).toMatchObject({ code: 0, stderr: expect.stringContaining('old.nacos') })
+  expect(await cairn('service show old')).toMatchObject({ code: 4 })
+  expect(await cairn('service delete vital --safe --accept vital.nacos')).toMatchObject({ code: 0 })
+})
+
+test('a dry run of a deletion shows the risks and where an alias leads', async () => {
+  await cairn('instance add kept 127.0.0.10:1')
+  await cairn('instance add last 127.0.0.10:0')
+  await cairn('record add cname.kept.example CNAME kept.nacos')
+  await cairn('record add alias.kept.example ALIAS kept.nacos')
+  await cairn('record add *.wild.kept.example CNAME kept.nacos')
+  for (const alias of ['cname', 'alias', 'any.wild']) {
+    expect(await cairn(`service delete ${alias}.kept.example --dry-run`)).toEqual({
+      code: 0,
+      stdout: 'would delete the instance 127.0.0.10:1\nwould delete the service kept\n',
+      stderr: expect.stringContaining(
+        `${alias}.kept.example is an alias that leads to the service kept`,
+      ),
+    })
+  }
+  expect((await cairn('service delete kept.nacos --dry-run')).stderr).not.toContain('leads to')
+
+  const remove = 'instance delete last 127.0.0.10:0 --dry-run'
+  expect(await cairn(`${remove} --safe`)).toMatchObject({ code: 3 })
+  expect(JSON.parse((await cairn(`${remove} -o json`)).stdout)).toMatchObject([
+    { changed: true, dryRun: true, risks: [{ kind: 'no_healthy_instance' }] },
+  ])
+  for (const name of ['kept', 'last'])
+    expect((await cairn(`instance list ${name}`)).stdout).toContain('127.0.0.10')
+})
+
 test('a name with one dead host name can still lose its working one', async () => {
   await cairn('instance add east 127.0.0.8:0')
   await cairn('instance add front east.nacos:0')

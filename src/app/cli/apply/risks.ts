@@ -20,7 +20,7 @@ export type Target = Pick<FileService, 'ref' | 'locate'> & Partial<Pick<FileServ
 
 export interface ApplyRisks extends Pick<
   RiskReport,
-  'risks' | 'unlistedRisks' | 'unobservedNames'
+  'risks' | 'unlistedRisks' | 'unobservedNames' | 'unknownUses'
 > {
   /** The services whose new instances can be added before the other changes. */
   readonly preparable: readonly Target[]
@@ -67,6 +67,7 @@ export async function fetchRisks(
       risks: [...sum.risks, ...report.risks],
       unlistedRisks: sum.unlistedRisks + report.unlistedRisks,
       unobservedNames: sum.unobservedNames + report.unobservedNames,
+      unknownUses: [...(sum.unknownUses ?? []), ...(report.unknownUses ?? [])],
       preparable: [...sum.preparable, ...report.preparable.flatMap((i) => part[i] ?? [])],
       isChecking: sum.isChecking || report.undecidedInstances > 0,
       unlistedTemporaryRisks: sum.unlistedTemporaryRisks + (report.unlistedTemporaryRisks ?? 0),
@@ -100,7 +101,8 @@ export async function waitUntilSafe(
   const deadline = performance.now() + (args.waitSeconds ?? 0) * 1_000
   for (;;) {
     const report = await fetchRisks(targets, args, url)
-    const isReady = report?.isChecking === false && findRefusal(report) === undefined
+    const isReady =
+      report?.isChecking === false && findRefusal(report, args.accepted ?? new Set()) === undefined
     if (isReady || performance.now() >= deadline) return report
     await sleep(POLL_MS)
   }

@@ -119,6 +119,7 @@ async function review(
   context: ClientCommandContext,
 ): Promise<RiskFields> {
   const { args, url, progress, planned } = run
+  const { accepted = new Set() } = args
   const all = await fetchRisks(changed, args, url).catch((error: unknown) => {
     if (args.isSafe === true) throw error
     progress?.[Symbol.dispose]()
@@ -127,10 +128,10 @@ async function review(
   })
   const report = (all && isRollout(args) ? withoutTemporary(all) : all) ?? {}
   const fields = toRiskFields(report)
-  const hasRisks = all !== undefined && findRefusal(all) !== undefined
-  if (hasRisks) progress?.[Symbol.dispose]()
+  const hasRisks = all !== undefined && findRefusal(all, accepted) !== undefined
+  if (hasRisks || accepted.size > 0) progress?.[Symbol.dispose]()
   printRisks(context, report)
-  const refusal = args.isSafe === true ? findRefusal(report) : undefined
+  const refusal = args.isSafe === true ? findRefusal(report, accepted) : undefined
   if (refusal !== undefined) {
     const results = args.isDryRun ? changed.flatMap((target) => planned.get(target) ?? []) : []
     if (args.isDryRun || args.output === 'json') context.write(formatReport(results, args, fields))
@@ -142,7 +143,7 @@ async function review(
   if (run.errors.length > 0 && added.size === 0) return fields
   context.writeStderr('waiting for the new instances to pass their checks\n')
   const last = run.errors.length > 0 ? all : ((await waitUntilSafe(changed, args, url)) ?? {})
-  if (findRefusal(last) === undefined) return fields
+  if (findRefusal(last, accepted) === undefined) return fields
   printRisks(context, last)
   warn(context, ...run.errors.map(({ what }) => what))
   context.write(formatReport([...added.values()], args, toRiskFields(last)))

@@ -9,10 +9,12 @@ import {
   parseArguments,
   switchFlag,
   valueFlag,
-  SAFE_FLAG,
+  SAFE_FLAGS,
+  type SafeFlag,
 } from '../define-command.ts'
+import { readAcceptedNames } from '../risks.ts'
 
-type ApplyFlag = 'dry-run' | 'owner' | 'prune' | 'force' | 'wait' | 'timeout' | 'safe'
+type ApplyFlag = 'dry-run' | 'owner' | 'prune' | 'force' | 'wait' | 'timeout' | SafeFlag
 
 export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   name: 'apply',
@@ -25,7 +27,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
     force: switchFlag('take over instances and policy that conflict with another owner'),
     wait: switchFlag('wait until every name has a healthy instance; exit 1 if not'),
     timeout: valueFlag('SECONDS', 'how long --wait waits (default 60)'),
-    ...SAFE_FLAG,
+    ...SAFE_FLAGS,
     ...JSON_FLAG,
   },
   notes: `  Validates all files, then applies and prints the differences. A directory
@@ -73,6 +75,8 @@ export interface ApplyArgs {
   readonly isByOwnUnit?: boolean
   readonly isDryRun: boolean
   readonly isSafe?: boolean
+  /** The names of `--accept`. */
+  readonly accepted?: ReadonlySet<string>
   /** How long to wait for the names to be up, in seconds. Undefined without `--wait`. */
   readonly waitSeconds?: number | undefined
   readonly output: Format
@@ -105,8 +109,9 @@ export function parseApplyCommand(
     isSafe: isOn(flags, 'safe'),
     isDryRun: isOn(flags, 'dry-run'),
   }
+  const accepted = readAcceptedNames(flags)
   const error = checkOwner(owner)
-  return error ?? { paths, owner, waitSeconds, ...switches, output: args.output }
+  return error ?? { paths, owner, waitSeconds, accepted, ...switches, output: args.output }
 }
 
 /** Parses the arguments of `cairn export`. Returns an error message if they are invalid. */

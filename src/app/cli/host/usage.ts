@@ -4,12 +4,13 @@ import {
   YES_FLAG,
   type CommandArgs,
   OUTPUT_FLAG,
-  SAFE_FLAG,
+  SAFE_FLAGS,
+  type SafeFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
-type HostFlag = 'wait' | 'keep' | 'allow-empty' | 'safe'
+type HostFlag = 'wait' | 'keep' | 'allow-empty' | SafeFlag
 export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
 export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
@@ -26,11 +27,15 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
         wait: switchFlag('wait for all members, subscribers and DNS caches'),
         keep: switchFlag('keep applications that restart out of traffic, for up to 7 days'),
         'allow-empty': switchFlag('with --keep: accept a host that has no instance now'),
-        ...SAFE_FLAG,
+        ...SAFE_FLAGS,
         ...YES_FLAG,
       },
     },
-    undrain: { synopsis: 'HOST', summary: 'end a host drain; other drains stay', flags: SAFE_FLAG },
+    undrain: {
+      synopsis: 'HOST',
+      summary: 'end a host drain; other drains stay',
+      flags: SAFE_FLAGS,
+    },
   },
   notes: `  HOST is an address or a host name, as instances have registered it. The
   commands cover all namespaces that you may read.

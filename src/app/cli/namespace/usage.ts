@@ -8,12 +8,13 @@ import {
   YES_FLAG,
   type CommandArgs,
   OUTPUT_FLAG,
-  SAFE_FLAG,
+  SAFE_FLAGS,
+  type SafeFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export type NamespaceVerb = 'list' | 'show' | 'add' | 'set' | 'delete' | 'alias'
-type NamespaceFlag = 'name' | 'description' | 'alias' | 'strict' | 'undo' | 'safe'
+type NamespaceFlag = 'name' | 'description' | 'alias' | 'strict' | 'undo' | SafeFlag
 export type NamespaceArgs = CommandArgs<NamespaceVerb, NamespaceFlag>
 
 const FIELDS = {
@@ -34,7 +35,7 @@ export const NAMESPACE_NOUN: CommandUsage<NamespaceVerb, NamespaceFlag> = define
     set: {
       synopsis: 'NAMESPACE',
       summary: 'change the name, DNS alias or other values',
-      flags: { ...FIELDS, ...SAFE_FLAG, ...YES_FLAG },
+      flags: { ...FIELDS, ...SAFE_FLAGS, ...YES_FLAG },
       needsOneOf: Object.keys(FIELDS),
     },
     delete: { synopsis: 'NAMESPACE', summary: 'delete an empty namespace', flags: YES_FLAG },

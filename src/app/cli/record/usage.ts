@@ -8,11 +8,12 @@ import {
   valueFlag,
   YES_FLAG,
   type CommandArgs,
-  SAFE_FLAG,
+  SAFE_FLAGS,
+  type SafeFlag,
 } from '../define-command.ts'
 import { isOn, type FlagValues } from '../flags.ts'
 
-export type WriteFlag = 'dry-run' | 'wait' | 'safe' | 'skip-upstream'
+export type WriteFlag = 'dry-run' | 'wait' | SafeFlag | 'skip-upstream'
 type RecordVerb =
   | 'list'
   | 'show'
@@ -67,7 +68,7 @@ export type ZoneArgs = CommandArgs<ZoneVerb, ZoneFlag>
 const WRITE_FLAGS = {
   'dry-run': switchFlag('show the changes without making them'),
   wait: switchFlag('wait until all members serve the change; exit 1 if one does not'),
-  ...SAFE_FLAG,
+  ...SAFE_FLAGS,
   'skip-upstream': switchFlag('do not look up outside names to find risks'),
 }
 const VALUE_FLAGS = {

@@ -6,12 +6,13 @@ import {
   type CommandArgs,
   OUTPUT_FLAG,
   type ScopeFlag,
-  SAFE_FLAG,
+  SAFE_FLAGS,
+  type SafeFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 import type { FlagValues } from '../flags.ts'
 
-export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | 'safe'> =
+export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | SafeFlag> =
   defineCommand({
     name: 'canary',
     summary: 'end a canary: promote, rollback, finish',
@@ -20,7 +21,7 @@ export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | 's
       rollback: { synopsis: 'SERVICE [SELECTOR]', summary: 'send no lookups to the canary' },
       finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
     },
-    flags: { ...SAFE_FLAG, ...SCOPE_FLAGS, ...OUTPUT_FLAG },
+    flags: { ...SAFE_FLAGS, ...SCOPE_FLAGS, ...OUTPUT_FLAG },
     notes: `  To start a canary: cairn service set SERVICE split=version=v2:5
   SERVICE is a service name or a DNS name. SELECTOR, such as version=v2, is
   required if the split has several parts. cairn apply does not undo these
@@ -28,14 +29,14 @@ export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | 's
 `,
   })
 
-export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag | 'safe'> {
+export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag | SafeFlag> {
   readonly name: string
 }
 
 /** Parses the arguments of `cairn canary`. Returns an error message if they are invalid. */
 export function parseCanaryCommand(
   words: readonly string[],
-  flags: FlagValues<ScopeFlag | 'safe'>,
+  flags: FlagValues<ScopeFlag | SafeFlag>,
 ): CanaryArgs | string {
   const args = parseArguments(CANARY_USAGE, words, flags)
   if (typeof args === 'string') return args

@@ -1,8 +1,10 @@
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, hasCode } from '../../../kernel/errors.ts'
 import { callNacosApi } from '../../remote/api-client.ts'
-import { ChangeReport, confirm, countOf } from '../changes.ts'
+import { ChangeReport, confirm, countOf, reportDryRun } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { isOn } from '../flags.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchImpact, reviewImpact, warnOfOwners } from './impact.ts'
 import { serviceParams } from './instance-params.ts'
 import { fetchServices } from './list.ts'
@@ -20,6 +22,12 @@ export async function deleteService(
     if (!hasCode(error, 'not_found') || !(await isListed(args, url))) throw error
     return undefined
   })
+  if (args.alias !== undefined) {
+    const target = `the service ${args.name}${service === undefined ? '' : ` (${service.dns})`}`
+    const effect = 'This command deletes that service, not the alias; see cairn record delete'
+    const note = `note: ${args.alias} is an alias that leads to ${target}. ${effect}`
+    context.writeStderr(`${sanitizeForTerminal(note)}\n`)
+  }
   const instances = service?.instances ?? []
   const live = instances.filter(isLive).length
   if (live > 0) {
@@ -33,6 +41,11 @@ export async function deleteService(
   )
   const impact = await fetchImpact(args, url, { all: 'true', remove: 'true' })
   const risks = reviewImpact(args, context, impact)
+  if (isOn(args.flags, 'dry-run')) {
+    const subjects = instances.map(({ ip, port }) => `the instance ${formatAddress(ip, port)}`)
+    const changes = [...subjects, `the service ${args.name}`].map((it) => `would delete ${it}`)
+    return reportDryRun(args, context, changes, risks)
+  }
   const content = instances.length === 0 ? '' : ` and ${countOf(instances.length, 'instance')}`
   await confirm(args, context, `Delete the service ${args.name}${content}?`)
   const report = new ChangeReport(args, context)

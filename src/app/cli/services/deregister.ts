@@ -8,12 +8,12 @@ import { instanceParams } from './instance-params.ts'
 import { mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
-import { ChangeReport, confirm } from '../changes.ts'
+import { ChangeReport, confirm, reportDryRun } from '../changes.ts'
 import { fetchImpact, instanceEdit, reviewImpact, warnOfOwners } from './impact.ts'
 import { ownerOf } from './instance-state.ts'
 import { requireInstances } from './resolve-service.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import { booleanFlag } from '../flags.ts'
+import { booleanFlag, isOn } from '../flags.ts'
 
 /**
  * Maximum number of polls to confirm a deregistration. In a cluster, the removal takes a moment to
@@ -71,6 +71,13 @@ export async function deregister(
   const edit =
     leaving.length > 0 ? instanceEdit(args, { cluster, isEphemeral, enabled: false }) : {}
   const risks = reviewImpact(args, context, await fetchImpact(args, url, edit))
+  if (isOn(args.flags, 'dry-run')) {
+    if (found === undefined)
+      throw new CairnError('permission_denied', 'a dry run requires read permission')
+    if (targets?.some(({ isHeld }) => isHeld)) writeStderr(describeHolder(form))
+    const changes = leaving.map((target) => `would deregister ${instance} (${describe([target])})`)
+    return reportDryRun(args, context, changes, risks)
+  }
   await confirm(args, context, `Delete the instance ${instance}?`)
   const report = new ChangeReport(args, context)
 

@@ -12,7 +12,7 @@ import {
   valueFlag,
   YES_FLAG,
   OUTPUT_FLAG,
-  SAFE_FLAG,
+  SAFE_FLAGS,
 } from '../define-command.ts'
 import {
   CHECK_HELP,
@@ -34,6 +34,7 @@ const POLICY_HELP = Object.entries(POLICY_KEYS)
   .map(([name, { example, description }]) => formatTerm(`  ${name}=${example}`, description))
   .join('')
 
+const DRY_RUN_FLAG = { 'dry-run': switchFlag('show what would be deleted, and the risks') }
 const CHECK_FLAG = { check: valueFlag('CHECK', 'the same as check=CHECK') }
 
 export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defineCommand({
@@ -60,14 +61,14 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defi
       flags: {
         ...CHECK_FLAG,
         cluster: valueFlag('NAME', 'set the check of this cluster only'),
-        ...SAFE_FLAG,
+        ...SAFE_FLAGS,
         ...YES_FLAG,
       },
     },
     delete: {
       synopsis: 'SERVICE',
       summary: 'delete a service and its persistent instances',
-      flags: { ...SAFE_FLAG, ...YES_FLAG },
+      flags: { ...DRY_RUN_FLAG, ...SAFE_FLAGS, ...YES_FLAG },
     },
   },
   flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
@@ -109,7 +110,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
           'CHECK',
           "set the service's health check; the instance enters DNS when it passes",
         ),
-        ...SAFE_FLAG,
+        ...SAFE_FLAGS,
       },
     },
     set: {
@@ -124,7 +125,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
           'ephemeral only: also change later instances at this address, for 7 days by default',
         ),
         reset: switchFlag('restore the registered values'),
-        ...SAFE_FLAG,
+        ...SAFE_FLAGS,
         ...YES_FLAG,
       },
       needsOneOf: [...EDITS, 'reset'],
@@ -134,7 +135,8 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
       summary: 'remove an instance, unless a connected gRPC client holds it',
       flags: {
         persistent: switchFlag('remove only a persistent instance'),
-        ...SAFE_FLAG,
+        ...DRY_RUN_FLAG,
+        ...SAFE_FLAGS,
         ...YES_FLAG,
       },
     },
@@ -145,14 +147,14 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
         nacos: switchFlag('also hide it from Nacos clients, until undrain'),
         wait: switchFlag('return only when DNS caches have expired'),
         owner: valueFlag('LABEL', 'label the drain'),
-        ...SAFE_FLAG,
+        ...SAFE_FLAGS,
         ...YES_FLAG,
       },
     },
     undrain: {
       synopsis: TARGET,
       summary: 'return a drained instance to traffic',
-      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label'), ...SAFE_FLAG },
+      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label'), ...SAFE_FLAGS },
     },
   },
   flags: INSTANCE_SCOPE,

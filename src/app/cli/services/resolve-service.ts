@@ -33,7 +33,7 @@ export async function resolveService<Args extends ServiceName>(
   if (!/^[^@]+\.[^@]*$/.test(name) || flags.has('namespace') || flags.has('group')) return args
   const params = { ...serviceParams(args), limit: '1' }
   if ((await findService(url, params)) !== undefined) return args
-  const { service, route, place } = (await explain(url, name)) ?? {}
+  const { service, route, place, aliasTarget, source } = (await explain(url, name)) ?? {}
 
   const withScope = (namespace: string, group: string, serviceName: string): Args => {
     const scope = [['namespace', namespace] as const, ['group', group] as const]
@@ -43,7 +43,9 @@ export async function resolveService<Args extends ServiceName>(
     const [group = '', serviceName = ''] = service.name.split('@@')
     const isExtraName = route?.name !== undefined
     if (isExtraName) rejectExtraName(args, serviceName)
-    return withScope(service.namespace, group, serviceName)
+    // A name with a `source` belongs to a record, so only an alias can have led to the service.
+    const isAlias = source !== undefined || aliasTarget !== undefined
+    return { ...withScope(service.namespace, group, serviceName), ...(isAlias && { alias: name }) }
   }
   const serverZone = place?.zone || zone
   const ref = await decodeServiceName(url, name, serverZone)

@@ -11,7 +11,8 @@ import {
   parseArguments,
   switchFlag,
   valueFlag,
-  SAFE_FLAG,
+  SAFE_FLAGS,
+  type SafeFlag,
 } from '../define-command.ts'
 import { wrapText } from '../terminal.ts'
 import { validateServiceFlags } from './flag-validation.ts'
@@ -154,7 +155,7 @@ export const SERVICE_USAGES: {
         "run the service's own check; the instance enters DNS when it passes",
       ),
       ...VALUES,
-      ...SAFE_FLAG,
+      ...SAFE_FLAGS,
       ...INSTANCE_SCOPE,
     },
     notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
@@ -196,6 +197,7 @@ export type InstanceFlag =
   | 'address'
   | 'check'
   | 'cluster'
+  | 'dry-run'
   | 'enabled'
   | 'for'
   | 'metadata'
@@ -203,7 +205,7 @@ export type InstanceFlag =
   | 'owner'
   | 'persistent'
   | 'reset'
-  | 'safe'
+  | SafeFlag
   | 'standby'
   | 'unhealthy'
   | 'wait'
@@ -235,6 +237,8 @@ export interface ServiceArgs<Verb extends string = string> extends Omit<
 > {
   /** A service name, pattern or DNS name. Empty if the argument was omitted. */
   readonly name: string
+  /** The name as it was typed, if `resolveService` has followed it as an alias. */
+  readonly alias?: string | undefined
   /** `ip` is empty for `:PORT`. */
   readonly address: { readonly ip: string; readonly port: string } | undefined
   /** The `KEY=VALUE` arguments of `cairn service set`. */

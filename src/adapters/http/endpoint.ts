@@ -132,6 +132,7 @@ export type RouteReply<Route extends keyof Responses> = JsonReply<Responses[Rout
 /**
  * Defines a JSON route of Cairn's own API. The route determines the type of the response. `handle`
  * must declare a parameter, even an unused one, or TypeScript checks it before inferring the route.
+ * A route that is a template needs `as const`, or the response is not checked at all.
  */
 export function apiEndpoint<Route extends keyof Responses, Input, W extends Action>(
   spec: { readonly route: Route } & HttpEndpoint<Input, W, JsonReply<Responses[Route]>>,

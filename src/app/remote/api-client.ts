@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { userInfo } from 'node:os'
 import type { VisibleNamespace } from '../../api/administration.ts'
+import type { ParamName } from '../../core/nacos/param-names.ts'
 import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { CairnError, errorMessage, type ErrorCode, systemErrorCode } from '../../kernel/errors.ts'
@@ -85,20 +86,25 @@ export class ConfigApi {
   }
 
   /** Sends a GET request to the Nacos v3 config API and returns the response's `data` field. */
-  async get(path: string, params: Form): Promise<unknown> {
+  async get<Sent>(path: string, params: ExactForm<Sent>): Promise<unknown> {
     return dataOf(await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`))
   }
 
   /** Calls a route of `/cairn/v1` for this namespace and group. */
-  call<Name extends Route>(route: Name, params: Form): Promise<Responses[Name]> {
-    return callRoute(this.#url, route, { ...this.#scope, ...params })
+  call<Name extends Route, Sent>(route: Name, params: ExactForm<Sent>): Promise<Responses[Name]> {
+    const form: Form = { ...this.#scope, ...params }
+    return callRoute(this.#url, route, form)
   }
 
-  async delete(path: string, params: Form): Promise<void> {
+  async delete<Sent>(path: string, params: ExactForm<Sent>): Promise<void> {
     await dataOf(await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`, { method: 'DELETE' }))
   }
 
-  async post(path: string, params: Form, headers: Form = {}): Promise<unknown> {
+  async post<Sent>(
+    path: string,
+    params: ExactForm<Sent>,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<unknown> {
     const body = new URLSearchParams(this.#query(params))
     return dataOf(await this.fetch(CONFIGS + path, { method: 'POST', body, headers }))
   }
@@ -131,7 +137,7 @@ export class ConfigApi {
     )
   }
 
-  async download(path: string, params: Form): Promise<Uint8Array> {
+  async download<Sent>(path: string, params: ExactForm<Sent>): Promise<Uint8Array> {
     return (await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`)).bytes()
   }
 
@@ -482,16 +488,25 @@ function emptyIfNotFound(error: unknown): JsonObject {
   if (error instanceof CairnError && error.code === 'not_found') return {}
   throw error
 }
-export type Form = Readonly<Record<string, string>>
+
+/** The parameters of a request. Their names are those that the server reads. */
+export type Form = { readonly [Name in ParamName]?: string }
+
+/**
+ * A form that has no other fields than parameters. TypeScript rejects an unknown field only if it
+ * is written directly in the argument, but most forms are built in a variable or by spreading. The
+ * server ignores an unknown parameter, so a misspelt `dryRun` would make the change.
+ */
+export type ExactForm<Sent> = Sent & Form & Record<Exclude<keyof Sent, ParamName>, never>
 
 /**
  * Calls a route of `/cairn/v1`. The form goes in the body for POST and PUT, and in the query string
  * otherwise.
  */
-export async function callRoute<Name extends Route>(
+export async function callRoute<Name extends Route, Sent = Form>(
   url: string,
   route: Name,
-  form: Form = {},
+  form?: ExactForm<Sent>,
   signal: AbortSignal | null = null,
 ): Promise<Responses[Name]> {
   const { method, path } = splitRoute(route)
@@ -516,11 +531,11 @@ export async function sendJson<Name extends Route & keyof ApiBodies>(
 }
 
 /** Sends a request to a route under `/nacos/v3/`, and returns the response's `data` field. */
-export function callNacosApi(
+export function callNacosApi<Sent>(
   url: string,
   method: 'GET' | 'POST' | 'PUT' | 'DELETE',
   path: string,
-  form: Form,
+  form: ExactForm<Sent>,
 ): Promise<unknown> {
   const body = new URLSearchParams(form)
   if (method === 'POST' || method === 'PUT')

@@ -121,8 +121,11 @@ export function withoutPassword(cluster: Form): Form {
 }
 
 export function hasChecks(cluster: Form): boolean {
-  const isDefault = Object.entries(DEFAULT_CHECKS).every(([name, text]) => cluster[name] === text)
-  return !isDefault || cluster['healthChecker'] !== DEFAULT_CHECKER
+  const values = new Map(Object.entries(cluster))
+  const isDefault = Object.entries(DEFAULT_CHECKS).every(
+    ([name, text]) => values.get(name) === text,
+  )
+  return !isDefault || cluster.healthChecker !== DEFAULT_CHECKER
 }
 
 /**

@@ -23,9 +23,11 @@ export function listInvalidMetadata(
 ): readonly InvalidMetadataJson[] {
   const errors: InvalidMetadataJson[] = [
     ...findMetadataErrors(settings.metadata, 'service'),
-    ...findSelectorWarnings(settings, instances.list).map(({ key, message }) => {
-      return { key, message, isWarning: true }
-    }),
+    ...findSelectorWarnings(settings, instances.list).map(
+      ({ key, message }): InvalidMetadataJson => {
+        return { key, message, isWarning: true }
+      },
+    ),
   ]
   for (const label of routingOf(settings).names.keys()) {
     if (zones.hasNames(ref, label)) continue

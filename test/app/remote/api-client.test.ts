@@ -3,7 +3,12 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { ConfigApi, callRoute, fetchVisibleNamespaces } from '../../../src/app/remote/api-client.ts'
+import {
+  ConfigApi,
+  callRoute,
+  fetchVisibleNamespaces,
+  type Form,
+} from '../../../src/app/remote/api-client.ts'
 import { stalledRequestError } from '../../../src/engine/time/stall-detector.ts'
 
 /** Starts an HTTP server that is not Cairn and returns its URL. */
@@ -21,7 +26,8 @@ const reset: RequestListener = ({ socket }) => void socket.resetAndDestroy()
 
 test('a connection reset after a small body is reported as an unavailable server', async () => {
   const url = await serve(reset)
-  for (const form of [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]) {
+  const forms: Form[] = [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]
+  for (const form of forms) {
     await expect(callRoute(url, 'POST /instance/drain', form)).rejects.toMatchObject({
       code: 'unavailable',
       message: expect.stringContaining(`cannot connect to ${url}: `) as unknown,
@@ -145,9 +151,9 @@ const echo: RequestListener = (request, response) => {
 
 test.each([
   [302, 'POST', 'GET', ''],
-  [302, 'PUT', 'PUT', 'a=1'],
+  [302, 'PUT', 'PUT', 'ip=1'],
   [303, 'PUT', 'GET', ''],
-  [308, 'POST', 'POST', 'a=1'],
+  [308, 'POST', 'POST', 'ip=1'],
 ] as const)(
   'status %i redirects a %s as a %s, and the key stays with its origin',
   async (status, method, ...sent) => {
@@ -160,7 +166,7 @@ test.each([
       callRoute(
         url.replace('//', '//:key@'),
         method === 'PUT' ? 'PUT /users/password' : 'POST /users',
-        { a: '1' },
+        { ip: '1' },
       )
     expect(await send()).toEqual([...sent, 'Bearer key'])
     location = await serve(echo)

@@ -9,6 +9,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
+import { exactly } from './exact-fields.ts'
 
 type AccessEndpointDeps = Pick<
   HttpDeps,
@@ -105,7 +106,11 @@ function changeToJson({ at, account, address, what, subject }: AuditRecord): Aud
  * request concerned the whole server.
  */
 function accessRecordToJson({ at, ...record }: DatedAccessRecord): AccessRecordJson {
-  return { ...record, namespace: record.namespace ?? null, last: new Date(at).toISOString() }
+  return exactly({
+    ...record,
+    namespace: record.namespace ?? null,
+    last: new Date(at).toISOString(),
+  })
 }
 
 /**

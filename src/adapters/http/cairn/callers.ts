@@ -13,6 +13,7 @@ import { isoDate, isoDateOrNull, jsonReply, listReply, stringifyRows } from './j
 import { parseListLimit } from './limit-param.ts'
 import { observationToJson } from './observation.ts'
 import { checkName, readName, readsRecords } from './records.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoints behind `cairn callers`. */
 export function callerEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -91,7 +92,7 @@ function callersToJson(deps: HttpDeps, list: CallerList): CallersResponse {
       names: names.map(format),
     }),
   )
-  return {
+  return exactly({
     lastAskedAt: isoDateOrNull(list.lastAskedAt),
     names: list.names.map(({ name, lastAskedAt }) => {
       return { name: format(name), lastAskedAt: isoDateOrNull(lastAskedAt) }
@@ -100,7 +101,7 @@ function callersToJson(deps: HttpDeps, list: CallerList): CallersResponse {
     isWhole: list.isWhole,
     clients: clients ?? null,
     observation: observationToJson(list.observation),
-  }
+  })
 }
 
 function refToJson({ namespace, group, name }: ServiceRef): CallerServiceJson {

@@ -13,6 +13,7 @@ import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { isoDateOrNull, jsonReply } from './json-replies.ts'
+import { exactly } from './exact-fields.ts'
 
 /**
  * Returns the endpoint behind `cairn cluster status`, which merges the Cairn servers and the etcd
@@ -135,5 +136,5 @@ function listStates(
   const silent = problems
     .flatMap(({ code, members }) => (code === 'member_unfit' ? members : []))
     .filter((name) => !reported.some(({ member, state }) => member === name && state === 'unfit'))
-  return [...reported, ...silent.map((member) => ({ member, state: 'unfit' }))]
+  return exactly([...reported, ...silent.map((member) => ({ member, state: 'unfit' }))])
 }

@@ -44,6 +44,7 @@ import {
   listRestorableVersions,
   type RestorableVersion,
 } from '../../../core/config/restorable-versions.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Maximum length of an application name, as in Nacos' database schema. */
 const APP_LENGTH_MAX = 128
@@ -123,7 +124,7 @@ function configRowToJson(
 ): ConfigRow {
   const { id, ref, beta, formal, description, app, labels } = config
   assert(formal !== undefined, 'a search finds only configs with a formal release')
-  return {
+  return exactly({
     // Nacos' batch routes for configs need this ID.
     id: String(id),
     group: ref.group,
@@ -137,7 +138,7 @@ function configRowToJson(
     app: app || undefined,
     labels: labels.length === 0 ? undefined : labels,
     match,
-  }
+  })
 }
 
 function releaseToJson({ type, md5, bytes, at, number, by, message }: Release): ReleaseInfo {
@@ -210,7 +211,7 @@ function updateDetails({ configs }: HttpDeps): AnyEndpoint {
 }
 
 function taggedToJson([tag, release]: readonly [string, Release]): ConfigResponse['tagged'][0] {
-  return { tag, ...releaseToJson(release) }
+  return exactly({ tag, ...releaseToJson(release) })
 }
 
 function getTagged({ configs }: HttpDeps): AnyEndpoint {
@@ -248,7 +249,7 @@ export function contentToJson({
   content,
 }: Pick<ServedConfig, 'release' | 'content'>): ConfigText {
   const { encryptedDataKey } = release
-  return { ...releaseToJson(release), encryptedDataKey, content }
+  return exactly({ ...releaseToJson(release), encryptedDataKey, content })
 }
 
 function listVersions({ configs }: HttpDeps): AnyEndpoint {
@@ -277,7 +278,7 @@ function versionToJson({
   after,
   attributes,
 }: RestorableVersion): ConfigVersion {
-  return {
+  return exactly({
     // Nacos' history calls this `nid`.
     id: String(id),
     number,
@@ -291,7 +292,7 @@ function versionToJson({
     md5: after?.md5 ?? null,
     bytes: after?.bytes ?? 0,
     about: attributes,
-  }
+  })
 }
 
 function getVersion({ configs }: HttpDeps): AnyEndpoint {

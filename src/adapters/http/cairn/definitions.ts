@@ -59,7 +59,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
   const { definitions, naming, serviceQueries, audit, limits } = deps
   const isPut = method === 'PUT'
   return apiEndpoint({
-    route: `${method} /service/definition`,
+    route: `${method} /service/definition` as const,
     ...(isPut ? { bytesMax: Math.min(BODY_BYTES_MAX, limits.bodyBytesMax) } : {}),
     parse: ({ params }) => ({
       ref: parseServiceRef(params),

@@ -5,6 +5,7 @@ import { REASON_TEXT } from '../../../core/routing/reason-text.ts'
 import type { InstanceReason } from '../../../core/routing/reasons.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DeniedHeartbeats } from '../../../engine/auth/denied-heartbeats.ts'
+import { exactly } from './exact-fields.ts'
 
 /**
  * The reasons in a `/dns/explain` result that can mean that an instance has missed heartbeats. For
@@ -27,12 +28,14 @@ export async function withDenialReasons(
   rows: readonly ExplainedInstance[],
 ): Promise<readonly ExplainedInstance[]> {
   const denialOf = await deniedHeartbeats.queryCluster({ namespace, ...splitGroupedName(name) })
-  return rows.map((row) => {
-    const refused = mayHaveDeniedHeartbeats(row)
-      ? denialOf({ ip: row.host, port: row.port })
-      : undefined
-    return refused === undefined ? row : { ...row, refused, text: explanationText(row, refused) }
-  })
+  return exactly(
+    rows.map((row) => {
+      const refused = mayHaveDeniedHeartbeats(row)
+        ? denialOf({ ip: row.host, port: row.port })
+        : undefined
+      return refused === undefined ? row : { ...row, refused, text: explanationText(row, refused) }
+    }),
+  )
 }
 
 function explanationText({ reason }: ExplainedInstance, denial: DenialReason): string {

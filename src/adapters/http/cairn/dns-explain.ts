@@ -28,6 +28,7 @@ import { mayHaveDeniedHeartbeats, withDenialReasons } from './denied-heartbeats.
 import { jsonReply, isoDateOrNull } from './json-replies.ts'
 import { nameStatusToJson } from './service-list.ts'
 import { EXPIRY_RULE_TEXT } from '../../../core/health/expiry-rule.ts'
+import { exactly } from './exact-fields.ts'
 
 type ExplainResult = HttpResult<RouteReply<'GET /dns/explain'>>
 
@@ -178,7 +179,7 @@ function explanationToJson(
   const inAnswer = instances.filter(({ isIncluded }) => isIncluded).length
   const { name, type, rcode, hint, hidden, suggestion: meant, isTruncated, serial } = explanation
   const { answers, location: place, forwarded, service, selection } = explanation
-  return {
+  return exactly({
     name,
     type: typeName(type),
     client: question.client,
@@ -198,7 +199,7 @@ function explanationToJson(
     decided: selection === undefined ? undefined : { ...selection, answered: answers.length },
     in: inAnswer,
     out: instances.length - inAnswer,
-  }
+  })
 }
 
 function routingToJson(
@@ -219,7 +220,7 @@ function routingToJson(
   const view = service && serviceDetails.routing(grant, refOf(service), extraName)
   if (view === undefined) return { status }
   const { route, invalidMetadata } = view
-  return {
+  return exactly({
     status,
     route: route && {
       ...route,
@@ -228,7 +229,7 @@ function routingToJson(
       }),
     },
     invalidMetadata: invalidMetadata.length > 0 ? invalidMetadata : undefined,
-  }
+  })
 }
 
 function refOf({ namespace, name }: NonNullable<Explanation['service']>): ServiceRef {
@@ -328,7 +329,7 @@ function encodeInstance(
   clusterName: string | undefined,
 ): ExplainedInstance {
   const { host, port, cluster, weight, since } = instance
-  return {
+  return exactly({
     host,
     port,
     cluster,
@@ -343,7 +344,7 @@ function encodeInstance(
         : NO_CNAME_TEXT[noCname],
     since: new Date(since).toISOString(),
     ...details,
-  }
+  })
 }
 
 function sourceFields({

@@ -11,6 +11,7 @@ import { admin, metrics, listsNamespaces } from '../auth-actions.ts'
 import { mayReadExplainedService } from './dns-explain.ts'
 import { parseListLimit } from './limit-param.ts'
 import { jsonReply, isoDate } from './json-replies.ts'
+import { exactly } from './exact-fields.ts'
 
 export function dnsStateEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [
@@ -106,7 +107,7 @@ function seriesToJson({
   silent,
   ...stats
 }: DnsSeriesResult): SeriesResponse {
-  return {
+  return exactly({
     from: isoDate(from),
     completeFrom: completeFrom === undefined ? undefined : isoDate(completeFrom),
     ...stats,
@@ -119,7 +120,7 @@ function seriesToJson({
       delayMs: toRoundedMs(total.delay),
     },
     silentMembers: silent,
-  }
+  })
 }
 
 /** Converts seconds to milliseconds, rounded to three significant digits. */

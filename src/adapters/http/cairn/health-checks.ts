@@ -36,6 +36,7 @@ import { readsService, writesService } from '../auth-actions.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { parsePrecondition } from '../precondition.ts'
+import { exactly } from './exact-fields.ts'
 
 /** The default and maximum number of instances in a response of GET /service/checks. */
 const INSTANCES_MAX = 1_000
@@ -108,7 +109,7 @@ function updateEndpoint(
   parseInput: (params: RequestParams) => CheckRequest['input'],
 ): AnyEndpoint {
   return apiEndpoint({
-    route: `${method} /service/check`,
+    route: `${method} /service/check` as const,
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
       cluster: parseCluster(params),
@@ -204,7 +205,7 @@ function settingsToJson(
     const checker = ownCheckerOf(own)
     return checker === undefined ? [] : [{ cluster, ...checkSettingToJson(checker) }]
   })
-  return { ...checkSettingToJson(settings.check), clusters }
+  return exactly({ ...checkSettingToJson(settings.check), clusters })
 }
 
 type InstanceChecksJson = ServiceChecksResponse['instances'][number]
@@ -215,14 +216,14 @@ function instanceToJson(
   status: InstanceCheckStatus | undefined,
 ): InstanceChecksJson {
   const { ip, port, cluster } = instance
-  return {
+  return exactly({
     ip,
     port,
     cluster,
     ...healthToJson(instance),
     role: role ?? null,
     checks: checksToJson(status),
-  }
+  })
 }
 
 function healthToJson({
@@ -248,7 +249,7 @@ function checksToJson(checked: InstanceCheckStatus | undefined): ChecksResponse 
 
 function resultToJson(result: CheckResult): CheckResultJson {
   const { at, tookMs, outcome, error, role, certificateExpiresAt: expiry } = result
-  return {
+  return exactly({
     at: isoDate(at),
     ms: tookMs,
     result: outcome,
@@ -256,5 +257,5 @@ function resultToJson(result: CheckResult): CheckResultJson {
     error,
     role,
     certificateExpiresAt: expiry === undefined ? undefined : isoDate(expiry),
-  }
+  })
 }

@@ -32,6 +32,8 @@ import { readsService, seesChanges } from '../auth-actions.ts'
 import { changeEventToJson } from './changes.ts'
 import { stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 import { parseTime } from '../../../kernel/time.ts'
+import type { JsonReply } from '../messages/send.ts'
+import { exactly } from './exact-fields.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
@@ -57,7 +59,8 @@ export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly 
       const { state, instances, route } = await clusterHistory.serviceAt(grant, at, extraName)
       const head = { at: isoDate(at), state, route, ...historyToJson(await past) }
       const rows = await stringifyRows(clock, instances, pastInstanceToJson)
-      return listReply<ServiceHistoryResponse, 'instances'>(head, 'instances', rows)
+      const reply: JsonReply<ServiceHistoryResponse> = listReply(head, 'instances', rows)
+      return reply
     },
   })
   const namespaceHistory = apiEndpoint({
@@ -129,7 +132,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
   const reason = healthy ? null : reasonForStatus(instance.standing, false, 1)
   const cause = causeOfRecord(record)
   const text = recordText(record, roleEdit === undefined ? cause : undefined)
-  return {
+  return exactly({
     ...changeEventToJson(record, 1),
     edits: allEdits(record),
     weight: instance?.weight ?? null,
@@ -138,7 +141,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
     error: instance?.failure,
     cause,
     text: roleEdit?.to === '' ? `role lost (was ${roleEdit.from})` : text,
-  }
+  })
 }
 
 function causeOfRecord({ instance, what }: HistoryRecord): InstanceCause | undefined {
@@ -189,7 +192,7 @@ function pastInstanceToJson({
   const since = isoDate(at)
   const override = pastOverrideToJson(instance)
   const answered = { host, port, cluster, weight, in: isReturned, reason, text, since }
-  return { ...answered, cause, error, override, copiedFrom, members }
+  return exactly({ ...answered, cause, error, override, copiedFrom, members })
 }
 
 /**

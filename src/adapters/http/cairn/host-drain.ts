@@ -12,6 +12,7 @@ import { writesService } from '../auth-actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { DrainHosts } from '../../../engine/auth/actions.ts'
 import type { HostDrainOutcome } from '../../../engine/naming/host-drains.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoints that begin and end a host's drain. */
 export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -37,7 +38,7 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     const changed = outcome.isRuleChanged || outcome.instances.some((one) => one.changed)
     const keptUntil =
       outcome.keptUntil === undefined ? undefined : new Date(outcome.keptUntil).toISOString()
-    return { ...outcome, instances, changed, keptUntil }
+    return exactly({ ...outcome, instances, changed, keptUntil })
   }
   const begin = apiEndpoint({
     route: 'POST /hosts/drain',

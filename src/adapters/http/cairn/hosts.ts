@@ -13,6 +13,7 @@ import { hostDrainEndpoints } from './host-drain.ts'
 import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
 import type { HostRule } from '../../../core/registry/host-rules.ts'
 import { impactToJson } from './impact.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoints that list the hosts, and the instances on one host. */
 export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -68,7 +69,7 @@ function instanceToJson(
   const { namespace, group, name } = ref
   const { ip, port, cluster, kind, drain, copiedFrom, override } = instance
   const isKeptOffline = (isKept || override?.scope === 'address') && reason === 'switched_off'
-  return {
+  return exactly({
     namespace,
     group,
     name,
@@ -86,5 +87,5 @@ function instanceToJson(
     isDrained: isDisabledByDrain(instance) || undefined,
     reason: reason ?? null,
     drain: instanceDrainToJson(drain),
-  }
+  })
 }

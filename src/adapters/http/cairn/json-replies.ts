@@ -1,22 +1,22 @@
 import type { EngineClock } from '../../../engine/ports.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { JSON_TYPE, type JsonReply, type JsonText } from '../messages/send.ts'
+import type { Exactly, OnlyDeclaredFields } from './exact-fields.ts'
 
 export const EMPTY_JSON_REPLY: JsonReply<Record<string, never>> = jsonReply({})
 
-/**
- * Serializes a response. `Body` is inferred from the route of the enclosing `apiEndpoint`, not from
- * `value`, so that a misspelt optional field does not compile either.
- */
-export function jsonReply<Body = never>(value: NoInfer<Body>): JsonReply<Body> {
+/** Serializes a response. `Body` is inferred from the route of the enclosing `apiEndpoint`. */
+export function jsonReply<Body = never, Value = Body>(
+  value: Exactly<Value, Body>,
+): JsonReply<Body> {
   return { status: 200, type: JSON_TYPE, body: JSON.stringify(value) }
 }
 
 /** Returns the fields of `head`, followed by the field `key` with rows from `stringifyRows`. */
-export function listReply<Body, Key extends keyof Body & string>(
-  head: NoInfer<Omit<Body, Key>>,
+export function listReply<Body, Key extends keyof Body & string, Head, Rows>(
+  head: Exactly<Head, Omit<Body, Key>>,
   key: Key,
-  rows: NoInfer<JsonText<Body[Key]>>,
+  rows: JsonText<Rows> & NoInfer<JsonText<Body[Key]> & OnlyDeclaredFields<Rows, Body[Key]>>,
 ): JsonReply<Body> {
   const body = `${JSON.stringify(head).slice(0, -1)},"${key}":${rows}}`
   return { status: 200, type: JSON_TYPE, body }

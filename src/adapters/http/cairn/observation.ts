@@ -4,6 +4,7 @@ import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { isoDate, isoDateOrNull } from './json-replies.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Returns the parameter `notAskedFor` in ms, or undefined if it is absent. */
 export function parseNotAskedFor(params: RequestParams): number | undefined {
@@ -14,7 +15,7 @@ export function parseNotAskedFor(params: RequestParams): number | undefined {
 }
 
 export function observationToJson(observation: Observation): ObservationJson {
-  return {
+  return exactly({
     since: isoDate(observation.since),
     clientsSince: isoDateOrNull(observation.clientsSince),
     gaps: observation.gaps.map(({ from, to, member = null }) => {
@@ -22,5 +23,5 @@ export function observationToJson(observation: Observation): ObservationJson {
     }),
     silentMembers: observation.silent,
     outdatedMembers: observation.outdated,
-  }
+  })
 }

@@ -18,6 +18,7 @@ import {
   instanceIdentityToJson,
 } from './instance-params.ts'
 import { jsonReply, isoDate } from './json-replies.ts'
+import { exactly } from './exact-fields.ts'
 
 /**
  * Returns the endpoints that set and end an operator's override of an instance's weight, `enabled`
@@ -102,18 +103,18 @@ export function overrideToJson(instance: Instance): OverrideJson | null {
   const { override } = instance
   if (override === undefined) return null
   const { scope, said, ...terms } = override
-  return {
+  return exactly({
     scope,
     ...termsToJson(terms),
     set: fieldsToJson(overriddenValues(instance)),
     client: fieldsToJson(said),
-  }
+  })
 }
 
 /** Serializes an address override, which applies to any instance that registers at the address. */
 export function addressOverrideToJson(rule: AddressOverride): AddressOverrideJson {
   const { ip, port, cluster } = splitInstanceKey(rule.key)
-  return { ip, port, cluster, ...termsToJson(rule), set: fieldsToJson(rule.set) }
+  return exactly({ ip, port, cluster, ...termsToJson(rule), set: fieldsToJson(rule.set) })
 }
 
 /**

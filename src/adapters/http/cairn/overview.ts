@@ -9,6 +9,7 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply } from './json-replies.ts'
 import { nameStatusToJson } from './service-list.ts'
+import { exactly } from './exact-fields.ts'
 
 type OverviewCode = ServerProblem['code'] | DegradedService['code']
 
@@ -79,12 +80,12 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
 
 function serverProblemToJson({ code, name, member, count, of, since }: ServerProblem): ProblemJson {
   const subject = { namespace: null, group: null, name: name ?? null, member, instance: null }
-  return { code, level: LEVELS[code], ...subject, count, of, since: isoDateOrNull(since) }
+  return exactly({ code, level: LEVELS[code], ...subject, count, of, since: isoDateOrNull(since) })
 }
 
 function serviceProblemToJson(service: DegradedService): ProblemJson {
   const { code, ref, last, refused, well, unhealthy, draining, off, worst } = service
-  return {
+  return exactly({
     code,
     level: LEVELS[code],
     ...ref,
@@ -97,5 +98,5 @@ function serviceProblemToJson(service: DegradedService): ProblemJson {
     pending: service.pending,
     of: well + unhealthy + draining + off,
     ...nameStatusToJson(worst),
-  }
+  })
 }

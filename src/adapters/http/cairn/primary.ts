@@ -17,6 +17,7 @@ import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { noServiceError } from './instance-params.ts'
+import { exactly } from './exact-fields.ts'
 
 const SERVERS_MAX = 1_000
 
@@ -126,11 +127,13 @@ function markUnrelated(
   const candidates = servers
     .filter(({ address }) => address === record.primary)
     .map(({ address, systemId }) => ({ address, seen: { lineage: systemId ?? undefined } }))
-  return servers.map((server) => {
-    const lineage = server.systemId ?? undefined
-    const isUnrelated = isStranger(server.address, lineage, { record, candidates })
-    return isUnrelated ? { ...server, isUnrelated } : server
-  })
+  return exactly(
+    servers.map((server) => {
+      const lineage = server.systemId ?? undefined
+      const isUnrelated = isStranger(server.address, lineage, { record, candidates })
+      return isUnrelated ? { ...server, isUnrelated } : server
+    }),
+  )
 }
 
 function stateOf(

@@ -30,6 +30,7 @@ import type { ImportSource } from '../../../core/dns/stored/read-import.ts'
 import type { ChangeWarning } from '../../../core/dns/stored/change-warning.ts'
 import { risksToJson } from './risk-replies.ts'
 import { observationToJson, parseNotAskedFor } from './observation.ts'
+import { exactly } from './exact-fields.ts'
 
 const LIST_LIMIT = 1_000
 const FILES_MAX = 200
@@ -113,7 +114,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           mayChange,
           target: findTarget(set),
         }
-        return {
+        return exactly({
           name,
           type: typeName(set.type),
           ttl,
@@ -123,7 +124,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           owner,
           note: set.note ?? null,
           ...place,
-        }
+        })
       })
       return listReply({ count, next, observation }, 'records', rows)
     },
@@ -134,7 +135,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
   const action = ACTIONS[method]
   const isDelete = action === 'delete'
   return apiEndpoint({
-    route: `${method} /record`,
+    route: `${method} /record` as const,
     ...(!isDelete && { bytesMax: Math.min(SET_BYTES_MAX, deps.limits.bodyBytesMax) }),
     parse: ({ params }) => ({
       name: checkName(requiredParam(params, 'name')),
@@ -216,7 +217,7 @@ export function checkName(text: string): string {
 
 function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
   return apiEndpoint({
-    route: `${method} /records/address`,
+    route: `${method} /records/address` as const,
     parse: ({ params }) => ({
       move: parseMove(
         requiredParam(params, 'address'),
@@ -362,12 +363,12 @@ export async function confirmOutcome(
 ): Promise<RecordChangeResponse> {
   const names = name === undefined ? changes.map((change) => change.name) : [name]
   const missedMembers = isWaiting ? await records.delivery.wait(names) : []
-  return {
+  return exactly({
     changed: changes.length > 0,
     changes,
     counts,
     missedMembers,
     ...(warnings.length > 0 && { warnings }),
     ...(report && risksToJson(report)),
-  }
+  })
 }

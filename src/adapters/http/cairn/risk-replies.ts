@@ -1,10 +1,11 @@
 import type { RiskReport as RiskReportJson } from '../../../api/risks.ts'
 import type { RiskReport } from '../../../core/risks/risk.ts'
 import { isoDate } from './json-replies.ts'
+import { exactly } from './exact-fields.ts'
 
 export function risksToJson(report: RiskReport): RiskReportJson {
   const risks = report.risks.map(({ lastAskedAt, ...risk }) => {
     return { ...risk, lastAskedAt: lastAskedAt === undefined ? undefined : isoDate(lastAskedAt) }
   })
-  return { ...report, risks }
+  return exactly({ ...report, risks })
 }

@@ -63,7 +63,7 @@ function permissionsToJson(
   role: RoleName,
 ): readonly PermissionJson[] {
   const permissions = accounts.role(role)?.rights ?? builtInPermissions(role) ?? []
-  const rights = permissions.map((permission) => {
+  const rights = permissions.map((permission): PermissionJson => {
     return {
       resource: resourceOf(permission),
       action: actionOf(permission),

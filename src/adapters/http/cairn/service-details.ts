@@ -24,6 +24,7 @@ import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './j
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
+import { exactly } from './exact-fields.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -76,7 +77,7 @@ function dnsNamesOf({ service }: ServiceView, name: string): ServiceResponse['na
   const { clusters } = service.instances
   const labels =
     clusters.size > 1 ? [...clusters].map((cluster) => encodeLabel(cluster, 'cluster')) : []
-  return [
+  return exactly([
     { name, finds: 'some' },
     { name: `_all.${name}`, finds: 'all' },
     // Ports are returned in SRV records.
@@ -85,14 +86,16 @@ function dnsNamesOf({ service }: ServiceView, name: string): ServiceResponse['na
       name: `_c-${label}.${name}`,
       finds: 'cluster' as const,
     })),
-  ]
+  ])
 }
 
 function ownersOf({ owners = [] }: ServiceSettings): ServiceResponse['owners'] {
   // The entry without a name holds the policy of owners that have left.
-  return owners
-    .filter(({ name }) => name !== '')
-    .map(({ name, claims }) => ({ name, keys: claims.map(([key]) => policyName(key)) }))
+  return exactly(
+    owners
+      .filter(({ name }) => name !== '')
+      .map(({ name, claims }) => ({ name, keys: claims.map(([key]) => policyName(key)) })),
+  )
 }
 
 function extraNamesOf(
@@ -100,11 +103,13 @@ function extraNamesOf(
   zone: string,
   { serviceQueries }: HttpDeps,
 ): ServiceResponse['names'] {
-  return [...serviceRoutingOf(service).names].map(([label, { steps }]) => ({
-    name: `${serviceQueries.nameOf(extraNameRef(service.ref, label))}.${zone}`,
-    finds: 'route',
-    steps: steps.map(formatSelector),
-  }))
+  return exactly(
+    [...serviceRoutingOf(service).names].map(([label, { steps }]) => ({
+      name: `${serviceQueries.nameOf(extraNameRef(service.ref, label))}.${zone}`,
+      finds: 'route',
+      steps: steps.map(formatSelector),
+    })),
+  )
 }
 
 function instanceToJson(view: InstanceView): InstanceJson {

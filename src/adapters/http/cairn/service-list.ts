@@ -11,6 +11,7 @@ import { listsNamespaces, seesServices } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply, stringifyRows, listReply } from './json-replies.ts'
 import { observationToJson, parseNotAskedFor } from './observation.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoint that lists a namespace's services, degraded services first. */
 export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
@@ -111,5 +112,5 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
 }
 
 export function nameStatusToJson({ since, ...status }: DatedStatus): NameStatusJson {
-  return { ...status, since: isoDateOrNull(since) }
+  return exactly({ ...status, since: isoDateOrNull(since) })
 }

@@ -15,6 +15,7 @@ import type { HttpReply } from '../messages/send.ts'
 import { readsOwnAccount, open } from '../auth-actions.ts'
 import { EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
 import { isExternal } from '../../../core/auth/external-users.ts'
+import { exactly } from './exact-fields.ts'
 
 /**
  * Returns the endpoints that start, renew and end a browser session. The session token is stored in
@@ -153,7 +154,7 @@ export function meEndpoint(deps: HttpDeps): AnyEndpoint {
 
 async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Promise<Me> {
   const { zone, address, port } = deps.dns()
-  return {
+  return exactly({
     name: grant.account === ANONYMOUS ? null : grant.account,
     isOpen: deps.accounts.isOpen,
     isAdmin: grant.isAdmin,
@@ -171,5 +172,5 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     maySeeCallers: deps.nameUses.maySeeAddresses(grant),
     ...(deps.sso !== undefined && { ssoUrl: deps.sso.consoleUrl }),
     ...(isExternal(deps.accounts.find(grant.account)) && { sso: true }),
-  }
+  })
 }

@@ -18,6 +18,7 @@ import { admin } from '../auth-actions.ts'
 import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { isExternal } from '../../../core/auth/external-users.ts'
+import { exactly } from './exact-fields.ts'
 
 type UserDeps = Pick<
   HttpDeps,
@@ -188,7 +189,7 @@ function passwordVersionOf({ stamp }: Account): string {
 function userToJson(account: Account, isAdmin: boolean): User {
   const { name, roles, password, keys, isImported } = account
   const importedSalt = account.importedSalt ?? bcryptSaltOf(password)
-  return {
+  return exactly({
     name,
     roles: isAdmin ? [ADMIN_ROLE, ...roles] : roles,
     password: password !== undefined,
@@ -197,7 +198,7 @@ function userToJson(account: Account, isAdmin: boolean): User {
     ...(isExternal(account) && { sso: true }),
     ...(importedSalt !== undefined && { importedSalt }),
     keys: keys.map(({ id, note, endsAt }) => ({ id, note, ends: isoDateOrNull(endsAt) })),
-  }
+  })
 }
 
 export function userChangeReply(

@@ -19,6 +19,7 @@ import {
   assessorFor,
 } from './records.ts'
 import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
+import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoints behind `cairn zone`. */
 export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -53,7 +54,7 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 
 function putEndpoint(deps: HttpDeps, method: 'POST' | 'PUT'): AnyEndpoint {
   return apiEndpoint({
-    route: `${method} /zone`,
+    route: `${method} /zone` as const,
     parse: ({ params }) => ({
       apex: parseZoneName(requiredParam(params, 'name')),
       soa: parseOptional(params, 'soa', (text) => parseValue(TYPE.SOA, text)),
@@ -94,11 +95,11 @@ function zoneToJson(
     serial: each.serial,
   }))
   const soa = stored === undefined ? null : withSerial(stored.soa, stored.serial)
-  return {
+  return exactly({
     ...zone,
     source: stored === undefined ? 'file' : 'stored',
     serial: serial ?? null,
     soa,
     ...(secondaries && { secondaries }),
-  }
+  })
 }

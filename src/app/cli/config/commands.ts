@@ -137,7 +137,7 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
       : await api.call('GET /config/version', { dataId, number: version })
     const old: RawConfig = numbered ?? asObject(await api.get('history', { dataId, nid: version }))
     const target = numbered ?? findReplaced(versions, version, old)
-    const overrides = {
+    const overrides: Form = {
       ...restoredAttributes([...versions.values()], target),
       type: asString(old.type),
       encryptedDataKey: asString(old.encryptedDataKey),

@@ -1,3 +1,4 @@
+import type { Form } from '../../remote/api-client.ts'
 import { lookup } from 'node:dns/promises'
 import type { Me } from '../../../api/administration.ts'
 import { localServerUrl } from '../local-server-url.ts'
@@ -110,7 +111,7 @@ async function checkDns(
 /** Returns the upstream servers of a name without records, if `dns.forward_zones` covers it. */
 async function findUpstreams(url: string, { query, response }: Probe): Promise<readonly string[]> {
   if (hasRecords(response)) return []
-  const form = { name: query.name, type: query.type }
+  const form: Form = { name: query.name, type: query.type }
   const explanation = await getJson(url, 'GET /dns/explain', form).catch(ignore)
   const { suffix, servers = [] } = explanation?.forwarded ?? {}
   return suffix === '.' ? [] : servers
@@ -134,7 +135,7 @@ async function probeService(
   const namespaces = (me?.namespaces ?? []).filter(({ services }) => services > 0)
   const lists = await Promise.all(
     namespaces.slice(0, NAMESPACES_MAX).map(async ({ id }) => {
-      const query = { namespaceId: id, limit: '200' }
+      const query: Form = { namespaceId: id, limit: '200' }
       return (await getJson(url, 'GET /services', query).catch(ignore))?.services ?? []
     }),
   )

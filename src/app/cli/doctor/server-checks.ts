@@ -73,7 +73,7 @@ export async function checkServer(url: string, login: DoctorArgs['login']): Prom
 
 /** Reports the status of a service's name. Returns nothing if the server does not reveal one. */
 export async function checkStatus(url: string, name: string): Promise<readonly Finding[]> {
-  const query = { name, forward: 'false', limit: '1' }
+  const query: Form = { name, forward: 'false', limit: '1' }
   const status = (await getJson(url, 'GET /dns/explain', query).catch(ignore))?.status
   if (status === undefined) return []
   const message = `${name} is ${describeStatus(status)}`

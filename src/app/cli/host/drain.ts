@@ -49,7 +49,7 @@ export async function drainHost(args: HostArgs, context: ClientCommandContext): 
     sitesAtRisk: host.instances.flatMap((one) => one.sitesAtRisk ?? []),
     ...(await fetchRisks(args, url, { ip })),
   })
-  const form = { ip, keep: String(keeps), allowEmpty: String(allowsEmpty) }
+  const form: Form = { ip, keep: String(keeps), allowEmpty: String(allowsEmpty) }
   const outcome = await send(url, 'POST', form, () => {
     if (host.instances.length + host.kept.length > 0) return drainEach(url, host, keeps)
     throw new CairnError('conflict', 'the server is too old for --allow-empty')

@@ -382,10 +382,10 @@ class Importer {
       return
     }
     const [path, create, update] = CALLS[kind]
-    const form: Record<string, string> = { ...existing, ...desired, src_user: userName() }
-    if (kind === 'instances') form['cairnImport'] = 'true'
+    const form = { ...existing, ...desired, src_user: userName() }
+    if (kind === 'instances') form.cairnImport = 'true'
     if (kind === 'instances' && existing !== undefined)
-      form['metadata'] = sortedJson({ ...metadataOf(existing), ...metadataOf(desired) })
+      form.metadata = sortedJson({ ...metadataOf(existing), ...metadataOf(desired) })
     const response = await this.#server.send(existing === undefined ? create : update, path, form)
     if (response === 'false') throw invalid('Cairn does not allow this name')
     this.report.add(kind, existing === undefined ? 'created' : 'changed')
@@ -400,7 +400,8 @@ class Importer {
 }
 
 function isSubset(desired: Form, existing: Form): boolean {
-  return Object.entries(desired).every(([name, value]) => existing[name] === value)
+  const values = new Map(Object.entries(existing))
+  return Object.entries(desired).every(([name, value]) => values.get(name) === value)
 }
 
 function withoutHealth({ healthy: _healthy, ...instance }: Form): Form {

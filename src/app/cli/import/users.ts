@@ -6,7 +6,7 @@ import { actionOf, parseRight, resourceOf } from '../../../core/auth/permissions
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
 import { bcryptSaltOf } from '../../../core/auth/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { fetchAllPages } from '../../remote/api-client.ts'
+import { fetchAllPages, type Form } from '../../remote/api-client.ts'
 import { totalOf, undefinedIfNotFound, type NacosHttpSession } from '../../remote/nacos-http.ts'
 import type { ImportKind, ImportReport } from './report.ts'
 import { importedRoleName } from './role-names.ts'
@@ -156,7 +156,7 @@ class AccountCopier {
       return 'skipped'
     }
     const parsed = parseRight(resource, asString(item.action))
-    const form = { role, resource: resourceOf(parsed), action: actionOf(parsed) }
+    const form: Form = { role, resource: resourceOf(parsed), action: actionOf(parsed) }
     const name = nameOf('permissions', form)
     const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
     // Cairn's own API also accepts a permission for a role that currently has no users.

@@ -40,7 +40,7 @@ export async function listKeys(args: ZoneArgs, context: ClientCommandContext): P
 export async function addKey(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
   const { positionals, flags, output } = args
   const [zones = '', name = ''] = positionals
-  const form = { ...readLimits(args, context), zones, name }
+  const form: Form = { ...readLimits(args, context), zones, name }
   const file = flags.get('file')
   if (file !== undefined)
     return putKey(

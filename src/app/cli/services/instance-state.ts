@@ -3,7 +3,6 @@ import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { OWNER_KEY } from '../../../core/registry/owners.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { isSameHost, formatAddress } from '../../../kernel/address.ts'
-import { type Form } from '../../remote/api-client.ts'
 import type { ServiceArgs } from './usage.ts'
 import { DRAIN_MARKS, HOST_MARK } from '../../../core/registry/drain-marks.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -70,7 +69,12 @@ const KEY_NAMES: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Returns the values of an instance that commands can change. */
-export function valuesOf({ weight, reason, metadata, isDrained }: InstanceJson): Form {
+export function valuesOf({
+  weight,
+  reason,
+  metadata,
+  isDrained,
+}: InstanceJson): Readonly<Record<string, string>> {
   const pairs = Object.entries(metadata)
     .filter(([key]) => !DRAIN_MARKS.includes(key))
     .map(([key, value]) => {

@@ -67,7 +67,7 @@ async function changePolicy(
   const from = service?.metadata ?? {}
   const { to, changes } = planMetadata(args, from)
   if (service === undefined) report.add(await createService(args, context))
-  const edit = {
+  const edit: Form = {
     ...(changes.size > 0 && { metadata: JSON.stringify(to) }),
     ...(spec !== undefined && checkEdit(args, check)),
   }
@@ -146,8 +146,11 @@ async function createService(
 /** Returns the new metadata, and a line for each policy key that changes. */
 function planMetadata(
   { policy }: ServiceArgs,
-  from: Form,
-): { readonly to: Form; readonly changes: ReadonlyMap<string, string> } {
+  from: Readonly<Record<string, string>>,
+): {
+  readonly to: Readonly<Record<string, string>>
+  readonly changes: ReadonlyMap<string, string>
+} {
   const to = new Map(Object.entries(from))
   const changes = new Map<string, string>()
   for (const [key, value] of policy) {

@@ -109,7 +109,7 @@ export async function runRegister(
     if (pairs[STANDBY_KEY] === 'true') await warnOfIgnoredRouting(serviceParams(args), context)
   }
   if (isOn(flags, 'persistent')) {
-    const form = {
+    const form: Form = {
       ...instanceParams(args),
       weight,
       metadata: JSON.stringify(pairs),

@@ -17,7 +17,7 @@ import {
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
-import { callRoute, fetchVisibleNamespaces } from '../../remote/api-client.ts'
+import { callRoute, fetchVisibleNamespaces, type Form } from '../../remote/api-client.ts'
 import { mayReadService } from './lookups.ts'
 
 /** Maximum number of history pages, of 1,000 changes each, that are searched per namespace. */
@@ -112,7 +112,7 @@ function parseService({
 }
 
 async function hasHistory(url: string, { namespace, group, name }: ServiceRef): Promise<boolean> {
-  const query = { namespaceId: namespace, groupName: group, serviceName: name, limit: '1' }
+  const query: Form = { namespaceId: namespace, groupName: group, serviceName: name, limit: '1' }
   if (!(await mayReadService(url, query))) return false
   for await (const _change of readChanges(url, 'GET /service/history', query)) return true
   return false
@@ -140,7 +140,7 @@ async function searchChanges(
 async function* readChanges(
   url: string,
   route: 'GET /history' | 'GET /service/history',
-  query: Readonly<Record<string, string>>,
+  query: Form,
 ): AsyncGenerator<ChangeJson> {
   let before = ''
   try {

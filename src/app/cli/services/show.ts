@@ -10,7 +10,7 @@ import { listNames } from '../../../core/problems/list-names.ts'
 import { findTerminal } from '../terminal.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
-import { callRoute } from '../../remote/api-client.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatObject, formatRows, type OutputRow } from '../format-output.ts'
@@ -172,7 +172,7 @@ async function listUnhealthy(args: ServiceArgs, context: ClientCommandContext): 
   )
   const found: (InstanceJson & Record<'service' | 'group' | 'namespace', string>)[] = []
   for (const { service, group, namespace } of services) {
-    const params = { serviceName: service, groupName: group, namespaceId: namespace }
+    const params: Form = { serviceName: service, groupName: group, namespaceId: namespace }
     const details = await findService(url, params)
     if (details === undefined) continue
     for (const instance of selectInstances(details, args))

@@ -48,7 +48,7 @@ export async function isNacosRouted(url: string, params: Form): Promise<boolean>
   return hasRoutingKey(service?.metadata)
 }
 
-function hasRoutingKey(metadata: Form = {}): boolean {
+function hasRoutingKey(metadata: Readonly<Record<string, string>> = {}): boolean {
   return metadata[POLICY_KEYS.nacos_routing.key] === 'true'
 }
 

@@ -325,7 +325,7 @@ function isHidden(explanation: DnsExplainResponse): boolean {
  * queries SRV first, and then A if the name does not belong to a service.
  */
 async function explain(args: ServiceArgs, url: string): Promise<DnsExplainResponse> {
-  const typed = { name: args.name, typed: 'true' }
+  const typed: Form = { name: args.name, typed: 'true' }
   // Some upstream servers deny a name that lacks SRV records, and the cache would keep that denial.
   const forward = String(args.flags.has('type'))
   const explanation = await fetchExplanation(args, url, { ...typed, forward })
@@ -340,6 +340,6 @@ function fetchExplanation(
   url: string,
   query: Form,
 ): Promise<DnsExplainResponse> {
-  const defaults = { type: flags.get('type') ?? 'SRV', client: flags.get('client') ?? '' }
+  const defaults: Form = { type: flags.get('type') ?? 'SRV', client: flags.get('client') ?? '' }
   return requestExplanation(url, { ...defaults, ...query })
 }

@@ -1,3 +1,32 @@
+/**
+ * Decides what a member does with a peer's record of an ephemeral instance.
+ *
+ * The basic rule is that the newer version wins. That is not enough, because a version says only
+ * when somebody last edited the record. It does not say that the client still lives, or where it is
+ * connected now. Two more principles therefore limit the rule. A member knows best which
+ * connections are open on itself. And only a recent sign of life puts an instance into DNS.
+ *
+ * These are the cases, in the order in which they are tested. The first that applies decides.
+ *
+ * 1. The record is not newer than the local one. Nothing changes, but the record may still count
+ *    as a heartbeat. The one exception is a *confirmation* (see `isConfirmation`), which goes on.
+ * 2. The record is a tombstone. The instance is removed, unless its client has reconnected since,
+ *    or the tombstone is about to be dropped (`mergeTombstone`).
+ * 3. A confirmation shows no living client after all. Nothing changes.
+ * 4. This member knows of a connection that the peer does not. The instance keeps that connection,
+ *    and takes only the operator's values from the record (`keepLocalConnection`).
+ * 5. The record claims a connection to this member that is not open. This member corrects the
+ *    record for all others (`correctClosedConnection`).
+ * 6. The record has expired. It is rejected (`mustReject`).
+ * 7. Otherwise the record is accepted (`acceptRecord`). An expired record that comes this far
+ *    updates the values, but does not put the instance back into DNS (`withoutRevival`).
+ *
+ * Three terms recur. A record has *expired* if its client's last sign of life is so old that the
+ * instance would be removed now, or within `EXPIRY_MARGIN_MS`. An *excuse* is a time in which
+ * members could not have heard the client, such as a stall or a cut, and which therefore does not
+ * count as the client's silence. A connection is *unheard* if a member has given it up for silence
+ * but has kept its instance, unhealthy.
+ */
 import { withCheckResult } from '../health/health-precedence.ts'
 import { DISCONNECTED_TIMES } from '../health/lease.ts'
 import {
@@ -44,15 +73,16 @@ export interface LocalRecordState extends Pick<ReplicaRecord, 'name' | 'ref' | '
 export interface MergeContext {
   readonly self: MemberProcess
   readonly now: number
+  /** Who was listening for heartbeats and when, from which the excuses follow. */
   readonly situation: Situation
-  /**
-   * If true, an incoming record that has expired or is about to expire is rejected. Set for live
-   * updates from peers. If false, the record comes from a snapshot.
-   */
+  /** True for a live update from a peer, and false for a record from a peer's snapshot. */
   readonly isLive: boolean
-  /** False if this member has followed its peers until a brief stall, so it lacks no old record. */
+  /**
+   * Says why this member loads a snapshot. True if it has started or was away for long, so that it
+   * may lack any record. False after a brief stall, before which it had received every record.
+   */
   readonly wasAbsent: boolean
-  /** False if expired instances stay, so that no record is too old. */
+  /** False if the settings keep expired instances, as unhealthy ones, instead of removing them. */
   readonly removesInstances: boolean
   /** Returns true if the instance's connection is open on this member and holds the address. */
   isConnected(ref: ServiceRef, instance: Instance): boolean
@@ -77,6 +107,20 @@ export interface MergeResult {
   readonly isHeartbeat?: boolean
 }
 
+/** A peer's record of a registered instance, with everything that cases 3 to 7 need to know. */
+interface Update {
+  readonly sent: WireRecord
+  /** The sent record, in the form in which this member would store it. */
+  readonly record: ReplicaRecord
+  /** The instance as the peer describes it. */
+  readonly after: Instance
+  readonly local: LocalRecordState
+  readonly context: MergeContext
+  readonly isConfirmation: boolean
+  /** See `hasExpired`. */
+  readonly isExpired: boolean
+}
+
 /**
  * Computes the local effects of a record from another member. Throws if the record is malformed.
  */
@@ -85,65 +129,123 @@ export function mergeRecord(
   local: LocalRecordState,
   context: MergeContext,
 ): MergeResult {
-  const { name, ref, key, record: last, instance: before } = local
-  const { at, by, stage, holder, ageMs, decisions } = sent
-  // An expired connection that stays is merged as if it had been removed.
-  const hasExpired = last?.stage === OPEN && before?.unheardConnection !== undefined
-  const isRepeated = hasExpired && context.isLive && isSameVersion(sent, last)
-  if (!isNewerVersion(sent, last) && !isRepeated) {
-    return { isHeartbeat: stage !== GONE && last?.stage === stage && sharesLiveness(sent, last) }
+  if (!isNewerVersion(sent, local.record) && !isConfirmation(sent, local, context)) {
+    return { isHeartbeat: countsAsHeartbeat(sent, local.record) }
   }
-  const lastSeenAt = context.now - ageMs
-  const record = { name, ref, key, at, by, stage, holder, lastSeenAt, decisions }
-  const fromPeer = { ref, origin: 'member' } as const
-  const isElsewhere = before !== undefined && hasClientMoved(last, holder)
-  if (stage === GONE) {
-    // The removal refers to an old connection. The client has since reconnected elsewhere.
-    if (isElsewhere) return { send: 'version' }
-    if (context.isLive && ageMs > TOMBSTONE_TTL_MS - EXPIRY_MARGIN_MS) return {}
-    const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
-    return { record, change: { ...change, ageMs } }
+  if (sent.stage === GONE) return mergeTombstone(sent, local, context)
+
+  const update = readUpdate(sent, local, context)
+  const { instance: before } = local
+  if (update.isConfirmation && showsNoLivingClient(update)) return {}
+  if (before !== undefined && knowsConnectionBetter(update, before)) {
+    return keepLocalConnection(update, before)
   }
-  const after = readInstanceRecord(key, sent.value)
-  const checksAge = context.isLive || (before === undefined && !context.wasAbsent)
-  const isOld = checksAge && isAboutToExpire(sent, after, before, context)
-  const isGivenUp = isOld || (stage === OPEN && isUnheard(after))
-  if (isRepeated && isGivenUp) return {}
-  if (before !== undefined && (isElsewhere || (isGivenUp && context.isConnected(ref, before)))) {
-    const kept = withLocalConnection(before, after, context.isConnected(ref, before))
-    return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }
-  }
-  const isOurs = isHeldBy(holder, context.self)
-  if (stage === OPEN && isOurs && !context.isConnected(ref, after))
-    return correctClosedConnection(record, after, local, context)
-  // However old an HTTP registration is, its listing ends that of the connection.
-  const isSuccessor = before?.httpRegistration !== undefined && after.connection === undefined
-  if (isOld && !isSuccessor && context.removesInstances) return { rejected: record }
-  const checked = withCheckResult(withSharedMetadata(after, before), before)
-  const staysExpired = isOld && stage === OPEN && holder && (hasExpired || before === undefined)
-  // An excuse keeps an instance in DNS, but only a recent heartbeat brings one back.
-  const isSilent = checksAge && before?.healthy === false && after.connection === undefined
-  const staysSilent = isSilent && isAboutToExpire(sent, after, undefined, context)
-  const merged = staysExpired
-    ? { ...checked, healthy: false, unheardConnection: after.connection }
-    : staysSilent
-      ? { ...checked, healthy: false }
-      : checked
-  if (before !== undefined && !isRepeated && isRepeatedRegistration(before, merged))
-    return { record, isHeartbeat: true }
-  const update = isRepeated ? 'recovered' : 'updated'
-  const reason = stage === CLOSED ? 'disconnected' : before ? update : 'registered'
+  if (claimsClosedConnection(update)) return correctClosedConnection(update)
+  if (mustReject(update)) return { rejected: update.record }
+  return acceptRecord(update)
+}
+
+/**
+ * Returns true if a live update repeats the version whose connection this member has given up.
+ *
+ * When a peer is lost for too long, this member marks the connections on that peer as unheard,
+ * without writing a new version. If the peer returns and still has such a connection, it sends the
+ * same version again. That repetition is news, and can make the instance healthy.
+ */
+function isConfirmation(sent: WireRecord, local: LocalRecordState, context: MergeContext): boolean {
+  return hasGivenUpConnection(local) && context.isLive && isSameVersion(sent, local.record)
+}
+
+/** Returns true if the local record has an open connection that this member treats as unheard. */
+function hasGivenUpConnection({ record, instance }: LocalRecordState): boolean {
+  return record?.stage === OPEN && instance?.unheardConnection !== undefined
+}
+
+/** Case 1. Returns true if a record that is not newer still tells when the client was last heard. */
+function countsAsHeartbeat(sent: WireRecord, known: ReplicaRecord | undefined): boolean {
+  return sent.stage !== GONE && known?.stage === sent.stage && sharesLiveness(sent, known)
+}
+
+/** Case 2. Removes the instance, unless the tombstone is outdated. */
+function mergeTombstone(
+  sent: WireRecord,
+  local: LocalRecordState,
+  context: MergeContext,
+): MergeResult {
+  // The tombstone ends a connection that the client has already replaced. This member answers with
+  // a newer version, so that the peers get the instance back.
+  if (hasReconnected(sent, local)) return { send: 'version' }
+  // Every member drops a tombstone after the same time. If this member stored one that is about
+  // to be dropped, it would offer it to peers that have just dropped theirs.
+  const { ageMs } = sent
+  if (context.isLive && ageMs > TOMBSTONE_TTL_MS - EXPIRY_MARGIN_MS) return {}
+  const { ref, key } = local
   return {
-    record,
-    change: { ...fromPeer, kind: 'instance_put', after: merged, reason, ageMs },
+    record: toReplicaRecord(sent, local, context.now),
+    change: { ref, origin: 'member', kind: 'instance_removed', key, reason: 'deregistered', ageMs },
   }
 }
 
-function isAboutToExpire(
+/** Returns true if the local instance has a later connection than the one in the record. */
+function hasReconnected(sent: WireRecord, local: LocalRecordState): boolean {
+  return local.instance !== undefined && hasClientMoved(local.record, sent.holder)
+}
+
+function toReplicaRecord(
+  { at, by, stage, holder, ageMs, decisions }: WireRecord,
+  { name, ref, key }: LocalRecordState,
+  now: number,
+): ReplicaRecord {
+  return { name, ref, key, at, by, stage, holder, lastSeenAt: now - ageMs, decisions }
+}
+
+function readUpdate(sent: WireRecord, local: LocalRecordState, context: MergeContext): Update {
+  const after = readInstanceRecord(local.key, sent.value)
+  return {
+    sent,
+    record: toReplicaRecord(sent, local, context.now),
+    after,
+    local,
+    context,
+    isConfirmation: isConfirmation(sent, local, context),
+    isExpired: hasExpired(sent, after, local, context),
+  }
+}
+
+/**
+ * Returns true if the record's age is judged now, and the record has expired.
+ *
+ * Excuses count only for an instance that this member still has, and that sends heartbeats. They
+ * keep an instance, but never bring back one that this member has removed.
+ */
+function hasExpired(
+  sent: WireRecord,
+  after: Instance,
+  local: LocalRecordState,
+  context: MergeContext,
+): boolean {
+  if (!isAgeJudged(local, context)) return false
+  const mayBeExcused = local.instance !== undefined && after.connection === undefined
+  const situation = mayBeExcused ? context.situation : plainSituation(context.now)
+  return expiresWithinMargin(sent, after, situation, context.now)
+}
+
+/**
+ * Returns true if a record's age can count against it. That is always so for a live update.
+ *
+ * A member that loads a snapshot normally stores every record, and leaves its age to the lease,
+ * which knows the excuses. After a brief stall, however, the member has missed no old record. If
+ * it lacks the instance, it has removed that instance itself, and must not take it back.
+ */
+function isAgeJudged(local: LocalRecordState, { isLive, wasAbsent }: MergeContext): boolean {
+  return isLive || (local.instance === undefined && !wasAbsent)
+}
+
+function expiresWithinMargin(
   { ageMs, origin }: WireRecord,
   { connection, times }: Instance,
-  before: Instance | undefined,
-  { now, situation }: MergeContext,
+  situation: Situation,
+  now: number,
 ): boolean {
   const at = now - ageMs
   const isRoaming = (origin?.roamingCount ?? 0) > 0
@@ -151,62 +253,143 @@ function isAboutToExpire(
     connection === undefined
       ? { kind: 'heartbeat', at, reader: origin?.reader, isRoaming }
       : { kind: 'connection', at }
-  // An excuse keeps an instance, but never brings back one that this member has removed.
-  const known = before === undefined || connection !== undefined ? plainSituation(now) : situation
-  const { expiresAt } = judgeLease(evidence, connection ? DISCONNECTED_TIMES : times, known)
+  const { expiresAt } = judgeLease(evidence, connection ? DISCONNECTED_TIMES : times, situation)
   return expiresAt < now + EXPIRY_MARGIN_MS
+}
+
+/** Returns true if the record has expired, or if its sender has given up its open connection. */
+function showsNoLivingClient({ sent, after, isExpired }: Update): boolean {
+  return isExpired || (sent.stage === OPEN && isUnheard(after))
+}
+
+/**
+ * Case 4. Returns true if the client has reconnected since the record's connection, or if the
+ * record shows no living client although that client is connected to this member.
+ */
+function knowsConnectionBetter(update: Update, before: Instance): boolean {
+  const { sent, local, context } = update
+  if (hasReconnected(sent, local)) return true
+  return showsNoLivingClient(update) && context.isConnected(local.ref, before)
+}
+
+/**
+ * Combines the operator's values from the record with the connection of the local instance. This is
+ * needed when an operator edits an instance through a member that does not know the client's
+ * current connection. The change counts as this member's own, so it is replicated as a new version.
+ */
+function keepLocalConnection({ after, local, context }: Update, before: Instance): MergeResult {
+  const { ref } = local
+  const { connection, closedConnection, unheardConnection, healthy, down } = before
+  const isAlive = healthy || down !== undefined || context.isConnected(ref, before)
+  // The peer's registration may be another client's, so only the operator's values carry over.
+  const own = withoutDrains(after)
+  const values = keepOverride(own, { ...registrationOf(before), override: undefined })
+  const health = { healthy: isAlive && after.down === undefined }
+  const combined = { ...own, ...values, ...health, connection, closedConnection, unheardConnection }
+  const kept = withDrains(combined, () => before.drain ?? finishedDrain(after.since))
+  return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }
+}
+
+/** Case 5. Returns true if the record has an open connection to this member that does not exist. */
+function claimsClosedConnection({ sent, after, local, context }: Update): boolean {
+  const claimsOpenHere = sent.stage === OPEN && isHeldBy(sent.holder, context.self)
+  return claimsOpenHere && !context.isConnected(local.ref, after)
+}
+
+/**
+ * Moves the record to a later stage, and sends that correction to all peers. If this member has
+ * seen the connection close and still waits for the client to reconnect, the instance stays,
+ * unhealthy, with the record's values. Otherwise the instance is removed.
+ */
+function correctClosedConnection({ record: claimed, after, local, context }: Update): MergeResult {
+  const { ref, key, record: known, instance: before } = local
+  const { self, now } = context
+  const awaitsReconnect = known?.stage === CLOSED && isHeldBy(known.holder, self)
+  if (!awaitsReconnect) {
+    return {
+      record: { ...claimed, stage: GONE, lastSeenAt: now },
+      change: { ref, origin: 'member', kind: 'instance_removed', key, reason: 'deregistered' },
+      send: 'record',
+    }
+  }
+  const { closedConnection, unheardConnection } = before ?? {}
+  return {
+    record: { ...claimed, stage: CLOSED, lastSeenAt: now },
+    change: {
+      ref,
+      origin: 'member',
+      kind: 'instance_put',
+      after: { ...after, healthy: false, closedConnection, unheardConnection },
+      reason: 'disconnected',
+      ageMs: now - claimed.lastSeenAt,
+    },
+    send: 'record',
+  }
+}
+
+/**
+ * Case 6. Returns true for an expired record, with two exceptions.
+ *
+ * A server that removes no instances rejects no record. And if an HTTP registration has been
+ * waiting behind the local instance's connection, a record without a connection says that this
+ * connection has ended. Rejecting it would keep the ended connection listed.
+ */
+function mustReject({ after, local, context, isExpired }: Update): boolean {
+  const endsConnection =
+    local.instance?.httpRegistration !== undefined && after.connection === undefined
+  return isExpired && context.removesInstances && !endsConnection
+}
+
+/** Case 7. Stores the record, and gives the instance its values. */
+function acceptRecord(update: Update): MergeResult {
+  const { sent, record, local } = update
+  const { ref, instance: before } = local
+  // Results of health checks are replicated separately, so the local result stays.
+  const checked = withCheckResult(withSharedMetadata(update.after, before), before)
+  const after = withoutRevival(checked, update)
+  // Some clients register again instead of sending heartbeats. That needs no commit.
+  if (before !== undefined && !update.isConfirmation && isRepeatedRegistration(before, after)) {
+    return { record, isHeartbeat: true }
+  }
+  const reason = reasonOf(update)
+  return {
+    record,
+    change: { ref, origin: 'member', kind: 'instance_put', after, reason, ageMs: sent.ageMs },
+  }
+}
+
+/**
+ * Keeps an instance out of DNS if it is out of DNS on this member, and the record has no recent
+ * sign of life. An excuse does not replace that sign. Each kind of client is out in its own way:
+ *
+ * - A client with a connection is out if this member has given up the connection, or lacks the
+ *   instance. The connection is marked as unheard, so that a confirmation can bring it back.
+ * - A client with heartbeats is out if its instance is unhealthy. Its next heartbeat brings it back.
+ */
+function withoutRevival(instance: Instance, update: Update): Instance {
+  const { sent, after, local, context } = update
+  const hasOpenConnection = sent.stage === OPEN && sent.holder !== undefined
+  if (hasOpenConnection && (local.instance === undefined || hasGivenUpConnection(local))) {
+    if (update.isExpired)
+      return { ...instance, healthy: false, unheardConnection: after.connection }
+  }
+  if (after.connection === undefined && local.instance?.healthy === false) {
+    const { now } = context
+    const isExpiredWithoutExcuse =
+      isAgeJudged(local, context) && expiresWithinMargin(sent, after, plainSituation(now), now)
+    if (isExpiredWithoutExcuse) return { ...instance, healthy: false }
+  }
+  return instance
+}
+
+function reasonOf(update: Update): 'disconnected' | 'registered' | 'recovered' | 'updated' {
+  if (update.sent.stage === CLOSED) return 'disconnected'
+  if (update.local.instance === undefined) return 'registered'
+  return update.isConfirmation ? 'recovered' : 'updated'
 }
 
 /** Reuses equal metadata, which would otherwise become garbage in the old generation. */
 function withSharedMetadata(after: Instance, before: Instance | undefined): Instance {
   if (before === undefined || !isSameMetadata(before.metadata, after.metadata)) return after
   return { ...after, metadata: before.metadata }
-}
-
-/**
- * Combines an update from a peer (`after`) with the client connection of the local instance
- * (`before`). This is needed when an operator edits an instance through a member that does not know
- * the client's current connection. The result is replicated as a new version.
- */
-function withLocalConnection(before: Instance, after: Instance, isConnected: boolean): Instance {
-  const { connection, closedConnection, unheardConnection, healthy, down } = before
-  const isAlive = healthy || down !== undefined || isConnected
-  // The peer's registration may be another client's, so only the operator's values carry over.
-  const own = withoutDrains(after)
-  const values = keepOverride(own, { ...registrationOf(before), override: undefined })
-  const health = { healthy: isAlive && after.down === undefined }
-  const combined = { ...own, ...values, ...health, connection, closedConnection, unheardConnection }
-  return withDrains(combined, () => before.drain ?? finishedDrain(after.since))
-}
-
-/**
- * Corrects a peer's record that shows a client as connected to this member after the connection has
- * closed. Removes the instance and broadcasts the correction, because each member is authoritative
- * for its own connections. If the connection closed recently, only marks the instance unhealthy, so
- * that the client can reconnect.
- */
-function correctClosedConnection(
-  ended: ReplicaRecord,
-  after: Instance,
-  { record: last, instance: before }: LocalRecordState,
-  { self, now }: MergeContext,
-): MergeResult {
-  const { ref, key } = ended
-  const fromPeer = { ref, origin: 'member' } as const
-  const isClosed = last?.stage === CLOSED && isHeldBy(last.holder, self)
-  const record: ReplicaRecord = { ...ended, stage: isClosed ? CLOSED : GONE, lastSeenAt: now }
-  if (!isClosed) {
-    const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
-    return { record, change, send: 'record' }
-  }
-  const { closedConnection, unheardConnection } = before ?? {}
-  const closed = { ...after, healthy: false, closedConnection, unheardConnection }
-  const disconnected = { after: closed, ageMs: now - ended.lastSeenAt }
-  const change = {
-    ...fromPeer,
-    ...disconnected,
-    kind: 'instance_put',
-    reason: 'disconnected',
-  } as const
-  return { record, change, send: 'record' }
 }

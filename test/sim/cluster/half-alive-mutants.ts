@@ -87,7 +87,7 @@ export const HALF_ALIVE_MUTANTS: readonly Mutant[] = [
     name: 'an expired connection that stays recovers at any age',
     seed: 11,
     file: 'src/core/distro/merge-record.ts',
-    find: 'const isOld = checksAge &&',
-    put: 'const isOld = checksAge && !isRepeated &&',
+    find: 'isExpired: hasExpired(',
+    put: 'isExpired: !isConfirmation(sent, local, context) && hasExpired(',
   },
 ]

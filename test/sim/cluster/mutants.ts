@@ -72,8 +72,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a member adopts an open record of a connection that it does not own',
     seed: 151,
     file: TAKE,
-    find: 'if (stage === OPEN && isOurs',
-    put: 'if (stage === CLOSED && isOurs',
+    find: 'claimsOpenHere = sent.stage === OPEN',
+    put: 'claimsOpenHere = sent.stage === CLOSED',
   },
   {
     name: 'records are replicated without their age',

@@ -1,5 +1,8 @@
 // New data for an etcd is prepared beside the old, and takes its place only when it is complete.
 // Both stay inside etcd's data directory, which may be a disk of its own.
+//
+// All work is done as the directory's owner. `asOwner` passes `ownerPath`, another path to the same
+// directory, because the owner may not be allowed to traverse the parents of the real one.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { asOwner } from '../files/server-user.ts'
@@ -15,9 +18,9 @@ export function stagedDirOf(dataDir: string): string {
 
 /** Creates the data directory, and deletes the data of an earlier attempt. */
 export function clearStagedDir(dataDir: string): void {
-  asOwner(dataDir, (alias) => {
-    mkdirSync(alias, { recursive: true, mode: 0o700 })
-    rmSync(stagedDirOf(alias), { recursive: true, force: true })
+  asOwner(dataDir, (ownerPath) => {
+    mkdirSync(ownerPath, { recursive: true, mode: 0o700 })
+    rmSync(stagedDirOf(ownerPath), { recursive: true, force: true })
   })
 }
 
@@ -26,13 +29,15 @@ export function clearStagedDir(dataDir: string): void {
  * with `prefix`. Returns the path of that subdirectory.
  */
 export function swapStagedDir(dataDir: string, prefix: string): string | undefined {
-  return asOwner(dataDir, (alias) => {
-    const aside = existsSync(join(alias, MEMBER)) ? mkdtempSync(join(alias, prefix)) : undefined
-    if (aside !== undefined) renameSync(join(alias, MEMBER), join(aside, MEMBER))
-    renameSync(join(stagedDirOf(alias), MEMBER), join(alias, MEMBER))
+  return asOwner(dataDir, (ownerPath) => {
+    const aside = existsSync(join(ownerPath, MEMBER))
+      ? mkdtempSync(join(ownerPath, prefix))
+      : undefined
+    if (aside !== undefined) renameSync(join(ownerPath, MEMBER), join(aside, MEMBER))
+    renameSync(join(stagedDirOf(ownerPath), MEMBER), join(ownerPath, MEMBER))
     if (aside !== undefined) syncDirectory(aside)
-    syncDirectory(alias)
-    rmSync(stagedDirOf(alias), { recursive: true })
+    syncDirectory(ownerPath)
+    rmSync(stagedDirOf(ownerPath), { recursive: true })
     return aside && join(dataDir, basename(aside))
   })
 }

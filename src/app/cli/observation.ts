@@ -1,4 +1,7 @@
-/** Words what the servers know of lookups, and what they do not know. */
+/**
+ * The texts with which commands report a name's lookups, and warn of times in which the servers
+ * recorded none.
+ */
 import type { CallersResponse, ObservationJson } from '../../api/callers.ts'
 import { parseDuration } from '../../kernel/duration.ts'
 import { CairnError, hasCode, invalid } from '../../kernel/errors.ts'

@@ -1,4 +1,11 @@
 /**
+ * A request's URL has two parts: the server, which may have a path of its own, and the route. For
+ * example, `https://proxy/prefix/cairn/v1/me` is the route `/cairn/v1/me` on the server
+ * `https://proxy/prefix`. `routeUrl` joins the parts. `serverOf` and `routeOn` each recover one, so
+ * that a failed request can be repeated on another server.
+ */
+
+/**
  * Returns the URL of a route, such as `/cairn/v1/me`, on the server at `server`. The path of
  * `server` is a proxy's prefix or a context path, and is kept. If that path ends in `/nacos`, Nacos
  * routes do not repeat the segment.
@@ -10,7 +17,7 @@ export function routeUrl(server: string | URL, route: string): URL {
   return new URL((base + route).replace(/^\/+/, '/'), server)
 }
 
-/** Returns the URL of the server that a `routeUrl` result refers to, including its API key. */
+/** Returns the server of a request's URL, including the API key in it. */
 export function serverOf(route: URL): URL {
   const server = new URL(route)
   server.search = ''
@@ -18,7 +25,7 @@ export function serverOf(route: URL): URL {
   return server
 }
 
-/** Returns the route from which `routeUrl` made `url`, or undefined if none of `servers` has it. */
+/** Returns the route of `url`, or undefined if `url` does not belong to one of `servers`. */
 export function routeOn(servers: readonly string[], url: URL): string | undefined {
   const [route] = /\/cairn\/v1\/.*|\/nacos\/(?:v[123]\/.*|serverlist)$/.exec(url.pathname) ?? []
   if (route === undefined) return undefined

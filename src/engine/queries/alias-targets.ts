@@ -15,9 +15,16 @@ import type { RecordStore } from '../records/record-store.ts'
 import type { LocalNames } from '../risks/local-names.ts'
 import type { NameUseReader } from '../callers/name-use-reader.ts'
 
-/** As for a service without instances, a lookup counts as demand for an hour. */
+/**
+ * A broken name is a problem only while clients ask for it. A lookup counts for an hour, as it does
+ * for a service without instances.
+ */
 const DEMAND_MS = 3_600_000
-/** The work of one status, a few milliseconds. A name that nobody asks for costs 1. */
+/**
+ * There may be 100,000 aliases, so each computation of the status examines only some, and the next
+ * one continues. Its budget is counted in names: skipping a name that nobody asks for takes one unit,
+ * and following an alias to its end takes `FOLLOW_COST` more. The budget lasts a few milliseconds.
+ */
 const SCAN_COST_MAX = 5_000
 const FOLLOW_COST = 10
 /** The most broken names that the status tracks, and the most aliases that a service lists. */
@@ -35,14 +42,16 @@ type Reader = Pick<Grant<Action>, 'may' | 'mayAccessRecords'>
 /** Tells where stored aliases and delegations lead now, and reports those that fail clients. */
 export class AliasTargets {
   readonly #deps: Deps
+  /** The names that were found broken and in demand. Each status checks all of them again. */
   readonly #broken = new Set<string>()
+  /** The rest of the current pass over all aliases and delegations. */
   #unscanned: Iterator<string, void> | undefined
 
   constructor(deps: Deps) {
     this.#deps = deps
   }
 
-  /** Returns the stored names that lead to a service, or undefined if the caller may read none. */
+  /** Returns the stored names that lead to a service, or undefined if the user may read none. */
   listAliases(grant: Reader, ref: ServiceRef): readonly string[] | undefined {
     const all = this.#deps.localNames.listAliases(ref).take(NAMES_MAX).toArray()
     const names = all.filter((name) => grant.mayAccessRecords('read', name, false))

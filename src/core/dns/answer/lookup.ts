@@ -1,3 +1,31 @@
+/**
+ * Finds the data for a query's name in the zone table. This is the search of RFC 1034 §4.3.2, with
+ * additions for the names of services. The table has a *block* for each name. A block is either a
+ * service or a *node*, which holds ordinary records, and its flags say what lies around it.
+ *
+ * The search (`#find`) first tries the whole name, which is all that most queries need. If the table
+ * lacks that name, it goes on:
+ *
+ * 1. If the name is a service's name behind *selectors*, such as `_http._tcp`, it is that service.
+ * 2. Otherwise it finds the *closest encloser*: the nearest ancestor that exists (RFC 4592 §3.3.1).
+ *    Without one, the name is not local.
+ * 3. The encloser's flags decide, in this order. At or below a zone cut, the name is delegated. In a
+ *    zone of the registry, it may be another spelling of a service's name (`#findVariant`). Below a
+ *    DNAME, it is redirected. If the encloser has a wildcard, that answers. Otherwise the name does
+ *    not exist.
+ *
+ * `run` then corrects the result, in this order:
+ *
+ * 4. A service may be visible only in some views. If a name in a zone of the registry has no data,
+ *    the search is repeated in each view of the client, and the first view with data answers.
+ * 5. A missing name such as `10-0-0-6.db.nacos` may be an SRV target of a MongoDB service.
+ * 6. A name that exists at or below a zone cut belongs to the child zone, and is delegated too.
+ * 7. While the registry loads, a missing name may still appear. The result is then `NOT_READY`,
+ *    which becomes SERVFAIL, because a resolver would cache NXDOMAIN.
+ *
+ * Finally, `run` notes a service's name that gave no instance, so that the status can tell that
+ * somebody needs it.
+ */
 import {
   BLOCK,
   BLOCK_FLAG,
@@ -56,13 +84,17 @@ const WILDCARD_LABEL = 0x2a
  * Looks up a name in the zone table and classifies it as an ordinary name, a service, a wildcard
  * match, a delegation or nonexistent. One instance per thread. Allocates only for the rare names
  * with aliases or escapes that `FastVariant` does not resolve.
+ *
+ * A lookup runs for every query, and returning an object would create garbage each time. `run`
+ * therefore leaves its result in the public fields, which stay valid until the next `run`.
  */
 export class NameLookup {
   /** Result of the last lookup, a `LOOKUP_RESULT` value. */
   result = 0
   /**
    * Zone table offset of the data that the last lookup found, or 0 if the name is not in a local
-   * zone.
+   * zone. If the name does not exist, this is the block at which the search ended, usually the
+   * closest encloser, so that its flags and its zone can be read.
    */
   block = 0
   /**
@@ -80,6 +112,7 @@ export class NameLookup {
    * does not exist.
    */
   encloserAt = 0
+  /** The selectors in front of the last name, if that is a service's. */
   readonly selectors: Selectors = new Selectors()
   readonly #table: DataView
   readonly #words: Int32Array
@@ -88,6 +121,7 @@ export class NameLookup {
   readonly #variant: FastVariant
   readonly #views: ViewMatcher | undefined
   readonly #emptyAnswers: EmptyAnswers | undefined
+  /** Scratch space for the names that a lookup derives from the queried one. */
   readonly #wildcard = new Uint8Array(264)
   readonly #wildcardView = new DataView(this.#wildcard.buffer)
   readonly #markedKey = new Uint8Array(264)
@@ -117,7 +151,7 @@ export class NameLookup {
 
   /**
    * Looks up the lower-case wire name `key[0, length)`. `labelAt` holds the start offsets of its
-   * `labelCount` labels.
+   * `labelCount` labels. `view` is a `DataView` of `key`, and has nothing to do with DNS views.
    */
   run(
     key: Uint8Array,
@@ -167,7 +201,7 @@ export class NameLookup {
     if (this.#canonicalHash !== 0) this.#emptyAnswers?.record(this.#canonicalHash)
   }
 
-  /** Returns true if the last name looked up has no records, but may get some from the registry. */
+  /** Step 7. Returns true if the last name looked up has no records, but may get some from the registry. */
   #mayAppear(): boolean {
     const { result, block } = this
     const complete = this.#table.getInt32(TABLE_HEADER.COMPLETE, true)
@@ -228,8 +262,11 @@ export class NameLookup {
     const { result, apex, block } = this
     if (apex === 0 || this.#hasData || this.hasFlag(block, BLOCK_FLAG.UNREADY)) return
     const depth = domainLength - this.#table.getInt32(apex + NODE.NAME_LENGTH, true)
-    // A zone file is complete, but a generated reverse zone knows only the instances.
+    // A zone keeps its names from a rule for a domain above it. A rule for the zone's own name takes
+    // the missing names only from a generated zone, which knows nothing but the instances. A zone
+    // file is complete.
     if (depth < 0 || (depth === 0 && !this.hasFlag(apex, BLOCK_FLAG.DYNAMIC))) return
+    // A wildcard or DNAME at or below the rule's domain is more specific than the rule, and wins.
     const isSynthesized = result === LOOKUP_RESULT.WILDCARD || result === LOOKUP_RESULT.DNAME
     if (isSynthesized && length - this.encloserAt >= domainLength) return
     this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
@@ -253,6 +290,7 @@ export class NameLookup {
     return (this.#flags(block) & flag) !== 0
   }
 
+  /** Searches for the whole name, and then takes steps 1 to 3. */
   #find(
     key: Uint8Array,
     view: DataView,
@@ -268,7 +306,7 @@ export class NameLookup {
   }
 
   /**
-   * Looks up `10-0-0-6.NAME`, an SRV target for `mongodb+srv://NAME`, as `10-0-0-6.nacos`. Keeps
+   * Step 5. Looks up `10-0-0-6.NAME`, an SRV target for `mongodb+srv://NAME`, as `10-0-0-6.nacos`. Keeps
    * the result NO_SUCH_NAME unless NAME is a MongoDB service and the client may see both names.
    */
   #findSeed(key: Uint8Array, length: number): void {
@@ -308,8 +346,9 @@ export class NameLookup {
   }
 
   /**
-   * Retries the lookup in the split-horizon views that the client may see. Used when the name has
-   * no publicly visible data.
+   * Step 4. Repeats the search in each view of the client. The table keeps a view's names under keys
+   * whose last octet, the root label's 0, is replaced by the view's ID. If no view has data, the
+   * first result stands, except that a name which only has children in a view is empty, not missing.
    */
   #findInViews(
     key: Uint8Array,
@@ -334,6 +373,7 @@ export class NameLookup {
     )
   }
 
+  /** Steps 1 to 3, for a name that the table lacks as it is written. */
   #findInexact(
     key: Uint8Array,
     view: DataView,
@@ -390,6 +430,7 @@ export class NameLookup {
     return -1
   }
 
+  /** Finds the delegation that covers the name, by walking up from the label with index `from`. */
   #climbToCut(
     view: DataView,
     length: number,
@@ -409,6 +450,7 @@ export class NameLookup {
     this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
   }
 
+  /** Looks up `*.ENCLOSER`. The main thread may have removed it since the encloser was read. */
   #useWildcard(key: Uint8Array, length: number, encloserAt: number): void {
     const wildcard = this.#wildcard
     wildcard[0] = 1
@@ -416,14 +458,15 @@ export class NameLookup {
     for (let i = encloserAt; i < length; i++) wildcard[2 + i - encloserAt] = key[i] ?? 0
     const block = this.#finder.find(this.#wildcardView, 0, 2 + length - encloserAt)
     if (block !== 0) this.#setResult(LOOKUP_RESULT.WILDCARD, block)
-    // The wildcard has just been removed.
+    // Without its wildcard, a stored name outside all zones says nothing about names below it.
     else if (this.isLoose) this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
     else this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
   }
 
   /**
    * Looks up a service name that is not in canonical form, by resolving group and namespace aliases
-   * and `--XX` escapes.
+   * and `--XX` escapes. `FastVariant` finds most existing services without allocating. For the rest,
+   * the canonical names that the spelling may stand for are tried in turn.
    */
   #findVariant(
     key: Uint8Array,
@@ -470,6 +513,7 @@ export class NameLookup {
     else if (status === 'bad') this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, block)
   }
 
+  /** Stores a result. In a zone that failed to load, every result becomes `NOT_READY`. */
   #setResult(result: number, block: number): void {
     this.result = result
     this.block = block

@@ -1,11 +1,38 @@
 /**
- * Records when each name was last asked for, and by which addresses. All threads share one table,
- * with a row for each name and one for each pair of a name and a client. Times are Unix seconds.
+ * Records when each DNS name was last asked for, and by which addresses. `cairn callers`,
+ * `--not-asked-for` and `--safe` read it. All times are Unix seconds.
  *
- * - Nothing is evicted. A client that does not fit leaves a mark on its name, and a name that does
- *   not fit leaves one on the table.
- * - Adding and removing rows takes a lock. Only the main thread removes rows, so it reads without.
- * - A lookup refreshes a row without the lock only if that row is too recent to expire.
+ * The table is in shared memory, so that DNS threads can write it without sending messages. It
+ * consists of two hash tables (`RowSet`):
+ *
+ * - `names` has a row for each name, with the time of its last lookup.
+ * - `pairs` has a row for each pair of a name and a client address, with the time at which that
+ *   client last asked for that name. The pairs of one name also form a linked list, which begins in
+ *   the name's row, so that a name's clients can be listed without a scan.
+ *
+ * A row is addressed by the index of its first word, and 0 means no row. Variables such as `nameRow`
+ * and `pairRow` hold these indexes.
+ *
+ * Recording a lookup has three cases:
+ *
+ * 1. The same client has asked for the same name within the last day. This is nearly every lookup.
+ *    The thread finds the pair, and writes the time into its row and into the name's row.
+ * 2. The name or the pair is new, or older than a day. The thread takes the lock, and adds or
+ *    refreshes the row.
+ * 3. There is no room, or the lock cannot be had. The lookup is *missed*, and only the time of the
+ *    miss is kept: in the name's row if a client was missed, and for the whole table if a name was.
+ *    Readers then report that their list may be incomplete.
+ *
+ * A full table never evicts a row for a new one. Otherwise a flood of queries with forged sources
+ * could push out the one client that asks once a month, and its name would look unused. Rows leave
+ * only by age, in `expire`.
+ *
+ * These rules make the sharing safe:
+ *
+ * - Adding or removing a row takes the lock.
+ * - Only the main thread removes rows. It can therefore read all rows without the lock.
+ * - Case 1 writes without the lock. That is safe because rows expire after 35 days at the earliest,
+ *   so a row that is at most a day old is not being removed or reused.
  */
 import { formatIpBytes, parseIpBytes } from '../../../kernel/ip.ts'
 import { DnsClient } from '../message/client.ts'
@@ -14,26 +41,76 @@ import { ROW, RowSet } from './row-set.ts'
 import { READERS_MAX } from '../table/layout.ts'
 
 const DAY_SECONDS = 86_400
+/** How long a client stays listed after its last lookup. That covers a monthly job. */
 export const CLIENT_SECONDS: number = 35 * DAY_SECONDS
-/** Long enough to see a job that runs once a year. */
+/** How long the time of a name's last lookup is kept. That covers a job that runs once a year. */
 export const NAME_SECONDS: number = 400 * DAY_SECONDS
-/** Keeps forged sources that ask for one name from filling the table. */
+/**
+ * The most clients that one name can gain in a calendar day. Without this limit, forged sources that
+ * ask for one name could fill `pairs`, and no other name could record a new client.
+ */
 export const NEW_CLIENTS_PER_DAY = 1_024
 
 const { TIME, NEXT } = ROW
-const NAME = { LOW: 2, HIGH: 3, FIRST_PAIR: 4, MISSED_AT: 5, DAY: 6, GAINED: 7 } as const
-/** An address has four words. An IPv4 address is mapped (RFC 4291 §2.5.5.2). */
-const PAIR = { NAME: 2, SIBLING: 3, ADDRESS: 4 } as const
-const SHARED = { LOCK: 0, NAME_MISSED_AT: 1, WORDS: 2 } as const
-/** A lookup that waits to be recorded. It is as long as a row. */
-const LOOKUP = { LOW: 0, HIGH: 1, ADDRESS: 2, HASH: 6, ROW: 7, WORDS: 8 } as const
+/** The fields of a row of `names`, as offsets in words. They follow `TIME` and `NEXT`. */
+const NAME = {
+  /** The two halves of the name's `NameId`, which is the row's key. `LOW` also picks the bucket. */
+  LOW: 2,
+  HIGH: 3,
+  /** The row of the name's most recently added pair, or 0. `PAIR.SIBLING` leads to the others. */
+  FIRST_PAIR: 4,
+  /** When a client of this name was last missed, or 0. */
+  MISSED_AT: 5,
+  /** The day, counted from 1970, on which the name last gained a client. */
+  COUNTED_DAY: 6,
+  /** The number of clients that the name gained on `COUNTED_DAY`, for `NEW_CLIENTS_PER_DAY`. */
+  NEW_CLIENTS: 7,
+} as const
+/** The fields of a row of `pairs`. Its key is the name's row and the address. */
+const PAIR = {
+  /** The name's row. A name is removed only after all its pairs, so this row always exists. */
+  NAME: 2,
+  /** The row of the next pair of the same name, or 0. */
+  SIBLING: 3,
+  /** Four words with an IPv6 address. An IPv4 address is mapped into IPv6 (RFC 4291 §2.5.5.2). */
+  ADDRESS: 4,
+} as const
+/** The fields that exist once for the whole table. */
+const SHARED = {
+  /** 0 if the lock is free, and otherwise the `#owner` of the thread that holds it. */
+  LOCK: 0,
+  /** See `CallerTable.nameMissedAt`. */
+  NAME_MISSED_AT: 1,
+  WORDS: 2,
+} as const
+/**
+ * The fields of a lookup that waits in a `LookupQueue`. `RowSet.prefetch` steps through a batch of
+ * them, and needs each to be as long as a row.
+ */
+const LOOKUP = {
+  /** The two halves of the name's `NameId`. */
+  LOW: 0,
+  HIGH: 1,
+  /** Four words, as in `PAIR.ADDRESS`. */
+  ADDRESS: 2,
+  /** The hash of the name and the address, which picks the bucket in `pairs`. */
+  HASH: 6,
+  /** The first row in that bucket. `RowSet.prefetch` fills it in. */
+  ROW: 7,
+  WORDS: 8,
+} as const
 export const LOOKUP_WORDS: number = LOOKUP.WORDS
 export const QUEUE_WORDS: number = 256 * LOOKUP.WORDS
+/** The third word of an IPv4 address that is mapped into IPv6. */
 const MAPPED = 0xffff
 /** The first word of an unknown address. It is multicast, so no client has it. */
 const UNKNOWN = -1
+/** Stands for the main thread where a worker's number is expected. */
 const MAIN_THREAD = 0xffff
-/** The lock is held for under a microsecond, unless its holder loses the processor. */
+/**
+ * The lock is normally held for under a microsecond, so a thread first tries `SPINS` times without
+ * sleeping. If the holder has lost the processor, it then sleeps up to `WAITS` times for `WAIT_MS`.
+ */
 const SPINS = 200
 const WAITS = 500
 const WAIT_MS = 0.2
@@ -44,14 +121,14 @@ export interface CallerLimits {
   readonly pairsMax: number
 }
 
-/** Structured-cloneable. */
+/** The table's memory, which the main thread creates and passes to each DNS thread. */
 export interface CallerMemory extends CallerLimits {
   readonly shared: SharedArrayBuffer
   readonly names: SharedArrayBuffer
   readonly pairs: SharedArrayBuffer
-  /** `QUEUE_WORDS` for each worker. */
+  /** The `LookupQueue` of each worker, with `QUEUE_WORDS` each. */
   readonly queues: SharedArrayBuffer
-  /** Keeps a client from choosing addresses that collide. */
+  /** A random part of each hash, so that nobody can choose addresses that share one bucket. */
   readonly seed: number
 }
 
@@ -71,7 +148,9 @@ export function createCallerMemory(
   seed: number,
 ): CallerMemory {
   const shared = new SharedArrayBuffer(4 * SHARED.WORDS)
-  // Few sites come near the limit of names, and every bucket's page is soon in use.
+  // Use one hash bucket for every eight names. Hashing spreads even a few names over all buckets,
+  // so a larger bucket array would take memory on every server, although few sites come near the
+  // limit. Nearly every lookup searches `pairs`, which therefore has a bucket for each row.
   const names = RowSet.createBuffer(namesMax, 8)
   const pairs = RowSet.createBuffer(pairsMax, 1)
   const queues = new SharedArrayBuffer(4 * QUEUE_WORDS * READERS_MAX)
@@ -80,13 +159,15 @@ export function createCallerMemory(
 
 /** One thread's view of the table. `record` does not allocate. */
 export class CallerTable {
-  /** The time of lookups. The thread keeps it current. */
+  /** The time that new lookups get. The thread that owns this view sets it as time passes. */
   now = 1
   readonly names: RowSet
   readonly pairs: RowSet
   readonly #shared: Int32Array
   readonly #seed: number
+  /** The value that this thread writes into the lock. It is never 0. */
   readonly #owner: number
+  /** Scratch space, so that recording allocates nothing. */
   readonly #lookup = new Int32Array(LOOKUP.WORDS)
   readonly #client = new DnsClient()
 
@@ -100,7 +181,10 @@ export class CallerTable {
     this.#unlock()
   }
 
-  /** The time of the latest lookup that the table lacks, or 0. */
+  /**
+   * The time of the latest lookup of any name that has no row, because that name did not fit or has
+   * expired. A name without a row may have been asked for until this time. 0 if there is none.
+   */
   get nameMissedAt(): number {
     return Atomics.load(this.#shared, SHARED.NAME_MISSED_AT) >>> 0
   }
@@ -111,7 +195,7 @@ export class CallerTable {
     this.recordAll(this.#lookup, LOOKUP.WORDS)
   }
 
-  /** Writes a lookup for `recordAll`, which takes `LOOKUP_WORDS` from `at`. */
+  /** Writes a lookup into the `LOOKUP_WORDS` words from `at`, for a later `recordAll`. */
   writeLookup(lookups: Int32Array, at: number, low: number, high: number, client: DnsClient): void {
     const { v4, v6, isV6 } = client
     const to = at + LOOKUP.ADDRESS
@@ -124,89 +208,99 @@ export class CallerTable {
     lookups[at + LOOKUP.HASH] = mix(mix(mix(mix(this.#seed ^ low, d), c), b), a)
   }
 
-  /** Records the lookups in the words before `end`. */
+  /**
+   * Records the lookups in the words before `end`. This runs for every DNS answer, so it handles
+   * case 1 inline, and leaves the others to `#recordOne`.
+   */
   recordAll(lookups: Int32Array, end: number): void {
     const { names, pairs, now } = this
     const { words: nameWords, times: nameTimes } = names
     const { words, times } = pairs
     const recent = Math.max(1, now - DAY_SECONDS)
+    // While `pairs` is full, as in a flood, most lookups find no pair and have to search `names`.
     if (pairs.isFull) names.prefetch(lookups, end, LOOKUP.LOW, LOOKUP.ROW)
     pairs.prefetch(lookups, end, LOOKUP.HASH, LOOKUP.ROW)
-    // Nearly every lookup refreshes a known pair, which leads to its name without a search.
     for (let at = 0; at < end; at += LOOKUP.WORDS) {
+      // Find a candidate by the address's last word alone, and then compare its whole key. The pair
+      // leads to the name's row, so `names` needs no search.
       const last = lookups[at + LOOKUP.ADDRESS + 3]
-      let pair = lookups[at + LOOKUP.ROW] ?? 0
-      while (pair !== 0 && words[pair + PAIR.ADDRESS + 3] !== last) pair = words[pair + NEXT] ?? 0
-      const time = times[pair + TIME] ?? 0
-      const name = words[pair + PAIR.NAME] ?? 0
+      let pairRow = lookups[at + LOOKUP.ROW] ?? 0
+      while (pairRow !== 0 && words[pairRow + PAIR.ADDRESS + 3] !== last)
+        pairRow = words[pairRow + NEXT] ?? 0
+      const time = times[pairRow + TIME] ?? 0
+      const nameRow = words[pairRow + PAIR.NAME] ?? 0
       const isKnown =
         time >= recent &&
-        nameWords[name + NAME.LOW] === lookups[at + LOOKUP.LOW] &&
-        nameWords[name + NAME.HIGH] === lookups[at + LOOKUP.HIGH] &&
-        hasAddress(words, pair, lookups, at)
-      if (!isKnown) this.#recordOne(lookups, at, recent, pair !== 0)
+        nameWords[nameRow + NAME.LOW] === lookups[at + LOOKUP.LOW] &&
+        nameWords[nameRow + NAME.HIGH] === lookups[at + LOOKUP.HIGH] &&
+        hasAddress(words, pairRow, lookups, at)
+      if (!isKnown) this.#recordOne(lookups, at, recent, pairRow !== 0)
       else if (time < now) {
-        times[pair + TIME] = now
-        if ((nameTimes[name + TIME] ?? 0) < now) nameTimes[name + TIME] = now
+        times[pairRow + TIME] = now
+        if ((nameTimes[nameRow + TIME] ?? 0) < now) nameTimes[nameRow + TIME] = now
       }
     }
   }
 
   /** Returns the time of a name's last lookup, or 0. */
   timeOf(id: NameId): number {
-    const name = this.#findName(lowWordOf(id), highWordOf(id), 1)
-    return name && this.names.timeOf(name)
+    const nameRow = this.#findName(lowWordOf(id), highWordOf(id), 1)
+    return nameRow && this.names.timeOf(nameRow)
   }
 
   /** Returns a name with the clients that have asked at `from` or later. */
   read(id: NameId, from: number): NameRow | undefined {
-    const name = this.#findName(lowWordOf(id), highWordOf(id), 1)
-    return name === 0 ? undefined : this.readRow(name, from)
+    const nameRow = this.#findName(lowWordOf(id), highWordOf(id), 1)
+    return nameRow === 0 ? undefined : this.readRow(nameRow, from)
   }
 
   /** Like `read`, for a row of `names`. */
-  readRow(name: number, from: number): NameRow {
+  readRow(nameRow: number, from: number): NameRow {
     const { names, pairs } = this
     const clients: ClientTime[] = []
-    let pair = from === Infinity ? 0 : Atomics.load(names.words, name + NAME.FIRST_PAIR)
-    for (; pair !== 0; pair = pairs.get(pair, PAIR.SIBLING)) {
-      if (pairs.timeOf(pair) >= from)
-        clients.push([formatIpBytes(this.#readAddress(pair)), pairs.timeOf(pair)])
+    let pairRow = from === Infinity ? 0 : Atomics.load(names.words, nameRow + NAME.FIRST_PAIR)
+    for (; pairRow !== 0; pairRow = pairs.get(pairRow, PAIR.SIBLING)) {
+      if (pairs.timeOf(pairRow) >= from)
+        clients.push([formatIpBytes(this.#readAddress(pairRow)), pairs.timeOf(pairRow)])
     }
-    const id = joinWords(names.get(name, NAME.LOW), names.get(name, NAME.HIGH))
-    return [id, names.timeOf(name), names.timeOf(name, NAME.MISSED_AT), clients]
+    const id = joinWords(names.get(nameRow, NAME.LOW), names.get(nameRow, NAME.HIGH))
+    return [id, names.timeOf(nameRow), names.timeOf(nameRow, NAME.MISSED_AT), clients]
   }
 
   /** Returns when an address last asked for a row of `names`, or 0. */
-  clientTimeOf(name: number, octets: Uint8Array): number {
-    const pair = this.#findPair(name, this.#toLookup(name, octets), 0)
-    return pair && this.pairs.timeOf(pair)
+  clientTimeOf(nameRow: number, octets: Uint8Array): number {
+    const pairRow = this.#findPair(nameRow, this.#toLookup(nameRow, octets), 0)
+    return pairRow && this.pairs.timeOf(pairRow)
   }
 
-  /** Adds a saved row. */
+  /** Adds a row from the saved file. Its clients are not new, so the daily limit ignores them. */
   restore([id, time, missedAt, clients]: NameRow): void {
-    const name = this.#putName(lowWordOf(id), highWordOf(id), time)
-    if (name === 0) return
-    this.names.advance(name, NAME.MISSED_AT, missedAt)
+    const nameRow = this.#putName(lowWordOf(id), highWordOf(id), time)
+    if (nameRow === 0) return
+    this.names.advance(nameRow, NAME.MISSED_AT, missedAt)
     for (const [address, askedAt] of clients) {
       const octets = parseIpBytes(address)
       if (octets === undefined) continue
-      this.#putPair(name, askedAt, this.#toLookup(name, octets), 0)
-      this.names.words[name + NAME.GAINED] = 0
+      this.#putPair(nameRow, askedAt, this.#toLookup(nameRow, octets), 0)
+      this.names.words[nameRow + NAME.NEW_CLIENTS] = 0
     }
   }
 
-  /** Removes the expired rows. In a crowded table, names expire as early as clients. */
+  /**
+   * Removes the expired rows, and yields between names so that the main thread can do other work. If
+   * `names` is over 90% full, names expire as early as clients, to make room.
+   */
   *expire(): Generator<undefined, void> {
     const { names, now } = this
     const isCrowded = names.size > 0.9 * names.capacity
     const oldest = now - (isCrowded ? CLIENT_SECONDS : NAME_SECONDS)
-    for (const name of names.list()) {
-      yield* this.#removePairs(name, now - CLIENT_SECONDS)
-      if (names.timeOf(name) >= oldest || !this.#lock()) continue
-      if (names.timeOf(name) < oldest && names.get(name, NAME.FIRST_PAIR) === 0) {
-        this.#missName(names.timeOf(name))
-        names.remove(name, names.get(name, NAME.LOW))
+    for (const nameRow of names.list()) {
+      yield* this.#removePairs(nameRow, now - CLIENT_SECONDS)
+      if (names.timeOf(nameRow) >= oldest || !this.#lock()) continue
+      // A worker may have refreshed the name or added a pair before this thread got the lock.
+      if (names.timeOf(nameRow) < oldest && names.get(nameRow, NAME.FIRST_PAIR) === 0) {
+        this.#missName(names.timeOf(nameRow))
+        names.remove(nameRow, names.get(nameRow, NAME.LOW))
       }
       this.#unlock()
     }
@@ -214,10 +308,10 @@ export class CallerTable {
 
   /** Removes all clients, and keeps the times. */
   *forgetClients(): Generator<undefined, void> {
-    for (const name of this.names.list()) {
-      yield* this.#removePairs(name, Infinity)
-      this.names.words[name + NAME.GAINED] = 0
-      this.names.words[name + NAME.MISSED_AT] = 0
+    for (const nameRow of this.names.list()) {
+      yield* this.#removePairs(nameRow, Infinity)
+      this.names.words[nameRow + NAME.NEW_CLIENTS] = 0
+      this.names.words[nameRow + NAME.MISSED_AT] = 0
     }
   }
 
@@ -227,15 +321,19 @@ export class CallerTable {
     const clamp = (set: RowSet, row: number, field: number): void => {
       if (set.timeOf(row, field) > now) set.times[row + field] = now
     }
-    for (const pair of pairs.list()) clamp(pairs, pair, TIME)
-    for (const name of names.list()) {
-      clamp(names, name, TIME)
-      clamp(names, name, NAME.MISSED_AT)
+    for (const pairRow of pairs.list()) clamp(pairs, pairRow, TIME)
+    for (const nameRow of names.list()) {
+      clamp(names, nameRow, TIME)
+      clamp(names, nameRow, NAME.MISSED_AT)
     }
     if (this.nameMissedAt > now) Atomics.store(this.#shared, SHARED.NAME_MISSED_AT, now)
   }
 
-  /** The time is read before the key, so that a recent row cannot be one that is being reused. */
+  /**
+   * Returns the row of a name that was asked for at `from` or later, or 0. A worker without the lock
+   * may come across a row that is being reused for another name. Such a row has the time 0 until its
+   * key is complete, so the time is read before the key.
+   */
   #findName(low: number, high: number, from: number): number {
     const { words, times } = this.names
     let row = this.names.first(low)
@@ -246,126 +344,137 @@ export class CallerTable {
     return row
   }
 
-  #findPair(name: number, lookups: Int32Array, at: number): number {
+  #findPair(nameRow: number, lookups: Int32Array, at: number): number {
     const { words } = this.pairs
     let row = this.pairs.first(lookups[at + LOOKUP.HASH] ?? 0)
     for (; row !== 0; row = words[row + NEXT] ?? 0) {
-      if (words[row + PAIR.NAME] === name && hasAddress(words, row, lookups, at)) break
+      if (words[row + PAIR.NAME] === nameRow && hasAddress(words, row, lookups, at)) break
     }
     return row
   }
 
+  /**
+   * Records one lookup in any of the three cases. `mayBeKnown` is false if the caller has already
+   * seen that the pair has no row. Rows from the time `recent` on are refreshed without the lock.
+   */
   #recordOne(lookups: Int32Array, at: number, recent: number, mayBeKnown: boolean): void {
     const { names, pairs, now } = this
     const low = lookups[at + LOOKUP.LOW] ?? 0
     const high = lookups[at + LOOKUP.HIGH] ?? 0
-    const name = this.#findName(low, high, recent) || this.#putName(low, high, now)
-    if (name === 0) return
-    names.advance(name, TIME, now)
+    const nameRow = this.#findName(low, high, recent) || this.#putName(low, high, now)
+    if (nameRow === 0) return
+    names.advance(nameRow, TIME, now)
     if (pairs.capacity === 0) return
-    const pair = mayBeKnown ? this.#findPair(name, lookups, at) : 0
-    if (pairs.timeOf(pair) >= recent) pairs.advance(pair, TIME, now)
-    else if (pair !== 0 || this.#hasRoom(name)) this.#putPair(name, now, lookups, at)
-    else names.advance(name, NAME.MISSED_AT, now)
+    const pairRow = mayBeKnown ? this.#findPair(nameRow, lookups, at) : 0
+    if (pairs.timeOf(pairRow) >= recent) pairs.advance(pairRow, TIME, now)
+    else if (pairRow !== 0 || this.#hasRoom(nameRow)) this.#putPair(nameRow, now, lookups, at)
+    else names.advance(nameRow, NAME.MISSED_AT, now)
   }
 
-  #hasRoom(name: number): boolean {
+  /** Returns true if a name may gain a client: `pairs` has room, and so has its daily limit. */
+  #hasRoom(nameRow: number): boolean {
     const { names } = this
     if (this.pairs.isFull) return false
-    const isSameDay = names.get(name, NAME.DAY) === Math.floor(this.now / DAY_SECONDS)
-    return !isSameDay || names.get(name, NAME.GAINED) < NEW_CLIENTS_PER_DAY
+    const isSameDay = names.get(nameRow, NAME.COUNTED_DAY) === Math.floor(this.now / DAY_SECONDS)
+    return !isSameDay || names.get(nameRow, NAME.NEW_CLIENTS) < NEW_CLIENTS_PER_DAY
   }
 
   /** Adds or refreshes a name. Returns its row, or 0 if it does not fit. */
   #putName(low: number, high: number, time: number): number {
     const { names } = this
     const isLocked = this.#lock()
-    let name = isLocked ? this.#findName(low, high, 1) : 0
-    if (name !== 0) names.advance(name, TIME, time)
+    let nameRow = isLocked ? this.#findName(low, high, 1) : 0
+    if (nameRow !== 0) names.advance(nameRow, TIME, time)
     else if (!isLocked || names.isFull) this.#missName(time)
     else {
-      name = names.allocate()
-      names.words[name + NAME.LOW] = low
-      names.words[name + NAME.HIGH] = high
-      names.publish(name, low, time)
+      nameRow = names.allocate()
+      names.words[nameRow + NAME.LOW] = low
+      names.words[nameRow + NAME.HIGH] = high
+      names.publish(nameRow, low, time)
     }
     this.#unlock()
-    return name
+    return nameRow
   }
 
   #missName(time: number): void {
     if (this.nameMissedAt < time) Atomics.store(this.#shared, SHARED.NAME_MISSED_AT, time)
   }
 
-  #putPair(name: number, time: number, lookups: Int32Array, at: number): void {
+  /** Adds or refreshes a pair under the lock. If that fails, notes the miss in the name's row. */
+  #putPair(nameRow: number, time: number, lookups: Int32Array, at: number): void {
     const { names, pairs } = this
     const from = at + LOOKUP.ADDRESS
-    if (lookups[from] === UNKNOWN) return names.advance(name, NAME.MISSED_AT, time)
+    if (lookups[from] === UNKNOWN) return names.advance(nameRow, NAME.MISSED_AT, time)
     const isLocked = this.#lock()
-    const found = this.#findPair(name, lookups, at)
+    const found = this.#findPair(nameRow, lookups, at)
     if (isLocked && found !== 0) pairs.advance(found, TIME, time)
-    else if (!isLocked || !this.#hasRoom(name)) names.advance(name, NAME.MISSED_AT, time)
+    else if (!isLocked || !this.#hasRoom(nameRow)) names.advance(nameRow, NAME.MISSED_AT, time)
     else {
-      const pair = pairs.allocate()
-      pairs.words[pair + PAIR.NAME] = name
-      pairs.words[pair + PAIR.SIBLING] = names.get(name, NAME.FIRST_PAIR)
-      for (let i = 0; i < 4; i++) pairs.words[pair + PAIR.ADDRESS + i] = lookups[from + i] ?? 0
-      pairs.publish(pair, lookups[at + LOOKUP.HASH] ?? 0, time)
-      Atomics.store(names.words, name + NAME.FIRST_PAIR, pair)
+      const pairRow = pairs.allocate()
+      pairs.words[pairRow + PAIR.NAME] = nameRow
+      pairs.words[pairRow + PAIR.SIBLING] = names.get(nameRow, NAME.FIRST_PAIR)
+      for (let i = 0; i < 4; i++) pairs.words[pairRow + PAIR.ADDRESS + i] = lookups[from + i] ?? 0
+      pairs.publish(pairRow, lookups[at + LOOKUP.HASH] ?? 0, time)
+      Atomics.store(names.words, nameRow + NAME.FIRST_PAIR, pairRow)
       const day = Math.floor(this.now / DAY_SECONDS)
-      const gained = names.get(name, NAME.DAY) === day ? names.get(name, NAME.GAINED) : 0
-      names.words[name + NAME.DAY] = day
-      names.words[name + NAME.GAINED] = gained + 1
+      const newClients =
+        names.get(nameRow, NAME.COUNTED_DAY) === day ? names.get(nameRow, NAME.NEW_CLIENTS) : 0
+      names.words[nameRow + NAME.COUNTED_DAY] = day
+      names.words[nameRow + NAME.NEW_CLIENTS] = newClients + 1
     }
     this.#unlock()
   }
 
   /** Removes the clients of a name that last asked before `oldest`. */
-  *#removePairs(name: number, oldest: number): Generator<undefined, void> {
+  *#removePairs(nameRow: number, oldest: number): Generator<undefined, void> {
     const { names, pairs } = this
     let previous = 0
     const next = (): number =>
-      previous === 0 ? names.get(name, NAME.FIRST_PAIR) : pairs.get(previous, PAIR.SIBLING)
-    for (let pair = next(); pair !== 0; pair = next()) {
-      if (pairs.timeOf(pair) >= oldest) previous = pair
+      previous === 0 ? names.get(nameRow, NAME.FIRST_PAIR) : pairs.get(previous, PAIR.SIBLING)
+    for (let pairRow = next(); pairRow !== 0; pairRow = next()) {
+      if (pairs.timeOf(pairRow) >= oldest) previous = pairRow
       else if (!this.#lock()) yield undefined
       else {
         // A worker may have added or refreshed a pair meanwhile.
-        if (pair === next() && pairs.timeOf(pair) < oldest) this.#removePair(name, previous, pair)
+        if (pairRow === next() && pairs.timeOf(pairRow) < oldest)
+          this.#removePair(nameRow, previous, pairRow)
         this.#unlock()
       }
     }
     yield undefined
   }
 
-  #removePair(name: number, previous: number, pair: number): void {
+  #removePair(nameRow: number, previous: number, pairRow: number): void {
     const { names, pairs } = this
-    const sibling = pairs.get(pair, PAIR.SIBLING)
-    if (previous === 0) names.words[name + NAME.FIRST_PAIR] = sibling
+    const sibling = pairs.get(pairRow, PAIR.SIBLING)
+    if (previous === 0) names.words[nameRow + NAME.FIRST_PAIR] = sibling
     else pairs.words[previous + PAIR.SIBLING] = sibling
-    pairs.remove(pair, this.#toLookup(name, this.#readAddress(pair))[LOOKUP.HASH] ?? 0)
+    pairs.remove(pairRow, this.#toLookup(nameRow, this.#readAddress(pairRow))[LOOKUP.HASH] ?? 0)
   }
 
   /** Returns a hashed lookup of a row of `names`. It is valid until the next call. */
-  #toLookup(name: number, octets: Uint8Array): Int32Array {
+  #toLookup(nameRow: number, octets: Uint8Array): Int32Array {
     const lookup = this.#lookup
     const client = this.#client
     if (octets.length === 4) client.setV4(readWord(octets, 0) >>> 0)
     else client.setV6(octets)
-    this.writeLookup(lookup, 0, this.names.get(name, NAME.LOW), 0, client)
+    this.writeLookup(lookup, 0, this.names.get(nameRow, NAME.LOW), 0, client)
     return lookup
   }
 
-  /** The result is valid until the next call. */
-  #readAddress(pair: number): Uint8Array {
+  /** Returns the 16 octets of a pair's address. They are valid until the next call. */
+  #readAddress(pairRow: number): Uint8Array {
     const octets = this.#client.v6
     for (let i = 0; i < 16; i++) {
-      octets[i] = this.pairs.get(pair, PAIR.ADDRESS + (i >> 2)) >>> (24 - 8 * (i & 3))
+      octets[i] = this.pairs.get(pairRow, PAIR.ADDRESS + (i >> 2)) >>> (24 - 8 * (i & 3))
     }
     return octets
   }
 
-  /** Returns false after a tenth of a second, because an answer matters more than its record. */
+  /**
+   * Takes the lock. Gives up and returns false after a tenth of a second, because answering queries
+   * matters more than recording them.
+   */
   #lock(): boolean {
     for (let attempt = 0; attempt < SPINS + WAITS; attempt++) {
       const holder = Atomics.compareExchange(this.#shared, SHARED.LOCK, 0, this.#owner)
@@ -381,8 +490,8 @@ export class CallerTable {
   }
 }
 
-function hasAddress(words: Int32Array, pair: number, lookups: Int32Array, at: number): boolean {
-  const a = pair + PAIR.ADDRESS
+function hasAddress(words: Int32Array, pairRow: number, lookups: Int32Array, at: number): boolean {
+  const a = pairRow + PAIR.ADDRESS
   const b = at + LOOKUP.ADDRESS
   return (
     words[a] === lookups[b] &&

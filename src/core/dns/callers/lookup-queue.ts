@@ -1,14 +1,18 @@
 import type { DnsClient } from '../message/client.ts'
 import { LOOKUP_WORDS, QUEUE_WORDS, CallerTable, type CallerMemory } from './caller-table.ts'
 
-/** So many lookups after each tick are recorded at once, so that a quiet server shows no delay. */
+/**
+ * The first lookups after each tick are recorded at once instead of being queued. A quiet server
+ * never has more, so its lookups can be read as soon as they are answered.
+ */
 const DIRECT_MAX = 32
-/** The last lookup's room holds the number of words in use. */
+/** The queue's last slot holds no lookup. Its first word is the number of words in use. */
 const END = QUEUE_WORDS - LOOKUP_WORDS
 
 /**
- * Collects a busy thread's lookups until its queue is full or its next tick, because the cache
- * misses of a batch overlap. The queue is in shared memory, so it outlives a thread that dies.
+ * Collects a busy thread's lookups, and records them when the queue is full or at the next tick.
+ * Recording a lookup mostly waits for memory, and in a batch the processor overlaps those waits.
+ * The queue is in shared memory, so the thread that replaces a dead one records what that one left.
  */
 export class LookupQueue {
   readonly #table: CallerTable

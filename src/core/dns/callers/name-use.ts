@@ -7,6 +7,7 @@ export const IN_USE_MS = 86_400_000
 /** A service, its extra name `label`, or the name of a record in lower case with a final dot. */
 export type UsedName = string | { readonly ref: ServiceRef; readonly label?: string | undefined }
 
+/** An address that has asked for a name. */
 export interface Caller {
   readonly address: string
   readonly lastAskedAt: number
@@ -23,7 +24,7 @@ export interface NameUse {
   readonly clientCount: number
   /** True if `clientCount` may be too low. */
   readonly hasMoreClients: boolean
-  /** Undefined unless the caller may see addresses. */
+  /** Undefined unless the user who reads this may see addresses. */
   readonly latestClient: Caller | undefined
 }
 
@@ -34,7 +35,10 @@ export interface ObservationGap {
   readonly member?: string | undefined
 }
 
-/** Peer messages and the saved file hold this type. */
+/**
+ * The time in which one member has recorded lookups: from `since` until now, except for the gaps.
+ * Peer messages and the saved file hold this type.
+ */
 export interface MemberObservation {
   readonly since: number
   readonly gaps: readonly ObservationGap[]
@@ -42,8 +46,12 @@ export interface MemberObservation {
   readonly clientsSince: number | undefined
 }
 
-/** The time that all members have observed. */
+/**
+ * The time in which every member has recorded lookups. Only for this time does the absence of a
+ * lookup prove that nobody asked.
+ */
 export interface Observation extends MemberObservation {
+  /** The members that did not respond, so that their lookups are unknown. */
   readonly silent: readonly string[]
   /** The members whose release records no lookups. */
   readonly outdated: readonly string[]

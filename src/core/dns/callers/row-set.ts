@@ -1,10 +1,15 @@
-/** The words that every row begins with. The key and other fields follow. */
+/**
+ * Every row has `WORDS` words, and begins with two fields. `TIME` is 0 in a row that is not in use.
+ * `NEXT` is the next row in the same bucket, or 0. The owner's key and other fields follow.
+ */
 export const ROW = { TIME: 0, NEXT: 1, WORDS: 8 } as const
 const { TIME, NEXT, WORDS } = ROW
 
 /**
- * The header begins with an empty row 0. Its length aligns the rows with the cache lines, because
- * glibc puts a large buffer 16 bytes into a page.
+ * The buffer has this header, then the buckets, and then the rows. The header begins with an empty
+ * row 0, so that reading a field of "no row" gives 0. `SIZE` counts the rows in use, `ALLOCATED` those
+ * that have ever been, and `FREE` is the first removed row that can be used again. glibc puts a large
+ * buffer 16 bytes into a page, so a header of 48 bytes aligns the rows with the cache lines.
  */
 const HEADER = { SIZE: 8, ALLOCATED: 9, FREE: 10, WORDS: 12 } as const
 
@@ -78,7 +83,10 @@ export class RowSet {
     return this.times[row + field] ?? 0
   }
 
-  /** Reading first keeps the cache line shared between threads for the rest of the second. */
+  /**
+   * Raises a time field to `time`. A write makes every other core fetch that cache line again, so
+   * the field is written only if it changes, which is at most once a second.
+   */
   advance(row: number, field: number, time: number): void {
     if (this.timeOf(row, field) < time) this.times[row + field] = time
   }

@@ -177,7 +177,7 @@ export class Resolution {
     const action = this.#useOversized(exchange, now)
     if (action !== undefined) return action
     this.#ede = EDE.NETWORK_ERROR
-    if (exchange.via === 'udp' && exchange.upstream.isUsuallyWilling)
+    if (exchange.via === 'udp' && exchange.upstream.answersAnyName)
       this.#refuser = exchange.upstream
     exchange.upstream.timeouts++
     return this.#abandon(exchange, now)
@@ -324,7 +324,7 @@ export class Resolution {
     }
     if (reply.rcode !== RCODE.NOERROR && reply.rcode !== RCODE.NXDOMAIN)
       this.#ede = encodeUpstreamError(reply.rcode, reply.findExtendedError())
-    if (reply.rcode === RCODE.REFUSED && exchange.upstream.isUsuallyWilling)
+    if (reply.rcode === RCODE.REFUSED && exchange.upstream.answersAnyName)
       this.#refuser = exchange.upstream
     const entry = this.#readEntry(exchange)
     if (entry === undefined) return this.#reject(exchange, now)

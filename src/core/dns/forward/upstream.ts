@@ -1,3 +1,28 @@
+/**
+ * What a DNS thread knows about one upstream server, and the order in which it asks such servers.
+ *
+ * A client's failed query never marks a server as down, because the name may be dead and not the
+ * server. It only makes `UpstreamMonitor` probe the server sooner. A *probe* asks for a new random
+ * name, which no cache can hold. If that fails, it repeats questions that clients have asked. Probes
+ * put the server in one of these states:
+ *
+ * - **Working.** It resolves new names. `failure` is undefined.
+ * - **Known names only.** It fails the probe's name but answers clients, as at a site without
+ *   outside access. `rejectsProbeName` is true, and the server is not down.
+ * - **Cut off.** It used to resolve new names, and now answers only some, as a cache does that has
+ *   lost its uplink (`isCutOff`). The status reports that. The server is not down, because it still
+ *   answers its internal and cached names.
+ * - **Down.** It is silent, unreachable or refuses everything, which `failure` says. It is still
+ *   asked, but after the other servers of its tier. The first usable response to anybody ends this
+ *   state, without a probe.
+ * - **Looping.** It is Cairn itself, or forwards back to Cairn. It is left out of the order. A loop
+ *   can produce usable responses, so only a probe ends this state.
+ *
+ * Independently of its state, a server has a speed (`ewmaMs`), and may have two weaknesses: it
+ * rejects EDNS, or it does not preserve letter case. Both features protect against forged responses
+ * or are needed for DNSSEC. So one UDP response, which may be forged, never turns a feature off, and
+ * a feature that is off is tried again after some time.
+ */
 import type { Rng } from '../../../kernel/rng.ts'
 import { isInternalAddress } from './mixed-list.ts'
 import type { ForwardQuestion } from './question.ts'
@@ -68,37 +93,47 @@ export class Upstream {
   tier = 0
   /** True if the address is one on which Cairn itself listens. */
   isOwn = false
-  /** Set by a failed probe. A usable response clears any failure except a loop. */
+  /**
+   * Why the server is down, or undefined if it is not. A probe sets it, and an own address starts as
+   * `looping`. A usable response clears every value except `looping`.
+   */
   failure: UpstreamFailure | undefined
   /** True if the server gave no usable response to the last query for the probe's own name. */
   rejectsProbeName = false
   /** True if the last probe found that the server has stopped resolving new names. */
   hasLostNewNames = false
-  /** The latest questions of clients that the server answered, and failed to answer. */
+  /** The latest question of a client that the server answered. A probe repeats it. */
   lastAnswered: ForwardQuestion | undefined
+  /** The latest question of a client that the server failed to answer. A probe repeats it too. */
   lastMissed: ForwardQuestion | undefined
-  /** Number of usable responses. */
-  successes = 0
-  /**
-   * Number of queries that the upstream responded to. `errors` counts unusable responses, and
-   * `timeouts` missing ones.
-   */
+  /** The number of responses of any kind. This counter and the next four only grow. */
   answers = 0
+  /** The number of usable responses: those with records, or with a proper denial. */
+  successes = 0
+  /** The number of unusable responses to clients' queries, such as REFUSED or SERVFAIL. */
   errors = 0
-  timeouts = 0
-  /** Unusable responses to probes, which a working server may give. They are not in `errors`. */
+  /** The number of unusable responses to probes, which a working server may give. */
   probeErrors = 0
+  /** The number of queries that got no response, because of a timeout or a network error. */
+  timeouts = 0
   /**
    * Moving average of the round-trip times of actual responses, in ms. Timeouts do not affect it.
    * Undefined until the first response.
    */
   measuredRttMs: number | undefined
-  /** The domains in which a name that used to resolve has failed since the last answer. */
+  /**
+   * The domains in which a name that used to resolve has failed since the server last answered a
+   * client. It has at most `LOST_DOMAINS_MIN` entries.
+   */
   readonly #lostDomains = new Set<string>()
   #ewmaMs = INITIAL_RTT_MS
+  /** Queries go without EDNS until this time. */
   #noEdnsUntil = 0
+  /** The consecutive questions that succeeded only without EDNS. Below `EDNS_FAILURES_MAX`. */
   #ednsFailures = 0
+  /** Queries go without a random letter case until this time. */
   #foldsCaseUntil = 0
+  /** The UDP responses with altered case, consecutive or not. Below `CASE_MISMATCHES_MAX`. */
   #caseMismatches = 0
 
   constructor({ address, port }: UpstreamAddress, isTrusted: boolean) {
@@ -116,6 +151,7 @@ export class Upstream {
     return this.#ewmaMs
   }
 
+  /** Returns how long to wait for a response. The time doubles with each round, from round 0. */
   timeoutMs(round: number): number {
     const first = Math.max(TIMEOUT_MIN_MS, this.#ewmaMs * TIMEOUT_FACTOR)
     return Math.min(TIMEOUT_MAX_MS, first * 2 ** round)
@@ -129,18 +165,26 @@ export class Upstream {
     return this.#lostDomains.size === LOST_DOMAINS_MIN
   }
 
-  /** True if a refusal suggests overload, because the server has been answering any name. */
-  get isUsuallyWilling(): boolean {
+  /**
+   * True if the server is up, and has been answering whatever name it is asked for. If such a server
+   * refuses a query, it is probably overloaded, so the query is worth repeating after a pause. The
+   * refusal of any other server may be its policy, and is final.
+   */
+  get answersAnyName(): boolean {
     return this.successes > 0 && !this.isDown && !this.rejectsProbeName
   }
 
+  /** Records the round-trip time of any response, usable or not. */
   recordResponse(roundTripMs: number): void {
     this.answers++
     this.measuredRttMs = updateEwma(this.measuredRttMs ?? roundTripMs, roundTripMs)
     this.#ewmaMs = updateEwma(this.#ewmaMs, Math.min(roundTripMs, RTT_MAX_MS))
   }
 
-  /** Records a usable response. */
+  /**
+   * Records a usable response. If the server was down, it is up again, and loses the penalties that
+   * `demote` has added meanwhile.
+   */
   recordSuccess(): void {
     this.successes++
     if (this.failure === undefined || this.failure === 'looping') return
@@ -211,9 +255,11 @@ export class Upstream {
 }
 
 /**
- * Returns true if one of a route's servers seems to have lost its uplink. It is reported, but not
- * treated as down, because it still answers its internal and cached names. Lost domains count only
- * until any server answers, because clients may never ask a fallback again.
+ * Returns true if a server seems to have lost its uplink. `all` are the servers of its route.
+ *
+ * There are two signs. Either its probe has found that, or every server of the route has lost
+ * domains. The second sign needs all servers, because a server forgets its lost domains only when it
+ * answers a client. Once the preferred server works again, no client may ask a fallback any more.
  */
 export function isCutOff(upstream: Upstream, all: readonly Upstream[]): boolean {
   return upstream.hasLostNewNames || all.every(({ hasLostDomains }) => hasLostDomains)
@@ -224,8 +270,10 @@ function updateEwma(average: number, sample: number): number {
 }
 
 /**
- * Returns the upstreams in the order to query them: by tier, and then usually fastest first. Omits
- * upstreams that forward queries back to this server.
+ * Returns the upstreams in the order to query them. Looping servers are left out. The tier decides
+ * first, even if a server is down. Within a tier, servers that are up come before those that are
+ * down, and the fastest first. One query in `EXPLORE_ONE_IN` puts a random other server at the front
+ * of its tier, so that a server which used to be slow is measured again.
  */
 export function orderUpstreams(upstreams: readonly Upstream[], rng: Rng): readonly Upstream[] {
   const usable = upstreams.some(isLooping)
@@ -243,6 +291,7 @@ function isLooping({ failure }: Upstream): boolean {
   return failure === 'looping'
 }
 
+/** Returns a sort key. The penalty for being down exceeds every round-trip time. */
 function rank({ ewmaMs, isDown }: Upstream): number {
   return ewmaMs + (isDown ? 2 * RTT_MAX_MS : 0)
 }

@@ -3,10 +3,19 @@ import { hashName } from './name-hash.ts'
 
 /**
  * A 53-bit hash under which the lookups of a name are recorded. Members exchange and save it, so
- * the hash must never change. Its low word is never 0, which marks a block that is not observed.
+ * the hash must never change. Its low word is never 0, because 0 in a block of the zone table means
+ * that lookups of that name are not recorded.
  */
 export type NameId = number
 
+/**
+ * `hashName` gives 32 bits, so an ID takes two hashes with different keys. The keys are arbitrary,
+ * but public and fixed, because every member and every release must compute the same ID.
+ */
+const LOW_KEY = [1, 2] as const
+const HIGH_KEY = [3, 4] as const
+/** A JavaScript number holds 53 bits exactly, which leaves 21 of the second hash's 32. */
+const HIGH_BITS_DROPPED = 11
 const WORD = 2 ** 32
 const UTF8 = new TextEncoder()
 const input = new Uint8Array(8_192)
@@ -39,6 +48,6 @@ export function joinWords(low: number, high: number): NameId {
 }
 
 function hashInput(length: number): NameId {
-  const low = hashName(inputView, 0, length, 1, 2) || 1
-  return joinWords(low, hashName(inputView, 0, length, 3, 4) >>> 11)
+  const low = hashName(inputView, 0, length, ...LOW_KEY) || 1
+  return joinWords(low, hashName(inputView, 0, length, ...HIGH_KEY) >>> HIGH_BITS_DROPPED)
 }

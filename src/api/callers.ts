@@ -10,7 +10,7 @@ export interface ObservationJson {
     readonly member: string | null
   }[]
   readonly silentMembers: readonly string[]
-  /** The members whose release records no lookups. */
+  /** The members whose release records no lookups. Only a server of 0.10.0 can have any. */
   readonly outdatedMembers: readonly string[]
 }
 

@@ -387,7 +387,6 @@ export function createEngine(
       cluster,
       namespaces,
       configs,
-      featureGate,
     },
     settings,
   )

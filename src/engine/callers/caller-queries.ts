@@ -28,7 +28,7 @@ export interface CallerList {
   readonly names: readonly { readonly name: UsedName; readonly lastAskedAt: number | undefined }[]
   readonly clientCount: number
   readonly isWhole: boolean
-  /** Undefined if the caller may not see addresses. */
+  /** Undefined if the user may not see addresses. */
   readonly clients: readonly (Caller & { readonly names: readonly UsedName[] })[] | undefined
   readonly observation: Observation
 }
@@ -80,7 +80,7 @@ export class CallerQueries {
     return this.#list(grant, [{ ref: service.ref, label }], limit)
   }
 
-  /** Treats a name that the caller may not read like a missing one. */
+  /** Treats a name that the user may not read like a missing one. */
   listForRecord(grant: Grant<ReadRecords>, name: string, limit: number): Promise<CallerList> {
     const { store } = this.#deps.records
     const node = store.tree.nodes.get(name)

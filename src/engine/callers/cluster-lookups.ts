@@ -3,7 +3,6 @@ import type { NameId } from '../../core/dns/table/name-id.ts'
 import type { MemberObservation, Observation } from '../../core/dns/callers/name-use.ts'
 import { itemsOf, parseNameRow, parseObservation } from '../../core/dns/callers/caller-format.ts'
 import { CLIENT_SECONDS, type NameRow } from '../../core/dns/callers/caller-table.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import { millis } from '../../kernel/brand.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
 import { parseRecordJson, type JsonObject } from '../../kernel/json.ts'
@@ -42,7 +41,7 @@ export interface CollectedLookups {
   readonly observation: Observation
 }
 
-export interface ClusterLookupsDeps extends Pick<EnginePorts, 'callers' | 'features' | 'clock'> {
+export interface ClusterLookupsDeps extends Pick<EnginePorts, 'callers' | 'clock'> {
   readonly queries: ClusterQueries | undefined
   readonly subscriptions: Pick<ServiceSubscriptions, 'listSubscribed'>
 }
@@ -79,11 +78,8 @@ export class ClusterLookups {
     pages: number,
     build: (page: number) => LookupsRequest,
   ): Promise<CollectedLookups> {
-    const { queries, features, clock } = this.#deps
+    const { queries, clock } = this.#deps
     const others = queries?.others ?? []
-    const outdated = others.filter(
-      (name) => (features?.featureLevelOf(name) ?? Infinity) < LEVELS.V0_10,
-    )
     const silent: MemberName[] = []
     const rows = new Map<NameId, NameRow[]>()
     const subscribed = new Set<string>()
@@ -91,7 +87,7 @@ export class ClusterLookups {
     let replies: readonly LookupsReply[] = []
     for (let page = 0; page < (pages || 1) || replies.some(({ hasMore }) => hasMore); page++) {
       const request = build(page)
-      const to = others.filter((name) => !outdated.includes(name) && !silent.includes(name))
+      const to = others.filter((name) => !silent.includes(name))
       const [remote, own] = await Promise.all([
         queries?.query(TOPIC, JSON.stringify(request), { to, timeoutMs: TIMEOUT_MS }),
         this.#answer(request),
@@ -108,7 +104,7 @@ export class ClusterLookups {
     return {
       rows,
       subscribed,
-      observation: { ...intersect(observed, clock.wall()), silent, outdated },
+      observation: { ...intersect(observed, clock.wall()), silent },
     }
   }
 

@@ -46,7 +46,7 @@ interface Deps extends ClusterLookupsDeps, Pick<EnginePorts, 'zoneTable'> {
   readonly records: Pick<Records, 'store' | 'lock'>
 }
 
-/** Tells whether names are in use. Its callers check who may read those names. */
+/** Tells whether names are in use. Whoever calls it checks who may read those names. */
 export class NameUseReader {
   readonly cluster: ClusterLookups
   readonly #deps: Deps

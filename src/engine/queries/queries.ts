@@ -43,7 +43,6 @@ import type { HostRules } from '../naming/host-rules.ts'
 import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import { LocalNames } from '../risks/local-names.ts'
 import { NameUseReader } from '../callers/name-use-reader.ts'
 import { ChangeRisks } from '../risks/change-risks.ts'
@@ -98,7 +97,6 @@ interface QuerySources {
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
   readonly anonymousAccess: AnonymousAccess
-  readonly featureGate: FeatureGate | undefined
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined
 }

@@ -1,24 +1,21 @@
-/** What an ALIAS needs beyond the rules for records: members and secondaries that can serve it. */
+/** What an ALIAS needs beyond the rules for records: a service and secondaries that can serve it. */
 import { PSEUDO_TYPE } from '../../core/dns/protocol.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import type { RecordDraft, SetChange } from '../../core/dns/stored/draft.ts'
 import { listSuffixes } from '../../core/dns/stored/names.ts'
 import { findAliasTarget } from '../../core/dns/stored/storage-format.ts'
 import { isAddressType } from '../../core/dns/stored/values.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EnginePorts } from '../ports.ts'
 
 export interface AliasGuardDeps extends Pick<EnginePorts, 'listSecondaries' | 'hasTransfers'> {
-  readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
   readonly lookUpName: (name: string) => Answer
 }
 
-/** Throws if the service, a member or a listed secondary could not answer for the name. */
+/** Throws if the service or a listed secondary could not answer for the name. */
 export function checkNewAlias(
   deps: AliasGuardDeps,
   grant: Pick<Grant<WriteRecords>, 'may'>,
@@ -26,7 +23,6 @@ export function checkNewAlias(
   name: string,
   target: string,
 ): void {
-  deps.featureGate?.checkOperation('add an ALIAS record', LEVELS.V0_10)
   const answer = deps.lookUpName(target)
   if (
     answer.kind === 'service' &&

@@ -18,8 +18,6 @@ import type { Grant } from '../auth/authorizer.ts'
 import { authorOf, type StoreClient } from '../store/store-client.ts'
 import type { RecordLock } from './record-lock.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
-import { LEVELS } from '../../core/registry/features.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 
 /** Every DNS thread gets all keys after each change. */
 const KEYS_MAX = 1_000
@@ -37,7 +35,6 @@ interface ZoneKeysDeps {
   readonly lock: RecordLock
   readonly durable: Pick<StoreClient, 'addConsumer'>
   readonly audit: Pick<Audit, 'write'>
-  readonly featureGate?: Pick<FeatureGate, 'checkOperation'> | undefined
   /** The names in `dns.tsig_keys`, each with a final dot. */
   readonly transferKeys?: readonly string[] | undefined
 }
@@ -106,10 +103,8 @@ export class ZoneKeys {
 
   /** Returns false if the key exists with the same secret and limits. */
   async add(grant: Grant<AdminAction>, name: string, key: ZoneKey): Promise<boolean> {
-    const { featureGate, lock } = this.#deps
+    const { lock } = this.#deps
     checkKeyPatterns(key)
-    if (!isGeneratedForm(key.secret))
-      featureGate?.checkOperation('add a key of this algorithm or length', LEVELS.V0_10)
     if (this.#isTransferKey(name)) {
       const message = `dns.tsig_keys has a key named ${name}: choose another name`
       throw new CairnError('conflict', message, { reason: 'key_in_settings', values: [name] })

@@ -8,8 +8,6 @@ import { refOf, setRoles, withMetadata } from '../../core/dns/answer/routing-fix
 import { MemoryStore } from '../memory-store.ts'
 import { editsOf, Site } from './site.ts'
 import { UpdateSite } from './update-site.ts'
-import { LEVELS } from '../../../src/core/registry/features.ts'
-import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 
 const SHOP = refOf('shop')
@@ -270,14 +268,4 @@ test('an ALIAS is among the aliases of its service, for as long as that has an a
   await site.settle(
     site.records.changes.change(grant, { edits: editsOf('add b.lan ALIAS shop.nacos') }),
   )
-})
-
-test('a member of 0.9.0 prevents a new ALIAS', async () => {
-  const features = {
-    others: [parseMemberName('b')],
-    isConnected: () => true,
-    featureLevelOf: () => LEVELS.V0_9,
-  }
-  const site = await Site.start({ ports: { features } })
-  await expect(site.run('add a.lan ALIAS shop.nacos')).rejects.toThrow('b runs an older version')
 })

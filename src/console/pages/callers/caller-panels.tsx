@@ -141,7 +141,6 @@ function Unknowns({ isWhole, observation }: Pick<CallersResponse, 'isWhole' | 'o
     ...(observation.clientsSince === null ? [texts.noAddresses] : []),
     ...(isWhole ? [] : [texts.incomplete]),
     ...observation.silentMembers.map(texts.silent),
-    ...observation.outdatedMembers.map(texts.outdated),
     ...observation.gaps.map(({ member, from, to }) =>
       texts.gap(member, formatTime(from), formatTime(to)),
     ),

@@ -25,7 +25,6 @@ export const callerTexts = defineTexts(
     incomplete:
       'This list is incomplete: some clients did not fit. cairn callers --reset makes room.',
     silent: (member: string) => `Member ${member} did not answer, so its lookups are unknown.`,
-    outdated: (member: string) => `Member ${member} runs a release that records no lookups.`,
     gap: (member: string | null, from: string, to: string) =>
       `${member ?? 'The server'} was down or has lost its lookups between ${from} and ${to}.`,
     onlyLatest: (count: number) => `Only the latest ${number(count)} are shown.`,
@@ -52,7 +51,6 @@ export const callerTexts = defineTexts(
       '请在服务器上运行 sudo cairn callers。',
     incomplete: '列表不完整：部分客户端超出容量。可运行 cairn callers --reset 释放空间。',
     silent: (member) => `节点 ${member} 没有响应，它收到的查询未知。`,
-    outdated: (member) => `节点 ${member} 运行的版本不记录查询。`,
     gap: (member, from, to) =>
       `${member ?? '服务器'} 在 ${from} 至 ${to} 期间停机或丢失了查询记录。`,
     onlyLatest: (count) => `仅显示最近的 ${number(count)} 项。`,

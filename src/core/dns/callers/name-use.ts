@@ -53,15 +53,12 @@ export interface MemberObservation {
 export interface Observation extends MemberObservation {
   /** The members that did not respond, so that their lookups are unknown. */
   readonly silent: readonly string[]
-  /** The members whose release records no lookups. */
-  readonly outdated: readonly string[]
 }
 
 /** Returns why lookups since `from` may have gone unnoticed, or undefined if all are known. */
 export function explainUnknown(observation: Observation, from: number): string | undefined {
-  const { since, gaps, silent, outdated } = observation
+  const { since, gaps, silent } = observation
   if (silent.length > 0) return `member ${silent[0]} did not answer`
-  if (outdated.length > 0) return `member ${outdated[0]} runs a release that records no lookups`
   if (since > from) return 'lookups have not been observed for long enough'
   const gap = gaps.find(({ to }) => to > from)
   const server = gap?.member === undefined ? 'the server' : `member ${gap.member}`

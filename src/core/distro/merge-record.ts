@@ -161,7 +161,9 @@ function hasGivenUpConnection({ record, instance }: LocalRecordState): boolean {
   return record?.stage === OPEN && instance?.unheardConnection !== undefined
 }
 
-/** Case 1. Returns true if a record that is not newer still tells when the client was last heard. */
+/**
+ * Case 1. Returns true if a record that is not newer still tells when the client was last heard.
+ */
 function countsAsHeartbeat(sent: WireRecord, known: ReplicaRecord | undefined): boolean {
   return sent.stage !== GONE && known?.stage === sent.stage && sharesLiveness(sent, known)
 }
@@ -364,7 +366,8 @@ function acceptRecord(update: Update): MergeResult {
  *
  * - A client with a connection is out if this member has given up the connection, or lacks the
  *   instance. The connection is marked as unheard, so that a confirmation can bring it back.
- * - A client with heartbeats is out if its instance is unhealthy. Its next heartbeat brings it back.
+ * - A client with heartbeats is out if its instance is unhealthy. Its next heartbeat brings it
+ *   back.
  */
 function withoutRevival(instance: Instance, update: Update): Instance {
   const { sent, after, local, context } = update

@@ -22,8 +22,9 @@ import type { NameUseReader } from '../callers/name-use-reader.ts'
 const DEMAND_MS = 3_600_000
 /**
  * There may be 100,000 aliases, so each computation of the status examines only some, and the next
- * one continues. Its budget is counted in names: skipping a name that nobody asks for takes one unit,
- * and following an alias to its end takes `FOLLOW_COST` more. The budget lasts a few milliseconds.
+ * one continues. Its budget is counted in names: skipping a name that nobody asks for takes one
+ * unit, and following an alias to its end takes `FOLLOW_COST` more. The budget lasts a few
+ * milliseconds.
  */
 const SCAN_COST_MAX = 5_000
 const FOLLOW_COST = 10

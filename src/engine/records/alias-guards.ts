@@ -1,4 +1,6 @@
-/** What an ALIAS needs beyond the rules for records: a service and secondaries that can serve it. */
+/**
+ * What an ALIAS needs beyond the rules for records: a service and secondaries that can serve it.
+ */
 import { PSEUDO_TYPE } from '../../core/dns/protocol.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import type { RecordDraft, SetChange } from '../../core/dns/stored/draft.ts'

@@ -22,7 +22,9 @@ import { instance } from '../registry/build.ts'
 
 const RECORD: PrimaryRecord = { primary: 'db1', term: 4, superseded: [] }
 
-/** Returns instance `n` with a result from a check at `startedAt`, in a run that began at `since`. */
+/**
+ * Returns instance `n` with a result from a check at `startedAt`, in a run that began at `since`.
+ */
 function seen(n: number, role: CheckedRole['role'], startedAt: number, since = 0): Candidate {
   const observation = { role, hasFailed: !role, startedAt, since, expiresAt: startedAt + 3_000 }
   return { key: instance(n).key, address: `db${n}`, seen: observation }

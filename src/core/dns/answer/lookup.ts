@@ -3,16 +3,16 @@
  * additions for the names of services. The table has a *block* for each name. A block is either a
  * service or a *node*, which holds ordinary records, and its flags say what lies around it.
  *
- * The search (`#find`) first tries the whole name, which is all that most queries need. If the table
- * lacks that name, it goes on:
+ * The search (`#find`) first tries the whole name, which is all that most queries need. If the
+ * table lacks that name, it goes on:
  *
  * 1. If the name is a service's name behind *selectors*, such as `_http._tcp`, it is that service.
  * 2. Otherwise it finds the *closest encloser*: the nearest ancestor that exists (RFC 4592 §3.3.1).
  *    Without one, the name is not local.
- * 3. The encloser's flags decide, in this order. At or below a zone cut, the name is delegated. In a
- *    zone of the registry, it may be another spelling of a service's name (`#findVariant`). Below a
- *    DNAME, it is redirected. If the encloser has a wildcard, that answers. Otherwise the name does
- *    not exist.
+ * 3. The encloser's flags decide, in this order. At or below a zone cut, the name is delegated. In
+ *    a zone of the registry, it may be another spelling of a service's name (`#findVariant`). Below
+ *    a DNAME, it is redirected. If the encloser has a wildcard, that answers. Otherwise the name
+ *    does not exist.
  *
  * `run` then corrects the result, in this order:
  *
@@ -201,7 +201,10 @@ export class NameLookup {
     if (this.#canonicalHash !== 0) this.#emptyAnswers?.record(this.#canonicalHash)
   }
 
-  /** Step 7. Returns true if the last name looked up has no records, but may get some from the registry. */
+  /**
+   * Step 7. Returns true if the last name looked up has no records, but may get some from the
+   * registry.
+   */
   #mayAppear(): boolean {
     const { result, block } = this
     const complete = this.#table.getInt32(TABLE_HEADER.COMPLETE, true)
@@ -262,9 +265,9 @@ export class NameLookup {
     const { result, apex, block } = this
     if (apex === 0 || this.#hasData || this.hasFlag(block, BLOCK_FLAG.UNREADY)) return
     const depth = domainLength - this.#table.getInt32(apex + NODE.NAME_LENGTH, true)
-    // A zone keeps its names from a rule for a domain above it. A rule for the zone's own name takes
-    // the missing names only from a generated zone, which knows nothing but the instances. A zone
-    // file is complete.
+    // A zone keeps its names from a rule for a domain above it. A rule for the zone's own name
+    // takes the missing names only from a generated zone, which knows nothing but the instances. A
+    // zone file is complete.
     if (depth < 0 || (depth === 0 && !this.hasFlag(apex, BLOCK_FLAG.DYNAMIC))) return
     // A wildcard or DNAME at or below the rule's domain is more specific than the rule, and wins.
     const isSynthesized = result === LOOKUP_RESULT.WILDCARD || result === LOOKUP_RESULT.DNAME
@@ -306,8 +309,9 @@ export class NameLookup {
   }
 
   /**
-   * Step 5. Looks up `10-0-0-6.NAME`, an SRV target for `mongodb+srv://NAME`, as `10-0-0-6.nacos`. Keeps
-   * the result NO_SUCH_NAME unless NAME is a MongoDB service and the client may see both names.
+   * Step 5. Looks up `10-0-0-6.NAME`, an SRV target for `mongodb+srv://NAME`, as `10-0-0-6.nacos`.
+   * Keeps the result NO_SUCH_NAME unless NAME is a MongoDB service and the client may see both
+   * names.
    */
   #findSeed(key: Uint8Array, length: number): void {
     const { block, apex } = this
@@ -346,9 +350,10 @@ export class NameLookup {
   }
 
   /**
-   * Step 4. Repeats the search in each view of the client. The table keeps a view's names under keys
-   * whose last octet, the root label's 0, is replaced by the view's ID. If no view has data, the
-   * first result stands, except that a name which only has children in a view is empty, not missing.
+   * Step 4. Repeats the search in each view of the client. The table keeps a view's names under
+   * keys whose last octet, the root label's 0, is replaced by the view's ID. If no view has data,
+   * the first result stands, except that a name which only has children in a view is empty, not
+   * missing.
    */
   #findInViews(
     key: Uint8Array,
@@ -465,8 +470,8 @@ export class NameLookup {
 
   /**
    * Looks up a service name that is not in canonical form, by resolving group and namespace aliases
-   * and `--XX` escapes. `FastVariant` finds most existing services without allocating. For the rest,
-   * the canonical names that the spelling may stand for are tried in turn.
+   * and `--XX` escapes. `FastVariant` finds most existing services without allocating. For the
+   * rest, the canonical names that the spelling may stand for are tried in turn.
    */
   #findVariant(
     key: Uint8Array,

@@ -10,8 +10,8 @@
  *   client last asked for that name. The pairs of one name also form a linked list, which begins in
  *   the name's row, so that a name's clients can be listed without a scan.
  *
- * A row is addressed by the index of its first word, and 0 means no row. Variables such as `nameRow`
- * and `pairRow` hold these indexes.
+ * A row is addressed by the index of its first word, and 0 means no row. Variables such as
+ * `nameRow` and `pairRow` hold these indexes.
  *
  * Recording a lookup has three cases:
  *
@@ -46,8 +46,8 @@ export const CLIENT_SECONDS: number = 35 * DAY_SECONDS
 /** How long the time of a name's last lookup is kept. That covers a job that runs once a year. */
 export const NAME_SECONDS: number = 400 * DAY_SECONDS
 /**
- * The most clients that one name can gain in a calendar day. Without this limit, forged sources that
- * ask for one name could fill `pairs`, and no other name could record a new client.
+ * The most clients that one name can gain in a calendar day. Without this limit, forged sources
+ * that ask for one name could fill `pairs`, and no other name could record a new client.
  */
 export const NEW_CLIENTS_PER_DAY = 1_024
 
@@ -287,8 +287,8 @@ export class CallerTable {
   }
 
   /**
-   * Removes the expired rows, and yields between names so that the main thread can do other work. If
-   * `names` is over 90% full, names expire as early as clients, to make room.
+   * Removes the expired rows, and yields between names so that the main thread can do other work.
+   * If `names` is over 90% full, names expire as early as clients, to make room.
    */
   *expire(): Generator<undefined, void> {
     const { names, now } = this
@@ -330,9 +330,9 @@ export class CallerTable {
   }
 
   /**
-   * Returns the row of a name that was asked for at `from` or later, or 0. A worker without the lock
-   * may come across a row that is being reused for another name. Such a row has the time 0 until its
-   * key is complete, so the time is read before the key.
+   * Returns the row of a name that was asked for at `from` or later, or 0. A worker without the
+   * lock may come across a row that is being reused for another name. Such a row has the time 0
+   * until its key is complete, so the time is read before the key.
    */
   #findName(low: number, high: number, from: number): number {
     const { words, times } = this.names

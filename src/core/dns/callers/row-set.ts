@@ -7,9 +7,10 @@ const { TIME, NEXT, WORDS } = ROW
 
 /**
  * The buffer has this header, then the buckets, and then the rows. The header begins with an empty
- * row 0, so that reading a field of "no row" gives 0. `SIZE` counts the rows in use, `ALLOCATED` those
- * that have ever been, and `FREE` is the first removed row that can be used again. glibc puts a large
- * buffer 16 bytes into a page, so a header of 48 bytes aligns the rows with the cache lines.
+ * row 0, so that reading a field of "no row" gives 0. `SIZE` counts the rows in use, `ALLOCATED`
+ * those that have ever been, and `FREE` is the first removed row that can be used again. glibc puts
+ * a large buffer 16 bytes into a page, so a header of 48 bytes aligns the rows with the cache
+ * lines.
  */
 const HEADER = { SIZE: 8, ALLOCATED: 9, FREE: 10, WORDS: 12 } as const
 

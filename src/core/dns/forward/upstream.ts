@@ -3,8 +3,8 @@
  *
  * A client's failed query never marks a server as down, because the name may be dead and not the
  * server. It only makes `UpstreamMonitor` probe the server sooner. A *probe* asks for a new random
- * name, which no cache can hold. If that fails, it repeats questions that clients have asked. Probes
- * put the server in one of these states:
+ * name, which no cache can hold. If that fails, it repeats questions that clients have asked.
+ * Probes put the server in one of these states:
  *
  * - **Working.** It resolves new names. `failure` is undefined.
  * - **Known names only.** It fails the probe's name but answers clients, as at a site without
@@ -20,8 +20,8 @@
  *
  * Independently of its state, a server has a speed (`ewmaMs`), and may have two weaknesses: it
  * rejects EDNS, or it does not preserve letter case. Both features protect against forged responses
- * or are needed for DNSSEC. So one UDP response, which may be forged, never turns a feature off, and
- * a feature that is off is tried again after some time.
+ * or are needed for DNSSEC. So one UDP response, which may be forged, never turns a feature off,
+ * and a feature that is off is tried again after some time.
  */
 import type { Rng } from '../../../kernel/rng.ts'
 import { isInternalAddress } from './mixed-list.ts'
@@ -94,8 +94,8 @@ export class Upstream {
   /** True if the address is one on which Cairn itself listens. */
   isOwn = false
   /**
-   * Why the server is down, or undefined if it is not. A probe sets it, and an own address starts as
-   * `looping`. A usable response clears every value except `looping`.
+   * Why the server is down, or undefined if it is not. A probe sets it, and an own address starts
+   * as `looping`. A usable response clears every value except `looping`.
    */
   failure: UpstreamFailure | undefined
   /** True if the server gave no usable response to the last query for the probe's own name. */
@@ -166,9 +166,9 @@ export class Upstream {
   }
 
   /**
-   * True if the server is up, and has been answering whatever name it is asked for. If such a server
-   * refuses a query, it is probably overloaded, so the query is worth repeating after a pause. The
-   * refusal of any other server may be its policy, and is final.
+   * True if the server is up, and has been answering whatever name it is asked for. If such a
+   * server refuses a query, it is probably overloaded, so the query is worth repeating after a
+   * pause. The refusal of any other server may be its policy, and is final.
    */
   get answersAnyName(): boolean {
     return this.successes > 0 && !this.isDown && !this.rejectsProbeName
@@ -258,8 +258,9 @@ export class Upstream {
  * Returns true if a server seems to have lost its uplink. `all` are the servers of its route.
  *
  * There are two signs. Either its probe has found that, or every server of the route has lost
- * domains. The second sign needs all servers, because a server forgets its lost domains only when it
- * answers a client. Once the preferred server works again, no client may ask a fallback any more.
+ * domains. The second sign needs all servers, because a server forgets its lost domains only when
+ * it answers a client. Once the preferred server works again, no client may ask a fallback any
+ * more.
  */
 export function isCutOff(upstream: Upstream, all: readonly Upstream[]): boolean {
   return upstream.hasLostNewNames || all.every(({ hasLostDomains }) => hasLostDomains)
@@ -272,8 +273,8 @@ function updateEwma(average: number, sample: number): number {
 /**
  * Returns the upstreams in the order to query them. Looping servers are left out. The tier decides
  * first, even if a server is down. Within a tier, servers that are up come before those that are
- * down, and the fastest first. One query in `EXPLORE_ONE_IN` puts a random other server at the front
- * of its tier, so that a server which used to be slow is measured again.
+ * down, and the fastest first. One query in `EXPLORE_ONE_IN` puts a random other server at the
+ * front of its tier, so that a server which used to be slow is measured again.
  */
 export function orderUpstreams(upstreams: readonly Upstream[], rng: Rng): readonly Upstream[] {
   const usable = upstreams.some(isLooping)

@@ -4,6 +4,7 @@ import * as config from '../../src/core/config/storage-format.ts'
 import { decodeClusterQuery, encodeClusterQuery } from '../../src/core/distro/cluster-query.ts'
 import { decodeDistroMessage, encodeDistroMessage } from '../../src/core/distro/messages.ts'
 import { readDnsEntry, toNameChange } from '../../src/core/dns/stored/storage-format.ts'
+import { parseNameRow } from '../../src/core/dns/callers/caller-format.ts'
 import { readZoneKey } from '../../src/core/dns/stored/zone-keys.ts'
 import * as history from '../../src/core/history/query.ts'
 import * as notify from '../../src/core/notify/storage-format.ts'
@@ -50,6 +51,7 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
   'dns-name': (value) => reencodeDnsEntry('dns/name/nas.corp.example.', value),
   'dns-zone': (value) => reencodeDnsEntry('dns/zone/corp.example.', value),
   'zone-key': (value) => JSON.stringify(readZoneKey({ key: 'dns/key/dhcp', value })[1]),
+  'name-row': (value) => JSON.stringify(parseNameRow(JSON.parse(value))),
   account: (value) => auth.accountEntry(auth.readAccount('shop', value)).value,
   role: (value) => auth.roleEntry(auth.readRole('deploy', value)).value,
   administrators: (value) => auth.administratorsEntry(auth.readAdministrators(value)).value,

@@ -253,7 +253,7 @@ export function createEngine(
   // Configs
   const history = new ConfigHistory({ durable, clock, expiryClock, telemetry }, settings.configs)
   const contents = new ContentValidator({ checks: ports.checks, telemetry, namespaces })
-  const deliveries = new Deliveries(clock)
+  const deliveries = new Deliveries(clock, rng)
   const configs: ConfigStore = new ConfigStore({
     durable,
     audit,

@@ -1,4 +1,5 @@
 import { millis } from '../kernel/brand.ts'
+import type { Rng } from '../kernel/rng.ts'
 import type { EngineClock } from './ports.ts'
 import { TimeSlicer } from './time/time-slicer.ts'
 
@@ -24,6 +25,12 @@ export type PushSender = (end: PushCallback) => boolean | 'refused'
 const RETRY_MS = 1_000
 /** After this many consecutive lost pushes (about 100 s), retries stop until the next change. */
 const LOSSES_MAX = 7
+/**
+ * A repeated notice waits longer by a random part of its delay, at most by this fraction. The Go
+ * client forgets the notices that arrive while it handles another one. If the notices of several
+ * configs were repeated together, it would forget all but the first again.
+ */
+const REPEAT_JITTER = 0.5
 /** Time budget for pushes per event-loop tick. A push takes about 10 µs, more for a long list. */
 const TICK_BUDGET_MS = 2
 
@@ -36,10 +43,15 @@ export interface Delivery {
    * needed.
    */
   isBehind: boolean
-  /** Number of consecutive lost pushes. */
+  /** Number of consecutive lost pushes. A notice that led to no fetch counts as lost. */
   lostInRow: number
   /** Timer for resending a lost push. */
   retry: Disposable | undefined
+  /**
+   * Present if a push is only a notice, after which the client must fetch the state itself. Returns
+   * true while the client has not fetched the current state.
+   */
+  isOutdated?(): boolean
 }
 
 /** A `Set` of deliveries, or a `Map` keyed by them. */
@@ -56,9 +68,15 @@ export function createDelivery(send: PushSender): Delivery {
  * unacknowledged push is tried up to seven times. A slow client skips intermediate states, and
  * never receives an older state after a newer one. A push that is refused for lack of permission
  * stays pending, because a Nacos client never learns that it has missed one.
+ *
+ * An acknowledgement completes a push that carries the state, such as an instance list. It does not
+ * complete a notice, such as that of a config: the Go and Python clients acknowledge a notice that
+ * arrives during a refresh, and then forget it. A notice is therefore repeated until the client has
+ * fetched the state, within the same seven tries.
  */
 export class Deliveries {
   readonly #clock: Pick<EngineClock, 'now' | 'after'>
+  readonly #rng: Rng
   /**
    * Subscriber sets that are waiting for a push, because the service or config that they subscribe
    * to has changed.
@@ -77,8 +95,9 @@ export class Deliveries {
   #spentMs = 0
   readonly #slices: TimeSlicer
 
-  constructor(clock: Pick<EngineClock, 'now' | 'after'>) {
+  constructor(clock: Pick<EngineClock, 'now' | 'after'>, rng: Rng) {
     this.#clock = clock
+    this.#rng = rng
     this.#slices = new TimeSlicer(clock, () => {
       this.#spentMs = 0
       return this.#runTick()
@@ -106,9 +125,35 @@ export class Deliveries {
     this.#slices.schedule()
   }
 
+  /**
+   * Decides whether a subscription needs its notice again. Call it whenever the client has shown
+   * which state it holds. The cases, in the order in which they are tested:
+   *
+   * 1. A push is in flight or refused. Its outcome decides.
+   * 2. The client is current. Nothing is repeated, and the count of tries starts again.
+   * 3. The client has ignored all tries. It has probably stopped listening without saying so.
+   * 4. Otherwise the client gets some time to fetch the state, and then the notice again.
+   */
+  review(delivery: Delivery): void {
+    if (delivery.state !== 'idle') return
+    cancelRetry(delivery)
+    if (delivery.isOutdated?.() !== true) {
+      delivery.lostInRow = 0
+      return
+    }
+    const losses = delivery.lostInRow + 1
+    if (losses >= LOSSES_MAX) return
+    const pause = millis(retryDelayMs(losses) * (1 + REPEAT_JITTER * this.#rng.f64()))
+    delivery.retry = this.#clock.after(pause, () => {
+      delivery.lostInRow = losses
+      this.offer(new Set([delivery]))
+    })
+  }
+
   /** Drops whatever is pending for a subscription that has ended. */
   end(delivery: Delivery): void {
     delivery.state = 'over'
+    cancelRetry(delivery)
     this.#refused.delete(delivery)
   }
 
@@ -143,8 +188,7 @@ export class Deliveries {
   #send(delivery: Delivery): void {
     delivery.state = 'sent'
     delivery.isBehind = false
-    delivery.retry?.[Symbol.dispose]()
-    delivery.retry = undefined
+    cancelRetry(delivery)
     let isOver = false
     const result = delivery.send((outcome) => {
       if (!isOver) this.#onOutcome(delivery, outcome)
@@ -160,7 +204,7 @@ export class Deliveries {
     if (delivery.state !== 'sent') return
     delivery.state = 'idle'
     this.#counts[outcome]++
-    if (outcome === 'taken') delivery.lostInRow = 0
+    if (outcome === 'taken') this.review(delivery)
     if (outcome === 'lost') delivery.lostInRow++
     if (outcome === 'lost' && !delivery.isBehind) this.#scheduleRetry(delivery)
     else if (outcome === 'ready' || delivery.isBehind) {
@@ -171,7 +215,16 @@ export class Deliveries {
 
   #scheduleRetry(delivery: Delivery): void {
     if (delivery.lostInRow >= LOSSES_MAX) return
-    const pause = millis(RETRY_MS * 2 ** (delivery.lostInRow - 1))
+    const pause = millis(retryDelayMs(delivery.lostInRow))
     delivery.retry = this.#clock.after(pause, () => this.offer(new Set([delivery])))
   }
+}
+
+function retryDelayMs(lostInRow: number): number {
+  return RETRY_MS * 2 ** (lostInRow - 1)
+}
+
+function cancelRetry(delivery: Delivery): void {
+  delivery.retry?.[Symbol.dispose]()
+  delivery.retry = undefined
 }

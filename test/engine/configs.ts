@@ -97,6 +97,6 @@ export function listenersWith(
   bytesMax: number,
   clock: Pick<EngineClock, 'now' | 'wall' | 'after'> = new SimClock(),
 ): ConfigListeners {
-  const deliveries = new Deliveries(clock)
+  const deliveries = new Deliveries(clock, new SeededRng(1))
   return new ConfigListeners({ clock, deliveries, bytesMax, find: () => undefined })
 }

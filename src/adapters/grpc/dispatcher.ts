@@ -1,4 +1,9 @@
-import { grpcFailure, grpcErrorResponse, grpcSuccess } from '../../core/nacos/grpc/response.ts'
+import {
+  grpcFailure,
+  grpcErrorResponse,
+  grpcSuccess,
+  requiredFieldsOf,
+} from '../../core/nacos/grpc/response.ts'
 import { parseReportedAddress } from '../../core/nacos/grpc/setup.ts'
 import { JsonBody } from '../../core/nacos/body.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
@@ -99,7 +104,7 @@ export class GrpcDispatcher {
     const fail = (thrown: unknown): Response =>
       isStale(thrown)
         ? errorResponse(503, thrown.message)
-        : respond(this.#errorBody(thrown, endpoint.type, connection))
+        : respond(this.#errorBody(thrown, endpoint, connection))
     try {
       if (isGarbled === true) throw invalid('the request body is not valid UTF-8')
       const body = endpoint.hasBody ? JsonBody.parse(text) : JsonBody.EMPTY
@@ -129,13 +134,18 @@ export class GrpcDispatcher {
    * Builds the JSON body for a failed request. The body is sent under the endpoint's normal
    * response type, because clients retry forever after a generic `ErrorResponse`.
    */
-  #errorBody(thrown: unknown, type: string, connection: GrpcConnection): string {
+  #errorBody(
+    thrown: unknown,
+    { type, response }: AnyGrpcEndpoint,
+    connection: GrpcConnection,
+  ): string {
+    const fields = requiredFieldsOf(response)
     if (thrown instanceof CairnError) {
       if (thrown.code === 'permission_denied') connection.deniedAt ??= this.#deps.clock.now()
       this.#deps.onRefusal?.(thrown, type)
-      return grpcErrorResponse(thrown)
+      return grpcErrorResponse(thrown, fields)
     }
     this.#deps.onError(thrown, type)
-    return grpcFailure(500, 'internal error')
+    return grpcFailure(500, 'internal error', fields)
   }
 }

@@ -31,3 +31,12 @@ export function rebuildsHeartbeats(userAgent: string): boolean {
 export function rejectsNacos3Fields(clientVersion: string): boolean {
   return clientVersion.startsWith('Nacos-Hyperf-Client')
 }
+
+/**
+ * Returns true if the client declares the field `tag` of a config query response as a boolean. The
+ * Go and Python clients do, although Nacos sends a text, and so they cannot decode a response that
+ * has the field.
+ */
+export function declaresTagAsBoolean(clientVersion: string): boolean {
+  return /^Nacos-(Go|Python)-Client/.test(clientVersion)
+}

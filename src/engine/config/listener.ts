@@ -51,6 +51,12 @@ export class CallbackListener<W extends WatchedConfig> implements ConfigListener
   }
 }
 
+/** What a connected listener needs from its owner. One object serves all listeners. */
+export interface ListenerOwner {
+  isOutdated(listener: ConfigListener): boolean
+  remove(listener: ConfigListener): void
+}
+
 /** The listener of a connected client. Disposing it unsubscribes. */
 export class ConnectedListener extends CallbackListener<WatchedConfig> implements Disposable {
   /**
@@ -58,10 +64,15 @@ export class ConnectedListener extends CallbackListener<WatchedConfig> implement
    * Later, a matching report proves nothing: Python reports its old MD5 just before each fetch.
    */
   isUntouched = false
-  onDispose: ((listener: ConfigListener) => void) | undefined;
+  owner: ListenerOwner | undefined
+
+  /** Returns true if the client has neither reported nor fetched the content that it would get. */
+  isOutdated(): boolean {
+    return this.owner?.isOutdated(this) === true
+  }
 
   [Symbol.dispose](): void {
-    this.onDispose?.(this)
+    this.owner?.remove(this)
   }
 }
 

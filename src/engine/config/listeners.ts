@@ -21,6 +21,7 @@ import {
   CallbackListener,
   ConnectedListener,
   type ConfigListener,
+  type ListenerOwner,
   type LongPoll,
   type WatchedConfig,
 } from './listener.ts'
@@ -163,12 +164,17 @@ export class ConfigListeners {
     return matching.map(({ watched, md5 }) => ({ ref: watched.ref, md5 })).toArray()
   }
 
-  /** Subscribes a connected client. Calls `notify` after each change of the client's release. */
+  /**
+   * Subscribes a connected client. Calls `notify` after each change of the client's release, and
+   * again while the client does not fetch that release. `previous` is the result of the
+   * connection's last `watch` of this config, which the caller is about to dispose of.
+   */
   watch(
     grant: Grant<ListenConfigs>,
     reader: ConfigReader,
     watched: WatchedConfig,
     notify: (end: PushCallback) => void,
+    previous?: Disposable,
   ): Disposable {
     const listener = new ConnectedListener(reader, watched, this.#nowSeconds(), (_, end) => {
       if (listener.isUntouched && !this.#isOutdated(reader, watched)) return false
@@ -178,17 +184,23 @@ export class ConfigListeners {
       return true
     })
     listener.isUntouched = !this.#isOutdated(reader, watched)
-    listener.onDispose = this.#unwatch
+    listener.owner = this.#owner
+    // Clients listen again after each notice. One that never fetches must still use up its tries.
+    if (previous instanceof ConnectedListener) listener.lostInRow = previous.lostInRow
     this.#addListener(listener)
     this.#watches++
     // `changed` conceals such a config from the response, so its notice must become pending.
     if (!listener.isUntouched && !mayReadConfig(grant, watched.ref))
       this.#deps.deliveries.offer(new Set([listener]))
+    else this.#deps.deliveries.review(listener)
     return listener
   }
 
-  readonly #unwatch = (listener: ConfigListener): void => {
-    if (this.#removeListener(listener)) this.#watches--
+  readonly #owner: ListenerOwner = {
+    isOutdated: ({ reader, watched, md5 }) => this.#isOutdated(reader, { ref: watched.ref, md5 }),
+    remove: (listener) => {
+      if (this.#removeListener(listener)) this.#watches--
+    },
   }
 
   /** Records that the connection of a result of `watch`, if any, was served this content. */
@@ -197,6 +209,7 @@ export class ConfigListeners {
     if (!(listener instanceof ConnectedListener) || tag !== listener.reader.tag) return
     listener.isUntouched &&= md5 === listener.md5
     listener.md5 = md5
+    this.#deps.deliveries.review(listener)
   }
 
   /** Returns the readable configs for which the client holds an outdated version. */

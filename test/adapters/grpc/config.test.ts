@@ -260,3 +260,31 @@ test.each([
     expect(response.json['changedConfigs']).toEqual([])
   },
 )
+
+test.each([
+  ['Nacos-Go-Client:v2.3.5', undefined],
+  ['Nacos-Python-Client:v3.2.0', undefined],
+  ['Nacos-Java-Client:v3.2.1', 'blue'],
+  ['Nacos-Rust-Client:0.8.0', 'blue'],
+  ['Nacos-CSharp-Client:v1.3.10', 'blue'],
+])('%s gets a tagged release with the field tag as %s', async (clientVersion, tag) => {
+  await using fixture = await GrpcFixture.start()
+  const labels = { 'app_Vipserver-Tag': 'blue' }
+  const other = await fixture.connect({ labels, clientVersion: 'Other' })
+  const client = await fixture.connect({ labels, clientVersion })
+  // Clients share the encoding of a long content.
+  const content = 'x'.repeat(10_000)
+  await publish(other, content, { additionMap: { tag: 'blue' } })
+  await other.request('ConfigQueryRequest', of('a.txt'))
+  const { json } = await client.request('ConfigQueryRequest', of('a.txt'))
+  expect([json['content'], json['tag']]).toEqual([content, tag])
+})
+
+test.each([
+  ['ConfigQueryRequest', of('a b'), { lastModified: 0, beta: false }],
+  ['ServiceListRequest', { namespace: 'a b' }, { count: 0, serviceNames: [] }],
+])('the failure of a %s has the fields that clients require', async (type, body, fields) => {
+  await using fixture = await GrpcFixture.start()
+  const client = await fixture.connect()
+  expect((await client.request(type, body)).json).toMatchObject({ success: false, ...fields })
+})

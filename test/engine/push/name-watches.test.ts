@@ -5,6 +5,7 @@ import type { ReadServices } from '../../../src/engine/auth/actions.ts'
 import { Deliveries } from '../../../src/engine/push-delivery.ts'
 import { FuzzyWatches, type WatchableName } from '../../../src/engine/push/fuzzy-watches.ts'
 import { BackgroundIterator } from '../../../src/engine/push/background-iterator.ts'
+import { SeededRng } from '../../../src/kernel/rng.ts'
 import { SimClock } from '../../sim/clock.ts'
 
 const named = (n: number): WatchableName => {
@@ -15,7 +16,7 @@ test('a new pattern scans 5,000 names per tick, and none if it is cancelled', ()
   const clock = new SimClock()
   let seen = 0
   const names = new FuzzyWatches<ReadServices>(
-    new Deliveries(clock),
+    new Deliveries(clock, new SeededRng(1)),
     new BackgroundIterator(clock),
     {
       count: () => 20_000,
@@ -51,7 +52,7 @@ test('a new pattern scans 5,000 names per tick, and none if it is cancelled', ()
 test('limits the number of patterns per client', () => {
   const clock = new SimClock()
   const names = new FuzzyWatches<ReadServices>(
-    new Deliveries(clock),
+    new Deliveries(clock, new SeededRng(1)),
     new BackgroundIterator(clock),
     { count: () => 0, list: () => [] },
   )
@@ -74,7 +75,11 @@ test('limits the number of patterns per client', () => {
 test('names that come and go before they are sent do not pile up', () => {
   const clock = new SimClock()
   const source = { count: () => 1, list: () => [named(0)] }
-  const names = new FuzzyWatches(new Deliveries(clock), new BackgroundIterator(clock), source)
+  const names = new FuzzyWatches(
+    new Deliveries(clock, new SeededRng(1)),
+    new BackgroundIterator(clock),
+    source,
+  )
   const pushed: string[] = []
   names.watch(internalGrant({ action: 'list_configs', namespace: PUBLIC_NAMESPACE }), {
     pattern: { text: 'all', matches: () => true },

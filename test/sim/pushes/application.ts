@@ -82,18 +82,26 @@ export class SimApplication {
     if (own !== current) throw new Violation(`${this.name} stays at ${own} instead of ${current}`)
   }
 
-  /** After a notice, the application may report its old MD5, as Python does, or the new one. */
+  /**
+   * After a notice, the application may report its old MD5, as Python does, or the new one. Cairn
+   * sees the fetch itself only if it uses the listener's connection. During faults, the application
+   * also forgets some notices that it has acknowledged.
+   */
   #listen(grant: Grant<ListenConfigs>): void {
     const { member, state } = this.#world
-    this.#listener?.[Symbol.dispose]()
+    const previous = this.#listener
     const watched = { ref: CONFIG, md5: this.#state.md5 }
-    this.#listener = member.watches.watch(grant, ANYONE, watched, (end) => {
+    const notify = (end: PushCallback): void => {
       if (!this.#receive(end)) return
+      if (this.#world.isFaulty && this.#random.coin(0.2)) return
       const report = this.#random.pick(['old', 'new', 'none'])
       if (report === 'old') this.#listen(grant)
       this.#state.md5 = state.md5
       if (report === 'new') this.#listen(grant)
-    })
+      if (report === 'none') member.watches.recordFetch(this.#listener, ANYONE, state.md5)
+    }
+    this.#listener = member.watches.watch(grant, ANYONE, watched, notify, previous)
+    previous?.[Symbol.dispose]()
   }
 
   /** Judges and answers a push. Returns true if it arrives, as some unacknowledged pushes do. */

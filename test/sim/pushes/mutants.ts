@@ -78,6 +78,13 @@ export const PUSH_MUTANTS: readonly Mutant[] = [
     put: 'isUntouched = true',
   },
   {
+    name: 'an acknowledged notice counts as fetched',
+    seed: 1,
+    file: 'src/engine/push-delivery.ts',
+    find: "if (outcome === 'taken') this.review(delivery)",
+    put: "if (outcome === 'taken') delivery.lostInRow = 0",
+  },
+  {
     name: 'refused names are not offered again',
     seed: 1,
     file: FUZZY,

@@ -15,6 +15,8 @@ const ATTEMPTS_MAX = 12
 const RETRY_MS = 5_000
 const HERE = fileURLToPath(new URL('clients', import.meta.url))
 export const NAMESPACE: string = 'dev'
+/** The tag of the clients that support connection labels. It selects a tagged release, if any. */
+export const TAG: string = 'canary'
 
 /** The certificate and key that clients and server use if `TLS=1` is set. */
 const TLS = process.env['TLS'] === '1' ? ownCertificate() : undefined
@@ -68,6 +70,7 @@ export class ClientProcess implements Disposable {
         JAVA_TOOL_OPTIONS: `${JAVA_OPTIONS} -Duser.home=${this.folder} ${tls === undefined ? '' : JAVA_TLS}`,
         CLIENT_CERT: tls?.cert,
         CLIENT_KEY: tls?.key,
+        nacos_app_conn_labels: program.hasLabels === true ? `Vipserver-Tag=${TAG}` : undefined,
       },
       stdio: ['pipe', 'pipe', 'ignore'],
     })

@@ -5,7 +5,8 @@ import {
   changedConfigsResponse,
   configChangePush,
   CONFIG_MISSING,
-  configQueryResponse,
+  configQueryEnd,
+  configQueryStart,
 } from '../../../core/nacos/grpc/encode-config.ts'
 import {
   parseGrpcConfigRef,
@@ -17,7 +18,8 @@ import {
 import type { ListenedConfig } from '../../../core/nacos/config-listeners.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ListenConfigs, ReadConfig, WriteConfig } from '../../../engine/auth/actions.ts'
-import { SharedBodies } from '../../responses/shared-body.ts'
+import type { PushCallback } from '../../../engine/push-delivery.ts'
+import { encloseBody, SharedBodies } from '../../responses/shared-body.ts'
 import type { GrpcConnection } from '../connection.ts'
 import { grpcEndpoint, formatResult, type AnyGrpcEndpoint, type GrpcRequest } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
@@ -64,7 +66,8 @@ function query({ configs, watches }: GrpcDeps): AnyGrpcEndpoint {
         watches.recordFetch(listener, reader, result?.release.md5 ?? '')
         if (result === undefined) return CONFIG_MISSING
         const { release, channel, content } = result
-        return bodies.get(release, () => configQueryResponse(release, channel, content))
+        const start = bodies.get(release, () => configQueryStart(release, content))
+        return encloseBody('', start, configQueryEnd(channel, connection.clientInfo.agent))
       }),
   })
 }
@@ -138,9 +141,11 @@ function watchConfig(
   connection: GrpcConnection,
   { grant, reader, listened }: WatchParams,
 ): Disposable {
-  return watches.watch(grant, reader, listened, (end) => {
+  const notify = (end: PushCallback): void => {
     const id = nextPushId()
     const frame = encodeGrpcFrame('ConfigChangeNotifyRequest', configChangePush(id, listened))
     connection.push({ id, frame }, clock.now(), end)
-  })
+  }
+  const previous = connection.getWatch(watchNameOf(listened.ref))
+  return watches.watch(grant, reader, listened, notify, previous)
 }

@@ -1,7 +1,8 @@
 import type { ReleaseChannel, Release } from '../../config/state.ts'
 import { jsonString } from '../json.ts'
 import type { ListenedConfig } from '../config-listeners.ts'
-import { grpcFailure, grpcSuccess } from './response.ts'
+import { declaresTagAsBoolean } from '../user-agent.ts'
+import { GRPC_SUCCESS_START, grpcFailure, grpcSuccess, requiredFieldsOf } from './response.ts'
 
 /** Nacos' code for a missing config. It makes the Java client delete its local snapshot. */
 const NOT_FOUND = 300
@@ -9,25 +10,30 @@ const NOT_FOUND = 300
 export const CONFIG_MISSING: string = grpcFailure(
   NOT_FOUND,
   'config data not exist',
-  ',"lastModified":0,"beta":false',
+  requiredFieldsOf('ConfigQueryResponse'),
 )
 
 /**
- * Encodes a config query response. The `tag` field is included only for a tagged release, because
- * the Go and Python clients treat its presence as a flag.
+ * Encodes the start of a config query response, which is the same for all clients that get the
+ * release. `configQueryEnd` completes it.
  */
-export function configQueryResponse(
-  release: Release,
-  channel: ReleaseChannel,
-  content: string,
-): string {
-  const tag = channel.kind === 'tag' ? `,"tag":${jsonString(channel.tag)}` : ''
-  return grpcSuccess(
-    `,"content":${jsonString(content)},` +
-      `"encryptedDataKey":${jsonString(release.encryptedDataKey)},` +
-      `"contentType":${jsonString(release.type)},"md5":"${release.md5}",` +
-      `"lastModified":${Math.trunc(release.at)},"beta":${channel.kind === 'beta'}${tag}`,
+export function configQueryStart(release: Release, content: string): string {
+  return (
+    `${GRPC_SUCCESS_START},"content":${jsonString(content)},` +
+    `"encryptedDataKey":${jsonString(release.encryptedDataKey)},` +
+    `"contentType":${jsonString(release.type)},"md5":"${release.md5}",` +
+    `"lastModified":${Math.trunc(release.at)}`
   )
+}
+
+/**
+ * Encodes the end of a config query response, which tells the client which release it has got. The
+ * field `tag` is left out for clients that would drop the whole response because of it.
+ */
+export function configQueryEnd(channel: ReleaseChannel, clientVersion: string): string {
+  const hasTag = channel.kind === 'tag' && !declaresTagAsBoolean(clientVersion)
+  const tag = hasTag ? `,"tag":${jsonString(channel.tag)}` : ''
+  return `,"beta":${channel.kind === 'beta'}${tag}}`
 }
 
 /**

@@ -19,6 +19,24 @@ export function grpcFailure(errorCode: number, message: string, fields: string =
   return `{${codes},"success":false,"message":${text}${fields}}`
 }
 
+/**
+ * By response type, the fields that a failure must have too. The Rust and Python clients decode a
+ * response before they look at its result. If a field without a default is missing, they report a
+ * decoding error in place of the server's reason.
+ *
+ * Rust also requires `serviceInfo`. Failures omit it, as in Nacos, because a client that overlooks
+ * the result would take an empty list for the truth.
+ */
+const REQUIRED_FIELDS: ReadonlyMap<string, string> = new Map([
+  ['ConfigQueryResponse', ',"lastModified":0,"beta":false'],
+  ['ServiceListResponse', ',"count":0,"serviceNames":[]'],
+])
+
+/** Returns the `fields` that `grpcFailure` needs for a response of this type. */
+export function requiredFieldsOf(responseType: string): string {
+  return REQUIRED_FIELDS.get(responseType) ?? ''
+}
+
 /** Maximum length of an error message, since some quote client input. */
 const MESSAGE_MAX = 1_000
 
@@ -46,7 +64,7 @@ const ERROR_CODE: Readonly<Record<ErrorCode, number>> = {
  * Encodes an error as a gRPC failure response. Messages that imitate Nacos' parameter check,
  * recognized by their trailing newline, get the prefix `Param check invalid:`.
  */
-export function grpcErrorResponse({ code, message }: CairnError): string {
+export function grpcErrorResponse({ code, message }: CairnError, fields: string): string {
   const text = message.endsWith('\n') ? `Param check invalid:${message.trimEnd()}` : message
-  return grpcFailure(ERROR_CODE[code], text)
+  return grpcFailure(ERROR_CODE[code], text, fields)
 }

@@ -23,6 +23,8 @@ export interface ClientProgram extends Packages {
   /** Whether the client uses gRPC and so receives pushed changes. */
   readonly isConnected?: boolean
   readonly takesUdpPushes?: boolean
+  /** Whether the client takes the labels of its connections from `nacos_app_conn_labels`. */
+  readonly hasLabels?: boolean
   readonly lacksTls?: boolean
   /** Whether an outage of several seconds can break the client. See the README's known limits. */
   readonly needsQuickRestart?: boolean
@@ -58,6 +60,7 @@ export function java(version: string): ClientProgram {
     canLeave: true,
     isConnected: !version.startsWith('1.'),
     takesUdpPushes: version.startsWith('1.'),
+    hasLabels: version.localeCompare('2.3.2', 'en', { numeric: true }) >= 0,
   }
 }
 
@@ -94,6 +97,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     needs: PYTHON_3,
     run: (folder) => [`${PYTHON_3}/bin/python3`, `${folder}/python-3.py`],
     needsQuickRestart: true,
+    hasLabels: true,
     isInCi: true,
     hasNaming: true,
     canLeave: true,
@@ -104,6 +108,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     prepare: shell(`cd go; CGO_ENABLED=0 go build -buildvcs=false -o '${GO}/client' .`),
     needs: `${GO}/client`,
     run: () => [`${GO}/client`],
+    hasLabels: true,
     isInCi: true,
     hasNaming: true,
     canLeave: true,

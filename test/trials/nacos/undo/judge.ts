@@ -10,6 +10,10 @@ export const DELIVERY_MS = 20_000
 export interface Expectation {
   /** The content of the config `live`, or '' if it is deleted. */
   readonly content?: string
+  /** The content of `live` for the clients that have a tag, if it differs. */
+  readonly taggedContent?: string
+  /** The contents of further configs, by data ID. */
+  readonly others?: ReadonlyMap<string, string>
   /** The addresses of the service `shop`. */
   readonly addresses?: readonly string[]
 }
@@ -41,11 +45,14 @@ export class Judge {
 
 function findFaults(
   { program, latest }: ClientProcess,
-  { content, addresses }: Expectation,
+  { content, taggedContent, others = new Map(), addresses }: Expectation,
 ): string[] {
   const expected = new Map<string, string>()
   const isIgnored = content === '' && program.ignoresDeletions === true
   if (content !== undefined && !isIgnored) expected.set('live', md5(content))
+  if (taggedContent !== undefined && program.hasLabels === true)
+    expected.set('live', md5(taggedContent))
+  for (const [dataId, text] of others) expected.set(dataId, md5(text))
   if (addresses !== undefined && program.hasNaming === true)
     expected.set('shop', addresses.toSorted().join())
   return [...expected]

@@ -1,5 +1,6 @@
-// `run.ts [--ci] [--seeds A-B] [--cluster] [--restore] [--cairn FILE] [WORD…]` makes changes and
-// undoes them, and fails unless the callbacks of all real clients follow. See ../README.md.
+// `run.ts [--ci] [--seeds A-B] [--cluster] [--restore] [--bursts N] [--cairn FILE] [WORD…]` makes
+// changes and undoes them, and fails unless the callbacks of all real clients follow. See
+// ../README.md.
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -10,8 +11,11 @@ import { ClientProcess, fetchPackages, selectByName } from '../client.ts'
 import { CLIENTS } from '../clients/list.ts'
 import { LOGIN } from '../operator.ts'
 import { Judge } from './judge.ts'
-import { PAIRS, prepare, Script } from './script.ts'
+import { BURST_CONFIGS, PAIRS, prepare, Script } from './script.ts'
 import { Site } from './site.ts'
+
+/** Covers a notice and two repetitions. */
+const BURST_MS = 5_000
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -20,6 +24,7 @@ const { values, positionals } = parseArgs({
     seeds: { type: 'string', default: '1' },
     cluster: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
+    bursts: { type: 'string' },
     cairn: { type: 'string' },
   },
 })
@@ -47,8 +52,10 @@ async function runSeed(seed: number): Promise<boolean> {
       const client = new ClientProcess(program, address, [LOGIN.username, LOGIN.password])
       clients.push(resources.use(client))
       assert.equal(await client.answer(), 'ready')
-      await client.run('get', 'live', 'file')
-      await client.run('listen', 'live')
+      for (const dataId of ['live', ...BURST_CONFIGS]) {
+        await client.run('get', dataId, 'file')
+        await client.run('listen', dataId)
+      }
       if (program.hasNaming === true) await client.run('subscribe', 'shop')
     }
   }
@@ -56,6 +63,10 @@ async function runSeed(seed: number): Promise<boolean> {
   await Promise.all([startClients(), startClients()])
   const judge = new Judge(clients)
   const script = new Script(site, judge, random, folder)
+  if (values.bursts !== undefined) {
+    await runBursts(script, Number(values.bursts))
+    return !judge.hasFailed
+  }
   const rankOf = (pair: string): number => random.fork(pair).between(0, 1e9)
   const pairs = PAIRS.toSorted((a, b) => rankOf(a) - rankOf(b))
   for (const step of [
@@ -67,6 +78,14 @@ async function runSeed(seed: number): Promise<boolean> {
     console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${step}`)
   }
   return !judge.hasFailed
+}
+
+async function runBursts(script: Script, count: number): Promise<void> {
+  await script.begin()
+  const times: number[] = []
+  for (let i = 0; i < count; i++) times.push(await script.burst(undefined, BURST_MS))
+  const sorted = times.toSorted((a, b) => a - b).map(Math.round)
+  console.log(`${count} bursts: median ${sorted[count >> 1]} ms, slowest ${sorted.at(-1)} ms`)
 }
 
 for (const program of programs) fetchPackages(program)

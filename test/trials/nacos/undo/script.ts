@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ConfigResponse } from '../../../../src/api/configs.ts'
 import type { SimRandom } from '../../../sim/random.ts'
 import { inDns } from '../applications/times.ts'
-import { NAMESPACE } from '../client.ts'
+import { NAMESPACE, TAG } from '../client.ts'
 import { LOGIN, ROLE } from '../operator.ts'
 import { DELIVERY_MS, type Expectation, type Judge } from './judge.ts'
 import type { Site } from './site.ts'
@@ -24,14 +24,31 @@ const EXPIRY_MS = 70_000
 
 const FIRST = { content: 'first', addresses: ['10.0.0.1', '10.0.0.2'] } as const
 
-export const PAIRS = ['rollBack', 'stopGray', 'recreate', 'undrain', 'regrant', 'restart'] as const
+/** The configs that change together. */
+export const BURST_CONFIGS = ['db', 'cache', 'flags', 'limits', 'routes'] as const
+/** A second change within this time reaches Python while it still handles the first. */
+const CORRECTION_MS = 20
+/** Python loses only some quick corrections, so one would prove little. */
+const CORRECTIONS = 5
+
+export const PAIRS = [
+  'rollBack',
+  'stopGray',
+  'stopTagged',
+  'changeTogether',
+  'correct',
+  'recreate',
+  'undrain',
+  'regrant',
+  'restart',
+] as const
 
 /** Enables authentication, and saves the first state in a backup that lacks the signing key. */
 export async function prepare(site: Site, folder: string, needsBackup: boolean): Promise<void> {
   const { operator } = site
   await operator.do('POST', '/cairn/v1/users', { ...LOGIN, role: ROLE })
   await operator.do('POST', '/cairn/v1/access/close')
-  await publish(site, FIRST.content)
+  for (const dataId of ['live', ...BURST_CONFIGS]) await publish(site, FIRST.content, dataId)
   for (const ip of FIRST.addresses) await changeInstance(site, 'POST', ip)
   // This makes the first signing key. It also spares the clients the slow check of a new password.
   const login = { method: 'POST', body: new URLSearchParams(LOGIN) }
@@ -47,7 +64,7 @@ export class Script {
   readonly #judge: Judge
   readonly #random: SimRandom
   readonly #folder: string
-  #state: Required<Expectation> = FIRST
+  #state: Required<Pick<Expectation, 'content' | 'addresses'>> = FIRST
   #serial = 0
 
   constructor(site: Site, judge: Judge, random: SimRandom, folder: string) {
@@ -66,8 +83,8 @@ export class Script {
   async rollBack(): Promise<void> {
     const good = await this.#fetchVersion()
     const bad = this.#newContent()
-    await this.#runAndWait(`config set live ${this.#save(bad)}`, bad)
-    await this.#runAndWait(`config rollback live ${good}`, this.#state.content)
+    await this.#runAndWait(`config set live ${this.#save(bad)}`, { content: bad })
+    await this.#runAndWait(`config rollback live ${good}`, this.#state)
   }
 
   async stopGray(): Promise<void> {
@@ -79,6 +96,50 @@ export class Script {
     await this.#expectOrHurry('gray release', { content })
     await this.#site.operator.do('DELETE', '/nacos/v1/cs/configs', { ...CONFIG, beta: 'true' })
     await this.#judge.expect('gray release stopped', this.#state)
+  }
+
+  async stopTagged(): Promise<void> {
+    const { content } = this.#state
+    const taggedContent = this.#newContent()
+    const target = `--tag ${TAG} ${SCOPE}`
+    await this.#site.command(`config gray start live ${this.#save(taggedContent)} ${target}`)
+    // Publishing the same content changes nothing, and only waits for the listeners.
+    await this.#runAndWait(`config set live ${this.#save(content)}`, { content, taggedContent })
+    await this.#site.command(`config gray stop live ${target}`)
+    await this.#judge.expect('tagged release stopped', this.#state)
+  }
+
+  async changeTogether(): Promise<void> {
+    const before = this.#newContent()
+    await this.burst(before)
+    await this.burst()
+    await this.burst(before)
+  }
+
+  /**
+   * Gives several configs the same content, either all at once or one right after the other.
+   * Returns the time from the first change until all applications had all of them.
+   */
+  async burst(content = this.#newContent(), withinMs: number = DELIVERY_MS): Promise<number> {
+    const began = performance.now()
+    const change = (dataId: string): Promise<void> => publish(this.#site, content, dataId)
+    if (this.#random.coin(0.5)) await Promise.all(BURST_CONFIGS.map(change))
+    else for (const dataId of BURST_CONFIGS) await change(dataId)
+    const others = new Map(BURST_CONFIGS.map((dataId) => [dataId, content]))
+    await this.#judge.expect('changes together', { others }, withinMs)
+    return performance.now() - began
+  }
+
+  /** Replaces a change while the clients fetch it, as a program does that corrects itself. */
+  async correct(): Promise<void> {
+    for (let i = 0; i < CORRECTIONS; i++) {
+      await publish(this.#site, this.#newContent())
+      await sleep(this.#random.between(0, CORRECTION_MS))
+      // Clients that have not fetched the first change yet would pass with the old content.
+      this.#state = { ...this.#state, content: this.#newContent() }
+      await publish(this.#site, this.#state.content)
+      await this.#judge.expect('quick second change', this.#state)
+    }
   }
 
   async recreate(): Promise<void> {
@@ -145,13 +206,13 @@ export class Script {
     }
   }
 
-  /** Runs a command with `--wait`, which must succeed, and only once applications have `content`. */
-  async #runAndWait(line: string, content: string): Promise<void> {
+  /** Runs a command with `--wait`, which must succeed, and only once applications have `state`. */
+  async #runAndWait(line: string, state: Expectation): Promise<void> {
     const step = `${line.split(' ', 2).join(' ')} --wait`
     const flags = `${SCOPE} --wait --timeout ${DELIVERY_MS / 1_000}`
     const { code, stderr } = await this.#site.tryCommand(`${line} ${flags}`)
     if (code !== 0) this.#judge.fail(step, stderr.trim().split('\n').at(-1) ?? '')
-    await this.#judge.expect(`${step} exited with ${code}`, { content }, CALLBACK_MS)
+    await this.#judge.expect(`${step} exited with ${code}`, state, CALLBACK_MS)
   }
 
   /** Either lets a change arrive, or returns while clients are still fetching it. */
@@ -194,8 +255,8 @@ export class Script {
   }
 }
 
-async function publish({ operator }: Site, content: string): Promise<void> {
-  await operator.do('POST', '/nacos/v1/cs/configs', { ...CONFIG, content })
+async function publish({ operator }: Site, content: string, dataId = 'live'): Promise<void> {
+  await operator.do('POST', '/nacos/v1/cs/configs', { ...CONFIG, dataId, content })
 }
 
 async function changeInstance({ operator }: Site, method: string, ip: string): Promise<void> {

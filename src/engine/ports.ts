@@ -436,6 +436,8 @@ export interface EnginePorts {
   /** Returns true if a second copy of the stored records is kept for transfers. */
   readonly hasTransfers?: (() => boolean) | undefined
   readonly listSecondaries?: (() => readonly SecondarySerial[]) | undefined
+  /** The number of servers in `dns.secondaries`, including those that have not been asked yet. */
+  readonly secondaryCount?: number | undefined
   /** Absent if the engine serves no DNS. */
   readonly callers?: CallerSource | undefined
   readonly telemetry: Telemetry

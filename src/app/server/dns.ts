@@ -32,7 +32,7 @@ import { dnsPorts, dnsWorkerConfig, zoneTableSettings } from './dns/settings.ts'
 import { DnsForwarding } from './dns/forwarding.ts'
 import { NetworkFollower } from './dns/network-follower.ts'
 import { transferAccess } from './dns/transfer-acl.ts'
-import { createTransfers } from './dns/transfer.ts'
+import { countSecondaries, createTransfers } from './dns/transfer.ts'
 import { readDnsStats } from './dns/metrics-source.ts'
 import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
@@ -79,6 +79,7 @@ export class DnsSubsystem {
   readonly #aliases: NameAliases
   readonly #secrets: CookieSecrets
   readonly #warmUpMs: Millis
+  readonly #secondaryCount: number
   #isLoaded = false
   /** How much the table knows during the warm-up. Undefined afterwards. */
   #warming: 'no' | 'names' | undefined = 'no'
@@ -107,6 +108,7 @@ export class DnsSubsystem {
         this.history.observeDelay(seconds)
       },
     })
+    this.#secondaryCount = countSecondaries(settings)
     this.#createTransfers = () => createTransfers(settings, telemetry)
     const transfers =
       transferAccess(settings).rules.length > 0 ? this.#createTransfers() : undefined
@@ -158,6 +160,7 @@ export class DnsSubsystem {
     | 'onRecordsServed'
     | 'onUpdateAccess'
     | 'listSecondaries'
+    | 'secondaryCount'
     | 'hasTransfers'
   > {
     return {
@@ -165,6 +168,7 @@ export class DnsSubsystem {
       upstream: createUpstreamPort(this.forwarding, this.workers),
       hasTransfers: () => this.#transfers !== undefined,
       listSecondaries: () => this.zoneDelivery.secondaries,
+      secondaryCount: this.#secondaryCount,
       onRecordsServed: (entries) => this.#transfers?.changeStored(entries),
       onUpdateAccess: (access, tree) => {
         const keys = access.keys.filter(({ transferZones }) => transferZones.length > 0)

@@ -17,6 +17,7 @@ import { RecordStore, type RecordStoreDeps } from './record-store.ts'
 import { RecordWriter } from './record-writer.ts'
 import { UpdateRejections } from './update-rejections.ts'
 import { ZoneKeys } from './zone-keys.ts'
+import { RestoredZones } from './restored-zones.ts'
 import { ZoneUpkeep } from './zone-upkeep.ts'
 import type { AliasGuardDeps } from './alias-guards.ts'
 import type { SecondarySerial } from '../../core/dns/transfer/secondary-serial.ts'
@@ -41,7 +42,7 @@ interface RecordsDeps
   extends
     AliasGuardDeps,
     Pick<RecordStoreDeps, 'onChange' | 'onRecordsServed'>,
-    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess'> {
+    Pick<EnginePorts, 'telemetry' | 'onUpdateAccess' | 'secondaryCount'> {
   readonly registry: { readonly snapshot: { readonly memory: number } }
   readonly stalls: StallDetector
   readonly durable: StoreClient
@@ -66,6 +67,7 @@ export class Records implements Disposable {
   readonly #rejections: UpdateRejections
   readonly #deps: RecordsDeps
   readonly #upkeep: ZoneUpkeep
+  readonly #restored: RestoredZones
   #retry: Disposable | undefined
 
   constructor(
@@ -97,6 +99,7 @@ export class Records implements Disposable {
     this.queries = new RecordQueries(parts)
     this.delivery = new RecordDelivery(parts)
     this.#upkeep = new ZoneUpkeep(parts)
+    this.#restored = new RestoredZones(parts)
   }
 
   /** Resolves when DNS has the stored records. Call it when the store has been read. */
@@ -129,7 +132,7 @@ export class Records implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const part of [this.lock, this.#upkeep, this.#retry, this.#rejections])
+    for (const part of [this.lock, this.#upkeep, this.#restored, this.#retry, this.#rejections])
       part?.[Symbol.dispose]()
   }
 }

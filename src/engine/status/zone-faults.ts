@@ -32,10 +32,16 @@ export function* findZoneFaults(facts: ZoneDelivery, wall: number): Iterable<Ser
 
 function toSerialFault(zone: string, all: readonly SecondarySerial[]): ServerFault {
   const own = all[0]?.ownSerial ?? 0
-  const serials = all.map(({ secondary, serial }) => `${serial} at ${secondary}`)
+  const serials = all.map(describeSerial)
   const fault = serverFault('secondary_differs', zone, [...serials, `${own} at Cairn`].join(', '))
   const neededSerial = nextSerial(own, ...all.map(({ serial }) => serial))
   return neededSerial === nextSerial(own) ? fault : { ...fault, neededSerial }
+}
+
+function describeSerial({ secondary, state, serial, ownSerial }: SecondarySerial): string {
+  // A secondary whose copy has expired may fall silent afterwards, with Cairn's serial as its last.
+  const hasCopy = state !== 'failing' && serial !== undefined && serial !== ownSerial
+  return hasCopy ? `${serial} at ${secondary}` : `missing at ${secondary} (no usable copy)`
 }
 
 export function findSignatureFaults(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseName } from '../../../src/core/dns/name.ts'
 import { parseMove } from '../../../src/core/dns/stored/shared-addresses.ts'
-import { planRestoredZones } from '../../../src/core/dns/stored/zone-plan.ts'
+import { planRestoredZones } from '../../../src/core/dns/stored/restored-serials.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { DnsFixture } from '../../core/dns/answer/fixture.ts'
 import { ForwardFixture } from '../../core/dns/forward/forward-fixture.ts'
@@ -262,8 +262,15 @@ test('a restart and a restore serve the stored state, and so do transfers', asyn
   await site.run('delete old.lan')
   await site.run('add new.lan 10.0.0.2')
   await site.addZone('other.')
-  const { changes, unknown } = planRestoredZones(valuesOf(backup), valuesOf(store.entries.values()))
-  expect([unknown, planRestoredZones(valuesOf(backup), new Map()).unknown]).toEqual([[], ['lan.']])
+  const { changes, unknown } = planRestoredZones(
+    valuesOf(backup),
+    valuesOf(store.entries.values()),
+    0,
+  )
+  expect([unknown, planRestoredZones(valuesOf(backup), new Map(), 0).unknown]).toEqual([
+    [],
+    ['lan.'],
+  ])
   store.restore(
     backup.map(({ key, revision, value }) => ({
       key,

@@ -183,7 +183,8 @@ test('a new zone answers only once it is complete, and repeating its import fini
     'NXDOMAIN',
     [],
   ])
-  expect(site.serialOf('lan.')).toBe(5)
+  // The zone also has a name that its file lacks.
+  expect(site.serialOf('lan.')).toBe(6)
 })
 
 test('an import cannot generate the same records without end', async () => {

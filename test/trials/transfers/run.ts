@@ -148,8 +148,7 @@ const EVENTS: Record<string, () => Promise<unknown>> = {
   'a rescue': async () => {
     members = [A]
     await Promise.all([second[Symbol.asyncDispose](), a.killEtcd(), b.killEtcd()])
-    // The rescue learns the serials from both secondaries.
-    assert.doesNotMatch(await eventually(() => a.do('cluster rescue --discard')), /is unknown/)
+    await eventually(() => a.do('cluster rescue --discard'))
     a.startEtcd()
   },
 }

@@ -58,11 +58,14 @@ export const FROM_BIND: UpdateClient = {
     run(`cairn auth enable\n${recipe('import')}`)
     for (const name of ['staged', 'primary']) stop(name)
     await startCairn('switched', 53)
+    await eventually(() =>
+      assert.match(run('cairn zone show corp.example'), /10\.0\.0\.11 is current/),
+    )
+    assert.match(run(recipe('check')), /^"moved"$/m)
     await lease(24)
     run(`printf 'server ${PRIMARY}\nupdate add new.corp.example 60 A 10.0.0.9\nsend\n' |
       nsupdate -k admin.key`)
     await eventually(() => assert.match(ask(SECONDARY, 'new.corp.example'), /10\.0\.0\.9/))
-    await eventually(() => assert.match(run(recipe('check')), /10\.0\.0\.11 is current/))
     assert.deepEqual(askAll(), before)
 
     for (const [zone, file] of Object.entries(ZONES)) run(`cairn record export ${zone} >${file}`)

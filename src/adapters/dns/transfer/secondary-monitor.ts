@@ -61,7 +61,7 @@ export async function monitorSecondary(
   }
 }
 
-export async function askSoa(
+async function askSoa(
   { address, port }: Pick<Secondary, 'address' | 'port'>,
   zone: string,
 ): Promise<SoaResult> {

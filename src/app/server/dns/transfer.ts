@@ -19,3 +19,8 @@ export function createTransfers(
   const data = { keys, secondaries, transfersMax: dns.transfersMax, serialsFile }
   return new TransferThread({ data, telemetry })
 }
+
+/** Counts the secondaries. The settings may list one server several times, with different keys. */
+export function countSecondaries({ dns }: Settings): number {
+  return new Set(dns.secondaries.map(({ address, port }) => `${address} ${port}`)).size
+}

@@ -297,7 +297,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   secondary_differs: [
     '辅服务器没有跟随区域 {subjects}。序列号：{detail}',
-    '其客户端得到的记录与 Cairn 的不同。',
+    '其客户端得到的记录与 Cairn 的不同，或得不到记录。',
     '若辅服务器的序列号更大，请先保存只有它才有的记录，再增大序列号；否则请检查其 NOTIFY 和区域传送：',
   ],
   secondary_rejected: [

@@ -10,6 +10,7 @@ import { checkChange, checkPermission, type RuleContext } from './rules.ts'
 import { isAddressType, distinctValues } from './values.ts'
 import { putZone, type ZoneContext } from './zone-plan.ts'
 import { checkErrors } from './imported-file.ts'
+import { passFileSerials } from './imported-serials.ts'
 import type { ImportContent } from './combine-files.ts'
 import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { warnOfShortName, whyNoReverse, whyNoShortName } from './new-host.ts'
@@ -61,6 +62,7 @@ export function* planImport(
     yield undefined
   }
   checkErrors(content.files)
+  if (context.mayChangeZones) yield* passFileSerials(draft, content)
   return draft
 }
 

@@ -64,6 +64,11 @@ export interface ZoneEntry {
    * the zone nor the names that were created since then are served.
    */
   readonly pendingSince?: number | undefined
+  /**
+   * Set from a restore until the serial is known to be above that of every listed secondary. It
+   * names the secondaries for which this is known already. See `restored-serials.ts`.
+   */
+  readonly overtaken?: readonly string[] | undefined
 }
 
 export interface HeadEntry {
@@ -160,6 +165,11 @@ export function withSerial(soa: string, serial: number): string {
 
 export function serialIn(soa: string): number {
   return Number(soa.split(' ')[2])
+}
+
+/** Returns the mailbox (RNAME) of an SOA's value, in lower case. */
+export function mailboxIn(soa: string): string {
+  return soa.split(' ')[1]?.toLowerCase() ?? ''
 }
 
 function readName(key: string, prefix: string): string {
@@ -266,5 +276,7 @@ function readZoneEntry(json: JsonObject): ZoneEntry {
   if (soa.split(' ').length !== 7) throw invalid('invalid SOA')
   toRdata(TYPE.SOA, withSerial(soa, serial))
   for (const server of servers) toRdata(TYPE.NS, server)
-  return { ...json, serial, soa, ttl: requireNumber(json['ttl']), servers }
+  const overtaken = json['overtaken'] === undefined ? undefined : asStrings(json['overtaken'])
+  const entry = { ...json, serial, soa, ttl: requireNumber(json['ttl']), servers }
+  return overtaken === undefined ? entry : { ...entry, overtaken }
 }

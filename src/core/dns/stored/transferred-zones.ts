@@ -7,7 +7,7 @@ import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import { nextSerial } from './draft.ts'
 import { listSuffixes } from './names.ts'
 import { isComplete, listServedSets, RecordTree } from './record-tree.ts'
-import { findSet, isSameEntry, listClaimedNames } from './storage-format.ts'
+import { findSet, isSameEntry, listClaimedNames, mailboxIn } from './storage-format.ts'
 import type { DnsEntry, RecordSet, ZoneEntry } from './storage-format.ts'
 import { toRdata } from './values.ts'
 import { ZoneJournal, type SetsByName } from './zone-journal.ts'
@@ -41,7 +41,9 @@ export class TransferredZones {
 
   get served(): readonly ServedZone[] {
     const complete = [...this.#tree.zones].filter(([, entry]) => isComplete(entry))
-    return complete.map(([zone, { serial }]) => ({ zone, serial, isSigned: false }))
+    return complete.map(([zone, { serial, soa }]) => {
+      return { zone, serial, mailbox: mailboxIn(soa), isSigned: false }
+    })
   }
 
   has(apex: string): boolean {

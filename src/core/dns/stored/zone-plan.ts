@@ -1,16 +1,8 @@
 /** Decides the entries of stored zones. */
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { tryParse } from '../../../kernel/try-parse.ts'
-import type { EntryChange } from '../../store/write.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import { nextSerial, type RecordDraft } from './draft.ts'
-import {
-  readDnsEntry,
-  serialIn,
-  toEntryChange,
-  withSerial,
-  type ZoneEntry,
-} from './storage-format.ts'
+import { serialIn, withSerial, type ZoneEntry } from './storage-format.ts'
 import { findNameSource, type OtherZones } from './name-source.ts'
 import { isComplete } from './record-tree.ts'
 import { checkSets, describeHiding } from './rules.ts'
@@ -105,41 +97,4 @@ export function refreshZone(draft: RecordDraft, apex: string, context: ZoneConte
   // A jump tells the members without the file that a serial has had two meanings.
   const serial = nextSerial(ofFile === zone.serial ? nextSerial(ofFile) : zone.serial, ofFile)
   draft.putZone(apex, { ...zone, servers, serial })
-}
-
-/** What a rescue knows in place of the current serials, which only lost members may have had. */
-export interface RescueSerials {
-  /** By zone, the serial of each secondary, or undefined if that secondary did not tell it. */
-  readonly secondaries: ReadonlyMap<string, readonly (number | undefined)[]>
-  /** Unix time, which is above a generated serial unless a zone has changed every second. */
-  readonly seconds: number
-}
-
-/**
- * Plans the zones of a restore: each serial rises above that of the backup and the current one.
- * The arguments map store keys to values. `unknown` lists the zones without a current serial.
- */
-export function planRestoredZones(
-  backup: ReadonlyMap<string, string>,
-  current: ReadonlyMap<string, string>,
-  rescue?: RescueSerials,
-): { readonly changes: readonly EntryChange[]; readonly unknown: readonly string[] } {
-  const changes: EntryChange[] = []
-  const unknown: string[] = []
-  for (const [key, value] of backup) {
-    const saved = tryParse(() => readDnsEntry({ key, value }))
-    if (saved?.kind !== 'zone' || saved.entry === undefined) continue
-    const known = tryParse(() => readDnsEntry({ key, value: current.get(key) }))
-    const stored = known?.kind === 'zone' ? known.entry?.serial : undefined
-    const others = rescue?.secondaries.get(saved.name) ?? [stored]
-    if (others.length === 0 || others.includes(undefined)) unknown.push(saved.name)
-    const next = nextSerial(saved.entry.serial, ...others)
-    const floor = (rescue?.seconds ?? next) >>> 0
-    // The order of serials is not transitive, so the floor is compared with each.
-    const isNewest = [saved.entry.serial, ...others].every(
-      (serial) => serial === undefined || isNewerSerial(floor, serial),
-    )
-    changes.push(toEntryChange(key, { ...saved.entry, serial: isNewest ? floor : next }))
-  }
-  return { changes, unknown }
 }

@@ -5,7 +5,8 @@ export interface SecondarySerial {
   readonly secondary: string
   /**
    * `signing` means that the secondary signs the zone, and so has its own serials. `absent` means
-   * that it responds without authority, and `failing` that it has no usable copy.
+   * that it responds without authority or from a built-in empty zone, and `failing` that it has no
+   * usable copy.
    */
   readonly state:
     | 'current'

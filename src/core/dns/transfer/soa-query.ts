@@ -3,7 +3,7 @@ import { soaSerial } from './serial.ts'
 import { concat, u16 } from '../../../kernel/bytes.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
 import { readName } from '../message/read-name.ts'
-import { sameName } from '../name.ts'
+import { formatName, sameName } from '../name.ts'
 
 const QR = 0x8000
 const AA = 0x0400
@@ -13,12 +13,15 @@ const SOA_BYTES_MIN = 22
 /** EDNS with the DO bit, which reveals a secondary that signs the zone. */
 const OPT = [0, ...[TYPE.OPT, 1_232, 0, 0x8000, 0].flatMap(u16)]
 
-export type SoaResult =
-  | { readonly serial: number; readonly isSigned: boolean }
-  | 'refused'
-  | 'absent'
-  | 'failing'
-  | 'silent'
+/** What the SOA of a zone tells of the version that a server has. */
+export interface SoaFacts {
+  readonly serial: number
+  /** The RNAME, in lower case. */
+  readonly mailbox: string
+  readonly isSigned: boolean
+}
+
+export type SoaResult = SoaFacts | 'refused' | 'absent' | 'failing' | 'silent'
 
 /** The query asks for no recursion, because a resolver's answer could be this server's own. */
 export function makeSoaQuery(apex: Uint8Array, id: number): Uint8Array {
@@ -46,5 +49,14 @@ export function readSoaResponse(
   const length = view.getUint16(owner.end + 8)
   const rdata = response.subarray(owner.end + 10, owner.end + 10 + length)
   if (length < SOA_BYTES_MIN || rdata.length < length) return undefined
-  return { serial: soaSerial(rdata), isSigned: answers > 1 }
+  const mailbox = readSoaMailbox(response, owner.end + 10)
+  if (mailbox === undefined) return undefined
+  return { serial: soaSerial(rdata), mailbox, isSigned: answers > 1 }
+}
+
+/** Returns the mailbox of the SOA whose RDATA begins at `start`. Undefined if malformed. */
+export function readSoaMailbox(message: Uint8Array, start: number): string | undefined {
+  const primary = readName(message, start)
+  const mailbox = primary && readName(message, primary.end)
+  return mailbox && formatName(mailbox.name).toLowerCase()
 }

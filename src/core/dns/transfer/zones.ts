@@ -4,6 +4,7 @@ import { TYPE } from '../protocol.ts'
 import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import type { ZoneVersion } from './plan.ts'
 import { isNewerSerial, soaSerial } from './serial.ts'
+import { readSoaMailbox } from './soa-query.ts'
 import { md5 } from '../../../kernel/hash.ts'
 import type { ServedZone } from './secondary-watch.ts'
 
@@ -31,6 +32,7 @@ export interface ZoneFingerprint {
 interface FileZone {
   readonly current: ZoneVersion
   readonly fingerprint: ZoneFingerprint
+  readonly mailbox: string
   readonly isSigned: boolean
 }
 
@@ -54,8 +56,9 @@ export class TransferZones {
   }
 
   get served(): readonly ServedZone[] {
-    return Array.from(this.#zones.values(), ({ fingerprint, isSigned }) => ({
+    return Array.from(this.#zones.values(), ({ fingerprint, mailbox, isSigned }) => ({
       ...fingerprint,
+      mailbox,
       isSigned,
     }))
   }
@@ -88,7 +91,8 @@ export class TransferZones {
       : serial !== announced.serial
     const isStuck = !isNewSerial && fingerprint.digest !== announced.digest
     const isSigned = records.some(({ type }) => type === TYPE.RRSIG)
-    this.#zones.set(nameKey(apex), { current, fingerprint, isSigned })
+    const mailbox = readSoaMailbox(soa.rdata, 0) ?? ''
+    this.#zones.set(nameKey(apex), { current, fingerprint, mailbox, isSigned })
     if (!isStuck) this.#announced.set(zone, fingerprint)
     if (before === undefined || isNewerSerial(serial, before.serial)) return 'newer'
     return isStuck && fingerprint.digest !== before.digest ? 'stuck' : 'same'

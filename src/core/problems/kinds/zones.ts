@@ -57,8 +57,10 @@ export const ZONE_PROBLEMS: ProblemTable<
   secondary_differs: {
     label: 'A secondary does not follow',
     severity: 'warning',
-    meaning: 'A server in `dns.secondaries` has had another serial for 45 s, without catching up.',
-    effect: 'Its clients get other records than those of Cairn.',
+    meaning:
+      'For 45 s, a server in `dns.secondaries` has had another serial without catching up, ' +
+      'or no usable copy of a zone that it is set up for.',
+    effect: 'Its clients get other records than those of Cairn, or none.',
     alert: {
       name: 'CairnSecondaryDiffers',
       for: '5m',

@@ -77,7 +77,7 @@ describe.skipIf(!hasEtcd)(`the data of a rescue ${NO_ETCD}`, () => {
     using data = await openSurvivingData(makeReplica('s', 3), dirsOf('s'))
     const newest = data.copies[0] ?? expect.fail()
     expect([...newest.entries()]).toContainEqual({ key: CONTENT, value: 'text', revision: 2 })
-    const { warnings } = await planRescue(newest, [])
+    const { warnings } = planRescue(newest)
     expect(warnings).toEqual([expect.stringContaining('config public/G/new;')])
     expect([...data.warnings].join()).toContain('may have gaps')
   })

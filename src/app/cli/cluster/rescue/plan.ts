@@ -11,9 +11,7 @@ import {
   contentKey,
 } from '../../../../core/config/keys.ts'
 import { readConfigHead } from '../../../../core/config/storage-format.ts'
-import { readDnsEntry } from '../../../../core/dns/stored/storage-format.ts'
 import { listRevivedKeys } from '../../../../core/dns/stored/zone-keys.ts'
-import type { RescueSerials } from '../../../../core/dns/stored/zone-plan.ts'
 import { listNames } from '../../../../core/problems/list-names.ts'
 import type { EntryChange } from '../../../../core/store/write.ts'
 import { millis } from '../../../../kernel/brand.ts'
@@ -21,9 +19,6 @@ import { tryParse } from '../../../../kernel/try-parse.ts'
 import { BackupSummary } from '../../backup/summary.ts'
 import { planRestoredDns } from '../../backup/restored-zones.ts'
 import type { StoreCopy } from './surviving-data.ts'
-import { askSoa } from '../../../../adapters/dns/transfer/secondary-monitor.ts'
-
-type Secondaries = readonly { readonly address: string; readonly port: number }[]
 
 interface RescuePlan {
   /** Entries to write after those of the copy. */
@@ -31,14 +26,15 @@ interface RescuePlan {
   readonly warnings: readonly string[]
 }
 
-export async function planRescue(copy: StoreCopy, secondaries: Secondaries): Promise<RescuePlan> {
+export function planRescue(copy: StoreCopy): RescuePlan {
   const summary = new BackupSummary()
   const contents = new Set<string>()
   for (const entry of copy.entries()) {
     summary.add(entry)
     if (entry.key.startsWith(CONFIG_CONTENT_PREFIX)) contents.add(entry.key)
   }
-  const dns = planRestoredDns(summary, summary, await askSerials(summary, secondaries))
+  // Only the lost members may have had the current serials.
+  const dns = planRestoredDns(summary, new BackupSummary())
   const audit = planRestoredAudit(summary.audit, summary.audit, {
     at: millis(Date.now()),
     account: OPERATOR_ACCOUNT,
@@ -50,24 +46,6 @@ export async function planRescue(copy: StoreCopy, secondaries: Secondaries): Pro
     changes: [...dns.changes, ...audit],
     warnings: [...describeLostContents(copy, contents), ...dns.warnings, ...describeRisks(summary)],
   }
-}
-
-async function askSerials({ zones }: BackupSummary, servers: Secondaries): Promise<RescueSerials> {
-  const names = [...zones].flatMap(([key, value]) => {
-    const entry = tryParse(() => readDnsEntry({ key, value }))
-    return entry?.kind === 'zone' ? [entry.name] : []
-  })
-  const answers = names.map(async (name) => {
-    return [name, await Promise.all(servers.map((server) => askSerial(server, name)))] as const
-  })
-  return { secondaries: new Map(await Promise.all(answers)), seconds: Math.ceil(Date.now() / 1000) }
-}
-
-/** Asks twice, because a datagram can be lost. */
-async function askSerial(server: Secondaries[number], zone: string): Promise<number | undefined> {
-  const first = await askSoa(server, zone)
-  const result = first === 'silent' ? await askSoa(server, zone) : first
-  return typeof result === 'string' ? undefined : result.serial
 }
 
 function* describeLostContents(copy: StoreCopy, contents: ReadonlySet<string>): Iterable<string> {

@@ -38,7 +38,7 @@ import { openSurvivingData, type StoreCopy, type SurvivingData } from './survivi
  * a new cluster of one from it.
  */
 export async function rescue(discard: boolean, host: ClusterHost): Promise<void> {
-  const { settings, home, print } = host
+  const { home, print } = host
   const self = await requireLostQuorum(host)
   if (discard) {
     if (hasUnits(host)) await systemctl('stop', 'cairn-etcd')
@@ -46,7 +46,7 @@ export async function rescue(discard: boolean, host: ClusterHost): Promise<void>
   }
   using data = await retry(host, () => openSurvivingData(home.dataDir, locateEtcdData(host)))
   const [newest] = data.copies
-  const plan = newest && (await planRescue(newest, settings.dns.secondaries))
+  const plan = newest && planRescue(newest)
   const lines = [...describeData(data, host), ...data.warnings, ...(plan?.warnings ?? [])]
   for (const line of lines) print(sanitizeForTerminal(line))
   if (!discard) {

@@ -19,6 +19,37 @@ export interface ApplyResponse {
   readonly notes: readonly string[]
   /** The service's new names that its owner has also applied as extra names of another service. */
   readonly movedNames?: readonly string[] | undefined
+  /** The addresses that stay unhealthy, because the change turns off the check that they fail. */
+  readonly leftUnhealthy?: readonly string[] | undefined
+}
+
+/** An instance that a change gives traffic to, or that is new or gets a new check. */
+export interface TriedInstanceJson {
+  readonly address: string
+  readonly cluster: string
+  /** `unchecked` means that no check runs or may run on it, and `untried` that it has no result. */
+  readonly outcome: 'passed' | 'failed' | 'unchecked' | 'untried'
+  /** The error code of the latest trial, or ''. */
+  readonly error: string
+  readonly healthy: boolean
+  /** True if a rollout has added the instance with weight 0. */
+  readonly isStaged: boolean
+  /** True if the instance's health still follows another check than that of the definition. */
+  readonly hasUnsavedCheck: boolean
+  /** True if the instance holds up the switch. */
+  readonly isAwaited: boolean
+  /** The DNS names that depend on the instance. Empty if it gets no traffic. */
+  readonly names: readonly string[]
+}
+
+export interface TrialResponse {
+  /** `needs_check` means that the instances can become healthy only after `step=check`. */
+  readonly state: 'ready' | 'needs_check' | 'waiting'
+  readonly instances: readonly TriedInstanceJson[]
+  /** The selectors and shares that would gain traffic, and have no instance that has passed. */
+  readonly emptyGroups: readonly { readonly name: string; readonly selector: string }[]
+  /** The value of the parameter `memory` for the next request of the same rollout. */
+  readonly memory: string
 }
 
 export interface DefinitionResponse {

@@ -134,6 +134,8 @@ export interface ExplainedInstance {
   readonly error?: string | undefined
   /** Present if no member can run the check, so that the instance keeps its last health. */
   readonly isUnchecked?: true | undefined
+  /** Present if the instance failed a check that has since been turned off, and stays unhealthy. */
+  readonly isLeftUnhealthy?: true | undefined
   /** Why a host name is not returned as a CNAME. Present only with the reason `no_address`. */
   readonly noCname?: NoCnameCause | undefined
   /** The reason as a sentence. */

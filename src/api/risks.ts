@@ -18,9 +18,26 @@ export interface DefinitionChangeJson {
   readonly definition?: string | undefined
 }
 
+/** What `cairn apply --safe --wait` has to do for one service in `definitions`. */
+export interface RolloutJson {
+  /** The position of the service in `definitions`. */
+  readonly position: number
+  /** True if a healthy instance would leave a name's answers, or a share would get less. */
+  readonly movesTraffic: boolean
+  /** True if the change has to wait for POST `service/definition/check/test`. */
+  readonly needsTrial: boolean
+  /**
+   * Why the change cannot be staged: the service routes by role, its routing changes together with
+   * too many instances, or it is new and takes over an extra name.
+   */
+  readonly obstacle?: 'roles' | 'size' | 'name' | undefined
+}
+
 export interface DefinitionsImpactResponse extends RiskReport {
   /** The positions in `definitions` of the services whose new instances can be added first. */
   readonly preparable: readonly number[]
   /** The number of those services' instances that have neither passed nor failed their check. */
   readonly undecidedInstances: number
+  /** Present with `trials=true`, from 0.11.0 on. Has an entry for each service that stays. */
+  readonly rollouts?: readonly RolloutJson[] | undefined
 }

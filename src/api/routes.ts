@@ -67,6 +67,7 @@ export interface ApiResponses {
   'POST /service/check/test': services.CheckTestResponse
   'GET /service/checks': services.ServiceChecksResponse
   'DELETE /service/check': services.CheckUpdateResponse
+  'POST /service/definition/check/test': definitions.TrialResponse
   'PUT /service/definition': definitions.ApplyResponse
   'GET /service/definition': definitions.DefinitionResponse
   'DELETE /service/definition': definitions.ApplyResponse

@@ -133,6 +133,10 @@ export interface InstanceJson {
   readonly isUnchecked?: true | undefined
   /** Present if the declared check does not run on the instance, as without `health.check`. */
   readonly isCheckSkipped?: true | undefined
+  /** Present if `cairn apply` has added the instance with weight 0, and has not switched to it. */
+  readonly isStaged?: true | undefined
+  /** Present if the instance failed a check that has since been turned off, and stays unhealthy. */
+  readonly isLeftUnhealthy?: true | undefined
   readonly error: string | null
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.

@@ -64,6 +64,8 @@ import { SwitchStore } from './health/switches.ts'
 import { RegistryCounts } from './registry/registry-counts.ts'
 import { BridgeStatuses } from './queries/bridge-statuses.ts'
 import { BridgeSubscribers } from './queries/bridge-subscribers.ts'
+import { CheckTrials } from './health/check-trials.ts'
+import { Rollouts } from './naming/rollouts.ts'
 import { CheckTests } from './naming/check-tests.ts'
 import { createQueries, type Queries, type QuerySettings } from './queries/queries.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
@@ -125,6 +127,7 @@ export interface Engine extends Disposable, Queries {
   readonly naming: Naming
   readonly metadataEdits: MetadataEdits
   readonly definitions: Definitions
+  readonly rollouts: Rollouts
   readonly overrides: InstanceOverrides
   readonly hostDrains: HostDrains
   readonly catalog: Catalog
@@ -443,6 +446,8 @@ export function createEngine(
     for (const component of components) component?.[Symbol.dispose]()
   }
 
+  const definitions = new Definitions({ registry, durable, audit, builder, collisions, primaries })
+  const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
   return {
     registry,
     durable,
@@ -459,7 +464,8 @@ export function createEngine(
     overrides,
     hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, cluster: distro }),
     metadataEdits,
-    definitions: new Definitions({ registry, durable, audit, builder, collisions, primaries }),
+    definitions,
+    rollouts: new Rollouts({ definitions, trials, gaps: probes.gaps, clock }),
     catalog,
     configs,
     unencryptedConfigs: trackUnencryptedConfigs(configs),

@@ -155,7 +155,9 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, ROUTING, 'src/core/cluster/', 'src/core/config/'],
   },
-  'src/core/definitions/': { imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/nacos/'] },
+  'src/core/definitions/': {
+    imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/nacos/', 'src/core/health/'],
+  },
   // The console's type check includes these files, so they must not depend on Node.
   [API]: {
     imports: [],

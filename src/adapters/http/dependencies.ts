@@ -161,6 +161,7 @@ type UseCase =
   | 'hostDrains'
   | 'probes'
   | 'checkTests'
+  | 'rollouts'
   | 'roles'
   | 'bridges'
   | 'bridgeStatuses'

@@ -195,6 +195,7 @@ const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
   'DELETE /nacos/v3/client/ns/instance',
   'POST /cairn/v1/service/impact',
   'POST /cairn/v1/definitions/impact',
+  'POST /cairn/v1/service/definition/check/test',
   'POST /cairn/v1/host/impact',
   'POST /cairn/v1/namespace/impact',
   'PUT /cairn/v1/instance',

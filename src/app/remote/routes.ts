@@ -51,6 +51,7 @@ const REQUIRED_FIELDS = {
   'PUT /service/check': 'namespace',
   'GET /service/checks': 'clusters',
   'DELETE /service/check': 'namespace',
+  'POST /service/definition/check/test': 'emptyGroups',
   'PUT /service/definition': 'changes',
   'GET /service/definition': 'definition',
   'DELETE /service/definition': 'changes',

@@ -4,7 +4,7 @@ import { defineTexts } from '../i18n.ts'
 import { Icon } from './icon.tsx'
 
 export const stateTexts = defineTexts<
-  Readonly<Record<InstanceStateCode | 'drained' | 'pending' | 'unchecked', string>>
+  Readonly<Record<InstanceStateCode | 'drained' | 'pending' | 'staged' | 'unchecked', string>>
 >(
   {
     well: 'healthy',
@@ -12,6 +12,7 @@ export const stateTexts = defineTexts<
     draining: 'draining',
     off: 'offline',
     drained: 'drained',
+    staged: 'staged',
     pending: 'pending',
     unchecked: 'unchecked',
   },
@@ -21,6 +22,7 @@ export const stateTexts = defineTexts<
     draining: '摘流中',
     off: '已下线',
     drained: '已摘流',
+    staged: '待切换',
     pending: '待检查',
     unchecked: '无法检查',
   },
@@ -33,19 +35,25 @@ const ICONS = {
   off: 'off',
   drained: 'away',
   pending: 'clock',
+  staged: 'clock',
   unchecked: 'warn',
 } as const
 const ICON_CLASSES = { well: '', warn: 'warn', away: 'warn', clock: 'warn', bad: 'bad', off: 'off' }
 
-type InstanceState = Pick<InstanceJson, 'state' | 'reason' | 'isDrained' | 'isUnchecked'>
+type InstanceState = Pick<
+  InstanceJson,
+  'state' | 'reason' | 'isDrained' | 'isUnchecked' | 'isStaged'
+>
 
 function shownStateOf({
   state,
   reason,
   isDrained,
   isUnchecked,
+  isStaged,
 }: InstanceState): keyof typeof ICONS {
   if (isDrained || reason === 'safe_to_stop') return 'drained'
+  if (isStaged) return 'staged'
   if (isUnchecked && state === 'well') return 'unchecked'
   return reason === 'pending' ? reason : state
 }

@@ -7,7 +7,7 @@ import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import { DRAIN_KEY, type Instance, type Metadata } from '../registry/instance.ts'
-import { OWNER_KEY } from '../registry/owners.ts'
+import { OWNER_KEY, STAGED_KEY } from '../registry/owners.ts'
 import { STORED_POLICY_KEYS, type ValueForm } from '../registry/policy-keys.ts'
 import { isStandby, NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
@@ -122,13 +122,14 @@ export function instanceOptions(
   instance: Pick<Instance, 'cluster' | 'weight' | 'enabled' | 'metadata'>,
 ): JsonObject {
   const { cluster, weight, enabled, metadata } = instance
+  const marks = [OWNER_KEY, STAGED_KEY, DRAIN_KEY, ...DRAIN_MARKS]
   const standby = isStandby(instance) ? [STANDBY_KEY] : []
   return withoutUndefined({
     cluster: cluster === DEFAULT_CLUSTER ? undefined : cluster,
     weight: weight === 1 ? undefined : weight,
     standby: isStandby(instance) || undefined,
     enabled: enabled ? undefined : false,
-    metadata: tableOf([...omitKeys(metadata, OWNER_KEY, DRAIN_KEY, ...DRAIN_MARKS, ...standby)]),
+    metadata: tableOf([...omitKeys(metadata, ...marks, ...standby)]),
   })
 }
 

@@ -53,8 +53,8 @@ export interface DefinitionRequest {
   readonly isWriteOnly?: boolean
   /** True if the caller may not write the service, so that no password is compared. */
   readonly isReadOnly?: boolean
-  /** The step of a rollout. See `rollout.ts`. */
-  readonly step?: 'prepare' | 'switch' | undefined
+  /** The step of a rollout. See `staging.ts`. */
+  readonly step?: 'prepare' | 'check' | 'switch' | undefined
   /** The limits of the service's metadata, which includes the keys that the definition omits. */
   readonly limits: MetadataLimits
   /**
@@ -91,12 +91,12 @@ interface InstancePut {
  * writes lets DNS return an instance without its route and check.
  */
 export interface Plan {
-  /** The settings to store first. Undefined if they need no change. */
-  readonly settings: ServiceSettings | undefined
+  /** The settings with the definition's policy added. Undefined if that changes nothing. */
+  readonly settingsWithPolicy: ServiceSettings | undefined
   readonly puts: readonly InstancePut[]
   readonly removals: readonly InstanceKey[]
-  /** The settings after pruning. Undefined if they need no change. */
-  readonly pruned: ServiceSettings | undefined
+  /** Those settings without the pruned policy. Undefined if pruning changes nothing. */
+  readonly settingsAfterPruning: ServiceSettings | undefined
   readonly differences: readonly Difference[]
   /** Describes each object that was left alone although it differs from the definition. */
   readonly notes: readonly string[]
@@ -111,6 +111,11 @@ export function planDefinition(
   if (request.prunable !== undefined) return new Planner(service, request).plan()
   const definition = request.definition && withRegisteredSpellings(request.definition, service)
   return new Planner(service, { ...request, definition }).plan()
+}
+
+/** Returns the settings that a plan ends with, or undefined if it leaves them as they are. */
+export function finalSettingsOf(plan: Plan): ServiceSettings | undefined {
+  return plan.settingsAfterPruning ?? plan.settingsWithPolicy
 }
 
 /** Spells each address as it is registered, so that another spelling adds no second instance. */
@@ -189,10 +194,10 @@ class Planner {
       this.#differences.push({ action, kind: 'owner', name: owner ?? '' })
     }
     return {
-      settings: declared === before ? undefined : declared,
+      settingsWithPolicy: declared === before ? undefined : declared,
       puts,
       removals,
-      pruned: pruned === declared ? undefined : pruned,
+      settingsAfterPruning: pruned === declared ? undefined : pruned,
       differences: this.#differences,
       notes: this.#notes,
     }

@@ -129,6 +129,16 @@ export function healthCheckOf(
 }
 
 /**
+ * Returns true if a persistent instance failed a check that has since been turned off. It stays
+ * unhealthy, because turning a check off is no evidence that the instance works.
+ */
+export function isLeftUnhealthy(instance: Instance, settings: ServiceSettings): boolean {
+  const { kind, down, pending, copiedFrom } = instance
+  const hasFailed = kind === 'persistent' && down === 'checks' && pending !== true
+  return hasFailed && copiedFrom === undefined && healthCheckOf(instance, settings) === undefined
+}
+
+/**
  * Replaces a check that has a password, other than MySQL's, with a TCP check. The users of a remote
  * registry choose the addresses of imported instances, and need no permission on this server.
  */

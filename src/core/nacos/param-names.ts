@@ -32,6 +32,9 @@ export type ParamName =
   | 'undrain'
   | 'definitions'
   | 'step'
+  | 'trials'
+  | 'accept'
+  | 'memory'
   | 'readOnly'
   | 'alias'
   | CatalogParam
@@ -262,6 +265,10 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   expected: 32_768,
   dryRun: SHORT,
   definition: BY_SETTING,
+  trials: SHORT,
+  // A thousand DNS names of the usual length.
+  accept: 65_536,
+  memory: BY_SETTING,
   prune: SHORT,
   force: SHORT,
   pending: SHORT,

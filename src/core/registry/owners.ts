@@ -1,8 +1,17 @@
 import { invalid } from '../../kernel/errors.ts'
 import { asString, objectsIn, readPairs, type JsonObject } from '../../kernel/json.ts'
+import type { Instance } from './instance.ts'
 
 /** The instance metadata key that holds the label given to `cairn apply --owner`. */
 export const OWNER_KEY = 'cairn.owner'
+
+/** The instance metadata key that marks a new instance which a rollout has added with weight 0. */
+export const STAGED_KEY = 'cairn.staged'
+
+/** Returns true if an instance waits for the switch of a rollout. Any other weight ends that. */
+export function isStaged({ weight, metadata }: Pick<Instance, 'weight' | 'metadata'>): boolean {
+  return weight === 0 && metadata.has(STAGED_KEY)
+}
 
 /** An owner that lists a service in its files. It is stored with the service's settings. */
 export interface ServiceOwner {

@@ -5,7 +5,7 @@ import type { AppliedChange } from '../registry/changes.ts'
 import { withFailureText } from '../registry/check-failures.ts'
 import { leaseKindOf, type Instance } from '../registry/instance.ts'
 import { INSTANCE_STATUS, instanceStatusOf } from './instance-status.ts'
-import { REASON_TEXT } from './reason-text.ts'
+import { LEFT_UNHEALTHY_TEXT, REASON_TEXT } from './reason-text.ts'
 import { INSTANCE_CAUSES, type InstanceCause, type InstanceReason } from './reasons.ts'
 
 const CAUSE_BY_STATUS: Readonly<Record<number, InstanceCause>> = {
@@ -54,9 +54,13 @@ interface CauseDetails {
   readonly error?: string | undefined
   /** The bridge that imported the instance. */
   readonly copiedFrom?: string | undefined
+  /** True if the check that the instance has failed no longer runs. */
+  readonly isLeftUnhealthy?: true | undefined
 }
 
-export function describeCause(cause: InstanceCause, { error, copiedFrom }: CauseDetails): string {
+export function describeCause(cause: InstanceCause, details: CauseDetails): string {
+  const { error, copiedFrom, isLeftUnhealthy } = details
+  if (cause === 'check_failed' && isLeftUnhealthy) return LEFT_UNHEALTHY_TEXT
   if (cause === 'deregistered') return 'deregistered'
   if (cause === 'disconnected') return "the client's connection was closed"
   if (cause === 'unhealthy' && copiedFrom !== undefined)

@@ -9,6 +9,11 @@ export const NO_CNAME_TEXT: Readonly<Record<NoCnameCause, string>> = {
   own_name: 'the host is a name of this service, so a CNAME would point to itself',
 }
 
+/** Explains an instance that `isLeftUnhealthy`, in place of the reason `check_failed`. */
+export const LEFT_UNHEALTHY_TEXT: string =
+  'failed its check before that was turned off, and stays unhealthy; ' +
+  'to bring it back, set a check that it passes, or delete the instance and add it again'
+
 /** Human-readable explanation of each reason why DNS includes or omits an instance. */
 export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   healthy: 'healthy',

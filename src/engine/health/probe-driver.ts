@@ -56,6 +56,12 @@ const MIN_INTERVAL_MS = 10
 const RETRY_MS = 1_000
 /** How often a due check asks whether the prober has started. */
 const STARTUP_POLL_MS = 100
+/**
+ * A check is not hurried this soon after the previous one. Otherwise several commands together
+ * would meet `fall` within one short hiccup of the instance.
+ */
+const HURRIED_GAP_MS = 800
+const HURRIED_INTERVAL_MS = millis(1_000)
 /** The share of the concurrency limit that tests of unsaved checks may occupy. */
 const TEST_SHARE = 0.1
 
@@ -155,6 +161,8 @@ export class ProbeDriver implements Disposable {
   #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
+  /** The next hurried check of each instance that is recovering. */
+  readonly #hurryTimers = new Map<ProbeTarget, Disposable>()
   readonly #allowance: CheckAllowance
   #wakeAt = Number.POSITIVE_INFINITY
   #timer: Disposable | undefined
@@ -316,6 +324,19 @@ export class ProbeDriver implements Disposable {
   }
 
   /**
+   * Runs an instance's saved check now, if this member decides its health. The result counts like
+   * that of a scheduled check.
+   *
+   * An unhealthy instance gets further checks, one per second, until it could have met `rise`. A
+   * rollout may switch without it, and should not leave it out of DNS for several long intervals.
+   */
+  hurry(ref: ServiceRef, key: InstanceKey): void {
+    const target = this.#targets.find(ref, key)
+    if (target !== undefined)
+      this.#hurry(target, target.isHealthy ? 0 : thresholdsOf(target.check).rise)
+  }
+
+  /**
    * Runs a check once, within the limits of scheduled checks, and returns its result without
    * recording it. The result is `untried` if checks are disabled or a limit is reached.
    */
@@ -336,6 +357,7 @@ export class ProbeDriver implements Disposable {
 
   [Symbol.dispose](): void {
     for (const run of this.#tests) run.abort()
+    for (const timer of this.#hurryTimers.values()) timer[Symbol.dispose]()
     this.lateness[Symbol.dispose]()
     this.cutOff[Symbol.dispose]()
     this.gaps[Symbol.dispose]()
@@ -343,6 +365,21 @@ export class ProbeDriver implements Disposable {
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
     this.#running.clear()
+  }
+
+  #hurry(target: ProbeTarget, repeats: number): void {
+    const { registry, clock } = this.#deps
+    this.#hurryTimers.get(target)?.[Symbol.dispose]()
+    this.#hurryTimers.delete(target)
+    if (target.isCancelled || !this.#isOwned(target)) return
+    if (registry.load.isLoading || !this.#startup.isReadyFor(target.check)) return
+    this.recheck(target.ref, target.key, clock.now() - HURRIED_GAP_MS)
+    if (repeats === 0) return
+    const timer = clock.after(HURRIED_INTERVAL_MS, () => {
+      if (target.isHealthy) this.#hurryTimers.delete(target)
+      else this.#hurry(target, repeats - 1)
+    })
+    this.#hurryTimers.set(target, timer)
   }
 
   get #freeSlots(): number {

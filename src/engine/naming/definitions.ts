@@ -1,9 +1,14 @@
-import { planDefinition, type DefinitionRequest, type Plan } from '../../core/definitions/plan.ts'
+import {
+  finalSettingsOf,
+  planDefinition,
+  type DefinitionRequest,
+  type Plan,
+} from '../../core/definitions/plan.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import { type RegistryChange, removal } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { metadataCharCount } from '../../core/registry/instances.ts'
+import { Instances, metadataCharCount } from '../../core/registry/instances.ts'
 import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
 import { overriddenValues, remainingOverride } from '../../core/registry/override.ts'
 import {
@@ -25,8 +30,16 @@ import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import type { ServiceChange } from '../../core/risks/service-view.ts'
 import { applyIntent, withoutUncheckedRoles } from '../../core/routing/impact.ts'
 import { operatorHealth } from '../../core/health/health-precedence.ts'
-import { healthCheckOf } from '../../core/health/check.ts'
-import { canPrepare, changesRouting, toPreparation } from '../../core/definitions/rollout.ts'
+import { healthCheckOf, isLeftUnhealthy } from '../../core/health/check.ts'
+import { planRollout, type Rollout, type RolloutInput } from '../../core/definitions/rollout.ts'
+import {
+  changesChecks,
+  changesRouting,
+  findStagingObstacle,
+  toPreparation,
+  type StagingObstacle,
+} from '../../core/definitions/staging.ts'
+import { withHealthy } from '../../core/definitions/traffic-shift.ts'
 import { usesRoles } from '../../core/registry/routing.ts'
 
 /** Each added or removed entry also needs a marker in the write (see `guardWrite`). */
@@ -48,13 +61,34 @@ interface Deps extends AuditedWriteDeps, Pick<NamingDeps, 'builder' | 'collision
 interface CheckedPlan extends Plan {
   /** The names that the service gets, and that its owner has also applied to another service. */
   readonly movedNames: readonly string[]
+  /** The instances that stay unhealthy, because the plan turns off the check that they fail. */
+  readonly leftUnhealthy: readonly Instance[]
 }
+
+export type RolloutOptions = Pick<RolloutInput, 'isAccepted' | 'startingKeys'>
 
 /** A service as a request would leave it. */
 export interface Projection extends ServiceChange {
-  /** The service after its pending instances have passed their checks. */
+  /** The service after the instances that the command waits for have passed their checks. */
   readonly settled: RegistryService | undefined
+  /** True if the command can stage the service's new instances. */
   readonly isPreparable: boolean
+  /** Present only if the command tries instances. */
+  readonly rollout?: Rollout | undefined
+  readonly obstacle?: StagingObstacle | undefined
+}
+
+/** The result of carrying out a plan on a copy of the registry. */
+interface Forecast {
+  readonly plan: Plan
+  /** A service that does not exist is empty here. */
+  readonly before: RegistryService
+  readonly isNewService: boolean
+  /** Each instance has its present health. Undefined if the plan deletes the service. */
+  readonly after: RegistryService | undefined
+  /** The labels of the extra names that the service takes over from other services. */
+  readonly takenNames: readonly string[]
+  readonly obstacle: StagingObstacle | undefined
 }
 
 /**
@@ -80,36 +114,46 @@ export class Definitions {
       const { collisions } = this.#deps
       if (plan.differences.length > 0) collisions.checkNewService(grant, request.owner)
       this.#check(grant, [...this.#batches(grant, plan, request)].flat())
-      const movedNames = plan.settings ? collisions.findMovedNames(grant, plan.settings) : []
+      const settings = plan.settingsWithPolicy
+      const movedNames = settings ? collisions.findMovedNames(grant, settings) : []
       const shared = (request.isPrune ? [] : movedNames).map(
         (name) => `another service also has the name ${name}; --prune removes it there`,
       )
       const notes = [...plan.notes, ...shared, ...collisions.describeRivals(grant)]
       const service = findService(this.#deps.registry.snapshot, grant.action.service)
       notes.push(...describeOmittedPrimary(service, request, plan))
-      return { ...plan, notes, movedNames }
+      const leftUnhealthy = request.isWriteOnly === true ? [] : listLeftUnhealthy(service, plan)
+      return { ...plan, notes, movedNames, leftUnhealthy }
     })
   }
 
   /**
-   * Returns a service as a request would leave it. In a rollout, only the instances of a service
-   * that can be prepared may settle. Otherwise an instance without a check settles at once.
+   * Returns a service as a request would leave it, at once and after the wait. The wait depends on
+   * the command:
+   *
+   * - Without `request.step`, it is no rollout. An instance without a check settles at once, and
+   *   the other pending ones later.
+   * - With `options`, the command tries instances. If the change can be staged, the pending
+   *   instances settle, and so do all that gain traffic.
+   * - Otherwise it is the rollout of 0.10.0. That command cannot try a changed check, and waits
+   *   only for pending instances.
    */
-  project(caller: Grant<ListNamespaces>, ref: ServiceRef, given: DefinitionRequest): Projection {
+  project(
+    caller: Grant<ListNamespaces>,
+    ref: ServiceRef,
+    given: DefinitionRequest,
+    options?: RolloutOptions,
+  ): Projection {
     const [grant, request] = toPreview(caller, ref, given)
-    const { registry, collisions } = this.#deps
-    const before = findService(registry.snapshot, ref)
-    const plan = this.#plan(grant, request)
-    const changes = [...this.#batches(grant, plan, request)].flat()
-    const kept = changes.filter(({ kind }) => kind !== 'service_removed')
-    const changed = findService(applyChanges(registry.snapshot, kept).snapshot, ref)
-    if (changed === undefined || (kept.length < changes.length && changed.instances.size === 0))
+    const forecast = this.#forecast(grant, request)
+    const { plan, before, isNewService, after: service, obstacle } = forecast
+    if (service === undefined)
       return { ref, after: undefined, settled: undefined, isPreparable: false }
-    const settings = kept.length < changes.length ? DEFAULT_SETTINGS : changed.settings
-    const service = withoutUncheckedRoles({ ...changed, settings }, before ?? changed)
+    const { settings } = service
     const isRollout = request.step !== undefined
     // The routing of a large plan is written first, so it cannot count on the edited instances.
-    const isRoutingFirst = isRollout && !fitsOneWrite(plan) && changesRouting(before, plan)
+    const isRoutingFirst =
+      isRollout && !fitsOneWrite(plan) && changesRouting(before.settings, settings)
     const late = new Set(isRoutingFirst ? plan.puts.map((put) => put.before?.key) : [])
     const settle = (passes: (instance: Instance) => boolean): RegistryService => {
       const edit = (one: Instance): Instance => {
@@ -118,13 +162,55 @@ export class Definitions {
       }
       return applyIntent(service, { edit })
     }
-    // Creating such a service takes the name at once.
-    const takesName = !before && collisions.findMovedNames(grant, settings).includes(ref.name)
-    const isPreparable =
-      request.definition !== undefined && !takesName && canPrepare(before, plan, fitsOneWrite(plan))
     const after = settle((one) => !isRollout && !healthCheckOf(one, settings))
-    const settled = isRollout && !isPreparable ? after : settle(() => true)
-    return { ref, after, settled, isPreparable }
+    const hasUntriedCheck = !options && !isNewService && changesChecks(before.settings, settings)
+    const isPreparable =
+      request.definition !== undefined && obstacle === undefined && !hasUntriedCheck
+    const rollout = isRollout && options ? toRollout(forecast, options) : undefined
+    if (isRollout && !isPreparable)
+      return { ref, after, settled: after, isPreparable, rollout, obstacle }
+    const gainers = rollout?.groups.flatMap((group) => group.gainers) ?? []
+    const settled = withHealthy(
+      settle(() => true),
+      new Set(gainers.map(({ key }) => key)),
+    )
+    return { ref, after, settled, isPreparable, rollout }
+  }
+
+  /** Returns what the instances have to show before a request may be carried out. */
+  async findRollout(
+    grant: Grant<WriteService>,
+    request: DefinitionRequest,
+    options: RolloutOptions,
+  ): Promise<Rollout> {
+    return this.#deps.durable.afterSync(grant, () =>
+      toRollout(this.#forecast(grant, request), options),
+    )
+  }
+
+  #forecast(grant: Grant<WriteService>, request: DefinitionRequest): Forecast {
+    const { registry, collisions } = this.#deps
+    const ref = grant.action.service
+    const stored = findService(registry.snapshot, ref)
+    const before = stored ?? emptyService(ref)
+    const plan = this.#plan(grant, request)
+    const changes = [...this.#batches(grant, plan, request)].flat()
+    // Deleting the service's record keeps any remaining instances, with the default settings.
+    const kept = changes.filter(({ kind }) => kind !== 'service_removed')
+    const losesRecord = kept.length < changes.length
+    const changed = findService(applyChanges(registry.snapshot, kept).snapshot, ref)
+    const settings = losesRecord ? DEFAULT_SETTINGS : (changed?.settings ?? DEFAULT_SETTINGS)
+    const isGone = changed === undefined || (losesRecord && changed.instances.size === 0)
+    const after = isGone ? undefined : withoutUncheckedRoles({ ...changed, settings }, before)
+    const takenNames = collisions.findMovedNames(grant, settings)
+    const isNewService = stored === undefined
+    const obstacle = findStagingObstacle({
+      before: before.settings,
+      after: settings,
+      fitsOneWrite: fitsOneWrite(plan),
+      takesName: isNewService && takenNames.includes(ref.name),
+    })
+    return { plan, before, isNewService, after, takenNames, obstacle }
   }
 
   /** Carries out a request and returns its initial plan. Writes only the differences. */
@@ -137,7 +223,8 @@ export class Definitions {
       // Its notes would call everything but the new instances unlisted.
       return { ...prepared, notes: [] }
     }
-    for (const part of partsOf(request, plan)) await this.#carryOut(grant, part, BATCH_MAX + 10)
+    const parts = request.step === 'check' ? [] : partsOf(request, plan)
+    for (const part of parts) await this.#carryOut(grant, part, BATCH_MAX + 10)
     await this.#carryOut(grant, request, plan.puts.length + plan.removals.length + 10)
     return plan
   }
@@ -188,14 +275,22 @@ export class Definitions {
     { owner, step }: DefinitionRequest,
   ): Generator<readonly RegistryChange[], void> {
     const ref = grant.action.service
-    const settings = plan.pruned ?? plan.settings
+    const settings = finalSettingsOf(plan)
+    if (step === 'check') {
+      const saved = findService(this.#deps.registry.snapshot, ref)?.settings
+      if (saved === undefined || settings === undefined || !changesChecks(saved, settings)) return
+      const { check, clusters } = settings
+      yield [this.#putSettings(grant, { ...saved, check, clusters }, owner)]
+      return
+    }
     if (step === 'switch' && settings && !usesRoles(settings) && fitsOneWrite(plan)) {
       const puts = plan.puts.map((put) => this.#putInstance(grant, put))
       const removals = plan.removals.map((key) => removal(ref, key))
       yield [this.#putSettings(grant, settings, owner), ...puts, ...removals]
       return
     }
-    if (plan.settings !== undefined) yield [this.#putSettings(grant, plan.settings, owner)]
+    if (plan.settingsWithPolicy !== undefined)
+      yield [this.#putSettings(grant, plan.settingsWithPolicy, owner)]
     let [batch, length]: [RegistryChange[], number] = [[], 0]
     for (const put of plan.puts) {
       const size = metadataCharCount(put.to.metadata)
@@ -212,10 +307,10 @@ export class Definitions {
       batch.push({ kind: 'instance_removed', ref, key, reason: 'deregistered' })
     }
     if (batch.length > 0) yield batch
-    if (plan.pruned === undefined) return
+    if (plan.settingsAfterPruning === undefined) return
     // Deleting the record keeps any remaining instances.
-    if (areDefaultSettings(plan.pruned)) yield [{ kind: 'service_removed', ref }]
-    else yield [this.#putSettings(grant, plan.pruned, owner)]
+    if (areDefaultSettings(plan.settingsAfterPruning)) yield [{ kind: 'service_removed', ref }]
+    else yield [this.#putSettings(grant, plan.settingsAfterPruning, owner)]
   }
 
   #putSettings(
@@ -270,6 +365,25 @@ function toPreview(
     verifiedGrant(action, source, account, permissionsAsWriter),
     { ...request, isReadOnly: true },
   ]
+}
+
+function emptyService(ref: ServiceRef): RegistryService {
+  return { ref, settings: DEFAULT_SETTINGS, declared: false, instances: Instances.EMPTY }
+}
+
+function toRollout(forecast: Forecast, options: RolloutOptions): Rollout {
+  const { before, after = emptyService(before.ref), obstacle } = forecast
+  const takenNames = forecast.takenNames.map((it) => (it === before.ref.name ? undefined : it))
+  return planRollout({ before, after, canStage: obstacle === undefined, takenNames, ...options })
+}
+
+function listLeftUnhealthy(service: RegistryService | undefined, plan: Plan): readonly Instance[] {
+  const settings = finalSettingsOf(plan)
+  if (service === undefined || settings === undefined) return []
+  const removed = new Set(plan.removals)
+  return service.instances.list
+    .filter((one) => isLeftUnhealthy(one, settings) && !isLeftUnhealthy(one, service.settings))
+    .filter(({ key }) => !removed.has(key))
 }
 
 function fitsOneWrite({ puts, removals }: Plan): boolean {

@@ -1,6 +1,7 @@
 import { causeOfInstance } from '../../core/routing/cause.ts'
 import type { InstanceCause } from '../../core/routing/reasons.ts'
 import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
+import { isLeftUnhealthy } from '../../core/health/check.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import { readFinding, readOpinions } from '../../core/health/opinions.ts'
 import { readEvidence } from '../../core/health/evidence.ts'
@@ -37,6 +38,7 @@ interface InstanceCondition {
   readonly cause: InstanceCause | undefined
   readonly role: InstanceRole | undefined
   readonly isUnchecked: boolean
+  readonly isLeftUnhealthy: boolean
 }
 
 interface Deps {
@@ -95,7 +97,13 @@ export class ServiceCheckQueries {
       const role = rolesOf(service)?.get(instance.key)
       const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
       if (cause !== undefined || role !== undefined || isUnchecked)
-        conditions.push({ instance, cause, role, isUnchecked })
+        conditions.push({
+          instance,
+          cause,
+          role,
+          isUnchecked,
+          isLeftUnhealthy: isLeftUnhealthy(instance, service.settings),
+        })
     }
     return conditions
   }

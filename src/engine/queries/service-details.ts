@@ -1,3 +1,4 @@
+import { isLeftUnhealthy } from '../../core/health/check.ts'
 import type { InstanceJson, InstanceStateCode, RouteJson, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
@@ -63,6 +64,7 @@ export interface InstanceView {
   readonly role: InstanceRole | undefined
   readonly isUnchecked: boolean
   readonly isCheckSkipped: boolean
+  readonly isLeftUnhealthy: boolean
   readonly client: InstanceJson['client']
 }
 
@@ -275,7 +277,11 @@ export class ServiceDetails {
     const role = allRolesOf(service)?.get(instance.key)
     const client = this.#clientOf(service.ref, instance)
     const isUnchecked = this.#deps.gaps.isUnchecked(service.ref, instance.key)
-    const checking = { isUnchecked, isCheckSkipped: this.#deps.probes.isSkipped(service, instance) }
+    const checking = {
+      isUnchecked,
+      isCheckSkipped: this.#deps.probes.isSkipped(service, instance),
+      isLeftUnhealthy: isLeftUnhealthy(instance, service.settings),
+    }
     return { instance, state, reason, error, lastSeenAt, removedAt, role, client, ...checking }
   }
 

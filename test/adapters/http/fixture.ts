@@ -254,6 +254,7 @@ export class HttpFixture implements AsyncDisposable {
       probes: this.member.probes,
       load: this.member.load,
       checkTests: this.member.checkTests,
+      rollouts: this.member.rollouts,
       aliasTargets: this.member.aliasTargets,
       hostQueries: this.member.hostQueries,
       changeRisks: this.member.changeRisks,

@@ -44,12 +44,12 @@ class Service {
   /** Carries out a plan, and returns its differences and notes as text. */
   apply(table: object | undefined, options: Options = {}): readonly string[] {
     const plan = this.plan(table, options)
-    this.#store(plan.settings)
+    this.#store(plan.settingsWithPolicy)
     for (const { to } of plan.puts) this.register(to)
     for (const key of plan.removals) {
       this.#commit({ kind: 'instance_removed', ref: REF, key, reason: 'deregistered' })
     }
-    this.#store(plan.pruned)
+    this.#store(plan.settingsAfterPruning)
     return [...plan.differences.map(({ action, name }) => `${action} ${name}`), ...plan.notes]
   }
 
@@ -150,10 +150,19 @@ describe('policy', () => {
   test('a role route is stored before its instances and removed after them', () => {
     const service = new Service()
     const table = { ...DATABASE, instances: [ONE] }
-    expect(service.plan(table, { owner: 'a' }).settings?.metadata.has('dns.route')).toBe(true)
+    expect(service.plan(table, { owner: 'a' }).settingsWithPolicy?.metadata.has('dns.route')).toBe(
+      true,
+    )
     service.apply(table, { owner: 'a' })
-    const { settings, removals, pruned } = service.plan(undefined, { owner: 'a', isPrune: true })
-    expect([settings, removals.length, pruned?.metadata.size]).toEqual([undefined, 1, 0])
+    const { settingsWithPolicy, removals, settingsAfterPruning } = service.plan(undefined, {
+      owner: 'a',
+      isPrune: true,
+    })
+    expect([settingsWithPolicy, removals.length, settingsAfterPruning?.metadata.size]).toEqual([
+      undefined,
+      1,
+      0,
+    ])
   })
 
   test('the policy of an owner that has left stays until the last owner leaves', () => {
@@ -221,8 +230,14 @@ describe('in any sequence of requests', () => {
           expect(service.state?.instances.get(key)?.metadata.get(OWNER_KEY)).toBe(owner)
         }
         service.apply(table, options)
-        const { settings, puts, removals, pruned, differences } = service.plan(table, options)
-        expect([settings ?? pruned, ...puts, ...removals, ...differences]).toEqual([undefined])
+        const { settingsWithPolicy, puts, removals, settingsAfterPruning, differences } =
+          service.plan(table, options)
+        expect([
+          settingsWithPolicy ?? settingsAfterPruning,
+          ...puts,
+          ...removals,
+          ...differences,
+        ]).toEqual([undefined])
       }
     })
     fc.assert(property, { numRuns: 150 })

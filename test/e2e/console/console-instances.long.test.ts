@@ -260,6 +260,28 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     })
   })
 
+  test('an instance that a release has staged, or a check has left, is explained', async () => {
+    await using own = await TestServer.start({ flags: ['--health.checks=true'] })
+    const apply = (definition: object, step = ''): Promise<string> => {
+      const form = { serviceName: 'left', definition: JSON.stringify(definition), step }
+      const query = new URLSearchParams(form).toString()
+      return new NacosApi(own.url).call('PUT', `/cairn/v1/service/definition?${query}`)
+    }
+    const [old, staged] = [`127.0.0.1:${own.http}`, '127.0.0.2:1']
+    await apply({ instances: [old] })
+    await browser.visit(`${own.url}/#/services/DEFAULT_GROUP/left`, async (page) => {
+      await page.getByRole('row', { name: old }).getByText('healthy', { exact: true }).waitFor()
+      await apply({ check: { type: 'tcp', port: 1, fall: 1 } })
+      await page.getByText('Health check failing since').waitFor()
+      await apply({ check: { type: 'none' } })
+      await page.getByText('before that was turned off, and stays unhealthy').waitFor()
+
+      await apply({ instances: [staged] }, 'prepare')
+      await page.getByRole('row', { name: staged }).getByText('staged', { exact: true }).waitFor()
+      await page.getByText('A release has added this instance with weight 0').waitFor()
+    })
+  })
+
   test('several services can be disabled at once and restored, by keyboard', async () => {
     const api = new NacosApi(server().url)
     for (const name of ['many-a', 'many-b']) await api.register(name, '10.0.0.1', 80)

@@ -40,7 +40,6 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   await shop.replace(last)
 
   expect(await shop.apply([30], '', '--dry-run')).toMatchObject({ code: 1, stderr: '' })
-  expect(await shop.apply([30], 'check = { type = "tcp" }')).toMatchObject({ code: 3, stdout: '' })
   const dead = await shop.apply([30], '', '--timeout=0')
   expect(dead).toMatchObject({ code: 1, stdout: expect.stringContaining('+ 127.1.30.1') })
   expect(dead.stdout).not.toContain('no longer listed')
@@ -64,12 +63,13 @@ test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async (
   expect(shop.failures).toEqual([])
 })
 
-test('a rollout that cannot prepare refuses even instances without a check', async () => {
+test('a rollout that turns the check off says that it has not checked', async () => {
   const apply = 'apply input.toml --owner plain --prune --wait --safe'
   const before = `[service.plain]\ninstances = ["127.0.0.1:${server.http}"]\n`
   expect(await cairn(apply, before)).toMatchObject({ code: 0 })
   const after = '[service.plain]\ncheck = { type = "none" }\ninstances = ["127.0.0.2:80"]\n'
-  expect(await cairn(apply, after)).toMatchObject({ code: 3 })
+  const stderr = expect.stringMatching(/not checked.*127.0.0.2:80/)
+  expect(await cairn(apply, after)).toMatchObject({ code: 0, stderr })
 })
 
 function formatFleet(size: number, version: number): string {

@@ -13,7 +13,7 @@ import type { MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { countJsonValues } from '../../../core/nacos/json.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
-import { groupedName, serviceId } from '../../../core/registry/state.ts'
+import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseJson, asObjects, asString } from '../../../kernel/json.ts'
 import { readsService, writesService, listsNamespaces } from '../auth-actions.ts'
@@ -21,6 +21,10 @@ import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { noServiceError } from './instance-params.ts'
+import { readMemory, rolloutToJson, roundToJson } from './rollout-replies.ts'
+import type { NameLabel } from '../../../core/definitions/traffic-shift.ts'
+import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 import { risksToJson } from './risk-replies.ts'
 import type { Projection } from '../../../engine/naming/definitions.ts'
 import type { DefinitionChangeJson } from '../../../api/risks.ts'
@@ -39,6 +43,7 @@ export function definitionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     applyEndpoint(deps, 'PUT'),
     applyEndpoint(deps, 'DELETE'),
     impactEndpoint(deps),
+    trialEndpoint(deps),
   ]
 }
 
@@ -80,7 +85,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
       const writer = grant.toWrite(ref)
       if (!isDryRun && writer === undefined)
         throw new CairnError('permission_denied', 'you may no longer write the service')
-      const { differences, notes, movedNames } = await (writer && !isDryRun
+      const { differences, notes, movedNames, leftUnhealthy } = await (writer && !isDryRun
         ? definitions.apply(writer, request)
         : definitions.preview(grant, request))
       const isChanged = differences.length > 0
@@ -103,13 +108,18 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         changes: mayRead ? differences : differences.map(({ from: _from, ...change }) => change),
         notes,
         movedNames: movedNames.length > 0 ? movedNames : undefined,
+        leftUnhealthy:
+          leftUnhealthy.length > 0
+            ? leftUnhealthy.map(({ ip, port }) => formatAddress(ip, port))
+            : undefined,
       })
     },
   })
 }
 
 /** Returns the endpoint that computes the risks of applying several definitions together. */
-function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): AnyEndpoint {
+function impactEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { definitions, changeRisks, limits, clock } = deps
   return apiEndpoint({
     route: 'POST /definitions/impact',
     // Each definition is JSON within JSON.
@@ -120,9 +130,11 @@ function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): 
       isPrune: booleanParam(params, 'prune', false),
       isForce: booleanParam(params, 'force', false),
       isRollout: booleanParam(params, 'wait', false),
+      hasTrials: booleanParam(params, 'trials', false),
+      accepted: parseAccepted(params),
     }),
     access: listsNamespaces,
-    async handle({ list, isRollout, ...options }, grant) {
+    async handle({ list, isRollout, hasTrials, accepted, ...options }, grant) {
       const items = countJsonValues(list) > VALUES_MAX ? undefined : parseJson(list)
       if (!Array.isArray(items) || items.length > SERVICES_MAX)
         throw invalid(`definitions must be a JSON list of at most ${SERVICES_MAX} objects`)
@@ -140,14 +152,10 @@ function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): 
         const text = asString(item.definition)
         const definition = text === '' ? undefined : readDefinition(text, limits.metadata)
         const step = isRollout && definition ? 'switch' : undefined
-        changes.push(
-          definitions.project(grant, ref, {
-            ...options,
-            definition,
-            step,
-            limits: limits.metadata,
-          }),
-        )
+        const request = { ...options, definition, step, limits: limits.metadata } as const
+        const isAccepted = (label: NameLabel): boolean => accepted.has(nameOf(deps, ref, label))
+        const rollout = hasTrials ? { isAccepted, startingKeys: undefined } : undefined
+        changes.push(definitions.project(grant, ref, request, rollout))
         if (Math.abs(clock.wall() - resumedAt) < SLICE_MS) continue
         await new Promise<void>((resolve) => void clock.after(millis(0), resolve))
         resumedAt = clock.wall()
@@ -160,9 +168,54 @@ function impactEndpoint({ definitions, changeRisks, limits, clock }: HttpDeps): 
         ...risksToJson(await changeRisks.ofServices(grant, changes, settled)),
         preparable: changes.flatMap(({ isPreparable }, i) => (isPreparable ? i : [])),
         undecidedInstances: undecided.length,
+        rollouts: hasTrials ? changes.flatMap(rolloutToJson) : undefined,
       })
     },
   })
+}
+
+/** Returns the endpoint that runs one round of a rollout's trials. */
+function trialEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { rollouts, audit, limits } = deps
+  return apiEndpoint({
+    route: 'POST /service/definition/check/test',
+    // The memory can list each instance twice.
+    bytesMax: Math.min(2 * BODY_BYTES_MAX, limits.bodyBytesMax),
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      ...parsePut(params),
+      accepted: parseAccepted(params),
+      memoryText: optionalParam(params, 'memory'),
+    }),
+    access: writesService,
+    async handle({ ref, text = '', accepted, memoryText, ...options }, grant) {
+      if (!grant.may({ verb: 'read', subject: 'naming', ...ref }))
+        throw new CairnError('permission_denied', 'a trial also requires read permission')
+      const definition = readDefinition(text, limits.metadata)
+      const request = { ...options, definition, step: 'switch', limits: limits.metadata } as const
+      const memory = memoryText === '' ? undefined : readMemory(memoryText)
+      const isAccepted = (label: NameLabel): boolean => accepted.has(nameOf(deps, ref, label))
+      const round = await rollouts.tryRound(grant, request, isAccepted, memory)
+      // An unsaved check can run any query with the stored password, and leaves no history entry.
+      const unsaved = round.candidates.flatMap((it) => (it.hasUnsavedCheck && it.check) || [])
+      for (const checker of new Set(unsaved.map((check) => check.checker))) {
+        const subject = `${ref.namespace}/${ref.group}/${ref.name}`
+        const details = checker.type === 'MYSQL' ? { query: checker.command } : {}
+        void audit.log(grant, 'check_tested', subject, 'done', details)
+      }
+      return jsonReply(roundToJson(round, (label) => nameOf(deps, ref, label)))
+    },
+  })
+}
+
+/** Returns a name of a service as a risk spells it, in lower case. */
+function nameOf(deps: HttpDeps, ref: ServiceRef, label: NameLabel): string {
+  const named = label === undefined ? ref : extraNameRef(ref, label)
+  return `${deps.serviceQueries.nameOf(named)}.${deps.dns().zone}`.toLowerCase().replace(/\.$/, '')
+}
+
+function parseAccepted(params: RequestParams): ReadonlySet<string> {
+  return new Set(optionalParam(params, 'accept').toLowerCase().split(','))
 }
 
 type ApplyParams = Omit<DefinitionRequest, 'definition' | 'limits'> & {
@@ -176,8 +229,8 @@ function parsePut(params: RequestParams): ApplyParams {
   const text = requiredParam(params, 'definition')
   if (isPrune && owner === undefined) throw invalid('prune=true requires the "owner" parameter')
   const step = optionalParam(params, 'step') || undefined
-  if (step !== undefined && step !== 'prepare' && step !== 'switch')
-    throw invalid('step must be prepare or switch')
+  if (step !== undefined && step !== 'prepare' && step !== 'check' && step !== 'switch')
+    throw invalid('step must be prepare, check or switch')
   return { text, owner, isPrune, isForce, step }
 }
 

@@ -253,10 +253,18 @@ function createDetailsLookup(
   const conditions = serviceChecks.conditions(grant, ref)
   if (overridden.length + imported.length + conditions.length === 0) return () => NO_DETAILS
   const conditionByKey = new Map(
-    conditions.map(({ instance: { ip, port, cluster, failure }, cause, role, isUnchecked }) => [
-      `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
-      { cause, role, error: failure, isUnchecked: isUnchecked || undefined },
-    ]),
+    conditions.map(
+      ({ instance: { ip, port, cluster, failure }, cause, role, isUnchecked, isLeftUnhealthy }) => [
+        `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
+        {
+          cause,
+          role,
+          error: failure,
+          isUnchecked: isUnchecked || undefined,
+          isLeftUnhealthy: isLeftUnhealthy || undefined,
+        },
+      ],
+    ),
   )
   const overrideByKey = new Map(
     overridden.map((instance) => [
@@ -314,7 +322,14 @@ function createExpiryLookup(
 
 type InstanceDetails = Pick<
   ExplainedInstance,
-  'override' | 'copiedFrom' | 'cause' | 'role' | 'error' | 'expiry' | 'isUnchecked'
+  | 'override'
+  | 'copiedFrom'
+  | 'cause'
+  | 'role'
+  | 'error'
+  | 'expiry'
+  | 'isUnchecked'
+  | 'isLeftUnhealthy'
 >
 
 const NO_DETAILS: InstanceDetails = {}

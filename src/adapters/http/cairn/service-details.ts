@@ -1,4 +1,5 @@
 import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
+import { isStaged } from '../../../core/registry/owners.ts'
 import { policyName } from '../../../core/definitions/policy.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
@@ -131,6 +132,8 @@ function instanceToJson(view: InstanceView): InstanceJson {
     removedAt: isoDateOrNull(view.removedAt),
     isUnchecked: view.isUnchecked || undefined,
     isCheckSkipped: view.isCheckSkipped || undefined,
+    isStaged: (view.reason === 'weight_zero' && isStaged(view.instance)) || undefined,
+    isLeftUnhealthy: view.isLeftUnhealthy || undefined,
     isDrained: isDisabledByDrain(view.instance) || undefined,
     isHostDrained: isHostDrained(view.instance) || undefined,
     drain: instanceDrainToJson(drain),

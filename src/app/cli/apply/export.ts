@@ -9,7 +9,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchByDnsName, fetchServices, selectServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
-import { CONCURRENCY } from './run.ts'
+import { CONCURRENCY } from './send.ts'
 import type { ExportArgs } from './usage.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 

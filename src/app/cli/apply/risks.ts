@@ -1,16 +1,13 @@
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { DefinitionChangeJson, RiskReport } from '../../../api/risks.ts'
+import type { DefinitionChangeJson, RiskReport, RolloutJson } from '../../../api/risks.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
-import { findRefusal } from '../risks.ts'
 import type { FileService } from './read-files.ts'
 import type { ApplyArgs } from './usage.ts'
 
 /** Long enough for the largest service on a slow disk. */
 export const REQUEST_TIMEOUT_MS = 60_000
-const POLL_MS = 250
 /** The services and characters of one request. A larger change is judged in parts. */
 const SERVICES_MAX = 1_000
 const LENGTH_MAX = 1_000_000
@@ -24,13 +21,20 @@ export interface ApplyRisks extends Pick<
 > {
   /** The services whose new instances can be added before the other changes. */
   readonly preparable: readonly Target[]
+  /** True if one of those services has an instance without any result yet. */
   readonly isChecking: boolean
+  /** What a rollout has to do for each service. Undefined if the server cannot try instances. */
+  readonly rollouts: ReadonlyMap<Target, RolloutJson> | undefined
   readonly unlistedTemporaryRisks: number
 }
 
 /** Returns true if the command adds new instances, waits for them, and only then switches. */
 export function isRollout({ isSafe, waitSeconds }: ApplyArgs): boolean {
   return isSafe === true && waitSeconds !== undefined
+}
+
+export function acceptedNamesOf({ accepted = new Set() }: ApplyArgs): ReadonlySet<string> {
+  return accepted
 }
 
 /** Returns the risks of applying the services together, or undefined if the server is too old. */
@@ -44,6 +48,7 @@ export async function fetchRisks(
     prune: String(args.isPrune),
     force: String(args.isForce),
     wait: String(isRollout(args)),
+    ...(isRollout(args) && { trials: 'true', accept: [...acceptedNamesOf(args)].join(',') }),
   }
   let sum: ApplyRisks = {
     risks: [],
@@ -51,6 +56,7 @@ export async function fetchRisks(
     unobservedNames: 0,
     preparable: [],
     isChecking: false,
+    rollouts: new Map(),
     unlistedTemporaryRisks: 0,
   }
   for (const part of splitIntoRequests(targets)) {
@@ -63,7 +69,12 @@ export async function fetchRisks(
     )
     const report = await request.catch(explainFailure)
     if (report === undefined) return undefined
+    const rollouts = report.rollouts?.flatMap((rollout) => {
+      const target = part[rollout.position]
+      return target === undefined ? [] : [[target, rollout] as const]
+    })
     sum = {
+      rollouts: sum.rollouts && rollouts && new Map([...sum.rollouts, ...rollouts]),
       risks: [...sum.risks, ...report.risks],
       unlistedRisks: sum.unlistedRisks + report.unlistedRisks,
       unobservedNames: sum.unobservedNames + report.unobservedNames,
@@ -87,25 +98,6 @@ function explainFailure(error: unknown): undefined {
 export function withoutTemporary(report: ApplyRisks): ApplyRisks {
   const risks = report.risks.filter(({ isTemporary }) => isTemporary !== true)
   return { ...report, risks, unlistedRisks: report.unlistedRisks - report.unlistedTemporaryRisks }
-}
-
-/**
- * Waits until applying the services has no risk, and every new instance has passed or failed its
- * check. Returns the risks at that time, or at the deadline.
- */
-export async function waitUntilSafe(
-  targets: readonly Target[],
-  args: ApplyArgs,
-  url: string,
-): Promise<ApplyRisks | undefined> {
-  const deadline = performance.now() + (args.waitSeconds ?? 0) * 1_000
-  for (;;) {
-    const report = await fetchRisks(targets, args, url)
-    const isReady =
-      report?.isChecking === false && findRefusal(report, args.accepted ?? new Set()) === undefined
-    if (isReady || performance.now() >= deadline) return report
-    await sleep(POLL_MS)
-  }
 }
 
 function toChange({ ref, json }: Target): DefinitionChangeJson {

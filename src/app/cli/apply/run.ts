@@ -1,47 +1,33 @@
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { isStandby, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { groupedName, serviceId } from '../../../core/registry/state.ts'
-import { CairnError, errorMessage, type ErrorCode, ignore } from '../../../kernel/errors.ts'
+import { errorMessage, ignore } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
-import type { Progress } from '../progress.ts'
+import type { ProgressWithText } from '../progress.ts'
 import { addressWarning } from '../services/address-warning.ts'
 import { fetchServices } from '../services/list.ts'
 import { localAddressFor } from '../services/local-address.ts'
 import { warnOfIgnoredRouting } from '../services/subscriber-warnings.ts'
-import { findTakenNames, removesName, withRemovedNames } from './moved-names.ts'
+import { findTakenNames, removesName } from './moved-names.ts'
 import { readServiceFiles, type FileService } from './read-files.ts'
 import { formatReport, type ServiceResult } from './report.ts'
 import type { ApplyArgs } from './usage.ts'
 import { waitUntilUp } from './wait.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 import { findRefusal, printRisks, toRiskFields, type RiskFields } from '../risks.ts'
-import {
-  fetchRisks,
-  isRollout,
-  waitUntilSafe,
-  withoutTemporary,
-  type Target,
-  REQUEST_TIMEOUT_MS,
-} from './risks.ts'
+import { acceptedNamesOf, fetchRisks, isRollout, withoutTemporary, type Target } from './risks.ts'
+import { prepareSwitch } from './rollout.ts'
+import { describeUncovered } from './rollout-text.ts'
+import { CONCURRENCY, sendAll, type Run } from './send.ts'
 import { warn } from '../changes.ts'
-import type { DifferenceJson } from '../../../api/definitions.ts'
+import { LEFT_UNHEALTHY_TEXT } from '../../../core/routing/reason-text.ts'
 import { PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { mayReadService } from '../services/lookups.ts'
 import { didYouMean } from '../../settings/suggest.ts'
-
-/** Concurrent requests let the server commit several services with one disk write. */
-export const CONCURRENCY = 16
-
-/** The errors that concern one service, so that the other services can still be checked. */
-const SERVICE_ERRORS: ReadonlySet<ErrorCode> = new Set([
-  'conflict',
-  'invalid_argument',
-  'too_large',
-])
 
 /**
  * Runs `cairn apply` and returns the exit code. All services are first sent as a dry run, so that
@@ -50,7 +36,7 @@ const SERVICE_ERRORS: ReadonlySet<ErrorCode> = new Set([
 export async function runApply(
   args: ApplyArgs,
   context: ClientCommandContext,
-  progress?: Progress,
+  progress?: ProgressWithText,
 ): Promise<number> {
   const files = await readServiceFiles(args.paths, () => findLocalAddress(context))
   const errors = [...files.errors]
@@ -108,7 +94,7 @@ export async function runApply(
   )
   const refs = files.services.map(({ ref }) => ref)
   if (args.waitSeconds !== undefined && !args.isDryRun)
-    return waitUntilUp(refs, args.waitSeconds, context)
+    return waitUntilUp(refs, args.waitSeconds, context, progress)
   return args.isDryRun && changed.length > 0 ? EXIT.FAILED : 0
 }
 
@@ -119,42 +105,31 @@ async function review(
   context: ClientCommandContext,
 ): Promise<RiskFields> {
   const { args, url, progress, planned } = run
-  const { accepted = new Set() } = args
   const all = await fetchRisks(changed, args, url).catch((error: unknown) => {
     if (args.isSafe === true) throw error
     progress?.[Symbol.dispose]()
     warn(context, errorMessage(error))
     return undefined
   })
+  // Warnings would be printed into the line of the bar.
+  progress?.[Symbol.dispose]()
   const report = (all && isRollout(args) ? withoutTemporary(all) : all) ?? {}
   const fields = toRiskFields(report)
-  const hasRisks = all !== undefined && findRefusal(all, accepted) !== undefined
-  if (hasRisks || accepted.size > 0) progress?.[Symbol.dispose]()
   printRisks(context, report)
-  const refusal = args.isSafe === true ? findRefusal(report, accepted) : undefined
+  const results = changed.flatMap((target) => planned.get(target) ?? [])
+  for (const { dns, leftUnhealthy = [] } of results)
+    warn(context, ...leftUnhealthy.map((address) => `${address} of ${dns} ${LEFT_UNHEALTHY_TEXT}`))
+  const refusal = args.isSafe === true ? findRefusal(report, acceptedNamesOf(args)) : undefined
+  if (all !== undefined && isRollout(args))
+    warn(context, ...describeUncovered(all, run, refusal !== undefined))
   if (refusal !== undefined) {
-    const results = args.isDryRun ? changed.flatMap((target) => planned.get(target) ?? []) : []
-    if (args.isDryRun || args.output === 'json') context.write(formatReport(results, args, fields))
+    if (args.isDryRun || args.output === 'json')
+      context.write(formatReport(args.isDryRun ? results : [], args, fields))
     throw refusal
   }
-  if (!hasRisks || !isRollout(args) || args.isDryRun) return fields
-  const growing = all.preparable.filter((target) => planned.get(target)?.changes.some(isAddition))
-  const added = await sendAll(growing, 'prepare', run, new Map())
-  if (run.errors.length > 0 && added.size === 0) return fields
-  context.writeStderr('waiting for the new instances to pass their checks\n')
-  const last = run.errors.length > 0 ? all : ((await waitUntilSafe(changed, args, url)) ?? {})
-  if (findRefusal(last, accepted) === undefined) return fields
-  printRisks(context, last)
-  warn(context, ...run.errors.map(({ what }) => what))
-  context.write(formatReport([...added.values()], args, toRiskFields(last)))
-  throw new Error(
-    'the new instances are not ready, so the old ones keep serving. ' +
-      'Any added ones stay, with weight 0. Repeat the command, or apply the old files with --prune',
-  )
-}
-
-function isAddition({ kind, action }: DifferenceJson): boolean {
-  return kind === 'instance' && action === 'add'
+  if (all !== undefined && isRollout(args) && !args.isDryRun)
+    await prepareSwitch(changed, all, run, context)
+  return fields
 }
 
 /**
@@ -224,89 +199,6 @@ async function findUnlisted(
     .map(({ namespace, group, service }) => serviceRefOf(namespace, group, service))
     .filter((ref) => !listed.has(serviceId(ref)))
     .map((ref) => ({ ref, locate: () => 'cairn' }))
-}
-
-/** `overlap` is a `switch` that removes no extra name yet. */
-type Step = 'preview' | 'apply' | 'prepare' | 'overlap' | 'switch'
-
-interface Run {
-  readonly planned: ReadonlyMap<Target, ServiceResult>
-  readonly readable: ReadonlySet<Target>
-  readonly url: string
-  readonly args: ApplyArgs
-  /** Receives the errors that concern one service. Any other error is thrown. */
-  readonly errors: SettingsError[]
-  readonly progress: Progress | undefined
-}
-
-async function sendAll(
-  targets: readonly Target[],
-  step: Step,
-  run: Run,
-  results: Map<Target, ServiceResult>,
-): Promise<ReadonlyMap<Target, ServiceResult>> {
-  const { errors, progress } = run
-  const rejections = new Map<Target, string>()
-  const failures: unknown[] = []
-  progress?.add(targets.length)
-  await forEachConcurrent(targets, CONCURRENCY, async (target) => {
-    if (failures.length > 0) return
-    try {
-      results.set(target, await send(target, step, run))
-    } catch (error) {
-      const isOfService = error instanceof CairnError && SERVICE_ERRORS.has(error.code)
-      if (isOfService) rejections.set(target, error.message.trim())
-      else failures.push(explainFailure(error, target, run))
-    }
-    progress?.step()
-  })
-  if (failures.length > 0) throw failures[0]
-  for (const target of targets) {
-    const message = rejections.get(target)
-    if (message === undefined) continue
-    errors.push({ where: target.locate(), what: `service.${target.ref.name}: ${message}` })
-  }
-  return results
-}
-
-async function send(
-  target: Target,
-  step: Step,
-  { url, args, readable, planned }: Run,
-): Promise<ServiceResult> {
-  const { ref, json: listed } = target
-  const json = listed && step === 'overlap' ? withRemovedNames(listed, planned.get(target)) : listed
-  const form = {
-    namespaceId: ref.namespace,
-    serviceName: groupedName(ref),
-    owner: args.owner ?? '',
-    dryRun: String(step === 'preview'),
-    ...(readable.has(target) && { readOnly: 'true' }),
-    ...((step === 'prepare' || step === 'switch') && { step }),
-    ...(step === 'overlap' && { step: 'switch' }),
-    ...(args.isByOwnUnit === true && { ownUnit: 'true' }),
-  }
-  const options = { prune: String(args.isPrune), force: String(args.isForce) }
-  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
-  const [method, fields] =
-    json === undefined
-      ? (['DELETE', form] as const)
-      : (['PUT', { ...form, ...options, definition: JSON.stringify(json) }] as const)
-  return callRoute(url, `${method} /service/definition`, fields, signal)
-}
-
-function explainFailure(error: unknown, target: Target, { args, readable }: Run): unknown {
-  const { namespace, name } = target.ref
-  // These would exit with code 1, which means that a dry run found a difference.
-  if (!(error instanceof CairnError) || error.code === 'internal') {
-    return new CairnError('unavailable', `service ${name}: ${errorMessage(error)}`)
-  }
-  if (error.code !== 'permission_denied') return error
-  // Only an older server refuses a dry run to a reader.
-  const needsRead = args.isDryRun && !readable.has(target)
-  const [verb, role] = needsRead ? ['read', 'reader'] : ['write', 'client']
-  const need = `service ${name} requires ${verb} permission, such as the role ${role}@${namespace}`
-  return new CairnError(error.code, `${need}: ${error.message}`)
 }
 
 function reportErrors(

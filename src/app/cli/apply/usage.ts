@@ -32,8 +32,12 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   },
   notes: `  Validates all files, then applies and prints the differences. A directory
   stands for its .toml files, including those in subdirectories. Drains and
-  health do not change. With --safe and --wait, new instances must pass their
-  checks before they replace the old ones.
+  health do not change.
+
+  --safe --wait is a safe release. If it succeeds, every instance that has
+  gained traffic passed the check in the files while the command ran. If it
+  fails before the switch, all answers are as they were. It warns of a change
+  that this does not cover. --accept NAME switches that name without checks.
 
       [service.web]
       instances = ["10.0.0.11:8080", ":8080"]      # :8080 is this host

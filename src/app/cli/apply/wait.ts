@@ -6,6 +6,7 @@ import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
+import type { ProgressWithText } from '../progress.ts'
 import { describeStatus } from '../services/status-text.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
@@ -20,6 +21,7 @@ export async function waitUntilUp(
   refs: readonly ServiceRef[],
   timeoutSeconds: number,
   { url, writeStderr }: ClientCommandContext,
+  progress?: ProgressWithText,
 ): Promise<number> {
   const deadline = performance.now() + timeoutSeconds * 1_000
   const waiting = new Map(refs.map((ref): [ServiceRef, readonly string[]] => [ref, []]))
@@ -31,8 +33,12 @@ export async function waitUntilUp(
     })
     if (waiting.size === 0) return 0
     if (performance.now() >= deadline) break
+    const left = Math.ceil((deadline - performance.now()) / 1_000)
+    const [problem] = [...waiting.values()].flat()
+    progress?.show(`${left} s left, ${refs.length - waiting.size} of ${refs.length} up; ${problem}`)
     await sleep(POLL_MS)
   }
+  progress?.[Symbol.dispose]()
   const lines = [...waiting.values()].flat().map((line) => `${sanitizeForTerminal(line)}\n`)
   const count = lines.length === 1 ? '1 name is' : `${lines.length} names are`
   const summary = `the files are applied, but ${count} not up after ${timeoutSeconds} s`

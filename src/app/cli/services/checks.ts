@@ -6,6 +6,8 @@ import type {
 } from '../../../api/services.ts'
 import { passwordWarning } from '../../../core/registry/checkers/check-warnings.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
+import { LEFT_UNHEALTHY_TEXT } from '../../../core/routing/reason-text.ts'
+import { warn } from '../changes.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -60,11 +62,23 @@ export async function updateCheck(
     const key = clusterName === '' ? 'check' : `clusters.${clusterName}.check`
     warnOfOwnedKeys(context, await findService(url, { ...serviceParams(args), limit: '1' }), [key])
   }
+  // Without its own check, a cluster inherits that of the service, which may be `none`.
+  if (response.check === null || response.check['type'] === 'none')
+    await warnOfLeftUnhealthy(args, context)
   const subject = `the check of ${clusterName === '' ? args.name : `cluster ${clusterName}`}`
   const previous = before === undefined ? '' : ` (was ${before})`
   if (check === undefined) return `removed ${subject}${previous}`
   const password = response.passwordChanged ? ' (password changed)' : ''
   return `set ${subject} to ${formatCheck(response.check ?? {})}${password}${previous}`
+}
+
+async function warnOfLeftUnhealthy(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<void> {
+  const service = await findService(context.url, serviceParams(args))
+  const left = service?.instances.filter(({ isLeftUnhealthy }) => isLeftUnhealthy) ?? []
+  warn(context, ...left.map(({ ip, port }) => `${formatAddress(ip, port)} ${LEFT_UNHEALTHY_TEXT}`))
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { InstanceJson, StateReason } from '../../../api/services.ts'
 import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
-import { OWNER_KEY } from '../../../core/registry/owners.ts'
+import { OWNER_KEY, STAGED_KEY } from '../../../core/registry/owners.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { isSameHost, formatAddress } from '../../../kernel/address.ts'
 import type { ServiceArgs } from './usage.ts'
@@ -23,8 +23,10 @@ export function describeState({
   reason,
   isDrained,
   isUnchecked,
-}: Pick<InstanceJson, 'reason' | 'isDrained' | 'isUnchecked'>): string {
+  isStaged,
+}: Pick<InstanceJson, 'reason' | 'isDrained' | 'isUnchecked' | 'isStaged'>): string {
   if (isDrained === true) return 'drained'
+  if (isStaged === true) return 'staged'
   if (typeof reason === 'string') return STATES[reason] ?? reason
   return isUnchecked === true ? 'unchecked' : 'healthy'
 }
@@ -76,7 +78,7 @@ export function valuesOf({
   isDrained,
 }: InstanceJson): Readonly<Record<string, string>> {
   const pairs = Object.entries(metadata)
-    .filter(([key]) => !DRAIN_MARKS.includes(key))
+    .filter(([key]) => !DRAIN_MARKS.includes(key) && key !== STAGED_KEY)
     .map(([key, value]) => {
       return [KEY_NAMES.get(key) ?? `metadata.${key}`, value] as const
     })

@@ -7,6 +7,7 @@ import type { ServiceResponse } from '../../remote/old-servers/responses.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
+import { LEFT_UNHEALTHY_TEXT } from '../../../core/routing/reason-text.ts'
 import { findTerminal } from '../terminal.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
@@ -30,6 +31,10 @@ import { fetchLookups, summarizeLookups } from '../observation.ts'
 
 /** Keeps `cairn service show` near one screen. Instances with problems come first. */
 const SHOWN_MAX = 30
+
+const STAGED_TEXT =
+  'added with weight 0 by a release that has not switched; ' +
+  'repeat cairn apply --safe --wait, or apply the old files with --prune'
 
 /** Runs `cairn service show`. */
 export async function showService(
@@ -106,8 +111,18 @@ function summarize(service: ServiceResponse, checks: ServiceChecksResponse): Jso
     ],
     owners: (service.owners ?? []).map(({ name }) => name),
     overrides: service.overrides.map(describeAddressOverride),
-    warnings: invalidMetadataLines(service.invalidMetadata),
+    warnings: [...invalidMetadataLines(service.invalidMetadata), ...describeLeftovers(service)],
   }
+}
+
+/** Explains the instances that stay out of DNS until an operator acts. */
+function describeLeftovers({ instances }: ServiceResponse): readonly string[] {
+  const describe = (mark: 'isStaged' | 'isLeftUnhealthy', text: string): readonly string[] => {
+    const marked = instances.filter((instance) => instance[mark] === true)
+    const addresses = marked.map(({ ip, port }) => formatAddress(ip, port))
+    return addresses.length === 0 ? [] : [`${listNames(addresses)}: ${text}`]
+  }
+  return [...describe('isStaged', STAGED_TEXT), ...describe('isLeftUnhealthy', LEFT_UNHEALTHY_TEXT)]
 }
 
 function describeAddressOverride({ ip, port, ends }: AddressOverrideJson): string {
@@ -136,6 +151,8 @@ export async function listInstances(
       isDrained: undefined,
       isUnchecked: undefined,
       isCheckSkipped: undefined,
+      isStaged: undefined,
+      isLeftUnhealthy: undefined,
     }
     return {
       ...instanceRow(args.output === 'yaml' ? released : shown),
@@ -207,6 +224,7 @@ function instanceRow(instance: InstanceJson): OutputRow {
   const notes = [
     reason === 'silent' && 'no heartbeat',
     instance.isCheckSkipped === true && 'check does not run',
+    instance.isLeftUnhealthy === true && 'check turned off',
     reason === 'told_unhealthy' && 'marked unhealthy',
     typeof error === 'string' && (describeFailure(error) ?? error),
     valuesOf(instance)['standby'] === 'true' && 'standby',

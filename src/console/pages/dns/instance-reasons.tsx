@@ -4,6 +4,7 @@ import { denialTexts } from '../../components/denial-texts.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { withCheckError } from '../../components/check-error-texts.ts'
+import { instanceNoteTexts } from '../service-detail/note-texts.tsx'
 import { answerReasonTexts, noCnameTexts } from './reason-texts.ts'
 import { dnsTexts } from './texts.tsx'
 import { formatAddress } from '../../../kernel/address.ts'
@@ -48,7 +49,9 @@ function rankOf({ in: isIn, reason }: ExplainedInstance): 0 | 1 | 2 {
   return reason === 'not_chosen' || reason === 'no_room' ? 1 : 2
 }
 
-function describeReason({ reason, refused, error, noCname }: ExplainedInstance): string {
+function describeReason(instance: ExplainedInstance): string {
+  const { reason, refused, error, noCname, isLeftUnhealthy } = instance
+  if (reason === 'check_failed' && isLeftUnhealthy) return instanceNoteTexts().leftUnhealthy
   if (noCname !== undefined) return noCnameTexts()[noCname]
   const text = withCheckError(answerReasonTexts()[reason], error)
   if (refused === undefined) return text

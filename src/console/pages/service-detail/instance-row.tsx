@@ -326,6 +326,9 @@ function noteOf(instance: InstanceJson, warning: string | undefined) {
     const text = texts.pending(bold(since), describeCheckError(error ?? ''))
     return { variant: error === null ? 'warn' : 'bad', text }
   }
+  if (instance.isStaged) return { variant: 'warn', text: texts.staged }
+  if (reason === 'failed_check' && instance.isLeftUnhealthy)
+    return { variant: 'bad', text: texts.leftUnhealthy }
   if (reason === 'failed_check')
     return { variant: 'bad', text: texts.failedCheck(bold(since), describeCheckError(error ?? '')) }
   if (reason === 'told_unhealthy')

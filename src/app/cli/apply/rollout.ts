@@ -1,0 +1,225 @@
+/**
+ * The part of `cairn apply --safe --wait` that comes before the switch. The server has the rule
+ * (`core/definitions/rollout.ts`). The command stages the new instances, and then asks for a round
+ * of trials once per second, until all services are ready in the same round and no risk is left.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { DifferenceJson, TrialResponse } from '../../../api/definitions.ts'
+import { groupedName } from '../../../core/registry/state.ts'
+import { callRoute } from '../../remote/api-client.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+import { warn } from '../changes.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { RiskError } from '../exit-codes.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
+import { findRefusal, printRisks, toRiskFields } from '../risks.ts'
+import { formatReport, type ServiceResult } from './report.ts'
+import { acceptedNamesOf, fetchRisks, type ApplyRisks, type Target } from './risks.ts'
+import {
+  describeAwaited,
+  describeBystanders,
+  describeProgress,
+  describeTimeout,
+  describeUnchecked,
+  type ServiceTrial,
+} from './rollout-text.ts'
+import { CONCURRENCY, explainFailure, sendAll, type Run } from './send.ts'
+
+const ROUND_MS = 1_000
+/**
+ * The pause after a write. An instance that already runs gets its first saved check at once, so it
+ * is healthy well before a whole round has passed.
+ */
+const PAUSE_AFTER_WRITE_MS = 200
+/** A check may take 30 s, and the other members then repeat it. */
+const TRIAL_TIMEOUT_MS = 90_000
+
+/**
+ * Returns when the changed services may be switched, or if `run.errors` says that nothing could be
+ * staged. Throws at the timeout.
+ */
+export async function prepareSwitch(
+  changed: readonly Target[],
+  risks: ApplyRisks,
+  run: Run,
+  context: ClientCommandContext,
+): Promise<void> {
+  try {
+    await new Preparation(changed, risks, run, context).finish()
+  } finally {
+    run.progress?.[Symbol.dispose]()
+  }
+}
+
+class Preparation {
+  readonly #changed: readonly Target[]
+  readonly #run: Run
+  readonly #context: ClientCommandContext
+  /** The latest risks. Undefined if the command has since failed over to a server without risks. */
+  #risks: ApplyRisks | undefined
+  /** The services whose instances are tried, each with its latest round. */
+  readonly #trials = new Map<Target, TrialResponse | undefined>()
+  readonly #staged = new Map<Target, ServiceResult>()
+  readonly #withSavedCheck = new Map<Target, ServiceResult>()
+  #hasSaidWaiting = false
+
+  constructor(
+    changed: readonly Target[],
+    risks: ApplyRisks,
+    run: Run,
+    context: ClientCommandContext,
+  ) {
+    this.#changed = changed
+    this.#risks = risks
+    this.#run = run
+    this.#context = context
+  }
+
+  async finish(): Promise<void> {
+    const { args, errors, progress } = this.#run
+    const deadline = performance.now() + (args.waitSeconds ?? 0) * 1_000
+    if (!this.#hasRisks() && this.#listUntried().length === 0) return
+    for (;;) {
+      const startedAt = performance.now()
+      const writeCount = this.#writeCount
+      await this.#stage()
+      // The caller reports these errors, and says that nothing was applied.
+      if (errors.length > 0 && this.#writeCount === 0) return
+      if (errors.length === 0 && (await this.#tryRound())) return this.#reportReady()
+      const hasWritten = this.#writeCount > writeCount
+      // Even after the timeout, the instances get the chance to show the effect of a write.
+      if (errors.length > 0 || (!hasWritten && performance.now() >= deadline)) throw this.#fail()
+      this.#sayWaiting()
+      progress?.show(describeProgress(this.#listTrials(), deadline - performance.now()))
+      const nextAt = Math.min(startedAt + ROUND_MS, deadline)
+      await sleep(hasWritten ? PAUSE_AFTER_WRITE_MS : Math.max(0, nextAt - performance.now()))
+    }
+  }
+
+  get #writeCount(): number {
+    return this.#staged.size + this.#withSavedCheck.size
+  }
+
+  #hasRisks(): boolean {
+    return findRefusal(this.#risks ?? {}, acceptedNamesOf(this.#run.args)) !== undefined
+  }
+
+  /** Returns the services that need trials, and have had none. A wait can bring up new ones. */
+  #listUntried(): readonly Target[] {
+    const rollouts = [...(this.#risks?.rollouts ?? [])]
+    return rollouts.flatMap(([target, { needsTrial }]) =>
+      needsTrial && !this.#trials.has(target) ? [target] : [],
+    )
+  }
+
+  /**
+   * Adds the new instances of the services that move traffic. While there is a risk, it adds those
+   * of all services, because an instance with a host name can make one service depend on another.
+   */
+  async #stage(): Promise<void> {
+    const { preparable = [], rollouts } = this.#risks ?? {}
+    const hasRisks = this.#hasRisks()
+    const growing = preparable
+      .filter((target) => hasRisks || rollouts?.get(target)?.movesTraffic === true)
+      .filter((target) => this.#run.planned.get(target)?.changes.some(isAddition))
+    const unstaged = growing.filter((target) => !this.#staged.has(target))
+    await sendAll(unstaged, 'prepare', { ...this.#run, progress: undefined }, this.#staged)
+    if (rollouts === undefined) return
+    for (const target of [...this.#listUntried(), ...unstaged]) this.#trials.set(target, undefined)
+  }
+
+  /** Returns true if the switch may follow. */
+  async #tryRound(): Promise<boolean> {
+    const { args, url } = this.#run
+    await forEachConcurrent([...this.#trials], CONCURRENCY, async ([target, previous]) => {
+      this.#trials.set(target, await this.#fetchTrial(target, previous?.memory))
+    })
+    const listIn = (state: TrialResponse['state']): readonly Target[] =>
+      [...this.#trials].flatMap(([target, trial]) => (trial?.state === state ? [target] : []))
+    if (listIn('waiting').length > 0) return false
+    const needingCheck = listIn('needs_check')
+    if (needingCheck.length > 0) {
+      await sendAll(
+        needingCheck,
+        'check',
+        { ...this.#run, progress: undefined },
+        this.#withSavedCheck,
+      )
+      return false
+    }
+    this.#risks = await fetchRisks(this.#changed, args, url)
+    // A server of 0.10.0 tries nothing. It can only say whether the new instances have a result.
+    const awaitsResults = this.#risks?.rollouts === undefined && this.#risks?.isChecking === true
+    return !this.#hasRisks() && !awaitsResults && this.#listUntried().length === 0
+  }
+
+  async #fetchTrial(target: Target, memory: string | undefined): Promise<TrialResponse> {
+    const { args, url } = this.#run
+    const form = {
+      namespaceId: target.ref.namespace,
+      serviceName: groupedName(target.ref),
+      owner: args.owner ?? '',
+      prune: String(args.isPrune),
+      force: String(args.isForce),
+      definition: JSON.stringify(target.json),
+      accept: [...acceptedNamesOf(args)].join(','),
+      memory: memory ?? '',
+    }
+    const signal = AbortSignal.timeout(TRIAL_TIMEOUT_MS)
+    try {
+      return await callRoute(url, 'POST /service/definition/check/test', form, signal)
+    } catch (error) {
+      throw explainFailure(error, target, this.#run)
+    }
+  }
+
+  #listTrials(): readonly ServiceTrial[] {
+    return [...this.#trials].flatMap(([target, trial]) => {
+      const dns = this.#run.planned.get(target)?.dns ?? target.ref.name
+      return trial === undefined ? [] : [{ ...trial, dns }]
+    })
+  }
+
+  #sayWaiting(): void {
+    if (this.#hasSaidWaiting) return
+    this.#hasSaidWaiting = true
+    const subject = this.#staged.size > 0 ? 'the new instances' : 'the instances'
+    this.#context.writeStderr(`waiting for ${subject} to pass their checks\n`)
+  }
+
+  #reportReady(): void {
+    const trials = this.#listTrials()
+    this.#run.progress?.[Symbol.dispose]()
+    warn(this.#context, ...describeBystanders(trials))
+    for (const note of describeUnchecked(trials))
+      this.#context.writeStderr(`note: ${sanitizeForTerminal(note)}\n`)
+  }
+
+  /** Prints what has held up the switch, and returns the error with which the command ends. */
+  #fail(): Error {
+    const { args, errors, progress } = this.#run
+    const { write, writeStderr } = this.#context
+    const trials = this.#listTrials()
+    progress?.[Symbol.dispose]()
+    // The risks are fetched only when the trials are ready, so they may be outdated otherwise.
+    const risks = trials.every(({ state }) => state === 'ready') ? (this.#risks ?? {}) : {}
+    printRisks(this.#context, risks)
+    warn(this.#context, ...errors.map(({ what }) => what))
+    for (const line of describeAwaited(trials)) writeStderr(`${sanitizeForTerminal(line)}\n`)
+    // A server of 0.10.0 makes the command wait only for staged instances.
+    const hasStaged =
+      this.#staged.size > 0 ||
+      this.#risks?.rollouts === undefined ||
+      trials.some(({ instances }) => instances.some((it) => it.isStaged))
+    const hasSavedCheck = this.#withSavedCheck.size > 0
+    const hasWritten = hasStaged || hasSavedCheck
+    if (hasWritten || args.output === 'json')
+      write(formatReport([...this.#staged.values()], args, toRiskFields(risks)))
+    const message = describeTimeout(trials, risks, { hasStaged, hasSavedCheck })
+    return hasWritten ? new Error(message) : new RiskError(sanitizeForTerminal(message))
+  }
+}
+
+function isAddition({ kind, action }: DifferenceJson): boolean {
+  return kind === 'instance' && action === 'add'
+}

@@ -1,0 +1,280 @@
+/** The parts of a safe release that the judge does not see: messages, repeats and ways out. */
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
+import { DnsClient } from '../../support/dns-client.ts'
+import { freeHttpPort } from '../../support/free-port.ts'
+import { runInProcess } from '../../support/in-process.ts'
+import { IS_LONG } from '../../support/long.ts'
+import { eventually, spawnCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
+import { Backends } from './backends.ts'
+
+/** No scheduled check follows the first few, so a release depends on the checks that it starts. */
+const CHECK = 'check = { type = "http", path = "/ok", interval = "1h", rise = 1, fall = 1 }'
+
+let server: TestServer
+let backends: Backends
+
+beforeAll(async () => {
+  server = await TestServer.start({ flags: ['--health.checks=true'] })
+  backends = new Backends(await freeHttpPort())
+})
+
+afterAll(async () => {
+  backends[Symbol.dispose]()
+  await server[Symbol.asyncDispose]()
+})
+
+function cairn(line: string): Promise<CairnRunResult> {
+  return runInProcess([...line.split(' '), '--server', server.url], { folder: server.folder })
+}
+
+/** Returns an instance of a service file. */
+function at(host: string, options = ''): string {
+  return `{ address = "${host}:${backends.port}"${options === '' ? '' : `, ${options}`} }`
+}
+
+/** Writes a service's file, and returns the command that applies it. */
+function write(name: string, instances: readonly string[], policy = CHECK): string {
+  const text = `[service.${name}]\n${policy}\ninstances = [${instances.join(', ')}]\n`
+  writeFileSync(join(server.folder, `${name}.toml`), text)
+  return `apply ${name}.toml --owner ${name} --safe --wait`
+}
+
+function release(...file: Parameters<typeof write>): Promise<CairnRunResult> {
+  return cairn(`${write(...file)} --prune`)
+}
+
+/** Like `release`, but ends after the first rounds of trials. */
+function releaseAtOnce(...file: Parameters<typeof write>): Promise<CairnRunResult> {
+  return cairn(`${write(...file)} --prune --timeout 0`)
+}
+
+async function start(...hosts: readonly string[]): Promise<void> {
+  for (const host of hosts) await backends.start(host, ['/ok', '/ready'])
+}
+
+async function expectAnswer(name: string, ...hosts: readonly string[]): Promise<void> {
+  using dns = new DnsClient(server.dns)
+  await eventually(async () => {
+    expect((await dns.addresses(`_all.${name}.nacos`)).toSorted()).toEqual(hosts)
+  })
+}
+
+test('a failed release explains itself, and each repeat checks again', async () => {
+  const [old, first, second] = ['127.3.1.1', '127.3.1.2', '127.3.1.3']
+  await start(old, first)
+  await release('repeat', [at(old)])
+  const replacement = [at(first), at(second)]
+  const failed = await releaseAtOnce('repeat', replacement)
+  expect(failed.code).toBe(1)
+  expect(failed.stderr).toContain(`${second}:${backends.port} fails its check: connection refused`)
+  expect(failed.stderr).toContain('--accept repeat.nacos')
+
+  const { stdout } = await cairn('service show repeat')
+  expect(stdout).toMatch(/127\.3\.1\.3:\d+\s+staged/)
+  expect(stdout).toContain('a release that has not switched')
+  expect(stdout).not.toContain('disabled')
+  expect((await cairn('export repeat')).stdout).not.toContain('staged')
+
+  await start(second)
+  backends.stop(first)
+  const repeated = await releaseAtOnce('repeat', replacement)
+  expect(repeated).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/127\.3\.1\.2:\d+ fails/),
+  })
+  await expectAnswer('repeat', old)
+
+  await start(first)
+  expect(await release('repeat', replacement)).toMatchObject({ code: 0 })
+  await expectAnswer('repeat', first, second)
+  expect((await cairn('instance list repeat -o json')).stdout).not.toMatch(/staged/i)
+})
+
+test('the old files undo a failed release, and --accept forces it', async () => {
+  const [old, dead] = ['127.3.2.1', '127.3.2.2']
+  await start(old)
+  await release('force', [at(old)])
+  expect(await releaseAtOnce('force', [at(dead)])).toMatchObject({ code: 1 })
+  expect(await release('force', [at(old)])).toMatchObject({ code: 0 })
+  expect((await cairn('instance list force')).stdout).not.toContain(dead)
+
+  const forced = await cairn(
+    `${write('force', [at(dead)])} --prune --timeout 0 --accept force.nacos`,
+  )
+  expect(forced.stderr).toContain('the files are applied, but 1 name is not up')
+  await expectAnswer('force')
+})
+
+test('a stopped standby, a disabled instance and an idle colour hold up nothing', async () => {
+  const blue = 'metadata = { colour = "blue" }'
+  const policy = `${CHECK}\nroute = "colour=blue"`
+  await start('127.3.3.1', '127.3.3.2')
+  await release('idle', [at('127.3.3.1', blue)], policy)
+  const instances = [
+    at('127.3.3.2', blue),
+    at('127.3.3.3', `${blue}, standby = true`),
+    at('127.3.3.4', `${blue}, enabled = false`),
+    at('127.3.3.5', 'metadata = { colour = "green" }'),
+  ]
+  const { code, stderr } = await release('idle', instances, policy)
+  expect(code).toBe(0)
+  expect(stderr.match(/127[\d.]+(?=:\d+ of idle.nacos gets no traffic)/g)).toEqual([
+    '127.3.3.3',
+    '127.3.3.5',
+  ])
+  await expectAnswer('idle', '127.3.3.2')
+})
+
+test('a mistyped check changes nothing, and a right one may come with a new instance', async () => {
+  const hosts = ['127.3.4.1', '127.3.4.2', '127.3.4.3'] as const
+  await start(...hosts)
+  await release('typo', [at(hosts[0]), at(hosts[1])])
+  await expectAnswer('typo', hosts[0], hosts[1])
+  const typo = await releaseAtOnce('typo', [at(hosts[0]), at(hosts[1])], CHECK.replace('ok', 'okk'))
+  expect(typo).toMatchObject({ code: 3, stdout: '' })
+  expect(typo.stderr).toMatch(/127\.3\.4\.1:\d+ fails the new check: HTTP 404/)
+  expect((await cairn('export typo')).stdout).not.toContain('okk')
+
+  const replaced = await release('typo', [at(hosts[0]), at(hosts[2])], CHECK.replace('ok', 'ready'))
+  expect(replaced).toMatchObject({ code: 0 })
+  await expectAnswer('typo', hosts[0], hosts[2])
+})
+
+function withCanary(percent: number): string {
+  return `${CHECK}\nsplit = { "v=2" = ${percent} }`
+}
+
+test('a share grows only for a canary that works', async () => {
+  const instances = [at('127.3.5.1'), at('127.3.5.2', 'metadata = { v = "2" }')]
+  await start('127.3.5.1', '127.3.5.2')
+  await release('canary', instances.slice(0, 1))
+  expect(await release('canary', instances, withCanary(5))).toMatchObject({ code: 0 })
+  expect(await release('canary', instances, withCanary(20))).toMatchObject({ code: 0 })
+  backends.stop('127.3.5.2')
+  expect(await releaseAtOnce('canary', instances, withCanary(50))).toMatchObject({ code: 3 })
+  expect(await release('canary', instances, withCanary(0))).toMatchObject({ code: 0 })
+})
+
+test('turning a check off revives no instance, and the ways back work', async () => {
+  const hosts = ['127.3.6.1', '127.3.6.2', '127.3.6.3'] as const
+  const instances = hosts.map((host) => at(host))
+  await start(...hosts)
+  await release('off', instances)
+  await expectAnswer('off', ...hosts)
+  for (const host of hosts.slice(1)) backends.stop(host)
+  await cairn('service set off check=tcp,fall=1,rise=1')
+  await expectAnswer('off', hosts[0])
+
+  const advice = /127\.3\.6\.2:\d+ .*stays unhealthy; to bring it back/
+  const preview = await cairn(`${write('off', instances, 'check = { type = "none" }')} --dry-run`)
+  expect(preview.stderr).toMatch(advice)
+  expect((await cairn('service set off check=none')).stderr).toMatch(advice)
+  const { stdout } = await cairn('why off')
+  expect(stdout).toContain('to bring it back')
+  expect(stdout).not.toContain('checks are failing')
+  await expectAnswer('off', hosts[0])
+
+  await start(...hosts.slice(1))
+  await cairn(`instance delete off ${hosts[1]}:${backends.port}`)
+  await cairn(`instance add off ${hosts[1]}:${backends.port}`)
+  await expectAnswer('off', hosts[0], hosts[1])
+  await cairn('service set off check=tcp,rise=1')
+  await expectAnswer('off', ...hosts)
+})
+
+/** Returns 60 instances, which are more than one write holds. */
+function listFleet(version: number): readonly string[] {
+  const label = `metadata = { v = "${version}" }`
+  return Array.from({ length: 60 }, (_, i) => at(`127.3.${10 + version}.${i + 1}`, label))
+}
+
+function withRoute(version: number): string {
+  return `check = { type = "none" }\nroute = "v=${version}"`
+}
+
+test('new routing for many instances takes the two runs that its refusal advises', async () => {
+  await release('fleet', listFleet(1), withRoute(1))
+  const refused = await release('fleet', listFleet(2), withRoute(2))
+  expect(refused.code).toBe(3)
+  expect(refused.stderr).toContain('first add the new instances under the old routing')
+
+  expect(await cairn(write('fleet', listFleet(2), withRoute(1)))).toMatchObject({ code: 0 })
+  await eventually(async () => {
+    expect((await cairn('instance list fleet')).stdout).not.toContain('pending')
+  })
+  const stderr = expect.stringContaining('without a fresh check')
+  expect(await release('fleet', listFleet(2), withRoute(2))).toMatchObject({ code: 0, stderr })
+})
+
+test.runIf(IS_LONG)('all instances of a large service are tried', async () => {
+  const hosts = Array.from({ length: 200 }, (_, i) => `127.3.20.${i + 1}`)
+  await start('127.3.21.1', ...hosts.slice(0, -1))
+  await release('large', [at('127.3.21.1')])
+  const instances = hosts.map((host) => at(host))
+  const failed = await cairn(`${write('large', instances)} --prune --timeout 5`)
+  expect(failed.stderr.match(/^large.nacos: [\d.]+/gm)).toEqual(['large.nacos: 127.3.20.200'])
+  await start('127.3.20.200')
+  expect(await release('large', instances)).toMatchObject({ code: 0 })
+})
+
+test.runIf(IS_LONG)('a file of 1,000 unchanged services starts no check', async () => {
+  await start('127.3.22.1')
+  const tables = Array.from({ length: 1_000 }, (_, i) => {
+    return `[service.many${i}]\n${CHECK}\ninstances = [${at('127.3.22.1')}]\n`
+  })
+  writeFileSync(join(server.folder, 'many.toml'), tables.join(''))
+  const apply = 'apply many.toml --owner many --prune --safe --wait'
+  expect(await cairn(apply)).toMatchObject({ code: 0 })
+  // Each instance gets three checks before the long interval begins.
+  await eventually(() => expect(backends.checkCounts.get('127.3.22.1')).toBe(3_000))
+  expect(await cairn(apply)).toEqual({ code: 0, stdout: 'no changes\n', stderr: '' })
+  expect(backends.checkCounts.get('127.3.22.1')).toBe(3_000)
+})
+
+test.runIf(IS_LONG)('a release that is killed while it waits can be repeated', async () => {
+  await start('127.3.23.1')
+  await release('killed', [at('127.3.23.1')])
+  const words = `${write('killed', [at('127.3.23.2')])} --prune --server ${server.url}`.split(' ')
+  const child = spawnCairn(words, { folder: server.folder })
+  expect(String(await once(child.stderr ?? child, 'data'))).toContain('waiting')
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  expect(await releaseAtOnce('killed', [at('127.3.23.2')])).toMatchObject({ code: 1 })
+  await start('127.3.23.2')
+  expect(await release('killed', [at('127.3.23.2')])).toMatchObject({ code: 0 })
+  await expectAnswer('killed', '127.3.23.2')
+})
+
+test.runIf(IS_LONG && HAS_REDIS)(
+  'a replica is replaced, and the last one in two runs',
+  async () => {
+    await using primary = await Redis.start({ host: '127.3.24.1' })
+    await using first = await primary.startReplica({ host: '127.3.24.2' })
+    await using second = await primary.startReplica({ host: '127.3.24.3' })
+    await using third = await primary.startReplica({ host: '127.3.24.4' })
+    const policy = 'check = { type = "redis" }\nroute = "role=primary"\nnames.ro = "role=replica"'
+    const list = (...replicas: readonly Redis[]): readonly string[] =>
+      [primary, ...replicas].map(({ host, port }) => `"${host}:${port}"`)
+    expect(await release('db', list(first, second), policy)).toMatchObject({ code: 0 })
+    await expectAnswer('ro', first.host, second.host)
+
+    const stderr = expect.stringContaining('because it routes by role')
+    expect(await release('db', list(first, third), policy)).toMatchObject({ code: 0, stderr })
+    await expectAnswer('ro', first.host, third.host)
+
+    const refused = await release('db', list(second), policy)
+    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('use two runs') })
+    expect(await cairn(write('db', list(second), policy))).toMatchObject({ code: 0 })
+    await eventually(async () => {
+      expect((await cairn('service show db')).stdout).toMatch(
+        /127\.3\.24\.3:\d+\s+healthy\s+replica/,
+      )
+    })
+    expect(await release('db', list(second), policy)).toMatchObject({ code: 0 })
+    await expectAnswer('ro', second.host)
+  },
+)

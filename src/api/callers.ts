@@ -31,7 +31,15 @@ export interface CallerJson {
   readonly names: readonly string[]
 }
 
-export interface CallersResponse {
+/** Why a name may be in use although no lookup was observed. */
+export interface BlindSpotsJson {
+  /** When the name was added, if that is within the period. Since 0.11.0. */
+  readonly addedAt?: string | undefined
+  /** Present if a secondary serves the name's zone, and answers lookups itself. Since 0.11.0. */
+  readonly hasSecondaries?: true | undefined
+}
+
+export interface CallersResponse extends BlindSpotsJson {
   /** Null if no lookup was observed. */
   readonly lastAskedAt: string | null
   /** A record's name, or a service's name and its extra names. */

@@ -2,10 +2,10 @@ import type { TargetStatus } from '../core/risks/target-status.ts'
 import type { ChangeWarning } from '../core/dns/stored/change-warning.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { RiskReport } from './risks.ts'
-import type { ObservationJson } from './callers.ts'
+import type { BlindSpotsJson, ObservationJson } from './callers.ts'
 
 /** The records of one type at one name. */
-export interface RecordSetJson {
+export interface RecordSetJson extends BlindSpotsJson {
   /** In lower case, with a final dot. */
   readonly name: string
   readonly type: string
@@ -38,7 +38,7 @@ export interface RecordSetJson {
 export interface RecordListResponse {
   /** Present only with `notAskedFor`. */
   readonly observation?: ObservationJson | undefined
-  /** The number of matching sets in all pages. */
+  /** The number of matching sets in all pages, or with `count=false` in this page. */
   readonly count: number
   readonly records: readonly RecordSetJson[]
   /** The value of `after` for the next page, or null on the last page. */

@@ -3,7 +3,7 @@ import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { NameStatus, SiteFault } from '../core/routing/status-reasons.ts'
 import type { RiskReport } from './risks.ts'
-import type { ObservationJson } from './callers.ts'
+import type { BlindSpotsJson, ObservationJson } from './callers.ts'
 
 export interface ServiceListResponse {
   /** Present only with `notAskedFor`. */
@@ -16,7 +16,7 @@ export interface NameStatusJson extends NameStatus {
   /** When the problem began, or null if the name has none. */
   readonly since: string | null
 }
-export interface ServiceSummaryJson {
+export interface ServiceSummaryJson extends BlindSpotsJson {
   readonly group: string
   readonly name: string
   readonly dns: string

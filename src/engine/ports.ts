@@ -26,7 +26,7 @@ import type { Metadata } from '../core/registry/instance.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { MemberObservation } from '../core/dns/callers/name-use.ts'
 import type { CallerTable } from '../core/dns/callers/caller-table.ts'
-import type { UpstreamFact } from '../core/risks/compare-name.ts'
+import type { UpstreamFact } from '../core/risks/name-outcome.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
 export interface EngineClock {

@@ -23,10 +23,12 @@ export class DnsClient implements Disposable {
   readonly #waiting = new Map<number, (answer: DecodedPacket) => void>()
   #id = 0
 
-  constructor(port: number, address: string = '127.0.0.1') {
+  /** `source` is the address from which the queries come, which decides their site and views. */
+  constructor(port: number, address: string = '127.0.0.1', source?: string) {
     this.#port = port
     this.#address = address
     this.#socket = createSocket(address.includes(':') ? 'udp6' : 'udp4')
+    if (source !== undefined) this.#socket.bind(0, source)
     this.#socket.on('message', (message) => {
       const answer = decode(message)
       this.#waiting.get(answer.id ?? 0)?.(answer)

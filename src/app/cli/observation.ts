@@ -2,7 +2,8 @@
  * The texts with which commands report a name's lookups, and warn of times in which the servers
  * recorded none.
  */
-import type { CallersResponse, ObservationJson } from '../../api/callers.ts'
+import type { BlindSpotsJson, CallersResponse, ObservationJson } from '../../api/callers.ts'
+import { listNames } from '../../core/problems/list-names.ts'
 import { parseDuration } from '../../kernel/duration.ts'
 import { CairnError, hasCode, invalid } from '../../kernel/errors.ts'
 import { callRoute, type Form } from '../remote/api-client.ts'
@@ -23,6 +24,13 @@ export function listUnknowns(observation: ObservationJson, after = 0): readonly 
       return humanize(`${server} was down or has lost its lookups between ${from} and ${to}`)
     }),
   ]
+}
+
+/** Lists why one name may be in use although it has no lookup. */
+export function listBlindSpots({ addedAt, hasSecondaries }: BlindSpotsJson): readonly string[] {
+  const young = `the name was added ${addedAt}, so earlier lookups are unknown`
+  const served = 'a secondary serves this zone, and Cairn does not see the lookups that it answers'
+  return [...(addedAt === undefined ? [] : [humanize(young)]), ...(hasSecondaries ? [served] : [])]
 }
 
 export function describeLastLookup(at: string | null, { since }: ObservationJson): string {
@@ -65,6 +73,8 @@ export class NotAskedFilter {
   readonly #ms: number | undefined
   readonly #context: ClientCommandContext
   readonly #warned = new Set<string>()
+  readonly #young = new Set<string>()
+  readonly #atSecondaries = new Set<string>()
 
   constructor(flags: FlagValues<'not-asked-for'>, context: ClientCommandContext) {
     const text = flags.get('not-asked-for')
@@ -88,6 +98,27 @@ export class NotAskedFilter {
     for (const warning of [...late, ...listUnknowns(observation, from)]) {
       if (!this.#warned.has(warning)) warn(this.#context, warning)
       this.#warned.add(warning)
+    }
+  }
+
+  /** Notes why a listed name may be in use all the same. `zone` is that of a record. */
+  note(name: string, { addedAt, hasSecondaries }: BlindSpotsJson, zone = ''): void {
+    if (addedAt !== undefined) this.#young.add(name)
+    if (hasSecondaries) this.#atSecondaries.add(zone)
+  }
+
+  /** Warns of what `note` has collected. Call it after the last page. */
+  warnOfBlindSpots(): void {
+    const period = this.form.notAskedFor
+    if (this.#young.size > 0) {
+      const names = listNames([...this.#young].toSorted())
+      const effect = 'Lookups from before a name was added are unknown'
+      warn(this.#context, `added less than ${period} ago: ${names}. ${effect}`)
+    }
+    if (this.#atSecondaries.size > 0) {
+      const zones = listNames([...this.#atSecondaries].toSorted())
+      const effect = 'Cairn does not see the lookups that they answer'
+      warn(this.#context, `secondaries serve ${zones}. ${effect}`)
     }
   }
 }

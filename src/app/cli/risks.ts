@@ -1,5 +1,6 @@
 /** Shows the risks that the server has found in a change, and enforces `--safe`. */
 import type { Risk, RiskReport } from '../../api/risks.ts'
+import { listNames } from '../../core/problems/list-names.ts'
 import { quoteWord } from '../../kernel/command-line.ts'
 import { errorMessage, hasCode } from '../../kernel/errors.ts'
 import { countOf, warn } from './changes.ts'
@@ -11,7 +12,7 @@ import { formatJson, sanitizeForTerminal } from './format-output.ts'
 import { formatAge } from './terminal.ts'
 import { MissingRouteError } from '../remote/foreign-response.ts'
 
-/** The number of names that a refusal lists. */
+/** The number of names for which a refusal spells out `--accept`. */
 const NAMED_MAX = 10
 
 /** A report without `risks` comes from a server that cannot tell. */
@@ -117,9 +118,9 @@ export function findRefusal(
   const unnamedUses = unobservedNames - unknownUses.length
 
   const reasons: string[] = []
-  if (atRisk.length > 0) reasons.push(`the change puts ${formatNames(atRisk)} at risk`)
+  if (atRisk.length > 0) reasons.push(`the change puts ${listNames(atRisk)} at risk`)
   for (const [reason, uses] of Map.groupBy(unknown, (use) => use.reason))
-    reasons.push(`${describeUnknownUse(formatNames(uses.map(({ name }) => name)))}: ${reason}`)
+    reasons.push(`${describeUnknownUse(listNames(uses.map(({ name }) => name)))}: ${reason}`)
   if (unlistedRisks > 0)
     reasons.push(`the change has ${countOf(unlistedRisks, 'risk')} that cannot be shown`)
   if (unnamedUses > 0)
@@ -137,11 +138,6 @@ function describeUnknownUse(subject: string): string {
   return `the change deletes ${subject}, and Cairn cannot rule out a use in the last 24 hours`
 }
 
-function formatNames(names: readonly string[]): string {
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : ''
-  return names.slice(0, NAMED_MAX).join(', ') + more
-}
-
 /** Returns the sentence that tells how to go on despite the risks of some names. */
 function adviseAccepting(names: readonly string[]): string {
   const distinct = [...new Set(names)]
@@ -157,13 +153,29 @@ export function describeRisk(risk: Risk): string {
 function describeEffect(risk: Risk): string {
   const { kind, name, target, site, selector, percent, types = [] } = risk
   const subject = target === undefined ? name : `${name} is an alias of ${target}, and`
+  const part = selector === '*' ? 'the remaining instances' : selector
   switch (kind) {
     case 'no_healthy_instance':
       return `${subject} would have no healthy instance`
-    case 'empty_share': {
-      const part = selector === '*' ? 'the remaining instances' : selector
+    case 'empty_share':
       return `the ${percent}% of ${name} for ${part} would have no healthy instance`
+    case 'zero_share_lifted': {
+      const advice = 'Stop or drain those instances first'
+      return `the split of ${name} gives 0% to ${part}, which would get traffic again. ${advice}`
     }
+    case 'address_lost': {
+      const clients = site === undefined ? 'clients' : `clients in ${site}`
+      return `${clients} would no longer get an ${describeAddressTypes(types)} address for ${name}`
+    }
+    case 'target_hidden': {
+      const reason = 'which dns.namespace_networks hides from some of its clients'
+      return `${name} would lead to ${target ?? 'a service'}, ${reason}`
+    }
+    case 'secondaries_unserved':
+      if (target !== undefined) return `secondaries of ${target} would lose the names of ${name}`
+      return `secondaries would have no address for ${name}, because they get no ALIAS`
+    case 'has_subscribers':
+      return `${name} would be deleted. ${describeSubscribers(risk)}`
     case 'site_unserved':
       return `clients in ${site} would get no healthy instance for ${name}`
     case 'site_on_canary':
@@ -181,9 +193,11 @@ function describeEffect(risk: Risk): string {
       return describeHiddenDomain(name, 'resolves', target && `${target}.`)
     case 'delegation_unresolved':
       return `${name} is delegated, so its names resolve only with a rule in dns.forward_zones`
-    case 'name_in_use':
-      if (types.length > 0) return `${name} would lose its addresses. ${describeUse(risk)}`
-      return `${name} would be deleted. ${describeUse(risk)}`
+    case 'name_in_use': {
+      if (types.length === 0) return `${name} would be deleted. ${describeUse(risk)}`
+      const lost = types.length === 1 ? `${describeAddressTypes(types)} addresses` : 'addresses'
+      return `${name} would lose its ${lost}. ${describeUse(risk)}`
+    }
     default:
       // A later server may know more kinds.
       return `${name}: ${String(kind satisfies never)}`
@@ -194,6 +208,16 @@ export function describeHiddenDomain(zone: string, fact: string, file?: string):
   const source = file === undefined ? 'an upstream server' : `the zone file of ${file}`
   const effect = 'With the zone, its names that have no stored record stop resolving'
   return `${zone} ${fact} through ${source}. ${effect}`
+}
+
+function describeAddressTypes(types: readonly string[]): string {
+  return types.map((type) => (type === 'A' ? 'IPv4' : 'IPv6')).join(' or ')
+}
+
+function describeSubscribers({ clients = 0, subscribers = [] }: Risk): string {
+  if (subscribers.length === 0) return 'A Nacos client subscribes to it; see cairn callers'
+  const who = clients === 1 ? '1 Nacos client subscribes' : `${clients} Nacos clients subscribe`
+  return `${who} to it${clients > subscribers.length ? ', such as' : ':'} ${subscribers.join(', ')}`
 }
 
 function describeUse({ clients = 0, lastClient, lastAskedAt = '' }: Risk): string {

@@ -26,7 +26,9 @@ import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { publishMembersToDns } from './cluster-view.ts'
 import { isLoopbackOnly } from './listen-addresses.ts'
-import { answerPolicy } from './dns/settings.ts'
+import { listClientKinds } from '../../core/risks/client-kinds.ts'
+import { dnsViewsOf } from '../settings/dns-views.ts'
+import { answerPolicy, sitesOf } from './dns/settings.ts'
 import { HttpListeners } from './http.ts'
 import { BackupManager } from './backups.ts'
 import { createBridgeLoader } from './bridge-loader.ts'
@@ -492,7 +494,14 @@ function engineSettings(settings: Settings): EngineSettings {
   const { eventStreamsMax } = settings.http
   const hookNetworks = settings.health.checkNetworks.map(({ text }) => text)
   const answers = answerPolicy(settings)
-  const dns = { answers, failOpen, aliases, keepPrimaryMs: settings.health.keepPrimaryMs }
+  const clientKinds = listClientKinds(sitesOf(settings), dnsViewsOf(settings))
+  const dns = {
+    answers,
+    clientKinds,
+    failOpen,
+    aliases,
+    keepPrimaryMs: settings.health.keepPrimaryMs,
+  }
   const logins = { loginMs, consoleSession }
   const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
   const records = {

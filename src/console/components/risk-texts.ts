@@ -25,6 +25,21 @@ const ENGLISH: Sentences = {
   name_in_use: ({ name, types, clients }, lastLookup) =>
     `${name} is in use, and would ${types ? `lose ${types.join(', ')}` : 'disappear'}. ` +
     `${clients ? `Clients: ${number(clients)}. ` : ''}Last lookup: ${lastLookup}.`,
+  has_subscribers: ({ name, subscribers = [] }) =>
+    `${name} would be deleted while Nacos clients subscribe to it` +
+    (subscribers.length > 0 ? `: ${subscribers.join(', ')}.` : '.'),
+  address_lost: ({ name, site, types = [] }) =>
+    `Clients${site ? ` in ${site}` : ''} would no longer get ` +
+    `${types.join(' or ')} records for ${name}.`,
+  target_hidden: ({ name, target = 'a service' }) =>
+    `${name} would lead to ${target}, which a view hides from some of its clients.`,
+  zero_share_lifted: ({ name, selector }) =>
+    `The split of ${name} gives 0% to ${selector === '*' ? 'the rest' : selector}, ` +
+    'which would get traffic again.',
+  secondaries_unserved: ({ name, target }) =>
+    target
+      ? `Secondaries of ${target} would lose the names of ${name}.`
+      : `Secondaries would have no address for ${name}, because they get no ALIAS.`,
 }
 
 const CHINESE: Sentences = {
@@ -44,6 +59,20 @@ const CHINESE: Sentences = {
   name_in_use: ({ name, types, clients }, lastLookup) =>
     `${name} 仍在使用，将${types ? `失去 ${types.join('、')}` : '被删除'}。` +
     `${clients ? `客户端：${number(clients)} 个。` : ''}最近查询：${lastLookup}。`,
+  has_subscribers: ({ name, subscribers = [] }) =>
+    `${name} 将被删除，但仍有 Nacos 客户端订阅` +
+    (subscribers.length > 0 ? `：${subscribers.join('、')}。` : '。'),
+  address_lost: ({ name, site, types = [] }) =>
+    `${site ? `${site} 的` : ''}客户端将解析不到 ${name} 的 ${types.join('、')} 记录。`,
+  target_hidden: ({ name, target }) =>
+    `${name} 将指向${target ? ` ${target}` : '一个服务'}，而视图对它的部分客户端隐藏了该服务。`,
+  zero_share_lifted: ({ name, selector }) =>
+    `${name} 的分流给 ${selector === '*' ? '其余实例' : selector} 的比例是 0%，` +
+    '这些实例将重新获得流量。',
+  secondaries_unserved: ({ name, target }) =>
+    target
+      ? `${target} 的辅助服务器将失去 ${name} 下的域名。`
+      : `辅助服务器收不到 ALIAS，因此将没有 ${name} 的地址。`,
 }
 
 export const riskTexts = defineTexts(

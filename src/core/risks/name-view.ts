@@ -15,6 +15,7 @@ import {
   type RecordSet,
 } from '../dns/stored/storage-format.ts'
 import type { StoredTable } from '../dns/stored/stored-table.ts'
+import { UNRESTRICTED_CLIENT, type ClientKind } from './client-kinds.ts'
 import type { ServiceAnswer, ServiceView } from './service-view.ts'
 import { aliasTargetOf, splitServiceName } from './target-index.ts'
 import { isReservedLabel } from '../dns/labels.ts'
@@ -23,6 +24,7 @@ import { isReservedLabel } from '../dns/labels.ts'
 const VISITS_MAX = 256
 const NAME_LENGTH_MAX = 254
 const SOA: RecordSet = { type: TYPE.SOA, ttl: 0, values: [] }
+/** Stands for the records of a name such as `ns1.nacos`, which is taken to have an IPv4 address. */
 const GENERATED: readonly RecordSet[] = [{ type: TYPE.A, ttl: 0, values: [] }]
 
 export interface NameSources {
@@ -40,7 +42,8 @@ export type Answer =
   /** The name is at or below the delegation `owner`, which no forwarding rule covers. */
   | { readonly kind: 'delegated'; readonly owner: string }
   | { readonly kind: 'outside' }
-  | { readonly kind: 'missing' }
+  /** `isHidden` means that the name is a service's, but a view hides it from the client. */
+  | { readonly kind: 'missing'; readonly isHidden?: true }
 
 /** The name at which a chain of aliases ends, and what DNS has there. */
 export type AliasEnd = (Answer | { readonly kind: 'loop' }) & { readonly name: string }
@@ -76,11 +79,11 @@ export class NameView {
     return [...listSuffixes(name), '.'].find((domain) => forwardedDomains.includes(domain))
   }
 
-  lookup(name: string): Answer {
+  lookup(name: string, client: ClientKind = UNRESTRICTED_CLIENT): Answer {
     const source = this.sourceOf(name)
     const answer =
       source.kind === 'generated'
-        ? this.#lookupGenerated(name, source.apex)
+        ? this.#lookupGenerated(name, source.apex, client)
         : this.#lookupRecords(name, source)
     if (answer.kind === 'service' || (answer.kind === 'record' && answer.owner === name))
       return answer
@@ -104,18 +107,18 @@ export class NameView {
   }
 
   /** Returns a name and all names to which it leads, each before its targets. */
-  trace(start: string): readonly AliasEnd[] {
+  trace(start: string, client: ClientKind = UNRESTRICTED_CLIENT): readonly AliasEnd[] {
     const reached: AliasEnd[] = []
     const isOnPath = new Map<string, boolean>()
     const visit = (name: string): void => {
       if (isOnPath.get(name) === true) reached.push({ kind: 'loop', name })
       if (isOnPath.has(name) || isOnPath.size >= VISITS_MAX) return
-      const answer = { ...this.lookup(name), name }
+      const answer = { ...this.lookup(name, client), name }
       reached.push(answer)
       isOnPath.set(name, true)
       const last = answer.kind === 'record' ? findAliasTarget(answer.sets) : undefined
       if (last === undefined) for (const target of listTargets(answer)) visit(target)
-      else reached.push({ ...this.#lookupAddresses(last), name: last })
+      else reached.push({ ...this.#lookupAddresses(last, client), name: last })
       isOnPath.set(name, false)
     }
     visit(start)
@@ -123,16 +126,19 @@ export class NameView {
   }
 
   /** Looks up the target of an ALIAS, which follows no host name and stays in the service zone. */
-  #lookupAddresses(name: string): Answer {
+  #lookupAddresses(name: string, client: ClientKind): Answer {
     if (this.sourceOf(name).kind !== 'generated') return { kind: 'missing' }
-    const answer = this.lookup(name)
+    const answer = this.lookup(name, client)
     if (answer.kind !== 'service') return answer
     return answer.hasOnlyHosts ? { kind: 'missing' } : { ...answer, targets: [] }
   }
 
-  #lookupGenerated(name: string, apex: string): Answer {
-    const answer = this.services.lookup(name, apex)
-    if (answer !== undefined) return answer
+  #lookupGenerated(name: string, apex: string, { site, hiddenNamespaces }: ClientKind): Answer {
+    const answer = this.services.lookup(name, apex, site)
+    if (answer !== undefined) {
+      const isHidden = hiddenNamespaces.includes(answer.service.ref.namespace.toLowerCase())
+      return isHidden ? { kind: 'missing', isHidden } : answer
+    }
     const [label = '', ...rest] = splitServiceName(name, apex).labels
     const isReserved = label === '' || (rest.length === 0 && isReservedLabel(label))
     const exists =

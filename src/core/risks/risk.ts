@@ -11,12 +11,24 @@ export interface Risk {
     | 'hides_domain'
     | 'delegation_unresolved'
     | 'name_in_use'
+    | 'has_subscribers'
+    | 'address_lost'
+    | 'target_hidden'
+    | 'zero_share_lifted'
+    | 'secondaries_unserved'
   readonly name: string
-  /** The name at which an alias ends, or the wildcard or zone file that would be hidden. */
+  /**
+   * The name at which an alias ends, the wildcard or zone file that would be hidden, or the zone
+   * whose transfers would lose names.
+   */
   readonly target?: string | undefined
-  /** For `empty_share`, the part of the split. `*` stands for the remaining instances. */
+  /**
+   * For `empty_share` and `zero_share_lifted`, the part of the split. `*` stands for the remaining
+   * instances.
+   */
   readonly selector?: string | undefined
   readonly percent?: number | undefined
+  /** The site whose clients are affected, if the others are not. */
   readonly site?: string | undefined
   /** The record types that the name would lose. */
   readonly types?: readonly string[] | undefined
@@ -26,6 +38,8 @@ export interface Risk {
   readonly clients?: number | undefined
   /** For `name_in_use`, the client that asked last. Only administrators get it. */
   readonly lastClient?: string | undefined
+  /** For `has_subscribers`, some of the Nacos clients, such as `10.0.0.9 (gateway)`. */
+  readonly subscribers?: readonly string[] | undefined
   /** True if the risk ends when new instances pass their checks. */
   readonly isTemporary?: true | undefined
 }

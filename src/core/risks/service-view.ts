@@ -2,6 +2,8 @@ import { isPublishableHost, parseNonIPv4Host } from '../dns/compile/address.ts'
 import { usesMixedCnames } from '../dns/compile/cname-targets.ts'
 import { compareClaims, extraNameRef } from '../dns/compile/name-claims.ts'
 import { doesYield } from '../dns/compile/dynamic-zone.ts'
+import { usesMetadataIPv6 } from '../dns/compile/metadata-ipv6.ts'
+import { mergeByAddress } from '../dns/compile/record-targets.ts'
 import { routeOf } from '../dns/compile/service-block.ts'
 import {
   canonicalLabels,
@@ -12,7 +14,9 @@ import {
   readableNames,
   type LabelAliases,
 } from '../dns/labels.ts'
+import { TYPE } from '../dns/protocol.ts'
 import { parentOf, toNameText } from '../dns/stored/names.ts'
+import type { Instance } from '../registry/instance.ts'
 import {
   findService,
   serviceId,
@@ -20,10 +24,12 @@ import {
   type ServiceRef,
   type Snapshot,
 } from '../registry/state.ts'
+import { configuredLocality, type AnswerPolicy } from '../routing/answer-policy.ts'
 import { chooseForRoute } from '../routing/candidates.ts'
 import { withFinishedDrains } from '../routing/impact.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
 import { instanceStatusOf, isHealthy } from '../routing/instance-status.ts'
+import { siteOf } from '../routing/site-status.ts'
 import { splitServiceName } from './target-index.ts'
 
 /** A real namespace or group precedes an alias of the same label. */
@@ -32,6 +38,7 @@ const NO_ALIASES = makeAliases(new Map(), new Map(), true)
 export interface ServiceSources {
   readonly snapshot: Snapshot
   readonly labelAliases: LabelAliases
+  readonly policy: AnswerPolicy
   /** Returns the services that compete for a canonical `service.group.namespace`. */
   readonly listClaimants: (fullName: string) => readonly ServiceRef[]
 }
@@ -42,12 +49,17 @@ export interface ServiceChange {
   readonly after: RegistryService | undefined
 }
 
-/** What DNS has for one name of a service. A drain that has begun counts as finished. */
+/** What DNS gives a client for one name of a service. A drain that has begun counts as finished. */
 export interface ServiceAnswer {
   readonly kind: 'service'
   readonly service: RegistryService
   readonly extraName: string | undefined
+  /** True if the answer has a healthy instance. */
   readonly isUp: boolean
+  /** Those of the types A and AAAA for which a healthy instance has an address. */
+  readonly addressTypes: readonly number[]
+  /** True if the clients of a site get only the instances of that site. */
+  readonly isLocalOnly: boolean
   /** True if the name is up, but all its healthy instances have host names. */
   readonly hasOnlyHosts: boolean
   /** The host names with which the name answers as a CNAME. */
@@ -86,29 +98,42 @@ export class ServiceView {
     return this.#claimants.has(label)
   }
 
-  lookup(name: string, apex: string): ServiceAnswer | undefined {
-    return this.#answers.getOrInsertComputed(name, () => {
+  /** Returns the answer for a client in `site`, or for one that belongs to no site. */
+  lookup(name: string, apex: string, site?: string): ServiceAnswer | undefined {
+    return this.#answers.getOrInsertComputed(`${name} ${site ?? ''}`, () => {
       const { prefixes, labels } = splitServiceName(name, apex)
       const holder = this.#findHolder(labels)
+      if (holder === undefined) return undefined
       const cluster = prefixes.find((prefix) => prefix.startsWith('_c-'))?.slice(3)
-      return holder && this.#answer(holder, cluster, apex)
+      // The modes `prefer` and `spill` fall back to all clusters, so they take no answer away.
+      const isLocalOnly =
+        configuredLocality(holder.service, this.#sources.policy) === 'only' &&
+        cluster === undefined &&
+        !prefixes.includes('_all')
+      const isSelected = (instance: Instance): boolean => {
+        if (cluster !== undefined) return encodeLabel(instance.cluster, 'cluster') === cluster
+        return !isLocalOnly || site === undefined || siteOf(instance) === site
+      }
+      return { ...this.#answer(holder, isSelected, apex), isLocalOnly }
     })
   }
 
   #answer(
     { service, extraName }: Holder,
-    cluster: string | undefined,
+    isSelected: (instance: Instance) => boolean,
     apex: string,
-  ): ServiceAnswer {
-    const { chosen } = chooseForRoute(
-      withFinishedDrains(service),
-      routeOf(service, extraName),
-      false,
+  ): Omit<ServiceAnswer, 'isLocalOnly'> {
+    const route = routeOf(service, extraName)
+    const { chosen } = chooseForRoute(withFinishedDrains(service), route, false, isSelected)
+    const healthy = chosen.filter(
+      (one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip),
     )
-    const hosts = chosen
-      .filter((one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip))
-      .filter((one) => cluster === undefined || encodeLabel(one.cluster, 'cluster') === cluster)
-      .map(({ ip }) => hostTargetOf(ip))
+    const { v4, v6 } = mergeByAddress(healthy, usesMetadataIPv6(service.settings))
+    const addressTypes = [
+      ...(v4.hosts.length > 0 ? [TYPE.A] : []),
+      ...(v6.hosts.length > 0 ? [TYPE.AAAA] : []),
+    ]
+    const hosts = healthy.map(({ ip }) => hostTargetOf(ip))
     const isOwn = (host: string): boolean =>
       host.endsWith(`.${apex}`) &&
       this.#findHolder(splitServiceName(host, apex).labels)?.service === service
@@ -118,7 +143,7 @@ export class ServiceView {
     )
     const isUp = hosts.length > 0
     const hasOnlyHosts = isUp && !hosts.includes(undefined)
-    return { kind: 'service', service, extraName, isUp, hasOnlyHosts, targets }
+    return { kind: 'service', service, extraName, isUp, addressTypes, hasOnlyHosts, targets }
   }
 
   #findHolder(labels: readonly string[]): Holder | undefined {

@@ -44,16 +44,19 @@ export function dnsSideOf(instances: readonly Instance[]): FailoverSide {
 
 /**
  * Chooses the instances that a name with this route may return, for a client without a locality.
- * `failOpen` is the server's setting.
+ * `failOpen` is the server's setting. `isSelected` narrows the answer to one cluster, as the
+ * client's site or a `_c-` label does. The route is still planned for the whole service.
  */
 export function chooseForRoute(
   service: RegistryService,
   route: Route,
   failOpen: boolean,
+  isSelected?: (instance: Instance) => boolean,
 ): Candidates & { readonly plan: RoutePlan<Instance> } {
   const plan = planServiceRoute(service, route, failOpen)
   const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
-  const preferred = onSide(routed, dnsSideOf(routed))
+  const selected = isSelected === undefined ? routed : routed.filter(isSelected)
+  const preferred = onSide(selected, dnsSideOf(selected))
   return { ...chooseCandidates(preferred, plan.protectThreshold, plan.failOpen), plan }
 }
 

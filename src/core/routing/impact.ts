@@ -2,16 +2,12 @@ import type { Instance, Metadata } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
 import { deriveStatuses, isUp, type StatusContext } from './name-status.ts'
-import { SPLIT_KEY, formatSelector, remainingPercent } from '../registry/routing.ts'
+import { SPLIT_KEY } from '../registry/routing.ts'
 import { decideSplit, type CanaryDecision } from './canary.ts'
 import type { NameStatus, SiteFault } from './status-reasons.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
 import { withoutDrains } from '../registry/drain-marks.ts'
 import { removeDrain } from '../registry/drain-reasons.ts'
-import { serviceRoutingOf } from './imported-routes.ts'
-import { chooseForRoute } from './candidates.ts'
-import { isHealthy } from './instance-status.ts'
-import { partOf } from './route-plan.ts'
 
 /** A change that an operator intends. A drain or a removal has the effect of disabling. */
 export interface IntendedChange {
@@ -126,34 +122,4 @@ export function undrain(instance: Instance, owner?: string): Instance {
   const own = withoutDrains(instance)
   if (removeDrain(own.drains, owner) !== null) return instance
   return { ...own, drains: undefined, drain: undefined }
-}
-
-interface Share {
-  readonly selector: string
-  readonly percent: number
-}
-
-/**
- * Returns the parts of a split that would have no healthy instance while the name stays up. A part
- * that has none now counts only if its share grows.
- */
-export function findEmptyShares(from: RegistryService, to: RegistryService): readonly Share[] {
-  if (serviceRoutingOf(to).route.split.length === 0) return []
-  const [before, after = []] = [from, to].map(listEmptyShares)
-  if (before === undefined) return []
-  return after.filter(({ selector, percent }) =>
-    before.every((known) => known.selector !== selector || known.percent < percent),
-  )
-}
-
-/** Returns undefined if the whole name has no healthy instance. */
-function listEmptyShares(service: RegistryService): readonly Share[] | undefined {
-  const { route } = serviceRoutingOf(service)
-  const { chosen, plan } = chooseForRoute(withFinishedDrains(service), route, false)
-  const healthy = chosen.filter((one) => isHealthy(plan.statusOf(one)))
-  if (healthy.length === 0) return undefined
-  const served = new Set(healthy.map((one) => partOf(one, plan)))
-  return [...route.split, { selector: [], percent: remainingPercent(route.split) }]
-    .filter(({ percent }, part) => percent > 0 && !served.has(part))
-    .map(({ selector, percent }) => ({ selector: formatSelector(selector), percent }))
 }

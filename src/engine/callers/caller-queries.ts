@@ -1,16 +1,11 @@
 import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
 import { findFileSets, listFileNames } from '../../core/dns/stored/file-records.ts'
 import { listServedSets, observedNameOf } from '../../core/dns/stored/record-tree.ts'
-import type { NameId } from '../../core/dns/table/name-id.ts'
-import type { Caller, Observation, UsedName } from '../../core/dns/callers/name-use.ts'
+import { arrivalIdOf, type NameId } from '../../core/dns/table/name-id.ts'
+import type { BlindSpots, Caller, Observation, UsedName } from '../../core/dns/callers/name-use.ts'
 import { CLIENT_SECONDS } from '../../core/dns/callers/caller-table.ts'
 import { serviceNotFound } from '../../core/registry/not-found.ts'
-import {
-  findService,
-  serviceId,
-  type RegistryService,
-  type ServiceRef,
-} from '../../core/registry/state.ts'
+import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Action, AdminAction, ReadRecords, ReadService } from '../auth/actions.ts'
@@ -23,7 +18,7 @@ import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { mapInSteps, mergeRows, type NameUseReader } from './name-use-reader.ts'
 
-export interface CallerList {
+export interface CallerList extends BlindSpots {
   readonly lastAskedAt: number | undefined
   readonly names: readonly { readonly name: UsedName; readonly lastAskedAt: number | undefined }[]
   readonly clientCount: number
@@ -45,9 +40,11 @@ interface LookupList {
 }
 
 /** Selects the records and services that nobody has asked for in some time. */
-interface IdleFilter {
+export interface IdleFilter {
   readonly observation: Observation
   readonly isIdle: (subject: string | RegistryService) => boolean
+  /** Returns why a record or a service may be in use although it is idle. */
+  readonly findBlindSpots: (name: UsedName) => BlindSpots
 }
 
 interface Deps {
@@ -109,20 +106,36 @@ export class CallerQueries {
     })
   }
 
-  /** A service with a Nacos subscriber is never idle, because that client needs no lookup. */
-  async createIdleFilter(grant: Grant<Action>, idleMs: number): Promise<IdleFilter> {
+  /**
+   * Returns a filter for the names that have not been used for `idleMs`. If `records` is given, the
+   * filter knows only those names, and the members need not send their whole tables.
+   */
+  async createIdleFilter(
+    grant: Grant<Action>,
+    idleMs: number,
+    records?: readonly string[],
+  ): Promise<IdleFilter> {
     const { nameUses, clock } = this.#deps
-    const from = Math.floor((clock.wall() - idleMs) / 1_000)
-    const { rows, subscribed, observation } = await this.#scans.enqueue(grant.client, () =>
-      nameUses.cluster.scan(),
-    )
-    const isIdleName = (name: UsedName): boolean =>
-      (rows.get(nameUses.idOf(name)) ?? []).every(([, time]) => time < from)
-    const isIdle: IdleFilter['isIdle'] = (subject) =>
-      typeof subject === 'string'
-        ? isIdleName(subject)
-        : !subscribed.has(serviceId(subject.ref)) && listNames(subject).every(isIdleName)
-    return { observation, isIdle }
+    const from = clock.wall() - idleMs
+    const collected = await this.#scans.enqueue(grant.client, async () => {
+      if (records === undefined) return nameUses.cluster.scan()
+      const ids = await runSliced(
+        clock,
+        mapInSteps(records, (name) => nameUses.idOf(name)),
+      )
+      // Only the times are needed, and no client has asked after this one.
+      return nameUses.cluster.read([...ids, ...ids.map(arrivalIdOf)], Number.MAX_SAFE_INTEGER)
+    })
+    const isUnused = (name: UsedName): boolean => {
+      const { isAsked, isSubscribed } = nameUses.findEvidence(collected, name, from)
+      return !isAsked && !isSubscribed
+    }
+    return {
+      observation: collected.observation,
+      isIdle: (subject) =>
+        typeof subject === 'string' ? isUnused(subject) : listNames(subject).every(isUnused),
+      findBlindSpots: (name) => nameUses.findBlindSpots(collected, name, from),
+    }
   }
 
   /** Erases the addresses on all members. Returns the members that did not confirm. */
@@ -159,8 +172,10 @@ export class CallerQueries {
   ): Promise<CallerList> {
     const { nameUses, clock } = this.#deps
     const ids = names.map((name) => nameUses.idOf(name))
-    const { rows, observation } = await nameUses.cluster.read(ids, this.#oldestClient)
-    const all = mergeRows([...rows.values()].flat())
+    const arrivals = ids.slice(0, 1).map(arrivalIdOf)
+    const collected = await nameUses.cluster.read([...ids, ...arrivals], this.#oldestClient)
+    const { rows, observation } = collected
+    const all = mergeRows([...new Set(ids)].flatMap((id) => rows.get(id) ?? []))
     const each = ids.map((id) => mergeRows(rows.get(id) ?? []))
     const askers = each.map(({ clients }) => new Map(clients))
     const clients = mapInSteps(all.clients.slice(0, limit), ([address, time]) => ({
@@ -168,6 +183,7 @@ export class CallerQueries {
       names: names.filter((_, i) => askers[i]?.has(address)),
     }))
     return {
+      ...nameUses.findBlindSpots(collected, names[0] ?? '.', this.#oldestClient),
       lastAskedAt: all.lastAskedAt,
       names: names.map((name, i) => ({ name, lastAskedAt: each[i]?.lastAskedAt })),
       clientCount: all.clients.length,

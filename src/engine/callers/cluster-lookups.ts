@@ -20,8 +20,16 @@ const CLIENTS_PER_REPLY = 40_000
 
 /** A peer message. Times are Unix seconds. */
 type LookupsRequest =
-  /** Some names, with the clients that have asked at `from` or later. */
-  | { readonly kind: 'names'; readonly ids: readonly NameId[]; readonly from: number }
+  /**
+   * Some names, with the clients that have asked at `from` or later. With `page: 0`, the reply also
+   * lists the services that have subscribers, as that of a scan does.
+   */
+  | {
+      readonly kind: 'names'
+      readonly ids: readonly NameId[]
+      readonly from: number
+      readonly page: 0 | undefined
+    }
   /** A page of all names without clients, or of the names that one address may have asked for. */
   | { readonly kind: 'scan'; readonly page: number; readonly address: string | undefined }
   | { readonly kind: 'forget' }
@@ -30,7 +38,7 @@ interface LookupsReply extends MemberObservation {
   readonly member: string | undefined
   readonly rows: readonly NameRow[]
   readonly hasMore: boolean
-  /** In the first page of a scan, the `serviceId` of each service that has a subscriber. */
+  /** In page 0, the `serviceId` of each service that has a subscriber. */
   readonly subscribed: readonly string[]
 }
 
@@ -57,11 +65,15 @@ export class ClusterLookups {
     )
   }
 
-  read(ids: readonly NameId[], fromMs: number): Promise<CollectedLookups> {
+  /**
+   * Reads some names. The list of subscribed services can be long, so it is sent only on request.
+   */
+  read(ids: readonly NameId[], fromMs: number, withSubscribed = false): Promise<CollectedLookups> {
     const from = Math.floor(fromMs / 1_000)
     return this.#collect(Math.ceil(ids.length / IDS_PER_REQUEST), (page) => {
       const start = page * IDS_PER_REQUEST
-      return { kind: 'names', ids: ids.slice(start, start + IDS_PER_REQUEST), from }
+      const part = ids.slice(start, start + IDS_PER_REQUEST)
+      return { kind: 'names', ids: part, from, page: withSubscribed && page === 0 ? 0 : undefined }
     })
   }
 

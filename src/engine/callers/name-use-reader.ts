@@ -5,22 +5,37 @@ import { findFileSets } from '../../core/dns/stored/file-records.ts'
 import { reverseNameOf } from '../../core/dns/stored/names.ts'
 import { listServedSets, observedNameOf } from '../../core/dns/stored/record-tree.ts'
 import { findSet } from '../../core/dns/stored/storage-format.ts'
-import { recordNameId, serviceNameId, type NameId } from '../../core/dns/table/name-id.ts'
+import { hasSecondary } from '../../core/dns/transfer/secondary-serial.ts'
+import {
+  arrivalIdOf,
+  recordNameId,
+  serviceNameId,
+  type NameId,
+} from '../../core/dns/table/name-id.ts'
 import {
   explainUnknown,
   IN_USE_MS,
+  type BlindSpots,
   type Caller,
+  type UseEvidence,
   type NameUse,
   type Observation,
   type UsedName,
 } from '../../core/dns/callers/name-use.ts'
 import type { NameRow, CallerTable } from '../../core/dns/callers/caller-table.ts'
+import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+import { parseIpBytes } from '../../kernel/ip.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Records } from '../records/records.ts'
 import { runSliced } from '../records/run-sliced.ts'
-import { ClusterLookups, type ClusterLookupsDeps } from './cluster-lookups.ts'
+import {
+  ClusterLookups,
+  type ClusterLookupsDeps,
+  type CollectedLookups,
+} from './cluster-lookups.ts'
 
 /** The number of services in the label of an address. */
 const SERVICES_MAX = 5
@@ -42,7 +57,7 @@ interface MergedRows {
   readonly clients: readonly (readonly [address: string, lastAskedAt: number])[]
 }
 
-interface Deps extends ClusterLookupsDeps, Pick<EnginePorts, 'zoneTable'> {
+interface Deps extends ClusterLookupsDeps, Pick<EnginePorts, 'zoneTable' | 'listSecondaries'> {
   readonly records: Pick<Records, 'store' | 'lock'>
 }
 
@@ -74,22 +89,58 @@ export class NameUseReader {
       clock,
       mapInSteps(names, (name) => this.idOf(name)),
     )
-    const { rows, observation } = await this.cluster.read(ids, from)
-    const unknownReason = explainUnknown(observation, from)
-    const isPartial = unknownReason !== undefined || (observation.clientsSince ?? Infinity) > from
+    const hasService = names.some((name) => typeof name !== 'string')
+    const collected = await this.cluster.read(ids, from, hasService)
+    const { rows, observation } = collected
     const maySee = this.maySeeAddresses(grant)
-    const describe = (id: NameId): NameUse => {
-      const { lastAskedAt, missedAt, clients } = mergeRows(rows.get(id) ?? [])
-      const isInUse = lastAskedAt !== undefined && lastAskedAt >= from
+    const describe = (name: UsedName): NameUse => {
+      const { lastAskedAt, clients } = mergeRows(rows.get(this.idOf(name)) ?? [])
       return {
-        state: isInUse ? 'in_use' : unknownReason === undefined ? 'not_asked' : 'unknown',
+        ...this.findEvidence(collected, name, from),
         lastAskedAt,
         clientCount: clients.length,
-        hasMoreClients: isInUse && (isPartial || missedAt > Math.max(0, from)),
         latestClient: maySee && clients[0] ? this.describeCaller(...clients[0]) : undefined,
       }
     }
-    return { uses: await runSliced(clock, mapInSteps(ids, describe)), observation, unknownReason }
+    const uses = await runSliced(clock, mapInSteps(names, describe))
+    return { uses, observation, unknownReason: explainUnknown(observation, from) }
+  }
+
+  /**
+   * Returns what shows that a name has been used since `from`, in Unix ms. This is the one
+   * definition of use, for `--safe` and for `--not-asked-for`. Nacos clients subscribe to a
+   * service, and know nothing of its extra names.
+   */
+  findEvidence({ rows, subscribed }: CollectedLookups, name: UsedName, from: number): UseEvidence {
+    const isService = typeof name !== 'string' && name.label === undefined
+    const fromSecond = Math.floor(from / 1_000)
+    return {
+      isAsked: rows.get(this.idOf(name))?.some(([, time]) => time >= fromSecond) === true,
+      isSubscribed: isService && subscribed.has(serviceId(name.ref)),
+    }
+  }
+
+  /** Returns why lookups of a name since `from` may have gone unseen. `rows` has its arrival. */
+  findBlindSpots({ rows }: CollectedLookups, name: UsedName, from: number): BlindSpots {
+    const { records, listSecondaries } = this.#deps
+    const { lastAskedAt: addedAt = -Infinity } = mergeRows(
+      rows.get(arrivalIdOf(this.idOf(name))) ?? [],
+    )
+    const secondaries = typeof name === 'string' ? (listSecondaries?.() ?? []) : []
+    const zone =
+      typeof name === 'string' && secondaries.length > 0 ? records.store.sourceOf(name).apex : ''
+    return {
+      addedAt: addedAt > from ? addedAt : undefined,
+      hasSecondaries: hasSecondary(secondaries, zone),
+    }
+  }
+
+  /** Records a use of a service's name that is no DNS query, as a lookup from `address`. */
+  recordUse(ref: ServiceRef, address: string): void {
+    const { callers, clock } = this.#deps
+    if (callers === undefined) return
+    callers.table.now = Math.floor(clock.wall() / 1_000)
+    callers.table.recordFrom(serviceNameId(ref), parseIpBytes(canonicalHost(address)))
   }
 
   idOf(name: UsedName): NameId {

@@ -5,6 +5,7 @@ import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
+import type { NameUseReader } from '../callers/name-use-reader.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
@@ -28,12 +29,20 @@ export interface ScrapeTarget {
 /** Maximum number of targets in one response, about 15 MB of JSON. */
 const TARGETS_MAX = 50_000
 
+interface Deps {
+  readonly registry: Registry
+  readonly clock: Pick<EngineClock, 'after'>
+  readonly nameUses: Pick<NameUseReader, 'recordUse'>
+}
+
 /** Lists the instances that a caller may see, for Prometheus service discovery. */
 export class PrometheusTargets {
   readonly #registry: Registry
+  readonly #nameUses: Deps['nameUses']
   readonly #scans: ScanQueue
 
-  constructor({ registry, clock }: { registry: Registry; clock: Pick<EngineClock, 'after'> }) {
+  constructor({ registry, clock, nameUses }: Deps) {
+    this.#nameUses = nameUses
     this.#registry = registry
     this.#scans = new ScanQueue(clock)
   }
@@ -67,6 +76,8 @@ export class PrometheusTargets {
     const namespace = this.#registry.snapshot.namespaces.get(id)
     const visit = (service: RegistryService): void => {
       const { ref, instances } = service
+      // A job that discovers every service does not show that anybody needs this one.
+      if (query.name !== undefined) this.#nameUses.recordUse(ref, grant.address)
       if (targets.length + instances.size > TARGETS_MAX) throw tooManyError()
       for (const instance of describedInstances(service)) {
         targets.push({ ref, instance, state: instanceStateOf(instance) })

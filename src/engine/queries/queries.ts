@@ -44,6 +44,8 @@ import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import { LocalNames } from '../risks/local-names.ts'
+import type { ClientKind } from '../../core/risks/client-kinds.ts'
+import { trackNameArrivals } from '../callers/name-arrivals.ts'
 import { NameUseReader } from '../callers/name-use-reader.ts'
 import { ChangeRisks } from '../risks/change-risks.ts'
 import { CallerQueries } from '../callers/caller-queries.ts'
@@ -110,6 +112,8 @@ interface Cluster {
 export interface QuerySettings {
   /** The TTLs and locality of DNS answers, for drains and statuses. Defaults apply if absent. */
   readonly answers?: AnswerPolicy
+  /** The kinds of client that sites and views define, for risks. Defaults to none. */
+  readonly clientKinds?: readonly ClientKind[]
   /** Whether DNS returns unhealthy instances when there are no healthy ones. Defaults to true. */
   readonly failOpen?: boolean
   /** Maximum number of concurrent change event streams. Defaults to 500. */
@@ -124,6 +128,7 @@ export function createQueries(
   sources: QuerySources,
   {
     answers = DEFAULT_POLICY,
+    clientKinds = [],
     failOpen = true,
     eventStreamsMax: streamsMax,
     hookNetworks: networks = [],
@@ -159,6 +164,16 @@ export function createQueries(
   const records = new Records({ ...deps, isClustered, onChange, lookUpName }, recordSettings)
   const localNames = new LocalNames({ ...deps, store: records.store })
   const nameUses = new NameUseReader({ ...deps, records })
+  trackNameArrivals({ ...deps, records })
+  const serviceClients = new ServiceClientQueries(deps)
+  const changeRisks = new ChangeRisks({
+    ...deps,
+    store: records.store,
+    localNames,
+    nameUses,
+    clientKinds,
+    listSubscribers: async (ref) => (await serviceClients.listOf(ref)).clients,
+  })
   return {
     nameStatuses,
     recentChanges,
@@ -168,7 +183,7 @@ export function createQueries(
     records,
     localNames,
     nameUses,
-    changeRisks: new ChangeRisks({ ...deps, store: records.store, localNames, nameUses }),
+    changeRisks,
     callerQueries: new CallerQueries({ ...deps, nameUses, records, serviceQueries }),
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
@@ -180,11 +195,11 @@ export function createQueries(
     dnsBarrier: new DnsBarrier(ports.zones),
     serviceHealth: new ServiceHealthQueries(deps),
     serviceFacts: new ServiceFactQueries(deps),
-    targets: new PrometheusTargets(deps),
+    targets: new PrometheusTargets({ ...deps, nameUses }),
     overviews: new Overviews({ ...deps, failOpen }),
     configClients: new ConfigClientQueries(deps),
     serviceChecks: new ServiceCheckQueries(deps),
-    serviceClients: new ServiceClientQueries(deps),
+    serviceClients,
   }
 }
 

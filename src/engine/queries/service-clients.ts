@@ -41,8 +41,12 @@ export class ServiceClientQueries {
     deps.queries?.handle(TOPIC, (query) => JSON.stringify(this.#localClients(parseRef(query))))
   }
 
-  async list({ action }: Grant<ReadService>): Promise<ClientList<ServiceClient>> {
-    const ref = action.service
+  list({ action }: Grant<ReadService>): Promise<ClientList<ServiceClient>> {
+    return this.listOf(action.service)
+  }
+
+  /** Like `list`. Whoever calls it checks that the user may read the service. */
+  async listOf(ref: ServiceRef): Promise<ClientList<ServiceClient>> {
     const query = JSON.stringify([ref.namespace, ref.group, ref.name])
     const others = await this.#deps.queries?.query(TOPIC, query)
     const { clients: all, isWhole } = mergeClientLists(

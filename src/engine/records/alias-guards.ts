@@ -7,6 +7,7 @@ import type { RecordDraft, SetChange } from '../../core/dns/stored/draft.ts'
 import { listSuffixes } from '../../core/dns/stored/names.ts'
 import { findAliasTarget } from '../../core/dns/stored/storage-format.ts'
 import { isAddressType } from '../../core/dns/stored/values.ts'
+import { hasSecondary } from '../../core/dns/transfer/secondary-serial.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteRecords } from '../auth/actions.ts'
@@ -37,8 +38,7 @@ export function checkNewAlias(
   }
   const zone = findZoneWithoutAddress(draft, name)
   if (zone === undefined) return
-  if (deps.listSecondaries?.().some((at) => at.zone === zone && at.state !== 'absent') !== true)
-    return
+  if (!hasSecondary(deps.listSecondaries?.() ?? [], zone)) return
   const detail = { reason: 'alias_needs_address', values: [name, zone] } as const
   throw new CairnError('conflict', describeMissingAddress(name, zone), detail)
 }

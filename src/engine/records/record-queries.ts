@@ -30,6 +30,8 @@ import { needsZone } from '../../core/dns/stored/stored-table.ts'
 
 /** Each scan visits every name, and an export holds them all. */
 const SCANS_MAX = 16
+/** Skipping a name takes one comparison, which is much cheaper than a step of the scan. */
+const SKIPS_PER_STEP = 1_000
 /** A proxy's address can have thousands of names. */
 const HOST_NAMES_MAX = 20
 
@@ -41,6 +43,8 @@ export interface RecordFilter {
   readonly zone: string | undefined
   readonly type: number | undefined
   readonly isSelected?: ((name: string) => boolean) | undefined
+  /** If false, the records of other pages are skipped unexamined, and are not counted. */
+  readonly isCounted?: boolean | undefined
   /** The name after which the page starts. */
   readonly after: string
   /** The number of names in the page. */
@@ -60,7 +64,7 @@ export interface ListedSet extends RecordSet {
 }
 
 export interface RecordPage {
-  /** The number of matching sets in all pages. */
+  /** The number of matching sets in all pages, or in this one if `isCounted` is false. */
   readonly count: number
   readonly sets: readonly ListedSet[]
   readonly next: string | undefined
@@ -142,14 +146,18 @@ export class RecordQueries {
       bound = names[limit] ?? bound
       page = new Map(names.slice(0, limit).map((name) => [name, page.get(name) ?? []]))
     }
-    for (const found of this.#listCandidates(filter)) {
+    const isInPage = (name: string): boolean =>
+      name > after && (bound === undefined || name < bound)
+    const isWanted = filter.isCounted === false ? isInPage : undefined
+    for (const found of this.#listCandidates(filter, isWanted)) {
       yield undefined
+      if (found === undefined) continue
       const { name } = found
       const sets = found.sets.filter((set) => matches(found, set, filter))
       if (sets.length === 0 || !grant.mayAccessRecords('read', name, false)) continue
       if (filter.isSelected?.(name) === false) continue
       count += sets.length
-      if (name <= after || (bound !== undefined && name >= bound)) continue
+      if (!isInPage(name)) continue
       page.getOrInsertComputed(name, () => []).push({ ...found, sets })
       if (page.size > 2 * limit) truncate()
     }
@@ -159,13 +167,22 @@ export class RecordQueries {
       sets.push(...found.flatMap((each) => this.#describe(each)))
       yield undefined
     }
-    return { count, sets, next: bound === undefined ? undefined : sets.at(-1)?.name }
+    const next = bound === undefined ? undefined : sets.at(-1)?.name
+    return { count: isWanted === undefined ? count : sets.length, sets, next }
   }
 
-  *#listCandidates({ name: only }: RecordFilter): Generator<Found> {
+  /** Yields the names that pass `isWanted`, and undefined now and then while it skips others. */
+  *#listCandidates(
+    { name: only }: RecordFilter,
+    isWanted: (name: string) => boolean = () => true,
+  ): Generator<Found | undefined> {
+    let skipped = 0
     const { tree, others } = this.#deps.store
     for (const node of only === undefined ? tree.nodes.values() : [tree.nodes.get(only)]) {
-      if (node === undefined) continue
+      if (node === undefined || !isWanted(node.name)) {
+        if (++skipped % SKIPS_PER_STEP === 0) yield undefined
+        continue
+      }
       const own = node.entry?.sets ?? []
       const unreadable = findSet(own, PSEUDO_TYPE.UNREADABLE) ?? []
       const sets = isStaged(node) ? own : listServedSets(node).concat(unreadable)
@@ -173,7 +190,8 @@ export class RecordQueries {
     }
     for (const [file, image] of others.files) {
       if (only !== undefined && file !== '.' && !listSuffixes(only).includes(file)) continue
-      for (const [name, sets] of listFileRecords(image)) yield { name, sets, file }
+      for (const [name, sets] of listFileRecords(image))
+        yield isWanted(name) ? { name, sets, file } : undefined
     }
   }
 

@@ -70,6 +70,8 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
   onZones: (() => void) | undefined
   /** Called when DNS serves the whole tree again after a change of the zones or their keys. */
   onAccess: (() => void) | undefined
+  /** Called for each name that gets its first record after the start. */
+  onNewName: ((name: string) => void) | undefined
   #hasAccessChanged = true
   readonly #deps: RecordStoreDeps
   readonly #slicer: TimeSlicer
@@ -214,6 +216,7 @@ export class RecordStore implements EntryConsumer<ReadEntry> {
     after: NameEntry | undefined,
     isLive: boolean,
   ): readonly string[] {
+    if (before === undefined) this.onNewName?.(name)
     const wasCut = findSet(before?.sets, TYPE.NS) !== undefined
     const isCut = findSet(after?.sets, TYPE.NS) !== undefined
     if (wasCut !== isCut && !this.tree.zones.has(name)) this.table?.updateSubtree(name)

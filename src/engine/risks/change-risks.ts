@@ -3,18 +3,21 @@ import { looksLikeHashLabel, type LabelAliases } from '../../core/dns/labels.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { parentOf } from '../../core/dns/stored/names.ts'
 import { findClaimant } from '../../core/dns/stored/record-tree.ts'
-import { formatCaller, type UsedName } from '../../core/dns/callers/name-use.ts'
+import { hasSecondary } from '../../core/dns/transfer/secondary-serial.ts'
+import type { UsedName } from '../../core/dns/callers/name-use.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { listAffectedNames } from '../../core/risks/affected-names.ts'
+import type { ClientKind } from '../../core/risks/client-kinds.ts'
 import { compareName, type Comparison } from '../../core/risks/compare-name.ts'
 import type { NameView } from '../../core/risks/name-view.ts'
-import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
+import type { Risk, RiskReport } from '../../core/risks/risk.ts'
 import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
+import { findEmptyShares, findLiftedZeroShares } from '../../core/risks/share-risks.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
-import { applyIntent, compareServices, findEmptyShares } from '../../core/routing/impact.ts'
+import { applyIntent, compareServices } from '../../core/routing/impact.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import type { Action, AdminAction, ListNamespaces, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -25,19 +28,27 @@ import { runSliced } from '../records/run-sliced.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import type { LocalNames } from './local-names.ts'
-import type { NameUseReader } from '../callers/name-use-reader.ts'
+import { mapInSteps } from '../callers/name-use-reader.ts'
+import { reportRisks, withoutDot, type RiskReporterDeps } from './risk-reporter.ts'
 import { UpstreamFacts } from './upstream-facts.ts'
 
-const LISTED_MAX = 1_000
-
-interface Deps extends Pick<EnginePorts, 'clock' | 'upstream'> {
+interface Deps
+  extends RiskReporterDeps, Pick<EnginePorts, 'upstream' | 'hasTransfers' | 'listSecondaries'> {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly store: RecordStore
   readonly localNames: LocalNames
-  readonly nameUses: Pick<NameUseReader, 'read'>
+  readonly clientKinds: readonly ClientKind[]
   readonly answers: AnswerPolicy
 }
+
+/** The kinds of risk that a new instance can cause by passing its check. */
+const LATER_KINDS: ReadonlySet<Risk['kind']> = new Set([
+  'alias_without_target',
+  'alias_loop',
+  'address_lost',
+  'target_hidden',
+])
 
 interface Change {
   readonly draft?: RecordDraft
@@ -51,7 +62,14 @@ interface Findings extends Pick<Comparison, 'before' | 'after'> {
   readonly undecided: string[]
 }
 
-/** Computes what a change would break. It stores nothing, and takes health as it is now. */
+/**
+ * Computes what a change would break. It stores nothing, and takes health as it is now.
+ *
+ * 1. `#find` lists the names that the change can affect, and compares each before and after it
+ *    (`compareName`). It sets aside a name whose result depends on an upstream server.
+ * 2. `#decide` asks the upstream servers, and compares those names again.
+ * 3. `#report` finds out which of the deleted names are in use, and what the user may see.
+ */
 export class ChangeRisks {
   readonly #deps: Deps
   readonly #scans: ScanQueue
@@ -141,13 +159,12 @@ export class ChangeRisks {
     // Behind a proxy that is not configured, an unauthenticated client appears to be local.
     if (asksUpstream && upstream && !grant.isUnprivileged)
       await facts.ask(upstream, clock, grant.address)
-    function* decide(): Generator<undefined, void> {
-      for (const { risks, undecided, ...views } of all) {
-        const comparison = { ...views, findUpstream: (name: string) => facts.find(name) }
-        for (const name of undecided) yield void risks.push(...compareName(name, comparison))
-      }
+    for (const found of all) {
+      const compare = (name: string): readonly Risk[] =>
+        this.#compare(name, found, (outside) => facts.find(outside))
+      const decided = await runSliced(clock, mapInSteps(found.undecided, compare))
+      for (const risks of decided) found.risks.push(...risks)
     }
-    await runSliced(clock, decide())
   }
 
   #queue(grant: Grant<Action>, change: Change, facts: UpstreamFacts): Promise<Findings> {
@@ -165,7 +182,7 @@ export class ChangeRisks {
     for (const change of services) {
       before.services.put({ ref: change.ref, after: findService(registry.snapshot, change.ref) })
       after.services.put(change)
-      yield void found.risks.push(...this.#findPartialRisks(before, change))
+      yield void found.risks.push(...this.#findServiceRisks(before, change))
     }
     const namesOf = (ref: ServiceRef): readonly string[] => {
       const labels = [before, after].flatMap((view) => listLabels(view.services.find(ref)))
@@ -183,7 +200,7 @@ export class ChangeRisks {
         if (found.undecided.at(-1) !== name) found.undecided.push(name)
         return undefined
       }
-      const risks = compareName(name, { before, after, findUpstream })
+      const risks = this.#compare(name, found, findUpstream)
       if (found.undecided.at(-1) !== name) found.risks.push(...risks)
     }
     return found
@@ -210,83 +227,62 @@ export class ChangeRisks {
     return node && findClaimant(node)
   }
 
-  /** Returns the risks of a service's shares and sites. */
-  #findPartialRisks(view: NameView, { ref, after }: ServiceChange): readonly Risk[] {
+  /** Returns the risks that the answers of a service's names do not show. */
+  #findServiceRisks(view: NameView, { ref, after }: ServiceChange): readonly Risk[] {
     const { localNames, clock, answers } = this.#deps
     const before = view.services.find(ref)
-    if (before === undefined || after === undefined || before === after) return []
+    if (before === undefined || before === after) return []
+    const name = localNames.nameOf(ref)
+    if (after === undefined) {
+      // Subscribers lose a deleted service even if another service takes over its DNS name.
+      const holder = view.lookup(name)
+      const hasName = holder.kind === 'service' && holder.service === before
+      return [{ kind: 'has_subscribers', name: hasName ? name : localNames.hashNameOf(ref) }]
+    }
     const context = { now: clock.wall(), policy: answers, isPublishable: isPublishableHost }
-    const shares = findEmptyShares(before, after).map(({ selector, percent }): Risk => {
-      return { kind: 'empty_share', name: localNames.nameOf(ref), selector, percent }
-    })
-    const sites = compareServices(before, after, context).sitesAtRisk.map((fault): Risk => {
-      return { kind: fault.reason, name: localNames.nameOf(ref, fault.name), site: fault.site }
-    })
-    return [...shares, ...sites]
+    const onCanary = compareServices(before, after, context).sitesAtRisk.filter(
+      ({ reason }) => reason === 'site_on_canary',
+    )
+    return [
+      ...findEmptyShares(before, after).map((share): Risk => ({
+        kind: 'empty_share',
+        name,
+        ...share,
+      })),
+      ...findLiftedZeroShares(before, after).map((selector): Risk => {
+        return { kind: 'zero_share_lifted', name, selector }
+      }),
+      ...onCanary.map(({ name: label, site }): Risk => {
+        return { kind: 'site_on_canary', name: localNames.nameOf(ref, label), site }
+      }),
+    ]
   }
 
-  /** Keeps the disappearing names that are in use, and hides what the caller may not read. */
+  #compare(
+    name: string,
+    { before, after }: Findings,
+    findUpstream: Comparison['findUpstream'],
+  ): readonly Risk[] {
+    const { clientKinds, hasTransfers, listSecondaries } = this.#deps
+    return compareName(name, {
+      before,
+      after,
+      findUpstream,
+      clientKinds,
+      hasTransfers: hasTransfers?.() === true,
+      hasSecondary: (zone) => hasSecondary(listSecondaries?.() ?? [], zone),
+    })
+  }
+
   async #report(grant: Grant<Action>, found: Findings, facts: UpstreamFacts): Promise<RiskReport> {
-    const { clock, nameUses } = this.#deps
     const subjectOf = (name: string): UsedName => {
       if (found.before.sourceOf(name).kind !== 'generated') return this.#findLongName(name) ?? name
       const answers = [found.before, found.after].map((view) => view.lookup(name))
       const answer = answers.find((it) => it.kind === 'service')
       return answer === undefined ? name : { ref: answer.service.ref, label: answer.extraName }
     }
-    const mayRead = (name: string): boolean => {
-      const subject = subjectOf(name)
-      return typeof subject === 'string'
-        ? grant.mayAccessRecords('read', subject, false)
-        : grant.may({ verb: 'read', subject: 'naming', ...subject.ref })
-    }
-    const lost: UsedName[] = []
-    function* listLost(): Generator<undefined, void> {
-      for (const { kind, name } of found.risks)
-        if (kind === 'name_in_use') yield void lost.push(subjectOf(name))
-    }
-    await runSliced(clock, listLost())
-    const observed = lost.length === 0 ? undefined : await nameUses.read(grant, lost)
-    const uses = (observed?.uses ?? []).values()
-    const unknownUses: UnknownUse[] = []
-    const risks: Risk[] = []
-    const counts = { unlistedRisks: 0, unobservedNames: 0 }
-    let temporary = 0
-    function* list(): Generator<undefined, void> {
-      for (const { name, target, ...risk } of found.risks) {
-        yield undefined
-        const use = risk.kind === 'name_in_use' ? uses.next().value : undefined
-        if (use?.state === 'unknown') {
-          counts.unobservedNames++
-          if (unknownUses.length < LISTED_MAX && mayRead(name))
-            unknownUses.push({ name: withoutDot(name), reason: observed?.unknownReason ?? '' })
-        }
-        if (use !== undefined && use.state !== 'in_use') continue
-        // Each new zone has a question of its own.
-        const isFull = risks.length >= LISTED_MAX && risk.kind !== 'hides_domain'
-        if (isFull || !mayRead(name)) {
-          counts.unlistedRisks++
-          if (risk.isTemporary) temporary++
-          continue
-        }
-        // Whoever may read an alias can read where it points.
-        const isShown = target && (mayRead(target) || found.after.trace(name)[1]?.name === target)
-        risks.push({
-          ...risk,
-          name: withoutDot(name),
-          target: isShown ? withoutDot(target) : undefined,
-          lastAskedAt: use?.lastAskedAt,
-          clients: use?.clientCount,
-          lastClient: use?.latestClient && formatCaller(use.latestClient),
-        })
-      }
-    }
-    await runSliced(clock, list())
     return {
-      risks,
-      ...counts,
-      ...(unknownUses.length > 0 && { unknownUses }),
-      unlistedTemporaryRisks: temporary || undefined,
+      ...(await reportRisks(this.#deps, grant, { ...found, subjectOf })),
       uncheckedNames: facts.uncheckedCount,
       uncheckedZones: facts.unansweredZones.map(withoutDot),
     }
@@ -295,7 +291,7 @@ export class ChangeRisks {
 
 /**
  * Marks the risks of the names that have none once pending instances pass their checks. Adds the
- * aliases that the host names of those instances would break.
+ * risks that arise only once those instances answer, such as a host name that leads nowhere.
  */
 function markTemporary(now: readonly Risk[], later: readonly Risk[]): Risk[] {
   const lasting = new Set(later.map(({ name }) => name))
@@ -304,10 +300,6 @@ function markTemporary(now: readonly Risk[], later: readonly Risk[]): Risk[] {
     ...Array.from(now, (risk): Risk =>
       lasting.has(risk.name) ? risk : { ...risk, isTemporary: true },
     ),
-    ...later.filter(({ kind, name }) => kind.startsWith('alias_') && !known.has(`${kind} ${name}`)),
+    ...later.filter(({ kind, name }) => LATER_KINDS.has(kind) && !known.has(`${kind} ${name}`)),
   ]
-}
-
-function withoutDot(name: string): string {
-  return name.slice(0, -1)
 }

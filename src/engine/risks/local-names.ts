@@ -8,6 +8,7 @@ import { findService, serviceId, type ServiceRef } from '../../core/registry/sta
 import { NameView } from '../../core/risks/name-view.ts'
 import { hostTargetOf, listLabels, ServiceView } from '../../core/risks/service-view.ts'
 import { TargetIndex } from '../../core/risks/target-index.ts'
+import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { RecordStore } from '../records/record-store.ts'
@@ -17,6 +18,7 @@ interface Deps extends Pick<EnginePorts, 'zoneTable' | 'upstream'> {
   readonly registry: Pick<Registry, 'snapshot' | 'onCommit'>
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly store: RecordStore
+  readonly answers: AnswerPolicy
 }
 
 /** Knows which local names lead to which. The caller is responsible for authorization. */
@@ -40,10 +42,11 @@ export class LocalNames {
 
   /** Returns a view of the names as they are now, or with other records or namespace aliases. */
   view(draft?: RecordDraft, labelAliases?: LabelAliases): NameView {
-    const { store, registry, namespaces, zoneTable, upstream } = this.#deps
+    const { store, registry, namespaces, zoneTable, upstream, answers } = this.#deps
     const services = new ServiceView({
       snapshot: registry.snapshot,
       labelAliases: labelAliases ?? namespaces.aliases.labels,
+      policy: answers,
       listClaimants: (fullName) => zoneTable?.listClaimants(fullName) ?? [],
     })
     const sources = {

@@ -2,7 +2,8 @@ import { isSpecialUse } from '../../core/dns/forward/special-use-names.ts'
 import { parseName } from '../../core/dns/name.ts'
 import { TYPE } from '../../core/dns/protocol.ts'
 import { parentOf } from '../../core/dns/stored/names.ts'
-import type { Comparison, UpstreamFact } from '../../core/risks/compare-name.ts'
+import type { UpstreamFact } from '../../core/risks/name-outcome.ts'
+import type { UpstreamRole } from '../../core/risks/risk-rules.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { EngineClock, UpstreamDns } from '../ports.ts'
 
@@ -10,15 +11,20 @@ import type { EngineClock, UpstreamDns } from '../ports.ts'
 const NAMES_MAX = 20
 /** A dead upstream server must not hold up the record that works around it. */
 const DEADLINE_MS = millis(1_500)
-/** Beside A, the types that a new record is most likely to hide. */
-const HIDDEN_TYPES = [TYPE.AAAA, TYPE.MX, TYPE.TXT]
+/** The types to ask for beside A, if a name exists. */
+const FURTHER_TYPES: Readonly<Record<UpstreamRole, readonly number[]>> = {
+  /** The types that a new record is most likely to hide. */
+  record: [TYPE.AAAA, TYPE.MX, TYPE.TXT],
+  /** An alias may lose one type of address. */
+  target: [TYPE.AAAA],
+  zone: [],
+  wildcard_domain: [],
+}
 const PRIVATE = { blocksPrivateReverse: true, blocksSingleLabels: true }
-
-type Role = Parameters<Comparison['findUpstream']>[1]
 
 /** Collects the outside names that one change depends on, and then asks about a few of them. */
 export class UpstreamFacts {
-  readonly #wanted = new Map<string, Role>()
+  readonly #wanted = new Map<string, UpstreamRole>()
   readonly #facts = new Map<string, UpstreamFact>()
   /** The names to ask about: zones first, and then the shortest. */
   readonly #chosen: string[] = []
@@ -44,13 +50,17 @@ export class UpstreamFacts {
     return this.#facts.get(name)
   }
 
-  want(name: string, role: Role): void {
+  want(name: string, role: UpstreamRole): void {
     const isPrivate = parentOf(name) === undefined || isPrivateReverse(name)
-    if (this.#isBulk && isPrivate && role !== 'zone') return
+    if (this.#isBulk && isPrivate && !isDomainRole(role)) return
     const known = this.#wanted.get(name)
-    if (known === undefined || known === 'target') this.#wanted.set(name, role)
+    // One name can have several roles. Keep the role whose questions also answer the other's.
+    const isCovered =
+      known === 'zone' || known === 'record' || (known !== undefined && role === 'target')
+    if (!isCovered) this.#wanted.set(name, role)
     if (known !== undefined) return
-    const rank = (it: string): number => (this.#wanted.get(it) === 'zone' ? 0 : 1_000) + it.length
+    const rank = (it: string): number =>
+      (isDomainRole(this.#wanted.get(it)) ? 0 : 1_000) + it.length
     const at = this.#chosen.findLastIndex((other) => rank(other) <= rank(name))
     this.#chosen.splice(at + 1, 0, name)
     this.#chosen.splice(NAMES_MAX)
@@ -66,16 +76,26 @@ export class UpstreamFacts {
     const ask = (name: string, type: number): Promise<UpstreamFact> =>
       Promise.race([upstream.ask(name, type, client), deadline.promise]).catch(() => 'unknown')
     const learn = async (name: string): Promise<UpstreamFact> => {
-      const role = this.#wanted.get(name)
+      const role = this.#wanted.get(name) ?? 'target'
       const first = await ask(name, TYPE.A)
-      if (role === 'zone' && first === 'denied') return ask(name, TYPE.SOA)
-      if (role !== 'record' || typeof first === 'string') return first
-      const others = await Promise.all(HIDDEN_TYPES.map((type) => ask(name, type)))
+      if (isDomainRole(role) && first === 'denied') return ask(name, TYPE.SOA)
+      if (typeof first === 'string') return first
+      const others = await Promise.all(FURTHER_TYPES[role].map((type) => ask(name, type)))
+      // Without a reply, a target must not seem to lack that type of address.
+      if (role === 'target' && others.includes('unknown')) return 'unknown'
       return [...new Set([first, ...others].flatMap((it) => (typeof it === 'string' ? [] : it)))]
     }
     await Promise.all(this.#chosen.map(async (name) => this.#facts.set(name, await learn(name))))
     timer[Symbol.dispose]()
   }
+}
+
+/**
+ * Returns true if the answer decides about a whole domain, which makes the question the most
+ * urgent.
+ */
+function isDomainRole(role: UpstreamRole | undefined): boolean {
+  return role === 'zone' || role === 'wildcard_domain'
 }
 
 function isPrivateReverse(name: string): boolean {

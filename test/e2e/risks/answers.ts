@@ -3,18 +3,46 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { decode, encode, RECURSION_AVAILABLE, type Answer } from 'dns-packet'
 import { rcodeOf, type DnsClient } from '../../support/dns-client.ts'
-import { VERSIONS } from './changes.ts'
+import { VERSIONS, WILDCARD_OCTET } from './changes.ts'
 
 const PUBLIC_ADDRESS = '192.0.2.1'
 const NXDOMAIN = 3
 
-export interface Observed {
-  /** `bare` is a stored name without an address, and `down` a service without one. */
-  readonly state: 'ok' | 'public' | 'bare' | 'down' | 'missing' | 'delegated' | 'loop'
+/** The source address of each kind of client. Only `inside` and `west` are in the view. */
+export const CLIENTS = {
+  inside: '127.3.0.1',
+  outside: '127.0.0.1',
+  east: '127.1.0.1',
+  west: '127.2.0.1',
+} as const
+export const CLIENT_FLAGS: readonly string[] = [
+  '--dns.localities=127.1.0.0/16=east,127.2.0.0/16=west',
+  '--dns.namespace-networks=hidden=127.2.0.0/15',
+]
+export type ClientName = keyof typeof CLIENTS
+
+/** What one client gets for a name. */
+interface ClientAnswer {
+  /**
+   * `bare` is a stored name without an address, and `down` a service without an instance. `public`
+   * is the upstream server's answer, and `wildcard` that of the domain's wildcard.
+   */
+  readonly state: 'ok' | 'public' | 'wildcard' | 'bare' | 'down' | 'missing' | 'delegated' | 'loop'
+  /** Those of A and AAAA for which the client gets an address. */
+  readonly types: readonly string[]
+  /** The names to which the CNAMEs in the response lead. */
+  readonly chain: readonly string[]
+}
+
+/** What the client `inside`, which nothing restricts, gets for a name, and what the others get. */
+export interface Observed extends ClientAnswer {
+  readonly others: ReadonlyMap<ClientName, ClientAnswer>
   /** The target of the name's own CNAME. */
   readonly target: string | undefined
   /** The percentage of each version that the split wants and DNS does not return. */
   readonly emptyShares: ReadonlyMap<string, number>
+  /** All addresses of a service's name. */
+  readonly addresses: readonly string[]
 }
 
 export interface Upstream extends Disposable {
@@ -48,59 +76,132 @@ export async function startUpstream(): Promise<Upstream> {
   return upstream
 }
 
-export async function observe(dns: DnsClient, name: string, split?: string): Promise<Observed> {
-  const response = await dns.query(name, 'A', undefined, 4_096)
+async function ask(dns: DnsClient, name: string): Promise<ClientAnswer> {
+  const [response, v6] = await Promise.all([
+    dns.query(name, 'A', undefined, 4_096),
+    dns.query(name, 'AAAA', undefined, 4_096),
+  ])
   const { answers = [], authorities = [] } = response
   const chain = answers.flatMap((it) => (it.type === 'CNAME' ? it.data.toLowerCase() : []))
   const [address] = answers.flatMap((it) => (it.type === 'A' ? it.data : []))
+  const hasV6 = v6.answers?.some(({ type }) => type === 'AAAA') === true
+  const types = [...(address === undefined ? [] : ['A']), ...(hasV6 ? ['AAAA'] : [])]
   const rcode = rcodeOf(response)
-  const stateOf = (): Observed['state'] => {
-    if (address !== undefined)
-      return address === PUBLIC_ADDRESS && chain.length === 0 ? 'public' : 'ok'
+  const end = chain.at(-1) ?? name
+  const stateOf = async (): Promise<ClientAnswer['state']> => {
+    if (chain.length === 0 && address === PUBLIC_ADDRESS) return 'public'
+    const isWildcards = address?.startsWith('10.') && address.endsWith(`.${WILDCARD_OCTET}`)
+    if (chain.length === 0 && isWildcards && !/^\*\.\w+\.example$/.test(name)) return 'wildcard'
+    if (types.length > 0) return 'ok'
     if (rcode === 'SERVFAIL' || new Set([name, ...chain]).size <= chain.length) return 'loop'
     if (rcode === 'NXDOMAIN') return 'missing'
     if (authorities.some(({ type }) => type === 'NS')) return 'delegated'
-    return (chain.at(-1) ?? name).endsWith('.nacos') ? 'down' : 'bare'
+    if (!end.endsWith('.nacos')) return 'bare'
+    // An instance with a short host name is only in SRV answers.
+    const { answers: instances = [] } = await dns.query(end, 'SRV', undefined, 4_096)
+    return instances.length > 0 ? 'ok' : 'down'
   }
+  return { state: await stateOf(), types, chain }
+}
+
+async function listAddresses(dns: DnsClient, name: string): Promise<readonly string[]> {
+  const responses = await Promise.all([dns.query(name, 'A'), dns.query(name, 'AAAA')])
+  return responses
+    .flatMap(({ answers = [] }) => answers)
+    .flatMap((it) => (it.type === 'A' || it.type === 'AAAA' ? it.data : []))
+    .toSorted()
+}
+
+export async function observe(
+  clients: Readonly<Record<ClientName, DnsClient>>,
+  name: string,
+  split?: string,
+): Promise<Observed> {
+  const dns = clients.inside
+  const answer = await ask(dns, name)
+  const isService = name.endsWith('.nacos')
+  const others = new Map<ClientName, ClientAnswer>()
+  // Sites and views restrict only services.
+  const mayDiffer = [name, ...answer.chain].some((it) => it.endsWith('.nacos'))
+  for (const client of ['outside', 'east', 'west'] as const)
+    others.set(
+      client,
+      mayDiffer && exists({ ...answer, target: answer.chain[0] })
+        ? await ask(clients[client], name)
+        : answer,
+    )
+  const addresses =
+    isService && answer.state === 'ok' ? await listAddresses(dns, `_all.${name}`) : []
   const emptyShares = new Map<string, number>()
   if (split !== undefined) {
     const percent = Number(split.split(':')[1])
     emptyShares.set('v2', percent).set('v1', 100 - percent)
-    for (const ip of await dns.addresses(`_all.${name}`)) emptyShares.delete(VERSIONS[ip] ?? '')
+    for (const ip of addresses) emptyShares.delete(VERSIONS[ip] ?? '')
   }
-  const [own] = name.endsWith('.nacos') ? [] : ((await dns.query(name, 'CNAME')).answers ?? [])
-  const target = own?.type === 'CNAME' ? own.data.toLowerCase() : chain[0]
-  return { state: stateOf(), target, emptyShares }
+  const [own] = isService ? [] : ((await dns.query(name, 'CNAME')).answers ?? [])
+  const target = own?.type === 'CNAME' ? own.data.toLowerCase() : answer.chain[0]
+  return { ...answer, others, target, emptyShares, addresses }
 }
 
 /** Returns the kinds of risk that a name in use has suffered. */
-export function listHarms(name: string, was: Observed, is: Observed): readonly string[] {
+export function listHarms(name: string, before: Observed, after: Observed): readonly string[] {
   const isBroken = (it: Observed): boolean =>
     exists(it) && ['missing', 'delegated', 'loop'].includes(it.state)
-  const hadAddresses = was.state === 'ok' || was.state === 'down'
-  const isNewAlias = !name.endsWith('.nacos') && is.target !== was.target
-  const isNewFault = isBroken(is) && (isNewAlias || !isBroken(was))
-  const hasLostAddresses = is.state === 'bare' && hadAddresses
+  const worked = before.state === 'ok' || before.state === 'wildcard'
+  const hadAddresses = before.types.length > 0 || before.state === 'down'
+  const isNewAlias = !name.endsWith('.nacos') && after.target !== before.target
+  const isNewFault = isBroken(after) && (isNewAlias || !isBroken(before))
+  const isPlainRecord = !name.endsWith('.nacos') && after.target === undefined
+  const lostTypes = listLostTypes(before, after)
+  const hasFewerTypes = worked && after.state === 'ok' && lostTypes.length > 0
   const harms = {
-    no_healthy_instance: was.state === 'ok' && is.state === 'down',
+    no_healthy_instance: worked && after.state === 'down',
     empty_share:
-      was.state === 'ok' &&
-      is.state === 'ok' &&
-      is.emptyShares
+      before.state === 'ok' &&
+      after.state === 'ok' &&
+      after.emptyShares
         .entries()
-        .some(([part, percent]) => percent > (was.emptyShares.get(part) ?? 0)),
-    alias_loop: isNewFault && is.state === 'loop',
+        .some(([part, percent]) => percent > (before.emptyShares.get(part) ?? 0)),
+    alias_loop: isNewFault && after.state === 'loop',
     alias_without_target:
-      (isNewFault && is.state !== 'loop') || (hasLostAddresses && is.target !== undefined),
-    hides_answer: was.state === 'public' && exists(is),
+      (isNewFault && after.state !== 'loop') ||
+      (after.state === 'bare' && !isPlainRecord && (worked || before.state === 'down')),
+    hides_answer:
+      (before.state === 'public' && exists(after)) ||
+      (before.state === 'wildcard' && isPlainRecord && exists(after) && lostTypes.length > 0),
     name_in_use:
-      (exists(was) && !isBroken(was) && !exists(is)) ||
-      (hasLostAddresses && is.target === undefined),
+      (exists(before) && !isBroken(before) && !exists(after)) ||
+      (exists(before) &&
+        isPlainRecord &&
+        ((after.state === 'bare' && hadAddresses) || hasFewerTypes)),
+    address_lost: hasFewerTypes && !isPlainRecord,
   }
-  return Object.entries(harms).flatMap(([kind, isHarmed]) => (isHarmed ? kind : []))
+  const own = Object.entries(harms).flatMap(([kind, isHarmed]) => (isHarmed ? kind : []))
+  if (after.state !== 'ok' || isPlainRecord || !worked) return own
+  const ofClients = [...after.others].flatMap(([client, answer]) => {
+    return findClientHarm(before.others.get(client) ?? answer, answer, lostTypes) ?? []
+  })
+  return [...new Set([...own, ...ofClients])]
 }
 
-/** Returns true if Cairn itself has the name. */
-export function exists({ state, target }: Observed): boolean {
-  return target !== undefined || !['missing', 'public', 'delegated'].includes(state)
+/** Returns what one site or view has lost of a name that still works for other clients. */
+function findClientHarm(
+  before: ClientAnswer,
+  after: ClientAnswer,
+  lostByAll: readonly string[],
+): string | undefined {
+  if (before.state !== 'ok' && before.state !== 'wildcard') return undefined
+  if (after.state === 'missing') return 'target_hidden'
+  if (after.state === 'down') return 'site_unserved'
+  const hasLostMore = listLostTypes(before, after).some((type) => !lostByAll.includes(type))
+  return hasLostMore ? 'address_lost' : undefined
+}
+
+function listLostTypes(before: ClientAnswer, after: ClientAnswer): readonly string[] {
+  return before.types.filter((type) => !after.types.includes(type))
+}
+
+/** Returns true if Cairn has data for the name itself. */
+export function exists({ state, target }: Pick<Observed, 'state' | 'target'>): boolean {
+  return target !== undefined || !['missing', 'public', 'wildcard', 'delegated'].includes(state)
 }

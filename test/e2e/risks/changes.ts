@@ -1,6 +1,7 @@
 /** The random changes of the judge. Each can go through its route, and most through a command. */
 import type { InstanceJson, ServiceResponse } from '../../../src/api/services.ts'
 import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
+import { formatAddress } from '../../../src/kernel/address.ts'
 
 type Form = Readonly<Record<string, unknown>>
 export type Request = readonly [route: string, form: Form]
@@ -33,11 +34,17 @@ export const VERSIONS: Readonly<Record<string, string>> = {
   '127.0.0.2': 'v1',
   '127.0.0.3': 'v1',
   '127.0.0.4': 'v2',
+  '::1': 'v1',
   [DEAD.ip]: 'v2',
 }
+/** The last octet of the address of a domain's wildcard, which no other record has. */
+export const WILDCARD_OCTET = 9
+/** A service that only the clients of one view can resolve. */
+export const SECRET = { namespaceId: 'hidden', serviceName: 'secret', ip: '127.0.0.7', port: 0 }
 const HOSTS = Object.keys(VERSIONS)
 const ROUTES = ['', 'version=v1', 'version=v2', 'version=v2;version=v1']
 const SPLITS = ['', 'version=v2:0', 'version=v2:10', 'version=v2:100']
+const POLICIES = { route: ROUTES, split: SPLITS, locality: ['', 'only'] }
 /** `link` has one instance with a host name, and nobody asks for `quiet`. */
 export const SERVICES: readonly string[] = ['api', 'web', 'link', 'quiet']
 
@@ -55,20 +62,25 @@ function pickTarget({ id, pick }: Scene): string {
     ...['api', 'api', 'web', 'link', 'extra'].map((label) => serviceName(id, label)),
     `_all.WEB.default_group.${id}.nacos`,
     `api.default.${id}-alias.nacos`,
+    serviceName(SECRET.namespaceId, SECRET.serviceName),
     ...['a', 'b', 'c', 'd.sub', 'x.apps'].map((label) => `${label}.${id}.example`),
     `${pick(['www', 'typo'])}.elsewhere.example`,
   ])
 }
 
-function pickAddress({ id, pick }: Scene): string {
+function pickAddress({ id, pick }: Scene, octets: readonly number[] = [1, 2]): string {
   const round = Number(id.slice(1))
-  return `10.${round >> 8}.${round & 255}.${pick([1, 2])}`
+  return `10.${round >> 8}.${round & 255}.${pick(octets)}`
 }
 
 function pickRecord(scene: Scene): Record<'name' | 'type' | 'values', string> {
   const name = scene.pick(recordNames(scene.id))
-  const type = scene.pick(['A', 'A', 'CNAME', 'CNAME', 'CNAME', 'TXT'])
-  const values = type === 'A' ? pickAddress(scene) : type === 'TXT' ? 'text' : pickTarget(scene)
+  const [type = '', values = ''] = scene.pick([
+    ...Array.from({ length: 2 }, () => ['A', pickAddress(scene)]),
+    ...Array.from({ length: 4 }, () => ['CNAME', pickTarget(scene)]),
+    ['AAAA', '2001:db8::1'],
+    ['TXT', 'text'],
+  ])
   return { name, type, values }
 }
 
@@ -78,6 +90,7 @@ function putRecord(verb: string): (scene: Scene) => Change {
       ...Array.from({ length: 8 }, () => pickRecord(scene)),
       { name: `sub.${scene.id}.example`, type: 'NS', values: 'ns.elsewhere.example' },
       { name: `quiet.${scene.id}.example`, type: 'A', values: pickAddress(scene) },
+      { name: `*.${scene.id}.example`, type: 'A', values: pickAddress(scene, [WILDCARD_OCTET]) },
     ])
     return { form, argv: ['record', verb, form.name, form.type, form.values] }
   }
@@ -108,18 +121,19 @@ function onService(
 function onInstance(
   build: (
     scene: Scene,
-    instance: Pick<InstanceJson, 'ip' | 'port' | 'weight'>,
+    instance: Pick<InstanceJson, 'ip' | 'port' | 'cluster' | 'weight'>,
   ) => { edit: Form; form?: Form; words?: readonly string[] },
 ): (scene: Scene) => Change | undefined {
   return onService(
     ({ instances }, scene) => {
       const instance = instances.length === 0 ? { ...DEAD, weight: 1 } : scene.pick(instances)
-      const { ip, port } = instance
+      const { ip, port, cluster } = instance
       const { edit, form, words } = build(scene, instance)
+      const target = [formatAddress(ip, port), `--cluster=${cluster}`]
       return {
-        form: { ip, port, ephemeral: false, ...form },
-        impact: { instances: [{ ip, port, ...edit }] },
-        ...(words && { argv: ['instance', ...words.toSpliced(1, 0, `${ip}:${port}`)] }),
+        form: { ip, port, clusterName: cluster, ephemeral: false, ...form },
+        impact: { instances: [{ ip, port, cluster, ...edit }] },
+        ...(words && { argv: ['instance', ...words.toSpliced(1, 0, ...target)] }),
       }
     },
     ['api', 'api', 'web', 'link'],
@@ -129,12 +143,15 @@ function onInstance(
 function pickDefinition(scene: Scene, name: string, hasExtra: boolean): Form {
   const { id, pick } = scene
   if (name === 'quiet') return { ...CHECKS, instances: ['127.0.0.8:80'] }
-  if (name === 'link')
-    return { ...CHECKS, instances: [`${pick([`a.${id}.example`, serviceName(id, 'api')])}:80`] }
+  if (name === 'link') {
+    const secret = serviceName(SECRET.namespaceId, SECRET.serviceName)
+    const host = pick([`a.${id}.example`, serviceName(id, 'api'), secret, 'localhost'])
+    return { ...CHECKS, instances: [`${host}:80`] }
+  }
   const instances = HOSTS.filter(() => pick([true, true, false])).map((ip) => {
     return {
-      address: `${ip}:${ip === DEAD.ip ? DEAD.port : 80}`,
-      cluster: ip === DEAD.ip ? DEAD.cluster : undefined,
+      address: formatAddress(ip, ip === DEAD.ip ? DEAD.port : 80),
+      cluster: ip === DEAD.ip ? DEAD.cluster : pick(['east', 'west']),
       metadata: { version: VERSIONS[ip] },
     }
   })
@@ -147,6 +164,7 @@ function pickDefinition(scene: Scene, name: string, hasExtra: boolean): Form {
     ...(route && { route }),
     ...(split && { split }),
     ...(hasExtra && { names }),
+    ...pick([{}, { locality: 'only' }]),
   }
 }
 
@@ -194,8 +212,11 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
   'POST /record': putRecord('add'),
   'PUT /record': putRecord('set'),
   'DELETE /record'({ id, pick }) {
-    const name = pick([...recordNames(id), `sub.${id}.example`, `quiet.${id}.example`])
-    const type = pick(['', '', 'A'])
+    const name = pick([
+      ...recordNames(id),
+      ...['sub', 'quiet', '*'].map((it) => `${it}.${id}.example`),
+    ])
+    const type = pick(['', '', 'A', 'AAAA'])
     return { form: { name, type }, argv: ['record', 'delete', name, ...(type ? [type] : [])] }
   },
   'PUT /records/address'(scene) {
@@ -242,8 +263,8 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     return { form, preview: ['POST /namespace/impact', form], argv }
   },
   'PUT /service/metadata': onService(({ metadata: from }, { pick }) => {
-    const key = pick(['route', 'split'])
-    const value = pick(key === 'route' ? ROUTES : SPLITS)
+    const [key, values] = pick(Object.entries(POLICIES))
+    const value = pick(values)
     const to = { ...from, [`dns.${key}`]: value || undefined }
     return {
       form: { from, to },
@@ -276,8 +297,9 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     }
   }),
   'DELETE /nacos/v3/admin/ns/service': onService(({ instances }) => {
-    const first = instances.map(({ ip, port }): Request => {
-      return ['DELETE /nacos/v3/admin/ns/instance', { ip, port, ephemeral: false }]
+    const first = instances.map(({ ip, port, cluster }): Request => {
+      const form = { ip, port, clusterName: cluster, ephemeral: false }
+      return ['DELETE /nacos/v3/admin/ns/instance', form]
     })
     return { form: {}, first, impact: { remove: true }, argv: ['service', 'delete'] }
   }, SERVICES),
@@ -290,16 +312,16 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
         ['instance', 'add'],
         ['register', '--persistent'],
       ]),
-      `${ip}:0`,
+      formatAddress(ip, 0),
       ...flags,
     ]
     return { form, impact: { instances: [{ ...form, register: true }] }, argv }
   }),
-  'PUT /service/weights': onInstance(({ pick }, { ip, port, weight: from }) => {
+  'PUT /service/weights': onInstance(({ pick }, { ip, port, cluster, weight: from }) => {
     const to = pick([0, 1])
     return {
       edit: { weight: to },
-      form: { weights: [{ ip, port, from, to }] },
+      form: { weights: [{ ip, port, cluster, from, to }] },
       words: ['set', `--weight=${to}`],
     }
   }),

@@ -18,6 +18,11 @@ const KINDS = [
   'hides_domain',
   'delegation_unresolved',
   'name_in_use',
+  'has_subscribers',
+  'site_unserved',
+  'address_lost',
+  'target_hidden',
+  'zero_share_lifted',
 ]
 const COMMANDS = 'apply record zone namespace service canary instance register host'
   .split(' ')

@@ -1,10 +1,13 @@
 /**
  * Makes seeded random changes on a real server, and resolves the names before and after each.
- * Every name that gets worse must be announced, and every announced name must get worse.
+ * It asks for A and AAAA from each site and each view, and a Nacos client subscribes in every
+ * second round. Every name that gets worse must be announced, and every announced name must get
+ * worse.
  */
+import { createSocket } from 'node:dgram'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 import type { RiskReport } from '../../../src/api/risks.ts'
 import type { ServiceResponse } from '../../../src/api/services.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
@@ -13,12 +16,23 @@ import { runInProcess } from '../../support/in-process.ts'
 import { seedObservation } from '../../support/caller-table.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
-import { exists, listHarms, observe, type Observed, type Upstream } from './answers.ts'
+import {
+  CLIENT_FLAGS,
+  CLIENTS,
+  exists,
+  listHarms,
+  observe,
+  type ClientName,
+  type Observed,
+  type Upstream,
+} from './answers.ts'
 import {
   CHANGES,
   recordNames,
+  SECRET,
   serviceName,
   SERVICES,
+  VERSIONS,
   type Change,
   type Request,
   type Scene,
@@ -44,7 +58,7 @@ export function startObservingServer(upstream: Upstream, command?: string): Prom
   const folder = makeDirectory()
   seedObservation(join(folder, 'data'))
   const flags = ['--health.checks=true', '--dns.ttl=0s', `--dns.forward=${upstream.address}`]
-  return TestServer.start({ flags, command }, folder)
+  return TestServer.start({ flags: [...flags, ...CLIENT_FLAGS], command }, folder)
 }
 
 export class Judge implements Disposable {
@@ -52,7 +66,9 @@ export class Judge implements Disposable {
   /** How often each route and command has succeeded, and each kind of risk has occurred. */
   readonly counts: Map<string, number> = new Map()
   readonly #server: TestServer
-  readonly #dns: DnsClient
+  readonly #clients: Readonly<Record<ClientName, DnsClient>>
+  /** Receives the pushes for the subscriber, and ignores them. */
+  readonly #pushes = createSocket('udp4').bind(0, '127.0.0.1')
   readonly #asked = new Set<string>()
   readonly #rng: SeededRng
   readonly #command: string | undefined
@@ -60,13 +76,21 @@ export class Judge implements Disposable {
   /** With `command`, that build runs the commands, and any mention of a name announces it. */
   constructor(server: TestServer, seed: number, command?: string) {
     this.#server = server
-    this.#dns = new DnsClient(server.dns)
+    const from = (source: string): DnsClient => new DnsClient(server.dns, '127.0.0.1', source)
+    const { inside, outside, east, west } = CLIENTS
+    this.#clients = {
+      inside: from(inside),
+      outside: from(outside),
+      east: from(east),
+      west: from(west),
+    }
     this.#rng = new SeededRng(seed)
     this.#command = command
   }
 
   /** Makes `count` changes that the server accepts. Each round has new names. */
   async run(count: number): Promise<void> {
+    await this.#send(['PUT /instance', SECRET])
     for (let made = 0; made < count;) {
       const id = `r${made / ROUND}`
       let site = await this.#observe(id)
@@ -88,16 +112,17 @@ export class Judge implements Disposable {
         made++
       }
       for (const [name, { instances }] of site.services) {
-        for (const { ip, port } of instances) {
-          const form = { namespaceId: id, serviceName: name, ip, port, ephemeral: false }
-          await this.#send(['DELETE /nacos/v3/admin/ns/instance', form])
+        for (const { ip, port, cluster: clusterName } of instances) {
+          const form = { namespaceId: id, serviceName: name, ip, port, clusterName }
+          await this.#send(['DELETE /nacos/v3/admin/ns/instance', { ...form, ephemeral: false }])
         }
       }
     }
   }
 
   [Symbol.dispose](): void {
-    this.#dns[Symbol.dispose]()
+    for (const client of Object.values(this.#clients)) client[Symbol.dispose]()
+    this.#pushes.close()
   }
 
   readonly #pick = <Item>(items: readonly Item[]): Item =>
@@ -151,8 +176,11 @@ export class Judge implements Disposable {
       : runCairn(words, { folder, command }))
     const isRefused = result.code === 3
     if (isRefused) {
-      if (!isDeepStrictEqual((await this.#observe(id)).names, site.names))
-        this.faults.push(`${argv.join(' ')} --safe changed a name`)
+      for (const [name, now] of (await this.#observe(id)).names) {
+        const states = [site.names.get(name), now]
+        if (!isDeepStrictEqual(states[0], now))
+          this.faults.push(`${argv.join(' ')} --safe changed ${name} ${formatStates(states)}`)
+      }
       result = await runInProcess(words, { folder })
     }
     if (result.code === 2) throw new Error(result.stderr)
@@ -184,15 +212,24 @@ export class Judge implements Disposable {
       ),
       ...recordNames(id),
       `${id}.example`,
-      `sub.${id}.example`,
+      ...['sub', 'apps', '*'].map((label) => `${label}.${id}.example`),
     ]
+    if (hasSubscriber(id)) await this.#subscribe(id)
     const observed = asked.map(async (name) => {
       const split = services.get(name.split('.')[0] ?? '')?.metadata['dns.split']
-      return [name, await observe(this.#dns, name, split)] as const
+      return [name, await observe(this.#clients, name, split)] as const
     })
     const site = { services, names: new Map(await Promise.all(observed)) }
     await this.#flushFirstLookups(site)
     return site
+  }
+
+  /** Subscribes to `quiet` as a Java 1.x client does, or renews that subscription. */
+  async #subscribe(id: string): Promise<void> {
+    const client = `clientIP=127.0.0.1&udpPort=${this.#pushes.address().port}`
+    const path = `/nacos/v1/ns/instance/list?namespaceId=${id}&serviceName=quiet&${client}`
+    const headers = { 'user-agent': 'Nacos-Java-Client:v1.4.1' }
+    await (await sendRequest(this.#server.url + path, { headers })).text()
   }
 
   /** A busy DNS thread records its lookups only at its next tick, or when its queue is full. */
@@ -205,7 +242,7 @@ export class Judge implements Disposable {
     if (this.#asked.size === size) return
     const [name = ''] = existing[0] ?? []
     for (let sent = 0; sent < QUEUE_WORDS / LOOKUP_WORDS; sent += 32)
-      await Promise.all(Array.from({ length: 32 }, () => this.#dns.query(name, 'CNAME')))
+      await Promise.all(Array.from({ length: 32 }, () => this.#clients.inside.query(name, 'CNAME')))
   }
 
   #compare(
@@ -218,11 +255,32 @@ export class Judge implements Disposable {
     const [hadZone, hasZone] = [before, after].map((it) => it.names.get(apex)?.state !== 'public')
     const isNewZone = hasZone === true && hadZone === false
     const harms = new Set(isNewZone ? [`hides_domain ${apex}`] : [])
+    const wildcard = `*.${apex}`
+    const [hadWildcard, hasWildcard] = [before, after].map(
+      ({ names }) => names.get(wildcard)?.state === 'ok',
+    )
+    // The upstream server's `www` stands for all names of its domain.
+    if (hasWildcard && !hadWildcard && !hasZone) harms.add(`hides_answer ${wildcard}`)
+    if (hasSubscriber(id) && before.services.has('quiet') && !after.services.has('quiet'))
+      harms.add(`has_subscribers ${serviceName(id, 'quiet')}`)
+    for (const name of ['api', 'web'])
+      if (hasLiftedZeroShare(id, name, before, after))
+        harms.add(`zero_share_lifted ${serviceName(id, name)}`)
     for (const [name, is] of after.names) {
       const was = before.names.get(name) ?? is
-      if (name === `sub.${apex}`) {
+      // In a zone, a name with records below it is out of a wildcard's reach.
+      if (
+        was.state === 'wildcard' &&
+        hasWildcard &&
+        !exists(is) &&
+        is.state !== 'wildcard' &&
+        is.state !== 'delegated'
+      )
+        harms.add(`hides_answer ${name}`)
+      if (name === `sub.${apex}` || name === `apps.${apex}`) {
         if (is.state === 'delegated' && was.state !== 'delegated')
           harms.add(`delegation_unresolved ${name}`)
+        if (was.state === 'wildcard' && is.state === 'bare') harms.add(`hides_answer ${name}`)
         continue
       }
       for (const kind of listHarms(name, was, is)) {
@@ -234,7 +292,7 @@ export class Judge implements Disposable {
     }
     const fail = (problem: string, harm: string): void => {
       const states = [before, after].map(({ names }) => names.get(harm.split(' ')[1] ?? ''))
-      this.faults.push(`${problem} ${harm} ${JSON.stringify(states)} in change ${change}`)
+      this.faults.push(`${problem} ${harm} ${formatStates(states)} in change ${change}`)
     }
     const announced = new Map(said.risks?.map((it) => [`${it.kind} ${plain(it.name)}`, it.target]))
     for (const harm of harms) {
@@ -245,8 +303,49 @@ export class Judge implements Disposable {
       if (!isShown || (this.#command === undefined && !announced.has(harm)))
         fail('unannounced', harm)
     }
-    for (const harm of announced.keys()) if (!harms.has(harm)) fail('false', harm)
+    // A file's risks include those that arise once its pending instances pass, which none does
+    // here.
+    const hasPending = [...after.services.values()].some(({ instances }) =>
+      instances.some(({ cluster }) => cluster === 'dead'),
+    )
+    const isUnverifiable = (harm: string): boolean =>
+      // Only many answers could show that a site gets nothing but the canary.
+      harm.startsWith('site_on_canary') ||
+      (harm.startsWith('address_lost') && hasPending && /apply|definition/.test(change))
+    for (const harm of announced.keys())
+      if (!harms.has(harm) && !isUnverifiable(harm)) fail('false', harm)
   }
+}
+
+function formatStates(states: readonly (Observed | undefined)[]): string {
+  return inspect(states, { depth: 4, breakLength: Infinity, compact: true })
+}
+
+function hasSubscriber(id: string): boolean {
+  return Number(id.slice(1)) % 2 === 0
+}
+
+/**
+ * Returns true if the split is gone, and an instance of the version that had 0% has entered the
+ * answers, although no new route asks for a version.
+ */
+function hasLiftedZeroShare(id: string, name: string, before: Site, after: Site): boolean {
+  const [former, service] = [before.services.get(name), after.services.get(name)]
+  const idle = { 'version=v2:0': 'v2', 'version=v2:100': 'v1' }[former?.metadata['dns.split'] ?? '']
+  if (former === undefined || service === undefined || 'dns.split' in service.metadata) return false
+  const [formerStep, step] = [former, service].map((it) => it.metadata['dns.route']?.split(';')[0])
+  if (step !== undefined && step !== formerStep) return false
+  const [answered = [], answering = []] = [before, after].map(
+    ({ names }) => names.get(serviceName(id, name))?.addresses,
+  )
+  return service.instances.some(
+    ({ ip, port, cluster, state }) =>
+      VERSIONS[ip] === idle &&
+      state === 'well' &&
+      former.instances.some((it) => it.ip === ip && it.port === port && it.cluster === cluster) &&
+      answering.includes(ip) &&
+      !answered.includes(ip),
+  )
 }
 
 /** Both spellings of a service are one name. */

@@ -38,7 +38,11 @@ class TargetsFixture {
       run()
       return { [Symbol.dispose]: () => undefined }
     }
-    this.#targets = new PrometheusTargets({ registry, clock: { after } })
+    this.#targets = new PrometheusTargets({
+      registry,
+      clock: { after },
+      nameUses: { recordUse: () => undefined },
+    })
   }
 
   async list(query: Partial<ScrapeTargetsQuery>): Promise<readonly string[]> {

@@ -11,7 +11,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { isoDate, isoDateOrNull, jsonReply, listReply, stringifyRows } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
-import { observationToJson } from './observation.ts'
+import { blindSpotsToJson, observationToJson } from './observation.ts'
 import { checkName, readName, readsRecords } from './records.ts'
 import { exactly } from './exact-fields.ts'
 
@@ -101,6 +101,7 @@ function callersToJson(deps: HttpDeps, list: CallerList): CallersResponse {
     isWhole: list.isWhole,
     clients: clients ?? null,
     observation: observationToJson(list.observation),
+    ...blindSpotsToJson(list),
   })
 }
 

@@ -1,5 +1,5 @@
-import type { ObservationJson } from '../../../api/callers.ts'
-import type { Observation } from '../../../core/dns/callers/name-use.ts'
+import type { BlindSpotsJson, ObservationJson } from '../../../api/callers.ts'
+import type { BlindSpots, Observation } from '../../../core/dns/callers/name-use.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'
@@ -24,4 +24,11 @@ export function observationToJson(observation: Observation): ObservationJson {
     silentMembers: observation.silent,
     outdatedMembers: [],
   })
+}
+
+export function blindSpotsToJson({ addedAt, hasSecondaries }: BlindSpots): BlindSpotsJson {
+  return {
+    addedAt: addedAt === undefined ? undefined : isoDate(addedAt),
+    hasSecondaries: hasSecondaries || undefined,
+  }
 }

@@ -29,7 +29,9 @@ import { asObjects, asString, parseJson, type JsonObject } from '../../../kernel
 import type { ImportSource } from '../../../core/dns/stored/read-import.ts'
 import type { ChangeWarning } from '../../../core/dns/stored/change-warning.ts'
 import { risksToJson } from './risk-replies.ts'
-import { observationToJson, parseNotAskedFor } from './observation.ts'
+import { blindSpotsToJson, observationToJson, parseNotAskedFor } from './observation.ts'
+import type { IdleFilter } from '../../../engine/callers/caller-queries.ts'
+import type { RecordFilter, RecordPage } from '../../../engine/records/record-queries.ts'
 import { exactly } from './exact-fields.ts'
 
 const LIST_LIMIT = 1_000
@@ -76,6 +78,31 @@ export function recordEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   ]
 }
 
+/**
+ * Returns a page of records, of which `idleMs` keeps the unused ones.
+ *
+ * To count the unused records of all pages, the members must send all their lookups for each page.
+ * Without a count, the page is chosen first, and only its names are looked up. Such a page can be
+ * short or empty although more follow.
+ */
+async function listPage(
+  { records, callerQueries }: HttpDeps,
+  grant: Grant<ReadRecords>,
+  filter: RecordFilter,
+  idleMs: number | undefined,
+): Promise<{ readonly page: RecordPage; readonly idle?: IdleFilter }> {
+  if (idleMs === undefined) return { page: await records.queries.list(grant, filter) }
+  if (filter.isCounted) {
+    const idle = await callerQueries.createIdleFilter(grant, idleMs)
+    return { page: await records.queries.list(grant, { ...filter, isSelected: idle.isIdle }), idle }
+  }
+  const { sets: all, next } = await records.queries.list(grant, filter)
+  const names = [...new Set(all.map(({ name }) => name))]
+  const idle = await callerQueries.createIdleFilter(grant, idleMs, names)
+  const sets = all.filter(({ name }) => idle.isIdle(name))
+  return { page: { count: sets.length, sets, next }, idle }
+}
+
 function listEndpoint(deps: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'GET /records',
@@ -86,21 +113,16 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
       type: parseOptional(params, 'type', parseStoredType),
       after: optionalParam(params, 'after'),
       limit: parseListLimit(params, LIST_LIMIT),
+      isCounted: booleanParam(params, 'count', true),
       idleMs: parseNotAskedFor(params),
     }),
     access: readsRecords,
     async handle({ idleMs, ...filter }, grant) {
-      const idle =
-        idleMs === undefined ? undefined : await deps.callerQueries.createIdleFilter(grant, idleMs)
-      const observation = idle && observationToJson(idle.observation)
-      const { queries, store } = deps.records
-      const only = filter.name && readName(store.tree, grant, filter.name)
+      const only = filter.name && readName(deps.records.store.tree, grant, filter.name)
       const findTarget = deps.aliasTargets.createLookup(grant)
-      const {
-        count,
-        sets,
-        next = null,
-      } = await queries.list(grant, { ...filter, name: only, isSelected: idle?.isIdle })
+      const { page, idle } = await listPage(deps, grant, { ...filter, name: only }, idleMs)
+      const { count, sets, next = null } = page
+      const observation = idle && observationToJson(idle.observation)
       const rows = await stringifyRows(deps.clock, sets, (set): RecordSetJson => {
         const { name, ttl, values, reverse = [], owner = null, source, isServed } = set
         const mayChange = source === 'stored' && grant.mayAccessRecords('write', name, false)
@@ -124,6 +146,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
           owner,
           note: set.note ?? null,
           ...place,
+          ...(idle && blindSpotsToJson(idle.findBlindSpots(name))),
         })
       })
       return listReply({ count, next, observation }, 'records', rows)

@@ -10,7 +10,7 @@ import type { NameStatusJson, ServiceSummaryJson } from '../../../api/services.t
 import { listsNamespaces, seesServices } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply, stringifyRows, listReply } from './json-replies.ts'
-import { observationToJson, parseNotAskedFor } from './observation.ts'
+import { blindSpotsToJson, observationToJson, parseNotAskedFor } from './observation.ts'
 import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoint that lists a namespace's services, degraded services first. */
@@ -37,7 +37,10 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
         isSelected: idle?.isIdle,
       })
       const { zone } = deps.dns()
-      const rows = await stringifyRows(deps.clock, services, (row) => serviceRowToJson(row, zone))
+      const rows = await stringifyRows(deps.clock, services, (row) => ({
+        ...serviceRowToJson(row, zone),
+        ...(idle && blindSpotsToJson(idle.findBlindSpots({ ref: row.ref }))),
+      }))
       return listReply({ count, observation }, 'services', rows)
     },
   })

@@ -11,7 +11,7 @@ import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
 import { serviceParams } from '../services/instance-params.ts'
 import { requestExplanation } from '../services/lookups.ts'
 import { describeScope, findService, resolveService } from '../services/resolve-service.ts'
-import { describeLastLookup, listUnknowns } from '../observation.ts'
+import { describeLastLookup, listBlindSpots, listUnknowns } from '../observation.ts'
 import type { CallersArgs } from './usage.ts'
 
 interface Callers extends CallersResponse {
@@ -41,6 +41,7 @@ export async function runCallers(
     context.write(formatObject(summary, 'table') + (table && `\n${table}`))
   } else context.write(formatObject(callers, args.output))
   warnOfUnknowns(context, callers, clients?.length ?? clientCount, clientCount)
+  warn(context, ...listBlindSpots(callers))
   if (subscribers?.isWhole === false) warn(context, 'the list of subscribers is incomplete')
   if (clients === null && clientCount > 0) {
     context.writeStderr(

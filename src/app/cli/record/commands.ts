@@ -38,13 +38,16 @@ async function fetchSets(
 ): Promise<readonly RecordSetJson[]> {
   let all: readonly RecordSetJson[] = []
   for (let after = ''; ;) {
-    const query = { ...filter, ...notAsked?.form, after, limit: '10000' }
+    const query = { ...filter, ...notAsked?.form, after, limit: '10000', count: 'false' }
     const { records, next, observation } = await callRoute(url, 'GET /records', query)
     notAsked?.check(observation)
+    for (const set of records) notAsked?.note(set.name.slice(0, -1), set, set.zone?.slice(0, -1))
     all = all.concat(records)
     after = next ?? ''
-    if (after === '') return all
+    if (after === '') break
   }
+  notAsked?.warnOfBlindSpots()
+  return all
 }
 
 const TARGET_NOTES: Readonly<Record<TargetState, string>> = {

@@ -40,9 +40,7 @@ export function describeOutages({
 }: Impact): readonly string[] {
   return [
     ...namesAtRisk.map((name) => describeRisk({ kind: 'no_healthy_instance', name })),
-    ...namesOnZeroShare.map(
-      (name) => `all lookups of ${name} would go to a version that the split gives 0%`,
-    ),
+    ...namesOnZeroShare.map(describeZeroShare),
     ...sitesAtRisk.map(({ name, site, reason }) => describeRisk({ kind: reason, name, site })),
   ]
 }
@@ -62,15 +60,19 @@ export function reviewImpact(
   context: ClientCommandContext,
   impact: Impact,
 ): RiskFields {
-  const { risks = [], namesAtRisk = [], namesOnZeroShare = [] } = impact
-  const deleted = new Set(risks.filter((it) => it.kind === 'name_in_use').map((it) => it.name))
-  const others = risks.filter(
-    (it) => it.kind !== 'empty_share' || !namesOnZeroShare.includes(it.name),
+  const { risks, namesOnZeroShare = [] } = impact
+  if (risks === undefined) return reviewRisks(args, context, impact, describeOutages(impact))
+  // Only a risk causes a warning, so that a command warns exactly if `--safe` would refuse.
+  const warnings = risks.map((risk) =>
+    risk.kind === 'empty_share' && namesOnZeroShare.includes(risk.name)
+      ? describeZeroShare(risk.name)
+      : describeRisk(risk),
   )
-  return reviewRisks(args, context, impact, [
-    ...describeOutages({ ...impact, namesAtRisk: namesAtRisk.filter((it) => !deleted.has(it)) }),
-    ...others.map(describeRisk),
-  ])
+  return reviewRisks(args, context, impact, warnings)
+}
+
+function describeZeroShare(name: string): string {
+  return `all lookups of ${name} would go to a version that the split gives 0%`
 }
 
 /** Like `reviewImpact`, and asks if a whole name is at risk. Scripts expect no other question. */
@@ -81,7 +83,9 @@ export async function confirmImpact(
 ): Promise<RiskFields> {
   const fields = reviewImpact(args, context, impact)
   const { namesAtRisk = [], namesOnZeroShare = [] } = impact
-  if (namesAtRisk.length + namesOnZeroShare.length > 0) await confirm(args, context, 'Continue?')
+  const isWarned = impact.risks?.length !== 0
+  if (isWarned && namesAtRisk.length + namesOnZeroShare.length > 0)
+    await confirm(args, context, 'Continue?')
   return fields
 }
 

@@ -62,6 +62,7 @@ export async function listServicesByStatus(
     .filter(({ status }) => statuses?.includes(status) ?? true)
     .toSorted((a, b) => STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status))
   if (all.length === 0) await rejectMissingNamespace(url, flags.get('namespace'))
+  filter.warnOfBlindSpots()
   const isTable = output === 'table'
   const rows = all.slice(
     0,
@@ -255,7 +256,12 @@ async function fetchInNamespace(
     const page = await callRoute(url, 'GET /services', query)
     filter?.check(page.observation)
     count = page.count
-    rows.push(...page.services.map((row) => toRow(row, namespace)))
+    for (const json of page.services) {
+      const row = toRow(json, namespace)
+      if (selectServices([row], { name, flags }).length === 0) continue
+      filter?.note(json.dns, json)
+      rows.push(row)
+    }
   }
   return selectServices(rows, { name, flags })
 }

@@ -12,6 +12,7 @@ import type { Build } from '../../build.ts'
 import { transferAccess } from './transfer-acl.ts'
 import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { forwardData } from './forward-settings.ts'
+import type { Site } from '../../../core/risks/client-kinds.ts'
 import type { AnswersSetting } from '../../settings/sections/dns/answers.ts'
 import { floatingAddressOf } from '../../cluster/floating-address.ts'
 import type { Settings } from '../../settings/settings.ts'
@@ -67,6 +68,13 @@ export function answerPolicy({ dns }: Settings): AnswerPolicy {
   }
 }
 
+/** Returns the networks of `dns.localities`, each with its cluster. */
+export function sitesOf({ dns }: Settings): readonly Site[] {
+  return dns.localities.map(({ network: { octets, bits }, cluster }) => {
+    return { octets: Uint8Array.from(octets), bits, cluster }
+  })
+}
+
 function numberOf(answers: AnswersSetting): number {
   if (answers === 'auto') return 0
   return answers === 'all' ? -1 : answers
@@ -92,9 +100,7 @@ export function dnsWorkerConfig(
       strictSrv: dns.strictSrv,
       // `NetworkFollower` supplies them.
       localNets: [],
-      localities: dns.localities.map(({ network: { octets, bits }, cluster }) => {
-        return { octets: Uint8Array.from(octets), bits, cluster }
-      }),
+      localities: sitesOf(settings),
       ecsTrusted: dns.ecsTrusted.map(({ text }) => text),
       audiences: dnsViewsOf(settings),
     },

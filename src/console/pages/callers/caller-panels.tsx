@@ -1,4 +1,5 @@
 import type {
+  BlindSpotsJson,
   CallerJson,
   CallerServiceJson,
   CallersResponse,
@@ -28,7 +29,8 @@ export function CallersPanel({ query }: { query: QueryState<CallersResponse> }) 
   )
 }
 
-function Callers({ names, clients, clientCount, isWhole, observation }: CallersResponse) {
+function Callers(callers: CallersResponse) {
+  const { names, clients, clientCount, observation } = callers
   const texts = callerTexts()
   const { since, clientsSince } = observation
   const shown = clients ?? []
@@ -46,7 +48,7 @@ function Callers({ names, clients, clientCount, isWhole, observation }: CallersR
           <p>{texts.clientsSince(clientCount, formatTime(clientsSince))}</p>
         )}
         {clients === null && clientCount > 0 && <p class="note">{texts.hidden}</p>}
-        <Unknowns {...{ isWhole, observation }} />
+        <Unknowns {...callers} />
       </div>
       {shown.length > 0 && (
         <DataTable
@@ -135,11 +137,15 @@ function Lookups({ count, names, isWhole, observation }: LookupsResponse) {
   )
 }
 
-function Unknowns({ isWhole, observation }: Pick<CallersResponse, 'isWhole' | 'observation'>) {
+type UnknownsProps = BlindSpotsJson & Pick<CallersResponse, 'isWhole' | 'observation'>
+
+function Unknowns({ isWhole, observation, addedAt, hasSecondaries }: UnknownsProps) {
   const texts = callerTexts()
   const notes = [
     ...(observation.clientsSince === null ? [texts.noAddresses] : []),
     ...(isWhole ? [] : [texts.incomplete]),
+    ...(addedAt === undefined ? [] : [texts.added(formatTime(addedAt))]),
+    ...(hasSecondaries ? [texts.secondaries] : []),
     ...observation.silentMembers.map(texts.silent),
     ...observation.gaps.map(({ member, from, to }) =>
       texts.gap(member, formatTime(from), formatTime(to)),

@@ -27,6 +27,9 @@ export const callerTexts = defineTexts(
     silent: (member: string) => `Member ${member} did not answer, so its lookups are unknown.`,
     gap: (member: string | null, from: string, to: string) =>
       `${member ?? 'The server'} was down or has lost its lookups between ${from} and ${to}.`,
+    added: (at: string) => `The name was added on ${at}, so earlier lookups are unknown.`,
+    secondaries:
+      'A secondary serves this zone, and Cairn does not see the lookups that it answers.',
     onlyLatest: (count: number) => `Only the latest ${number(count)} are shown.`,
     limits:
       'A resolver in front of Cairn hides its clients, and an open connection needs no lookup.',
@@ -53,6 +56,8 @@ export const callerTexts = defineTexts(
     silent: (member) => `节点 ${member} 没有响应，它收到的查询未知。`,
     gap: (member, from, to) =>
       `${member ?? '服务器'} 在 ${from} 至 ${to} 期间停机或丢失了查询记录。`,
+    added: (at) => `该域名于 ${at} 添加，此前的查询未知。`,
+    secondaries: '该区域有辅助服务器，Cairn 看不到由它们应答的查询。',
     onlyLatest: (count) => `仅显示最近的 ${number(count)} 项。`,
     limits: 'Cairn 前面的解析器会隐藏其客户端；已建立的连接不需要再次查询。',
   },

@@ -195,6 +195,13 @@ export class CallerTable {
     this.recordAll(this.#lookup, LOOKUP.WORDS)
   }
 
+  /** Like `record`, for a use that is no DNS query. Without `octets`, the client is unknown. */
+  recordFrom(id: NameId, octets: Uint8Array | undefined): void {
+    if (octets === undefined) this.#client.clearAddress()
+    else this.#setClient(octets)
+    this.record(lowWordOf(id), highWordOf(id), this.#client)
+  }
+
   /** Writes a lookup into the `LOOKUP_WORDS` words from `at`, for a later `recordAll`. */
   writeLookup(lookups: Int32Array, at: number, low: number, high: number, client: DnsClient): void {
     const { v4, v6, isV6 } = client
@@ -455,11 +462,14 @@ export class CallerTable {
   /** Returns a hashed lookup of a row of `names`. It is valid until the next call. */
   #toLookup(nameRow: number, octets: Uint8Array): Int32Array {
     const lookup = this.#lookup
-    const client = this.#client
-    if (octets.length === 4) client.setV4(readWord(octets, 0) >>> 0)
-    else client.setV6(octets)
-    this.writeLookup(lookup, 0, this.names.get(nameRow, NAME.LOW), 0, client)
+    this.#setClient(octets)
+    this.writeLookup(lookup, 0, this.names.get(nameRow, NAME.LOW), 0, this.#client)
     return lookup
+  }
+
+  #setClient(octets: Uint8Array): void {
+    if (octets.length === 4) this.#client.setV4(readWord(octets, 0) >>> 0)
+    else this.#client.setV6(octets)
   }
 
   /** Returns the 16 octets of a pair's address. They are valid until the next call. */

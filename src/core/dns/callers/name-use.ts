@@ -16,16 +16,31 @@ export interface Caller {
   readonly services: readonly ServiceRef[]
 }
 
+/**
+ * The evidence that somebody uses a name. There are two kinds: a lookup within some period, and a
+ * Nacos client that subscribes to the service now. Such a client needs no lookup. A request to
+ * Prometheus' discovery that names a service is recorded as a lookup.
+ */
+export interface UseEvidence {
+  readonly isAsked: boolean
+  readonly isSubscribed: boolean
+}
+
 /** The use of a name within `IN_USE_MS`. */
-export interface NameUse {
-  readonly state: 'in_use' | 'not_asked' | 'unknown'
+export interface NameUse extends UseEvidence {
   /** May be older than `IN_USE_MS`. */
   readonly lastAskedAt: number | undefined
   readonly clientCount: number
-  /** True if `clientCount` may be too low. */
-  readonly hasMoreClients: boolean
   /** Undefined unless the user who reads this may see addresses. */
   readonly latestClient: Caller | undefined
+}
+
+/** Why a name may be in use although the members have observed no lookup of it. */
+export interface BlindSpots {
+  /** When the name began to exist, if that is within the period. Earlier lookups are unknown. */
+  readonly addedAt: number | undefined
+  /** True if a secondary serves the name's zone. Cairn does not see the lookups that go there. */
+  readonly hasSecondaries: boolean
 }
 
 /** A time in which a server was down, or whose lookups it has lost in a crash. */

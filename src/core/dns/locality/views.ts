@@ -4,7 +4,7 @@ import { ClientNetworks } from './client-networks.ts'
 import type { ClientSubnet } from './client-subnet.ts'
 import type { PrefixEntry } from './prefix-match.ts'
 
-type Network = Pick<PrefixEntry, 'octets' | 'bits'>
+export type Network = Pick<PrefixEntry, 'octets' | 'bits'>
 
 /**
  * The client networks of a split-horizon view. Only clients in these networks can resolve the
@@ -56,7 +56,8 @@ export class ViewMatcher {
   }
 }
 
-function isInside(inner: Network, outer: Network): boolean {
+/** Returns true if every address of `inner` is in `outer`. */
+export function isInside(inner: Network, outer: Network): boolean {
   if (inner.octets.length !== outer.octets.length || inner.bits < outer.bits) return false
   return hasPrefix(inner.octets, outer.octets, outer.bits)
 }

@@ -35,6 +35,11 @@ export function recordNameId(name: Uint8Array): NameId {
   return hashInput(name.length)
 }
 
+/** Returns the ID under which the time is kept at which a name began to exist. */
+export function arrivalIdOf(id: NameId): NameId {
+  return joinWords(~lowWordOf(id) || 1, highWordOf(id))
+}
+
 export function lowWordOf(id: NameId): number {
   return id | 0
 }

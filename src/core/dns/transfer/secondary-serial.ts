@@ -24,3 +24,8 @@ export interface SecondarySerial {
   /** True if the secondary has had ample time to take this server's version, and has not. */
   readonly isLasting: boolean
 }
+
+/** Returns true if one of the listed secondaries has the zone, or may have it. */
+export function hasSecondary(secondaries: readonly SecondarySerial[], zone: string): boolean {
+  return secondaries.some((secondary) => secondary.zone === zone && secondary.state !== 'absent')
+}

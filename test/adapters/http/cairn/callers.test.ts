@@ -59,8 +59,8 @@ test('only the operator key sees addresses on a server that is or was open to th
   }
   const { uses } = await http.member.nameUses.read(OPERATOR, ['nas.lan.', 'app.lan.'])
   expect(uses).toMatchObject([
-    { state: 'in_use', latestClient: { address: CLIENT } },
-    { state: 'not_asked' },
+    { isAsked: true, latestClient: { address: CLIENT } },
+    { isAsked: false },
   ])
 })
 
@@ -69,8 +69,8 @@ test('a name that was read before the saved lookups were loaded is unknown', asy
   const starting = { since: http.clock.wall(), gaps: [], clientsSince: undefined }
   vi.spyOn(http.callerSource, 'observe').mockReturnValueOnce(starting)
   const names = Array.from({ length: 2_001 }, (_, i) => `host${i}.lan.`)
-  const { uses } = await http.member.nameUses.read(OPERATOR, names)
-  expect(uses[0]?.state).toBe('unknown')
+  const { unknownReason } = await http.member.nameUses.read(OPERATOR, names)
+  expect(unknownReason).toBe('lookups have not been observed for long enough')
 })
 
 test('the lists select the names without a recent lookup, beyond the first page of the table', async () => {
@@ -86,4 +86,56 @@ test('the lists select the names without a recent lookup, beyond the first page 
   http.clock.stepWall(7_200_000)
   expect(await list('services')).toMatchObject({ count: 2 })
   expect((await http.request(`GET ${API}/services?notAskedFor=30`)).status).toBe(400)
+})
+
+test('pages without a count list the same unused records', async () => {
+  await using http = new HttpFixture()
+  for (const label of ['d', 'b', 'e', 'a', 'c'])
+    await http.text(`POST ${API}/record?name=${label}.lan&values=10.0.0.5`)
+  for (const label of ['a', 'b', 'd']) http.callerSource.ask(`${label}.lan.`, CLIENT)
+  const page = (after: string): Promise<unknown> =>
+    http.json(`GET ${API}/records?notAskedFor=1h&count=false&limit=2&after=${after}`)
+  expect(await page('')).toMatchObject({ count: 0, records: [], next: 'b.lan.' })
+  expect(await page('b.lan.')).toMatchObject({ records: [{ name: 'c.lan.' }], next: 'd.lan.' })
+  expect(await page('d.lan.')).toMatchObject({ records: [{ name: 'e.lan.' }], next: null })
+})
+
+test('a name that is younger than the period says when it was added', async () => {
+  await using http = new HttpFixture()
+  await populate(http)
+  http.clock.stepWall(7_200_000)
+  await http.text(`POST ${API}/record?name=new.lan&values=10.0.0.6`)
+  await http.text('POST /nacos/v1/ns/instance?serviceName=fresh&ip=10.0.0.8&port=80')
+  // Neither a further record nor a further instance makes a name new.
+  await http.text(`POST ${API}/record?name=nas.lan&type=TXT&values=x`)
+  await http.text('POST /nacos/v1/ns/instance?serviceName=billing&ip=10.0.0.9&port=80')
+  for (const [list, query, young] of [
+    ['records', '', 'new.lan.'],
+    ['records', '&count=false', 'new.lan.'],
+    ['services', '', 'fresh'],
+  ] as const) {
+    const page = await http.json(`GET ${API}/${list}?notAskedFor=1h${query}`)
+    const rows = page[list] as { name: string; addedAt?: string }[]
+    expect(rows.length).toBeGreaterThan(2)
+    expect(rows.filter(({ addedAt }) => addedAt).map(({ name }) => name)).toEqual([young])
+  }
+  expect(await http.json(`GET ${API}/record/callers?name=new.lan`)).toMatchObject({
+    lastAskedAt: null,
+    addedAt: expect.any(String),
+  })
+})
+
+test("a request to Prometheus' discovery is a use only of a service that it names", async () => {
+  await using http = new HttpFixture()
+  for (const name of ['ours', 'theirs', 'idle'])
+    await http.text(`POST /nacos/v1/ns/instance?serviceName=${name}&ip=10.0.0.7&port=80`)
+  await http.text(`GET ${API}/targets`)
+  await http.text(`GET ${API}/targets?serviceName=ours`)
+  await http.text('GET /nacos/prometheus/namespaceId/public/service/theirs')
+  expect(await http.json(`GET ${API}/services?notAskedFor=1h`)).toMatchObject({
+    services: [{ name: 'idle' }],
+  })
+  expect(await http.json(`GET ${API}/service/callers?serviceName=ours`)).toMatchObject({
+    clients: [{ ip: '127.0.0.1' }],
+  })
 })

@@ -1,0 +1,105 @@
+/**
+ * Finds the risks of a service's split. They move traffic between versions while the name keeps
+ * answering, so the comparison of answers in `compare-name.ts` cannot see them.
+ */
+import { isSameMetadata, type Instance } from '../registry/instance.ts'
+import { formatSelector, remainingPercent, type Route } from '../registry/routing.ts'
+import type { RegistryService } from '../registry/state.ts'
+import { chooseForRoute } from '../routing/candidates.ts'
+import { withFinishedDrains } from '../routing/impact.ts'
+import { serviceRoutingOf } from '../routing/imported-routes.ts'
+import { isCandidate, isHealthy } from '../routing/instance-status.ts'
+import { hasZeroShare, partOf, planServiceRoute, routedInstances } from '../routing/route-plan.ts'
+
+interface Share {
+  /** `*` stands for the instances that no selector of the split names. */
+  readonly selector: string
+  readonly percent: number
+}
+
+/**
+ * Returns the parts of a split that would have no healthy instance while the name stays up. A part
+ * that has none now counts only if its share grows.
+ */
+export function findEmptyShares(before: RegistryService, after: RegistryService): readonly Share[] {
+  if (serviceRoutingOf(after).route.split.length === 0) return []
+  const [emptyBefore, emptyAfter = []] = [before, after].map(listEmptyShares)
+  if (emptyBefore === undefined) return []
+  return emptyAfter.filter(({ selector, percent }) =>
+    emptyBefore.every((known) => known.selector !== selector || known.percent < percent),
+  )
+}
+
+/** Returns undefined if the whole name has no healthy instance. */
+function listEmptyShares(service: RegistryService): readonly Share[] | undefined {
+  const { route } = serviceRoutingOf(service)
+  const { chosen, plan } = chooseForRoute(withFinishedDrains(service), route, false)
+  const healthy = chosen.filter((one) => isHealthy(plan.statusOf(one)))
+  if (healthy.length === 0) return undefined
+  const served = new Set(healthy.map((one) => partOf(one, plan)))
+  return [...route.split, { selector: [], percent: remainingPercent(route.split) }]
+    .filter(({ percent }, part) => percent > 0 && !served.has(part))
+    .map(({ selector, percent }) => ({ selector: formatSelector(selector), percent }))
+}
+
+/**
+ * Returns the selectors of the parts that have 0% and would get traffic, although nobody has given
+ * them a share. That happens when a split is removed after a rollback, for example by reverting the
+ * commit that added it, while the rejected version still runs.
+ *
+ * An unhealthy instance counts, because it may recover. These do not:
+ *
+ * - an instance that already answers, because no other part is healthy;
+ * - an instance that the change adds or relabels, which is no longer the version that had 0%;
+ * - an instance whose part the new split or route names, because that gives it traffic on purpose.
+ */
+export function findLiftedZeroShares(
+  before: RegistryService,
+  after: RegistryService,
+): readonly string[] {
+  const [routeBefore, routeAfter] = [serviceRoutingOf(before).route, serviceRoutingOf(after).route]
+  if (routeBefore.split.length === 0 || routeBefore.isByRole) return []
+  const planBefore = planServiceRoute(withFinishedDrains(before), routeBefore, false)
+  const answering = new Set(listRouted(before, routeBefore).map(({ key }) => key))
+  const planAfter = planServiceRoute(withFinishedDrains(after), routeAfter, false)
+  const lifted = new Set<string>()
+  for (const instance of listRouted(after, routeAfter)) {
+    const former = before.instances.get(instance.key)
+    if (former === undefined || !isSameMetadata(former.metadata, instance.metadata)) continue
+    if (!hasZeroShare(former, planBefore) || answering.has(former.key)) continue
+    // If the part keeps its 0%, it answers only as the last resort, which `empty_share` reports.
+    if (routeAfter.split.length > 0 && hasZeroShare(instance, planAfter)) continue
+    const part = routeBefore.split[partOf(former, planBefore)]
+    const isOnPurpose =
+      routeAfter.split[partOf(instance, planAfter)] !== undefined ||
+      (part === undefined && keepsAnyPart(routeBefore, routeAfter)) ||
+      routesByVersion(routeBefore, routeAfter)
+    if (!isOnPurpose) lifted.add(formatSelector(part?.selector ?? []))
+  }
+  return [...lifted]
+}
+
+/** Returns the instances that the name returns, or would return if they were healthy. */
+function listRouted(service: RegistryService, route: Route): readonly Instance[] {
+  const drained = withFinishedDrains(service)
+  const plan = planServiceRoute(drained, route, false)
+  return routedInstances(drained.instances.list, plan).filter((instance) =>
+    isCandidate(plan.statusOf(instance)),
+  )
+}
+
+/**
+ * Returns true if the new split names a part of the old one. A step from `version=v2:100` to
+ * `version=v2:50` gives the remaining instances their share on purpose, without naming them.
+ */
+function keepsAnyPart(before: Route, after: Route): boolean {
+  const kept = new Set(after.split.map(({ selector }) => formatSelector(selector)))
+  return before.split.some(({ selector }) => kept.has(formatSelector(selector)))
+}
+
+/** Returns true if a new route takes over from the split, by selecting with one of its keys. */
+function routesByVersion(before: Route, after: Route): boolean {
+  const [formerStep = [], step = []] = [before.steps[0], after.steps[0]]
+  const keys = new Set(before.split.flatMap(({ selector }) => selector.map(([key]) => key)))
+  return formatSelector(step) !== formatSelector(formerStep) && step.some(([key]) => keys.has(key))
+}

@@ -31,6 +31,11 @@ const LOSSES_MAX = 7
  * configs were repeated together, it would forget all but the first again.
  */
 const REPEAT_JITTER = 0.5
+/**
+ * A repeated notice also waits this long for each client that got the same notice, up to a limit.
+ * Those clients all fetch at once, and the queue that results is no sign that one has forgotten.
+ */
+const FETCH_MS = { each: 2, max: 30_000 } as const
 /** Time budget for pushes per event-loop tick. A push takes about 10 µs, more for a long list. */
 const TICK_BUDGET_MS = 2
 
@@ -52,6 +57,8 @@ export interface Delivery {
    * true while the client has not fetched the current state.
    */
   isOutdated?(): boolean
+  /** Present with `isOutdated`. Returns the number of clients that must fetch after each change. */
+  countListeners?(): number
 }
 
 /** A `Set` of deliveries, or a `Map` keyed by them. */
@@ -143,7 +150,8 @@ export class Deliveries {
     }
     const losses = delivery.lostInRow + 1
     if (losses >= LOSSES_MAX) return
-    const pause = millis(retryDelayMs(losses) * (1 + REPEAT_JITTER * this.#rng.f64()))
+    const queueMs = Math.min(FETCH_MS.each * (delivery.countListeners?.() ?? 0), FETCH_MS.max)
+    const pause = millis(queueMs + retryDelayMs(losses) * (1 + REPEAT_JITTER * this.#rng.f64()))
     delivery.retry = this.#clock.after(pause, () => {
       delivery.lostInRow = losses
       this.offer(new Set([delivery]))

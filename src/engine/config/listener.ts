@@ -54,6 +54,7 @@ export class CallbackListener<W extends WatchedConfig> implements ConfigListener
 /** What a connected listener needs from its owner. One object serves all listeners. */
 export interface ListenerOwner {
   isOutdated(listener: ConfigListener): boolean
+  countListeners(config: ConfigRef): number
   remove(listener: ConfigListener): void
 }
 
@@ -69,6 +70,10 @@ export class ConnectedListener extends CallbackListener<WatchedConfig> implement
   /** Returns true if the client has neither reported nor fetched the content that it would get. */
   isOutdated(): boolean {
     return this.owner?.isOutdated(this) === true
+  }
+
+  countListeners(): number {
+    return this.owner?.countListeners(this.watched.ref) ?? 0
   }
 
   [Symbol.dispose](): void {

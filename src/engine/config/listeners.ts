@@ -198,6 +198,7 @@ export class ConfigListeners {
 
   readonly #owner: ListenerOwner = {
     isOutdated: ({ reader, watched, md5 }) => this.#isOutdated(reader, { ref: watched.ref, md5 }),
+    countListeners: (ref) => this.#byConfig.get(configPath(ref))?.size ?? 0,
     remove: (listener) => {
       if (this.#removeListener(listener)) this.#watches--
     },

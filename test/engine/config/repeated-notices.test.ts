@@ -134,3 +134,14 @@ test('notices that were sent together are repeated at different times', async ()
   expect(other.notices[0]).toBe(client.notices[0])
   expect(other.notices[1]).not.toBe(client.notices[1])
 })
+
+test('2,000 clients that take four seconds to fetch get one notice each', async () => {
+  const { site, client } = await start()
+  const clients = [client, ...Array.from({ length: 1_999 }, () => new Client(site))]
+  for (const each of clients) each.listen('one')
+  await publish(site, 'two')
+  site.clock.pass(4_000)
+  for (const each of clients) each.fetch('two')
+  site.clock.pass(HOUR_MS)
+  expect(clients.flatMap(({ notices }) => notices)).toHaveLength(2_000)
+})

@@ -1,5 +1,5 @@
 import { toError } from '../kernel/errors.ts'
-import type { ServerRotation } from './server-rotation.ts'
+import type { ServerSource } from './server-rotation.ts'
 import { NacosError } from './errors.ts'
 import { RequestTimeout, untilAborted } from './timeouts.ts'
 import { formatServer } from './servers.ts'
@@ -8,14 +8,14 @@ import type { ClientRuntime } from './runtime.ts'
 
 /** Opens a connection to one of the servers. `listener` is notified when it ends. */
 export type OpenConnection<C extends TransportConnection> = (
-  servers: ServerRotation,
+  servers: ServerSource,
   listener: ConnectionListener,
   signal: AbortSignal,
 ) => Promise<C>
 
 export interface ReconnectorDeps<C extends TransportConnection> {
   readonly runtime: ClientRuntime
-  readonly servers: ServerRotation
+  readonly servers: ServerSource
   readonly open: OpenConnection<C>
   /**
    * Called on each new connection to re-send the client's registrations, subscriptions or config
@@ -115,12 +115,11 @@ export class Reconnector<C extends TransportConnection> {
   }
 
   /**
-   * Switches to another server at the current server's request. The old connection is used until
-   * the new one is ready.
+   * Makes one attempt to switch to the next server. The current connection is used until the new
+   * one is ready, and stays if the attempt fails. Does nothing while there is no connection.
    */
-  #move(from: C, host: string | undefined): void {
-    if (host !== undefined) this.#deps.servers.prefer(host)
-    if (from === this.#connection) this.#attempt(from)
+  move(): void {
+    if (this.#connection !== undefined) this.#attempt(this.#connection)
   }
 
   close(): void {
@@ -172,7 +171,9 @@ export class Reconnector<C extends TransportConnection> {
         if (connection !== undefined) this.#onLost(connection, cause)
       },
       onRedirect: (host) => {
-        if (connection !== undefined) this.#move(connection, host)
+        if (connection === undefined || connection !== this.#connection) return
+        servers.prefer(host)
+        this.move()
       },
     }
     const run = async (signal: AbortSignal): Promise<C> => {

@@ -21,6 +21,9 @@ const LIST_TTL_MS = 30_000
 const FETCH_TIMEOUT_MS = 4_000
 const REFRESH_TIMEOUT_MS = 500
 
+/** Tells a connection which server to try. */
+export type ServerSource = Pick<ServerRotation, 'size' | 'lastTried' | 'next' | 'prefer'>
+
 /**
  * Selects registry servers in round-robin order. If a Nacos address server is configured (the
  * `endpoint` option), refreshes the server list from it.
@@ -64,8 +67,11 @@ export class ServerRotation {
     return server
   }
 
-  /** Makes `host` the next server to try, if it is in the list. */
-  prefer(host: string): void {
+  /**
+   * Handles a server's request to go elsewhere. Makes `host` the next server to try, if it is given
+   * and in the list.
+   */
+  prefer(host: string | undefined): void {
     const index = this.#servers.findIndex((server) => server.host === host)
     if (index >= 0) this.#next = index
   }

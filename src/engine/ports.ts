@@ -324,6 +324,11 @@ export interface RemoteRegistry extends Disposable {
   ): Promise<readonly CatalogCounts[]>
   /** Counts the services that have instances, which is cheaper than listing them. */
   countServices(namespace: NamespaceId): Promise<number>
+  /**
+   * Returns a reason to doubt the data of the remote server in use, if that server knows of one.
+   * Never rejects. Absent if the registry cannot be asked.
+   */
+  checkServer?(): Promise<string | undefined>
   /** Reads a service's metadata if the remote registry is a Cairn. Otherwise returns undefined. */
   cairnMetadata(service: ServiceRef): Promise<Metadata | undefined>
   /** Opens a connection for one namespace, and reconnects whenever it is lost. */
@@ -397,6 +402,8 @@ export interface RemoteListener {
    * Called with the reason when the connection is lost, and after each failed reconnection attempt.
    */
   lost(reason: string): void
+  /** Called when a subscription has ended, because the remote registry now denies its list. */
+  denied(service: ServiceRef, reason: string): void
   /**
    * Called with a service's full instance list. `errors` explains any instances that could not be
    * imported. The list includes persistent instances that were disabled after they had been listed.

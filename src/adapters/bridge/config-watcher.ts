@@ -1,8 +1,5 @@
-import { ServerRotation } from '../../client/server-rotation.ts'
-import { grpcTransport } from '../../client/grpc/transport.ts'
-import { httpTransport } from '../../client/http1/transport.ts'
 import { RequestTimeout } from '../../client/timeouts.ts'
-import { Reconnector } from '../../client/reconnector.ts'
+import type { Reconnector } from '../../client/reconnector.ts'
 import { createNegotiator } from '../../client/transport-negotiation.ts'
 import type { ConfigConnection, ConfigKey } from '../../client/transport.ts'
 import { parseConfigGroup, parseDataId } from '../../core/config/ids.ts'
@@ -17,17 +14,18 @@ export class RemoteConfigWatcher implements Pick<
   readonly #link: Reconnector<ConfigConnection>
   readonly #timeout: RequestTimeout
 
-  constructor({ settings, access, runtime }: NacosConnectionDeps, listener: ConfigMirrorListener) {
+  constructor(
+    { settings, access, runtime, servers, protocols }: NacosConnectionDeps,
+    listener: ConfigMirrorListener,
+  ) {
     this.#timeout = new RequestTimeout(runtime, settings.timeout)
     const transportDeps = { settings, access, clock: runtime }
     const changed = ({ group, dataId }: ConfigKey): void => {
       listener.changed({ group: parseConfigGroup(group), dataId: parseDataId(dataId) })
     }
-    this.#link = new Reconnector<ConfigConnection>({
-      runtime,
-      servers: new ServerRotation(settings, runtime),
+    this.#link = servers.createLink<ConfigConnection>({
       open: createNegotiator(
-        [grpcTransport(transportDeps), httpTransport(transportDeps)],
+        [protocols.grpc(transportDeps), protocols.http(transportDeps)],
         runtime,
         (...args) => {
           const [transport, server, ends, signal] = args

@@ -1,8 +1,6 @@
-import { ServerRotation } from '../../client/server-rotation.ts'
-import { grpcTransport } from '../../client/grpc/transport.ts'
 import { groupedKeyOf } from '../../client/keys.ts'
 import { RequestTimeout } from '../../client/timeouts.ts'
-import { Reconnector } from '../../client/reconnector.ts'
+import type { Reconnector } from '../../client/reconnector.ts'
 import { createNegotiator } from '../../client/transport-negotiation.ts'
 import type { ConfigConnection, ConfigKey } from '../../client/transport.ts'
 import type { DataId } from '../../core/config/ids.ts'
@@ -36,13 +34,11 @@ export class NacosConfigs implements RemoteConfigs {
   /** Cached config contents. An entry is evicted when the server reports a change. */
   readonly #cache = new Map<string, CachedConfig>()
 
-  constructor({ settings, access, runtime }: NacosConnectionDeps) {
+  constructor({ settings, access, runtime, servers, protocols }: NacosConnectionDeps) {
     this.#timeout = new RequestTimeout(runtime, settings.timeout)
-    const transport = grpcTransport({ settings, access, clock: runtime })
+    const transport = protocols.grpc({ settings, access, clock: runtime })
     const changed = (config: ConfigKey): void => void this.#cache.delete(groupedKeyOf(config))
-    this.#link = new Reconnector<ConfigConnection>({
-      runtime,
-      servers: new ServerRotation(settings, runtime),
+    this.#link = servers.createLink<ConfigConnection>({
       open: createNegotiator([transport], runtime, (_, server, ends, signal) => {
         return transport.openConfigs(server, { ...ends, onChange: changed }, signal)
       }),

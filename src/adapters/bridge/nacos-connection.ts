@@ -1,8 +1,6 @@
-import { ServerRotation } from '../../client/server-rotation.ts'
 import type { TokenProvider } from '../../client/token-provider.ts'
-import { grpcTransport } from '../../client/grpc/transport.ts'
 import { RequestTimeout } from '../../client/timeouts.ts'
-import { Reconnector } from '../../client/reconnector.ts'
+import type { Reconnector } from '../../client/reconnector.ts'
 import { createNegotiator } from '../../client/transport-negotiation.ts'
 import type { ClientSettings } from '../../client/options.ts'
 import { formatServer } from '../../client/servers.ts'
@@ -17,13 +15,17 @@ import type { ServiceRef } from '../../core/registry/state.ts'
 import type { RemoteConnection, RemoteListener } from '../../engine/ports.ts'
 import { ListCorrector, type ReadCatalog } from './list-corrector.ts'
 import { ListParser } from './list-parser.ts'
-import { pollingTransport } from './polled-naming.ts'
+import { isOriginal, pollingTransport } from './polled-naming.ts'
+import type { RemoteProtocols } from './remote-protocols.ts'
+import type { RemoteServers } from './remote-servers.ts'
 import { mapNacosError } from './error-mapping.ts'
 
 export interface NacosConnectionDeps {
   readonly settings: ClientSettings
   readonly access: TokenProvider
   readonly runtime: ClientRuntime
+  readonly servers: RemoteServers
+  readonly protocols: RemoteProtocols
 }
 
 /** Connection to the services of one remote namespace. Reconnects automatically. */
@@ -36,7 +38,7 @@ export class NacosConnection implements RemoteConnection {
   readonly #services = new Map<string, ServiceRef>()
 
   constructor(
-    { settings, access, runtime }: NacosConnectionDeps,
+    { settings, access, runtime, servers, protocols }: NacosConnectionDeps,
     listener: RemoteListener,
     readCatalog: ReadCatalog,
   ) {
@@ -46,21 +48,20 @@ export class NacosConnection implements RemoteConnection {
     })
     this.#timeout = new RequestTimeout(runtime, settings.timeout)
     const transportDeps = { settings, access, clock: runtime }
-    this.#link = new Reconnector<NamingConnection>({
-      runtime,
-      servers: new ServerRotation(settings, runtime),
-      open: createNegotiator(
-        [grpcTransport(transportDeps), pollingTransport(transportDeps)],
-        runtime,
-        async (...args) => {
-          const [transport, server, ends, signal] = args
-          // A superseded connection only keeps exported instances registered, so ignore its lists.
-          const instances = this.#createListHandler(() => opened === this.#link.connection)
-          let opened: NamingConnection | undefined = undefined
-          opened = await transport.openNaming(server, { ...ends, onInstances: instances }, signal)
-          return opened
-        },
-      ),
+    const http = protocols.http(transportDeps, isOriginal)
+    const polling = pollingTransport(transportDeps, http, (service, { message }) => {
+      const ref = this.#services.get(idOf(service))
+      if (ref !== undefined) listener.denied(ref, message)
+    })
+    this.#link = servers.createLink<NamingConnection>({
+      open: createNegotiator([protocols.grpc(transportDeps), polling], runtime, async (...args) => {
+        const [transport, server, ends, signal] = args
+        // A superseded connection only keeps exported instances registered, so ignore its lists.
+        const instances = this.#createListHandler(() => opened === this.#link.connection)
+        let opened: NamingConnection | undefined = undefined
+        opened = await transport.openNaming(server, { ...ends, onInstances: instances }, signal)
+        return opened
+      }),
       opened: ({ server }) => {
         this.#lists.cancelAll()
         return listener.opened(formatServer(server))

@@ -1,5 +1,5 @@
-import { httpTransport } from '../../client/http1/transport.ts'
 import { groupedKeyOf } from '../../client/keys.ts'
+import { isDenied } from '../../client/login.ts'
 import { RequestTimeout } from '../../client/timeouts.ts'
 import type { NacosServerAddress } from '../../client/servers.ts'
 import type {
@@ -20,20 +20,24 @@ const ROUND_MS = 5_000
 /** Minimum pause between two polls, in ms. With many services, a round therefore takes longer. */
 const PAUSE_MS = 5
 
+/** Called when a poll is denied. The service is then left out until it is subscribed to again. */
+type OnDenied = (service: ServiceKey, error: Error) => void
+
 /**
  * Creates a transport that polls the instance lists of subscribed services one after another. Used
  * for Nacos 1.x, which does not push them.
  */
 export function pollingTransport(
   deps: TransportDeps,
-  transport: Transport = httpTransport(deps, isOriginal),
+  transport: Transport,
+  onDenied: OnDenied,
 ): Transport {
   return {
     openConfigs: (server, listener, signal) => transport.openConfigs(server, listener, signal),
     async openNaming(server, listener, signal) {
       const lists = new SequencingListener(listener)
       const inner = await transport.openNaming(server, lists, signal)
-      return new PolledNaming(inner, deps, lists)
+      return new PolledNaming(inner, deps, lists, onDenied)
     },
   }
 }
@@ -42,7 +46,7 @@ export function pollingTransport(
  * Returns true if an application registered the instance directly in the remote registry. Instances
  * exported by a bridge carry `ORIGIN_KEY` in their metadata.
  */
-function isOriginal({ metadata }: Instance): boolean {
+export function isOriginal({ metadata }: Instance): boolean {
   return !(ORIGIN_KEY in metadata)
 }
 
@@ -83,14 +87,21 @@ class PolledNaming implements NamingConnection {
   readonly #inner: NamingConnection
   readonly #deps: TransportDeps
   readonly #listener: NamingConnectionListener
+  readonly #onDenied: OnDenied
   readonly #timeout: RequestTimeout
   /** Services to poll, in polling order. */
   readonly #services = new Map<string, ServiceKey>()
   #stop: (() => void) | undefined
   #isClosed = false
 
-  constructor(inner: NamingConnection, deps: TransportDeps, listener: NamingConnectionListener) {
+  constructor(
+    inner: NamingConnection,
+    deps: TransportDeps,
+    listener: NamingConnectionListener,
+    onDenied: OnDenied,
+  ) {
     this.#inner = inner
+    this.#onDenied = onDenied
     this.#deps = deps
     this.#listener = listener
     this.#timeout = new RequestTimeout(deps.clock, deps.settings.timeout)
@@ -167,9 +178,13 @@ class PolledNaming implements NamingConnection {
         await this.#timeout.run((signal) => this.#fetchList(service, signal))
       } catch (error) {
         if (this.#isClosed) return
-        this.close()
-        this.#listener.onEnd(error instanceof Error ? error : new Error(String(error)))
-        return
+        if (isDenied(error)) {
+          this.#services.delete(key)
+          this.#onDenied(service, error)
+        } else {
+          this.close()
+          this.#listener.onEnd(error instanceof Error ? error : new Error(String(error)))
+        }
       }
     }
     if (!this.#isClosed) this.#schedulePoll()

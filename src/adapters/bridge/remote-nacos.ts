@@ -1,28 +1,28 @@
 import type { GrpcOptions } from './grpc-options.ts'
 import type { TokenProvider } from '../../client/token-provider.ts'
-import { ServerRotation } from '../../client/server-rotation.ts'
-import { NacosError } from '../../client/errors.ts'
-import { HttpClientConnection } from '../../client/http1/connection.ts'
+import { formatServer } from '../../client/servers.ts'
 import { RequestTimeout } from '../../client/timeouts.ts'
-import { PasswordLogin } from '../../client/login.ts'
+import { isDenied, PasswordLogin } from '../../client/login.ts'
 import { NODE_RUNTIME } from '../../client/node-runtime.ts'
 import { parseClientOptions, type ClientSettings } from '../../client/options.ts'
 import type { ConfigKey } from '../../client/transport.ts'
 import type { ClientRuntime } from '../../client/runtime.ts'
 import { parseConfigGroup, parseDataId } from '../../core/config/ids.ts'
 import { PUBLIC_NAMESPACE, type NamespaceId } from '../../core/registry/ids.ts'
-import { parseJson } from '../../kernel/json.ts'
+import { asObject, parseJson } from '../../kernel/json.ts'
 import type {
   ConfigMirrorListener,
   RemoteConfigs,
   RemoteConnection,
   RemoteListener,
 } from '../../engine/ports.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, ignore } from '../../kernel/errors.ts'
 import type { ReadCatalog } from './list-corrector.ts'
 import { RemoteConfigWatcher } from './config-watcher.ts'
 import { NacosConfigs } from './nacos-configs.ts'
 import { NacosConnection, type NacosConnectionDeps } from './nacos-connection.ts'
+import { NETWORK_PROTOCOLS, type RemoteProtocols } from './remote-protocols.ts'
+import { RemoteServers } from './remote-servers.ts'
 import { mapNacosError } from './error-mapping.ts'
 import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
 
@@ -35,6 +35,11 @@ const TIMEOUT_MS = 5_000
 const PAGE_TIMEOUT_MS = 15_000
 /** HTTP statuses meaning that the server does not have a route. */
 const NOT_FOUND_STATUSES = [404, 410]
+const STATE_PATH = '/v1/console/server/state'
+
+interface ServerState {
+  readonly cairn_outnumbered: string
+}
 
 export interface RemoteNacosOptions extends GrpcOptions {
   /** Comma-separated addresses of the remote registry's servers. */
@@ -51,19 +56,19 @@ export class RemoteNacos implements Disposable {
   readonly #settings: ClientSettings
   readonly #runtime: ClientRuntime
   readonly #access: TokenProvider
-  readonly #servers: ServerRotation
+  readonly #servers: RemoteServers
+  readonly #protocols: RemoteProtocols
   /**
    * The connections that `queryConfig` uses to read remote configs, by namespace. Each is opened on
    * first use.
    */
   readonly #configQueries = new Map<NamespaceId, RemoteConfigs>()
   #isClosed = false
-  /** HTTP connection to the server that responded last. */
-  #http: HttpClientConnection | undefined
 
   constructor(
     { url, username, password, ca, grpcPort, grpcTls = 'auto' }: RemoteNacosOptions,
     runtime: ClientRuntime = NODE_RUNTIME,
+    protocols: RemoteProtocols = NETWORK_PROTOCOLS,
   ) {
     const login = username === '' ? {} : { username, password }
     const tls = ca === '' ? {} : { tls: { ca } }
@@ -76,7 +81,8 @@ export class RemoteNacos implements Disposable {
     }
     this.#runtime = runtime
     this.#access = new PasswordLogin(this.#settings, runtime)
-    this.#servers = new ServerRotation(this.#settings, runtime)
+    this.#servers = new RemoteServers(this.#settings.servers, runtime)
+    this.#protocols = protocols
   }
 
   connect(
@@ -114,26 +120,40 @@ export class RemoteNacos implements Disposable {
   async read(path: string, query: Readonly<Record<string, string | number>>): Promise<unknown> {
     const params = Object.entries(query).map(([name, value]) => [name, String(value)])
     const request = { method: 'GET', path, query: Object.fromEntries(params) } as const
-    try {
-      const { status, text } = await new RequestTimeout(this.#runtime, PAGE_TIMEOUT_MS).run(
-        async (signal) => {
-          this.#http ??= await this.#connectNext(signal)
-          return this.#http.request(request, signal, NOT_FOUND_STATUSES)
-        },
-      )
-      if (status !== 200)
-        throw new CairnError('not_found', `the remote registry returned HTTP ${status} for ${path}`)
-      return parseResponse(text)
-    } catch (error) {
-      // Try another server next time.
-      if (error instanceof NacosError && error.code !== 'DENIED') this.#http = undefined
-      throw mapNacosError(error)
-    }
+    const server = this.#servers.current
+    const deps = { settings: this.#settings, access: this.#access, clock: this.#runtime }
+    const http = this.#protocols.requests(server, deps)
+    const { status, text } = await new RequestTimeout(this.#runtime, PAGE_TIMEOUT_MS)
+      .run((signal) => http.request(request, signal, NOT_FOUND_STATUSES))
+      .catch((error: unknown) => {
+        this.#servers.recordRead(server, path, isDenied(error))
+        throw mapNacosError(error)
+      })
+    this.#servers.recordRead(server, path, true)
+    if (status !== 200)
+      throw new CairnError('not_found', `the remote registry returned HTTP ${status} for ${path}`)
+    return parseResponse(text)
+  }
+
+  /**
+   * Asks a remote Cairn whether it is cut off from most members of its cluster. If so, looks for
+   * another server, and returns the reason to doubt this one. Never rejects.
+   *
+   * Such a member sends its clients away only once, so a bridge that connects later has to ask.
+   */
+  async checkServer(): Promise<string | undefined> {
+    const server = this.#servers.current
+    // The other reads report a server that does not respond.
+    const state = asObject<ServerState>(await this.read(STATE_PATH, {}).catch(ignore))
+    if (state.cairn_outnumbered !== 'true' || server !== this.#servers.current) return undefined
+    this.#servers.leave()
+    const name = formatServer(server)
+    return `${name} cannot reach most members of its cluster, so its data may be old`
   }
 
   [Symbol.dispose](): void {
     this.#isClosed = true
-    this.#http?.close()
+    this.#servers[Symbol.dispose]()
     for (const configs of this.#configQueries.values()) configs[Symbol.dispose]()
   }
 
@@ -142,16 +162,15 @@ export class RemoteNacos implements Disposable {
       ...this.#settings,
       namespace: namespace === PUBLIC_NAMESPACE ? '' : namespace,
     }
-    return { settings, access: this.#access, runtime: this.#runtime }
-  }
-
-  async #connectNext(signal: AbortSignal): Promise<HttpClientConnection> {
-    const deps = { settings: this.#settings, access: this.#access, clock: this.#runtime }
-    return new HttpClientConnection(await this.#servers.next(signal), '', deps, NOOP_LISTENER)
+    return {
+      settings,
+      access: this.#access,
+      runtime: this.#runtime,
+      servers: this.#servers,
+      protocols: this.#protocols,
+    }
   }
 }
-
-const NOOP_LISTENER = { onEnd: (): void => undefined, onRedirect: (): void => undefined }
 
 function parseResponse(text: string): unknown {
   if (text === '') return undefined

@@ -274,6 +274,8 @@ export interface HttpDeps
    * Returns true if the server is shutting down, in which case each response closes its connection.
    */
   isDraining(): boolean
+  /** Returns true if this member cannot reach most servers of its cluster. */
+  isOutnumbered(): boolean
   counts(): OperatorCounts
   /**
    * Returns the counts of services and instances that this member owns, or undefined in standalone

@@ -92,13 +92,13 @@ export class NacosRegistry implements RemoteRegistry {
     return this.#request((nacos) => nacos.countNonEmptyServices(idOf(namespace)))
   }
 
+  async checkServer(): Promise<string | undefined> {
+    const isRemoteCairn = await this.#detectCairn().catch(() => false)
+    return isRemoteCairn ? this.#server.checkServer() : undefined
+  }
+
   async cairnMetadata(ref: ServiceRef): Promise<Metadata | undefined> {
-    this.#isCairn ??= this.#request((nacos) => isCairn(nacos, this.#server))
-    const isRemoteCairn = await this.#isCairn.catch((error: unknown) => {
-      this.#isCairn = undefined
-      throw error
-    })
-    if (!isRemoteCairn) return undefined
+    if (!(await this.#detectCairn())) return undefined
     const response = this.#server.read('/v1/ns/service', { ...remoteNameOf(ref) })
     const { metadata } = asObject<RawService>(await response.catch(undefinedIfNotFound))
     return new Map(Object.entries(asObject(metadata)).map(([key, text]) => [key, asString(text)]))
@@ -136,6 +136,15 @@ export class NacosRegistry implements RemoteRegistry {
 
   [Symbol.dispose](): void {
     this.#server[Symbol.dispose]()
+  }
+
+  /** Resolves with true if the remote registry is a Cairn. Asks again only after a failure. */
+  #detectCairn(): Promise<boolean> {
+    this.#isCairn ??= this.#request((nacos) => isCairn(nacos, this.#server))
+    return this.#isCairn.catch((error: unknown) => {
+      this.#isCairn = undefined
+      throw error
+    })
   }
 
   /**

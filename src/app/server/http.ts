@@ -322,6 +322,7 @@ export class HttpListeners {
       readiness: () => this.#readiness(),
       status: () => this.#status(),
       isDraining: () => this.#options.condition.phase === 'stopping',
+      isOutnumbered: () => this.#options.condition.read().lostMajority.length > 0,
       counts: () => ({ ...readOperatorCounts(engine), isHttpOnly: settings.grpc.port === 'off' }),
       owned: async () => engine.cluster?.owned.read(),
       ...this.#dnsHandlers(),

@@ -84,7 +84,7 @@ export function encodeServerState(
   address: string,
   members: number,
   isAuthDisabled: boolean,
-  cairnVersion: string | undefined,
+  cairn: { readonly version: string | undefined; readonly isOutnumbered: boolean },
 ): string {
   const [, port] = splitAddress(address)
   const mode = members > 1 ? 'cluster' : 'standalone'
@@ -101,7 +101,9 @@ export function encodeServerState(
     // Otherwise a console page would let anyone create the first administrator.
     auth_admin_request: 'false',
     console_ui_enabled: 'false',
-    cairn_version: cairnVersion,
+    cairn_version: cairn.version,
+    // Tells a bridge to read from another member.
+    cairn_outnumbered: cairn.isOutnumbered ? 'true' : undefined,
   })
 }
 

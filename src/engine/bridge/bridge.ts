@@ -113,6 +113,7 @@ export class Bridge implements Disposable {
       namespaces: options.namespaces,
       onNamespaces: (ids) => this.#mirrorConfigs(ids),
       onServices: (id, all) => this.#importServices(id, all),
+      onAccessDoubt: (id) => this.#verifyAccess(id),
     })
     // Track services imported before a restart, even if the remote registry is unreachable.
     for (const { ref } of deps.copies.servicesOf(options.name)) {
@@ -314,6 +315,12 @@ export class Bridge implements Disposable {
       if (this.#isStopped || this.#configs.has(id)) continue
       this.#configs.set(id, new ConfigMirror(id, this.#remote, this.#deps, this.#options))
     }
+  }
+
+  /** Checks the subscriptions of one namespace, or of all if `id` is undefined. */
+  #verifyAccess(id: NamespaceId | undefined): void {
+    for (const namespace of this.#namespaces.values())
+      if (id === undefined || id === namespace.id) namespace.doubtAccess()
   }
 
   /**

@@ -20,10 +20,15 @@ import {
 import { ConnectionState, type BridgeConnectionStatus } from './connection-state.ts'
 import { DubboConfigs, type DubboConfigsDeps } from './dubbo-configs.ts'
 import { InitialExport } from './initial-export.ts'
-import { isRejected } from './errors.ts'
+import { isDenied, isRejected } from './errors.ts'
 
 /** Delay before a failed subscription request is retried. */
 const RETRY_MS = 10_000
+/**
+ * While the bridge's access stays in doubt, it verifies all subscriptions again after `RETRY_MS`,
+ * or after this time for each service if that is longer.
+ */
+const VERIFY_EACH_MS = 50
 /**
  * Maximum number of services whose scheduled bridge work (reconciling, subscribing, exporting) is
  * handled per tick.
@@ -52,7 +57,15 @@ export interface BridgedServiceError {
   readonly reason: string
 }
 
-/** Imports and exports the services of one namespace over one connection to the remote registry. */
+/**
+ * Imports and exports the services of one namespace over one connection to the remote registry.
+ *
+ * An open connection does not prove that its lists are current. A remote Cairn stops pushing a list
+ * that the bridge may no longer read, without a word. The bridge notices that when it polls for
+ * names, which needs access to the whole namespace. It then subscribes again, and the response
+ * tells for each service whether its list still arrives. If not, the list is discarded as after a
+ * disconnection, and the subscription is repeated until it succeeds.
+ */
 export class BridgedNamespace implements Disposable {
   readonly id: NamespaceId
   readonly #deps: BridgedNamespaceDeps
@@ -67,6 +80,15 @@ export class BridgedNamespace implements Disposable {
   readonly #remote: Pick<RemoteRegistry, 'connect' | 'cairnMetadata'>
   readonly #dubbo: DubboConfigs
   readonly #firstLists = new InitialImport()
+  /**
+   * Takes the place of `#firstLists` for the lists that are discarded while the connection stays
+   * open, so that their return does not change the judgement of the others.
+   */
+  #listsAfterFailure: InitialImport | undefined
+  /** True from a sign of lost access until the subscriptions are verified. */
+  #isAccessInDoubt = false
+  /** The earliest time at which the subscriptions may be verified again. */
+  #verifyAt = -Infinity
   readonly #initialExport = new InitialExport()
   readonly #state: ConnectionState
   #connection: RemoteConnection | undefined
@@ -155,6 +177,7 @@ export class BridgedNamespace implements Disposable {
     this.#connection ??= this.#remote.connect(this.id, {
       opened: (server) => this.#open(server),
       lost: (reason) => this.#onDisconnect(reason),
+      denied: (deniedRef, reason) => this.#onDenied(deniedRef, reason),
       listed: (listedRef, listed, errors) => this.#onRemoteList(listedRef, listed, errors),
     })
   }
@@ -187,6 +210,11 @@ export class BridgedNamespace implements Disposable {
     }
   }
 
+  /** Has all services subscribe again soon, because the bridge may have lost its access to them. */
+  doubtAccess(): void {
+    this.#isAccessInDoubt = true
+  }
+
   /**
    * Handles a change to an instance that this bridge did not import. `existed` and `exists`
    * indicate whether the instance was registered before and after the change.
@@ -207,6 +235,7 @@ export class BridgedNamespace implements Disposable {
     const now = this.#deps.clock.now()
     if (this.#state.isOpen) this.#dubbo.tick()
     this.#initialExport.tick(now)
+    if (this.#isAccessInDoubt && now >= this.#verifyAt) this.#verifySubscriptions(now)
     for (const tracked of this.#dueQueue.popDue(now, DUE_MAX)) {
       const { reconcileAt, exported } = tracked.service
       if (reconcileAt <= now) tracked.service.reconcile()
@@ -259,11 +288,16 @@ export class BridgedNamespace implements Disposable {
     this.#dubbo[Symbol.dispose]()
   }
 
+  #verifySubscriptions(now: number): void {
+    this.#isAccessInDoubt = false
+    this.#verifyAt = now + Math.max(RETRY_MS, this.size * VERIFY_EACH_MS)
+    for (const tracked of this.#services.values())
+      if (tracked.service.hasList) this.#queueSubscribe(tracked)
+  }
+
   /** Subscribes to a service and schedules the renewal or retry. Never rejects. */
   async #subscribe(connection: RemoteConnection, tracked: TrackedService): Promise<void> {
     const epoch = this.#epoch
-    const { clock, rng } = this.#deps
-    let failure: string | undefined
     try {
       const { ref, routes, isImported } = tracked.service
       if (isImported && !this.#hasVerdicts)
@@ -271,16 +305,42 @@ export class BridgedNamespace implements Disposable {
       if (epoch !== this.#epoch) return
       await connection.subscribe(ref)
     } catch (error) {
-      failure = errorMessage(error)
-      if (epoch === this.#epoch && isRejected(error))
-        this.#initialExport.delete(tracked.service.exported)
+      if (epoch !== this.#epoch) return
+      if (isRejected(error)) this.#initialExport.delete(tracked.service.exported)
+      // One failure without a denial may be a moment of overload, in which pushes still arrive.
+      if (isDenied(error) || tracked.subscribeError !== undefined) this.#discardList(tracked)
+      return this.#scheduleSubscribe(tracked, errorMessage(error))
     }
     if (epoch !== this.#epoch) return
+    if (tracked.subscribeError !== undefined) this.#listsAfterFailure = undefined
+    this.#scheduleSubscribe(tracked, undefined)
+  }
+
+  /** Records the outcome of a subscription, and schedules its renewal or retry. */
+  #scheduleSubscribe(tracked: TrackedService, failure: string | undefined): void {
+    const { clock, rng } = this.#deps
     tracked.subscribeError = failure
     const usualMs = failure === undefined ? refetchIntervalMs(this.size) : RETRY_MS
     const delayMs = Math.min(usualMs, this.#routeRefetchMs(tracked))
     tracked.subscribeAt = clock.now() + (delayMs * (1 + rng.f64())) / 2
     this.#markDue(tracked)
+  }
+
+  #onDenied(ref: ServiceRef, reason: string): void {
+    const tracked = this.#services.get(serviceId(ref))
+    if (tracked === undefined) return
+    this.#discardList(tracked)
+    this.#scheduleSubscribe(tracked, reason)
+  }
+
+  /** Treats one service's imports as after a disconnection. Its exports stay registered. */
+  #discardList({ service }: TrackedService): void {
+    if (!service.hasList) return
+    if (this.#listsAfterFailure === undefined) {
+      this.#listsAfterFailure = new InitialImport()
+      this.#listsAfterFailure.begin(this.#deps.clock.now())
+    }
+    service.discardList(this.#listsAfterFailure)
   }
 
   /** Exports a service's instances and records any error. Never rejects. */
@@ -319,6 +379,7 @@ export class BridgedNamespace implements Disposable {
     this.#epoch += 1
     this.#hasVerdicts = false
     this.#firstLists.begin(clock.now())
+    this.#listsAfterFailure = undefined
     this.#state.open(server)
     const exported = this.#initialExport.begin(clock.now())
     this.#subscribeQueue.clear()
@@ -342,7 +403,7 @@ export class BridgedNamespace implements Disposable {
   #resetConnection(tracked: TrackedService): void {
     // Nothing is exported until a new list shows the remote registrations.
     this.#exportQueue.delete(tracked)
-    tracked.service.resetConnection()
+    tracked.service.resetConnection(this.#firstLists)
     this.#markDue(tracked)
   }
 

@@ -14,3 +14,10 @@ export function isUnreachable(error: unknown): boolean {
 export function isRejected(error: unknown): boolean {
   return error instanceof CairnError && !isUnreachable(error)
 }
+
+/** Returns true if the bridge's user may not do what it asked for, or cannot log in. */
+export function isDenied(error: unknown): boolean {
+  if (!(error instanceof CairnError)) return false
+  // A denial may be reported under another code, with advice.
+  return error.code === 'permission_denied' || isDenied(error.cause)
+}

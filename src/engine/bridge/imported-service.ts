@@ -101,7 +101,8 @@ export class ImportedService {
   readonly routes: SourceRoutes = new SourceRoutes()
   readonly #deps: ImportedServiceDeps
   readonly #options: BridgedOptions
-  readonly #firstLists: FirstListTracker
+  /** Shared by the services whose lists were discarded together with this one's. */
+  #firstLists: FirstListTracker
   readonly #follower: PersistentFollower | undefined
   readonly #foreignMarks = new LastingMismatches(FOREIGN_MARK_MS)
   #remoteList: readonly RemoteInstance[] | undefined
@@ -135,7 +136,7 @@ export class ImportedService {
     this.#follower = isFollowed ? new PersistentFollower(ref, deps) : undefined
     this.#deps = deps
     this.#options = options
-    this.resetConnection()
+    this.resetConnection(firstLists)
     // Immediately recheck instances that health checks had marked down before a restart.
     this.#reconcileAt = deps.clock.now()
   }
@@ -194,9 +195,23 @@ export class ImportedService {
     return this.#remoteList !== undefined && isListStale(this.#remoteList, counted)
   }
 
+  /** Whether the service has a list that the remote registry is believed to keep current. */
+  get hasList(): boolean {
+    return this.#remoteList !== undefined
+  }
+
   /** Discards the remote state after the connection is lost or replaced. */
-  resetConnection(): void {
+  resetConnection(firstLists: FirstListTracker): void {
     this.exported?.resetConnection()
+    this.discardList(firstLists)
+  }
+
+  /**
+   * Stops trusting the remote list, because the remote registry no longer keeps it current. The
+   * imported instances stay, and are soon checked locally. `firstLists` will judge the next list.
+   */
+  discardList(firstLists: FirstListTracker): void {
+    this.#firstLists = firstLists
     this.#disconnectedSince ??= this.#deps.clock.now()
     this.#remoteList = undefined
     this.#foreignMarks.retain([])

@@ -4,6 +4,7 @@ import type { NamespaceId } from '../../core/registry/ids.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { EngineClock, RemoteRegistry } from '../ports.ts'
+import { isDenied } from './errors.ts'
 import { RemoteLoginError } from '../../core/bridge/login-error.ts'
 
 /** Minimum delay before listing service names again after an error. */
@@ -14,7 +15,10 @@ const RETRY_MS = 3_000
  */
 const POLL_FACTOR = 10
 
-type RemoteCatalog = Pick<RemoteRegistry, 'namespaces' | 'services' | 'countServices'>
+type RemoteCatalog = Pick<
+  RemoteRegistry,
+  'namespaces' | 'services' | 'countServices' | 'checkServer'
+>
 
 /** Receives the results of polling for remote service names. */
 interface PollListener {
@@ -27,6 +31,11 @@ interface PollListener {
    * limit.
    */
   onServices(id: NamespaceId, services: readonly CatalogCounts[]): number
+  /**
+   * Called when the bridge may have lost its access to a namespace, or to all if `id` is undefined.
+   * Either a request was denied, or the remote registry has stopped listing the namespace.
+   */
+  onAccessDoubt(id: NamespaceId | undefined): void
 }
 
 /** Periodically lists the service names of a remote registry. */
@@ -36,6 +45,8 @@ export class ServiceNamePoller implements Disposable {
   readonly #listener: PollListener
   readonly #countChecks = new Map<NamespaceId, ServiceCountCheck>()
   readonly #invalidNames = new Map<NamespaceId, readonly RemoteServiceRef[]>()
+  /** The namespaces of the last round. */
+  #ids: readonly NamespaceId[] = []
   #loginError: string | undefined
   #timer: Disposable | undefined
   #error: string | undefined = 'not queried yet'
@@ -89,11 +100,14 @@ export class ServiceNamePoller implements Disposable {
     this.#spentMs = 0
     let failure: string | undefined
     let skipped = 0
+    let isServed = false
     try {
       const { namespaces } = this.#listener
       const ids =
         namespaces.length > 0 ? namespaces : await this.#timed(() => this.#remote.namespaces())
       this.#listener.onNamespaces(ids)
+      for (const id of new Set(this.#ids).difference(new Set(ids))) this.#listener.onAccessDoubt(id)
+      this.#ids = ids
       for (const id of this.#invalidNames.keys())
         if (!ids.includes(id)) this.#invalidNames.delete(id)
       for (const id of ids) {
@@ -101,10 +115,15 @@ export class ServiceNamePoller implements Disposable {
         const result = await this.#pollNamespace(id)
         if (typeof result === 'string') failure ??= result
         else skipped += result
+        isServed ||= typeof result !== 'string'
       }
     } catch (error) {
       failure = errorMessage(error)
+      if (isDenied(error)) this.#listener.onAccessDoubt(undefined)
     }
+    // A doubtful server may be the only one left, so its names have been used all the same.
+    const doubt = isServed ? await this.#remote.checkServer?.() : undefined
+    failure ??= doubt
     if (this.#isStopped) return
     this.#skippedCount = skipped
     this.#error = failure
@@ -153,6 +172,7 @@ export class ServiceNamePoller implements Disposable {
       if (invalid.length === 0) this.#invalidNames.delete(id)
       else this.#invalidNames.set(id, invalid)
     } catch (error) {
+      if (isDenied(error)) this.#listener.onAccessDoubt(id)
       return `${id}: ${errorMessage(error)}`
     }
     return this.#isStopped ? 0 : this.#listener.onServices(id, services)

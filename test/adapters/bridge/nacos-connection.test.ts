@@ -11,7 +11,7 @@ test('an unanswered request fails with a Cairn timeout error', async () => {
     { url: 'nacos.invalid', username: '', password: '', ca: '' },
     runtime,
   )
-  const listener = { opened: () => Promise.resolve(), lost: ignore, listed: ignore }
+  const listener = { opened: () => Promise.resolve(), lost: ignore, denied: ignore, listed: ignore }
   const connection = nacos.connect(orders.namespace, listener, async () => [])
   // Disposed before the first attempt, so no socket is opened.
   connection[Symbol.dispose]()

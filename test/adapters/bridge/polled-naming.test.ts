@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { pollingTransport } from '../../../src/adapters/bridge/polled-naming.ts'
+import { NacosError } from '../../../src/client/errors.ts'
 import { PasswordLogin } from '../../../src/client/login.ts'
 import { parseClientOptions } from '../../../src/client/options.ts'
 import { parseServers } from '../../../src/client/servers.ts'
@@ -35,7 +36,9 @@ async function open(): Promise<Polled> {
     onEnd: (cause: Error) => void heard.push(cause.message),
     onRedirect: () => undefined,
   }
-  const connection = await pollingTransport(means, inner).openNaming(at, listener, SIGNAL)
+  const connection = await pollingTransport(means, inner, ({ name }) =>
+    heard.push(`${name} denied`),
+  ).openNaming(at, listener, SIGNAL)
   return { fixture, server, connection, heard }
 }
 
@@ -75,4 +78,14 @@ test('a list that cannot be read ends the connection', async () => {
   await fixture.pass(20_000)
   expect(heard).toEqual(['a 0', 'it is gone'])
   expect(fixture.timers).toBe(0)
+})
+
+test('a denied list ends only its own polls', async () => {
+  const { connection, fixture, server, heard } = await open()
+  for (const name of ['a', 'b']) await connection.subscribe({ group: 'G', name }, SIGNAL)
+  server.refuses.set('subscribe', new NacosError('DENIED', 'no right'))
+  await fixture.pass(5_000)
+  server.refuses.clear()
+  await fixture.pass(10_000)
+  expect(heard).toEqual(['a 0', 'b 0', 'a denied', 'b 0', 'b 0'])
 })

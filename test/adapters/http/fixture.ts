@@ -125,6 +125,7 @@ export class HttpFixture implements AsyncDisposable {
   busiest: TopNamesWithServices = { seconds: 60, uncountedPerSecond: 0, names: [], silent: [] }
   dnsSteps: readonly DnsStep[] = []
   isDraining = false
+  isOutnumbered = false
   callers: readonly GrpcClientInfo[] = []
   readonly sentAway: (readonly [ids: readonly string[], to: string])[] = []
   logLevel = 'info'
@@ -360,6 +361,7 @@ export class HttpFixture implements AsyncDisposable {
       readiness: () => ({ ready: this.reasons.length === 0, reasons: this.reasons }),
       status: () => this.status,
       isDraining: () => this.isDraining,
+      isOutnumbered: () => this.isOutnumbered,
       counts: () => COUNTS,
       owned: () => Promise.resolve(this.owned),
       backup: () => Readable.from(['{"cairn_backup":1}\n']),

@@ -46,6 +46,7 @@ const remote = new NacosRegistry({
 const bridge = remote.connect(ref('any').namespace, {
   opened: async () => {},
   lost: ignore,
+  denied: ignore,
   listed: ignore,
 })
 

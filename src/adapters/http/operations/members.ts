@@ -33,7 +33,8 @@ type Caller = Pick<Grant<Action>, 'isUnprivileged'>
 export function serverStateJson(deps: HttpDeps, { isUnprivileged }: Caller): string {
   const members = deps.cluster.members().length
   const version = isUnprivileged ? undefined : deps.version
-  return encodeServerState(deps.selfAddress(), members, deps.accounts.isOpen, version)
+  const cairn = { version, isOutnumbered: deps.isOutnumbered() }
+  return encodeServerState(deps.selfAddress(), members, deps.accounts.isOpen, cairn)
 }
 
 /** Returns the v1 endpoints that report cluster members. */

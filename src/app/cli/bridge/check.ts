@@ -164,6 +164,9 @@ async function checkServer(target: Target): Promise<readonly CheckResult[]> {
       record(namespace, errorMessage(error), adviceFor(error, target))
     }
   }
+  const hasResponded = results.some(({ advice }) => advice === undefined)
+  const doubt = hasResponded ? await registry.checkServer() : undefined
+  if (doubt !== undefined) record('cluster', doubt, 'run cairn cluster status there')
   return results
 }
 
@@ -202,6 +205,7 @@ async function checkSubscription(
   using connection = registry.connect(namespace, {
     opened: async () => resolve(undefined),
     lost: resolve,
+    denied: () => undefined,
     listed: () => undefined,
   })
   const disconnectReason = await promise

@@ -207,3 +207,11 @@ test.each([
   )
   expect(headers['authorization']).toBe('Bearer AUTH_DISABLED')
 })
+
+test('the server state tells a bridge if the member has lost most of its cluster', async () => {
+  await using fixture = new HttpFixture()
+  const read = (): Promise<unknown> => fixture.json('GET /nacos/v1/console/server/state')
+  expect(await read()).not.toHaveProperty('cairn_outnumbered')
+  fixture.isOutnumbered = true
+  expect(await read()).toHaveProperty('cairn_outnumbered', 'true')
+})

@@ -73,6 +73,7 @@ describe.each(['2.5.1', '3.0.3'])('with the responses of Nacos %s', (version) =>
     using connection = registry.connect(DB.namespace, {
       opened: () => Promise.resolve(),
       lost: ignore,
+      denied: () => undefined,
       listed: (_, instances) => void (listed = instances),
     })
     await connection.subscribe(DB)

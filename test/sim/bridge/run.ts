@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { pass } from '../../engine/bridged.ts'
 import { SimRandom } from '../random.ts'
+import { FEED_FAULTS, playFeed, type FeedFault } from './feed/scenario.ts'
 import {
   findLateProviders,
   findWrites,
@@ -20,8 +21,14 @@ interface BridgeRun {
   readonly violations: readonly string[]
 }
 
-export async function runSeed(seed: number): Promise<BridgeRun> {
-  const random = new SimRandom(seed)
+/** Plays a migration, and then the faults that leave a connected bridge with old data. */
+export async function runSeed(seed: number, only?: FeedFault): Promise<BridgeRun> {
+  const migration = only === undefined ? await playMigration(new SimRandom(seed)) : undefined
+  if (migration !== undefined && migration.violations.length > 0) return migration
+  return playFeed(new SimRandom(seed).fork('feed'), only === undefined ? FEED_FAULTS : [only])
+}
+
+async function playMigration(random: SimRandom): Promise<BridgeRun> {
   const site = await Site.start()
   const scenario = new MigrationScenario(site, random.fork('scenario'))
   const steps: string[] = []
@@ -48,11 +55,15 @@ export async function runSeed(seed: number): Promise<BridgeRun> {
 
 /** Prints every violation, and the steps of the first seed that has one. */
 async function main(): Promise<number> {
-  const { values } = parseArgs({ options: { seeds: { type: 'string', default: '1' } } })
+  const { values } = parseArgs({
+    options: { seeds: { type: 'string', default: '1' }, only: { type: 'string' } },
+  })
+  const only = FEED_FAULTS.find((fault) => fault === values.only)
+  if (only !== values.only) throw new Error(`--only takes ${FEED_FAULTS.join(' or ')}`)
   const [first = 1, last = first] = values.seeds.split('-').map(Number)
   let failed = 0
   for (let seed = first; seed <= last; seed++) {
-    const { steps, violations } = await runSeed(seed)
+    const { steps, violations } = await runSeed(seed, only)
     if (violations.length > 0 && ++failed === 1) console.error(steps.join('\n'))
     for (const violation of violations) console.error(`seed ${seed}: ${violation}`)
   }

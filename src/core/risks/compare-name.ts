@@ -73,8 +73,6 @@ function listRestrictedClients(traces: Traces, all: readonly ClientKind[]): read
  */
 function describeChange(name: string, traces: Traces, comparison: Comparison): OutcomeChange {
   const { isForwarding } = comparison.after
-  const leadsTo = (trace: readonly AliasEnd[], target: string): boolean =>
-    trace.some((step) => step.kind === 'outside' && step.name === target)
   const isRepointed = aliasTargetIn(traces.before) !== aliasTargetIn(traces.after)
 
   const findFormerTarget = (target: string): UpstreamFact | undefined =>
@@ -90,6 +88,10 @@ function describeChange(name: string, traces: Traces, comparison: Comparison): O
     before: describeOutcome(traces.before, { isForwarding, findTarget: findFormerTarget }),
     after: describeOutcome(traces.after, { isForwarding, findTarget: findNewTarget }),
   }
+}
+
+function leadsTo(trace: readonly AliasEnd[], target: string): boolean {
+  return trace.some((step) => step.kind === 'outside' && step.name === target)
 }
 
 function aliasTargetIn([first]: readonly AliasEnd[]): string | undefined {

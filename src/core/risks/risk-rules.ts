@@ -77,10 +77,12 @@ const CLIENT_RULES: readonly (readonly [Risk['kind'], (change: OutcomeChange) =>
 
 /** Returns the risks of a name for a client that no site or view restricts. */
 export function findNameRisks(change: OutcomeChange, around: Surroundings): readonly Risk[] {
-  return NAME_RULES.flatMap(([kind, rule]) => {
+  const risks: Risk[] = []
+  for (const [kind, rule] of NAME_RULES) {
     const details = rule(change, around)
-    return details === undefined ? [] : { kind, name: change.name, ...details }
-  })
+    if (details !== undefined) risks.push({ kind, name: change.name, ...details })
+  }
+  return risks
 }
 
 /**
@@ -218,9 +220,6 @@ function leadsToFewerAddressTypes(change: OutcomeChange): Details {
 function leavesSecondariesOnlyAnAlias(change: OutcomeChange, around: Surroundings): Details {
   const { before, after } = change
   if (!around.hasTransfers || around.zoneBefore.kind !== 'stored') return undefined
-  const isAnsweredBySecondaries = (it: NameOutcome): boolean =>
-    it.source === 'records' &&
-    typesOf(it).some((type) => isAddressType(type) || type === TYPE.CNAME)
   const isAlias = after.source === 'records' && findAliasTarget(after.sets) !== undefined
   const isLost = isAlias && isAnsweredBySecondaries(before) && !isAnsweredBySecondaries(after)
   return isLost ? {} : undefined
@@ -278,6 +277,11 @@ function leadsFurther({ source, aliasOf }: NameOutcome): boolean {
 /** Returns true if every lookup of the name ends at a missing name or in a loop. */
 function isBroken({ works, deadEnd }: NameOutcome): boolean {
   return !works && SEVERITY[deadEnd?.kind ?? 'none'] > SEVERITY.bare
+}
+
+function isAnsweredBySecondaries(outcome: NameOutcome): boolean {
+  const types = outcome.source === 'records' ? typesOf(outcome) : []
+  return types.some((type) => isAddressType(type) || type === TYPE.CNAME)
 }
 
 function isNewZone(name: string, { zoneBefore, zoneAfter }: Surroundings): boolean {

@@ -244,11 +244,9 @@ export class ChangeRisks {
       ({ reason }) => reason === 'site_on_canary',
     )
     return [
-      ...findEmptyShares(before, after).map((share): Risk => ({
-        kind: 'empty_share',
-        name,
-        ...share,
-      })),
+      ...findEmptyShares(before, after).map(({ selector, percent }): Risk => {
+        return { kind: 'empty_share', name, selector, percent }
+      }),
       ...findLiftedZeroShares(before, after).map((selector): Risk => {
         return { kind: 'zero_share_lifted', name, selector }
       }),

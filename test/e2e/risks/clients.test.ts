@@ -50,24 +50,27 @@ test('--safe keeps a service with a subscriber, and deletes an idle one without 
   expect(await cairn('service delete pay --safe --accept pay.nacos')).toMatchObject({ code: 0 })
 })
 
+function applySites(...clusters: string[]): Promise<CairnRunResult> {
+  const instances = clusters.map(
+    (cluster) => `{ address = "127.0.0.1:${server.http}", cluster = "${cluster}" }`,
+  )
+  const file = `[service.web]\nlocality = "only"\ninstances = [${instances.join()}]\n`
+  return cairn('apply input.toml --owner git --prune --safe', file)
+}
+
+function waitForHealthy(count: number): Promise<void> {
+  return eventually(async () => {
+    const { stdout } = await cairn('service show web -o json')
+    expect(JSON.parse(stdout)).toMatchObject({ well: count })
+  })
+}
+
 test('--safe adds the first instance of a site, and keeps its last one', async () => {
-  const apply = (...clusters: string[]): Promise<CairnRunResult> => {
-    const instances = clusters.map(
-      (cluster) => `{ address = "127.0.0.1:${server.http}", cluster = "${cluster}" }`,
-    )
-    const file = `[service.web]\nlocality = "only"\ninstances = [${instances.join()}]\n`
-    return cairn('apply input.toml --owner git --prune --safe', file)
-  }
-  const waitFor = (count: number): Promise<void> =>
-    eventually(async () => {
-      const { stdout } = await cairn('service show web -o json')
-      expect(JSON.parse(stdout)).toMatchObject({ well: count })
-    })
-  expect(await apply('west')).toMatchObject({ code: 0, stderr: '' })
-  await waitFor(1)
-  expect(await apply('west', 'east')).toMatchObject({ code: 0, stderr: '' })
-  await waitFor(2)
-  expect(await apply('west', 'eats')).toMatchObject({
+  expect(await applySites('west')).toMatchObject({ code: 0, stderr: '' })
+  await waitForHealthy(1)
+  expect(await applySites('west', 'east')).toMatchObject({ code: 0, stderr: '' })
+  await waitForHealthy(2)
+  expect(await applySites('west', 'eats')).toMatchObject({
     code: 3,
     stderr: expect.stringContaining('clients in east would get no healthy instance for web.nacos'),
   })

@@ -1,16 +1,11 @@
 import { DEFAULT_POLICY } from '../core/routing/answer-policy.ts'
+import { createAuth, type AuthComponents, type AuthSettings } from './auth/auth-components.ts'
+import { joinCluster, type Cluster } from './distro/cluster-components.ts'
 import type { ServiceRef } from '../core/registry/state.ts'
 import type { Millis } from '../kernel/brand.ts'
-import { Authorizer } from './auth/authorizer.ts'
-import { ClusterAccessLog } from './auth/cluster-access-log.ts'
-import { DeniedHeartbeats } from './auth/denied-heartbeats.ts'
-import { AccessLog } from './auth/access-log.ts'
 import type { ReadConfigs, ReadServices } from './auth/actions.ts'
-import { AccountAdmin } from './auth/account-admin.ts'
 import { Bridges } from './bridge/bridges.ts'
-import { Accounts } from './auth/accounts.ts'
 import { Audit } from './auth/audit.ts'
-import { BridgeOwners } from './distro/bridge-owners.ts'
 import { Catalog } from './naming/catalog.ts'
 import { ChangeLogger } from './registry/change-logger.ts'
 import { Registry } from './registry/registry.ts'
@@ -31,13 +26,8 @@ import { InstanceBuilder } from './naming/instance-builder.ts'
 import { restoreInstances } from './distro/restore-ephemeral.ts'
 import { watchConfigNames, watchServiceNames } from './push/fuzzy-watch-sources.ts'
 import type { FuzzyWatches } from './push/fuzzy-watches.ts'
-import { CheckHandover } from './cluster/check-handover.ts'
-import { ClusterQueries } from './cluster/cluster-queries.ts'
 import { FeatureGate } from './cluster/feature-gate.ts'
-import { OwnedCounts } from './cluster/owned-counts.ts'
 import { DenialAudit } from './auth/denial-audit.ts'
-import { Authenticator } from './auth/authenticator.ts'
-import { Membership } from './cluster/membership.ts'
 import { Namespaces } from './namespaces/namespaces.ts'
 import { NamespaceAliases, type DnsAliases } from './namespaces/namespace-aliases.ts'
 import { NameCollisions } from './naming/name-collisions.ts'
@@ -52,14 +42,9 @@ import type { EnginePorts } from './ports.ts'
 import { logRoleConflicts } from './roles/conflict-logger.ts'
 import { PrimaryRecords } from './roles/primary-records.ts'
 import { RoleDriver } from './roles/role-driver.ts'
-import { AnonymousAccess } from './auth/anonymous-access.ts'
-import type { ConsoleSessionLimits } from '../core/auth/console-sessions.ts'
-import { Sessions } from './auth/sessions.ts'
 import { ServiceSubscriptions } from './push/subscriptions.ts'
 import { syncRegistryFromStore } from './registry/registry-entries.ts'
 import type { NamingLimits } from './naming/quota.ts'
-import { StallFencing } from './cluster/stall-fencing.ts'
-import { TieBreaker } from './cluster/tie-breaker.ts'
 import { SwitchStore } from './health/switches.ts'
 import { RegistryCounts } from './registry/registry-counts.ts'
 import { BridgeStatuses } from './queries/bridge-statuses.ts'
@@ -71,7 +56,6 @@ import { createQueries, type Queries, type QuerySettings } from './queries/queri
 import { BackgroundIterator } from './push/background-iterator.ts'
 import { PendingRecords } from './naming/pending-records.ts'
 import { ListClock } from './time/list-clock.ts'
-import { MemberStateMachine } from './cluster/member-state-machine.ts'
 import type { ConnectionEvidence } from '../core/health/lease-verdict.ts'
 import { NamespaceAccess } from './namespaces/namespace-access.ts'
 import { trackUnencryptedConfigs } from './config/unencrypted-configs.ts'
@@ -80,17 +64,12 @@ import { HostRules } from './naming/host-rules.ts'
 import { LateHostRules } from './naming/late-host-rules.ts'
 import { AddressRules } from './naming/address-rules.ts'
 import { RuleExpiry } from './naming/rule-expiry.ts'
-import { PlainClients } from './auth/plain-clients.ts'
-import { CredentialClients } from './auth/credential-clients.ts'
 
-export interface EngineSettings extends QuerySettings {
+export interface EngineSettings extends QuerySettings, AuthSettings {
   readonly limits: NamingLimits
   readonly configs: ConfigLimits & ConfigHistoryLimits
   readonly health: HealthOptions
   readonly aliases?: DnsAliases
-  /** Lifetime of a client login. See `Sessions`. */
-  readonly loginMs?: Millis
-  readonly consoleSession?: ConsoleSessionLimits
   /** Registry changes that are logged individually per second. Unlimited if 0 or absent. */
   readonly loggedChangesMax?: number
   /** How long a primary that does not admit its health check keeps its role. Default: an hour. */
@@ -101,29 +80,11 @@ export interface EngineSettings extends QuerySettings {
  * All the logic of one Cairn server, without any I/O of its own. It runs on real network and
  * storage adapters in production, and on simulated ones in tests.
  */
-export interface Engine extends Disposable, Queries {
+export interface Engine extends Disposable, Queries, AuthComponents {
   readonly registry: Registry
   readonly limits: NamingLimits
   readonly durable: Pick<StoreClient, 'unreadable' | 'appliedRevision'>
   readonly stalls: StallDetector
-  readonly access: Authorizer
-  /**
-   * Log of recent requests that were allowed only because of the permissions granted to anonymous
-   * callers.
-   */
-  readonly anonymousLog: ClusterAccessLog
-  /** Recent requests that were denied. */
-  readonly deniedLog: ClusterAccessLog
-  readonly credentialClients: CredentialClients
-  readonly plainClients: PlainClients
-  readonly denialAudit: DenialAudit
-  readonly deniedHeartbeats: DeniedHeartbeats
-  readonly audit: Audit
-  readonly accounts: Accounts
-  readonly accountAdmin: AccountAdmin
-  readonly sessions: Sessions
-  readonly logins: Pick<Authenticator, 'operatorKey' | 'expiredClients' | 'counts'>
-  readonly anonymousAccess: AnonymousAccess
   readonly naming: Naming
   readonly metadataEdits: MetadataEdits
   readonly definitions: Definitions
@@ -167,16 +128,6 @@ export interface Engine extends Disposable, Queries {
    * earlier, call `registry.load.begin` first and wait for `registry.load.whenLarge`.
    */
   start(): Promise<void>
-}
-
-/** The components that coordinate with other members. */
-interface Cluster {
-  readonly state: MemberStateMachine
-  readonly membership: Membership
-  readonly distro: Distro
-  readonly owned: OwnedCounts
-  readonly queries: ClusterQueries
-  readonly handover: CheckHandover
 }
 
 /**
@@ -304,7 +255,7 @@ export function createEngine(
       probes,
       isCheckedByAll,
     },
-    settings,
+    settings.limits,
   )
   const distro = cluster?.distro
   if (cluster !== undefined) probes.joinCluster(cluster.queries, () => cluster.membership.staying)
@@ -451,6 +402,7 @@ export function createEngine(
   return {
     registry,
     durable,
+    limits: settings.limits,
     ...auth,
     load: health.hearings.load,
     switches,
@@ -497,109 +449,4 @@ export function createEngine(
     start,
     [Symbol.dispose]: stop,
   }
-}
-
-type AuthComponents = Pick<
-  Engine,
-  | 'access'
-  | 'anonymousLog'
-  | 'deniedLog'
-  | 'credentialClients'
-  | 'plainClients'
-  | 'deniedHeartbeats'
-  | 'audit'
-  | 'denialAudit'
-  | 'accounts'
-  | 'accountAdmin'
-  | 'anonymousAccess'
-  | 'logins'
-  | 'sessions'
-  | 'limits'
->
-
-interface AuthDeps {
-  readonly durable: StoreClient
-  readonly audit: Audit
-  readonly stalls: StallDetector
-  readonly denialAudit: DenialAudit
-  readonly queries: ClusterQueries | undefined
-  readonly load: Registry['load']
-  readonly deliveries: Deliveries
-}
-
-function createAuth(
-  ports: EnginePorts,
-  deps: AuthDeps,
-  { limits, loginMs, consoleSession }: EngineSettings,
-): AuthComponents {
-  const accounts = new Accounts()
-  deps.durable.addConsumer(accounts)
-  const logins = new Authenticator({ ...ports, ...deps, accounts })
-  const accountAdmin = new AccountAdmin({ ...ports, ...deps, accounts })
-  const anonymous = new AccessLog()
-  const anonymousLog = new ClusterAccessLog('anonymous-uses', anonymous, deps.queries)
-  const denied = new AccessLog()
-  const deniedLog = new ClusterAccessLog('refused-uses', denied, deps.queries)
-  const deniedHeartbeats = new DeniedHeartbeats(ports.clock, deps.queries)
-  const credentialClients = new CredentialClients({ ...ports, ...deps, accounts, logins })
-  const access = new Authorizer({
-    credentialClients,
-    ...ports,
-    ...deps,
-    accounts,
-    logins,
-    anonymousLog: anonymous,
-    deniedLog: denied,
-    deniedHeartbeats,
-  })
-  const sessions = new Sessions({
-    ...ports,
-    accounts,
-    accountAdmin,
-    access,
-    logins,
-    loginMs,
-    consoleSession,
-  })
-  const anonymousAccess = new AnonymousAccess({ ...ports, ...deps, accounts })
-  return {
-    access,
-    anonymousLog,
-    deniedLog,
-    credentialClients,
-    plainClients: new PlainClients({ ...ports, ...deps, access, deniedLog: denied }),
-    audit: deps.audit,
-    denialAudit: deps.denialAudit,
-    accounts,
-    accountAdmin,
-    anonymousAccess,
-    deniedHeartbeats,
-    logins,
-    sessions,
-    limits,
-  }
-}
-
-function joinCluster(
-  ports: EnginePorts,
-  deps: Pick<Engine, 'registry' | 'health' | 'connections' | 'bridges' | 'stalls' | 'probes'> & {
-    readonly durable: StoreClient
-    readonly isCheckedByAll: (ref: ServiceRef) => boolean
-  },
-  { limits }: EngineSettings,
-): Cluster | undefined {
-  const { peers, clock, telemetry } = ports
-  if (peers === undefined) return undefined
-  const state = new MemberStateMachine({ clock, telemetry, stalls: deps.stalls })
-  const self = { member: peers.self, start: Math.floor(clock.wall()) }
-  const ties = new TieBreaker({ ...deps, clock, self })
-  deps.durable.addConsumer(ties)
-  const membership = new Membership({ peers, clock, telemetry, state, ties })
-  deps.durable.setFencing(new StallFencing({ ...deps, membership, clock, self }))
-  const queries = new ClusterQueries(peers, ports)
-  const distro = new Distro({ ...deps, ...ports, peers: queries, membership, state, limits, self })
-  const owned = new OwnedCounts({ ...deps, membership, clock })
-  deps.bridges.join(new BridgeOwners({ clock, membership, distro, queries }))
-  const handover = new CheckHandover({ ...deps, clock, self, membership, queries })
-  return { state, membership, distro, owned, queries, handover }
 }

@@ -151,14 +151,17 @@ describe('fields from a later version are preserved when updating', () => {
   test('a service', async () => {
     const { naming } = built.member
     const { clusters: _, ...update } = { ...DEFAULT_SETTINGS, protectThreshold: 0.5 }
-    await naming.updateService(toWrite(DB), update)
+    await naming.services.updateService(toWrite(DB), update)
     expect(JSON.parse(textOf('service'))).toMatchObject({ protectThreshold: 0.5 })
     expect(places('service')).toEqual(['', 'clusters.0', 'clusters.0.checker'])
     const checker = { ...CHECKER, path: '/health' }
-    await naming.updateCluster(toWrite(DB), EAST, { ...CLUSTER, checker })
+    await naming.services.updateCluster(toWrite(DB), EAST, { ...CLUSTER, checker })
     expect(JSON.parse(textOf('service'))).toMatchObject({ clusters: [{ checker }] })
     expect(places('service')).toEqual(['', 'clusters.0', 'clusters.0.checker'])
-    await naming.updateCluster(toWrite(DB), EAST, { ...CLUSTER, checker: { type: 'NONE' } })
+    await naming.services.updateCluster(toWrite(DB), EAST, {
+      ...CLUSTER,
+      checker: { type: 'NONE' },
+    })
     expect(places('service')).toEqual(['', 'clusters.0'])
   })
 

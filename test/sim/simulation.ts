@@ -229,8 +229,8 @@ export class Simulation {
     this.#isTaken(ref, known, () => {
       this.#request(`declare ${ref.name}`, {}, ({ naming }) =>
         known === undefined
-          ? naming.createService(toWrite(ref), DEFAULT_SETTINGS)
-          : naming.updateService(toWrite(ref), DEFAULT_SETTINGS),
+          ? naming.services.createService(toWrite(ref), DEFAULT_SETTINGS)
+          : naming.services.updateService(toWrite(ref), DEFAULT_SETTINGS),
       )
     })
   }
@@ -241,7 +241,7 @@ export class Simulation {
     // Deleting a service that has vanished needs no write. It only ends the service's outage.
     const written = () => (findService(member.registry.snapshot, ref) ? undefined : {})
     this.asked.track({ ...placeOf(model, undefined), written }, `delete ${ref.name}`, {}, () =>
-      member.naming.deleteService(toWrite(ref)),
+      member.naming.services.deleteService(toWrite(ref)),
     )
   }
 

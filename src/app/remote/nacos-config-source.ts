@@ -1,3 +1,4 @@
+import { undefinedIfDenied, undefinedIfNotFound } from './nacos-session.ts'
 import type { RemoteNacos } from '../../adapters/bridge/remote-nacos.ts'
 import type { ConfigPublication } from '../../core/config/mutations.ts'
 import { parseConfigGroup, parseDataId } from '../../core/config/ids.ts'
@@ -9,7 +10,6 @@ import type { ConfigMirrorListener, ConfigMirrorSource } from '../../engine/port
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { QueryContent } from './encrypted-configs.ts'
 import type { NacosReadApi } from './nacos-http.ts'
-import { undefinedIfDenied, undefinedIfNotFound } from './nacos-http.ts'
 
 type RunRequest = <T>(run: (nacos: NacosReadApi) => Promise<T>) => Promise<T>
 

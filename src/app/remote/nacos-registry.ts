@@ -1,3 +1,4 @@
+import { undefinedIfDenied, undefinedIfNotFound } from './nacos-session.ts'
 import { RemoteNacos, type RemoteNacosOptions } from '../../adapters/bridge/remote-nacos.ts'
 import { instanceFromHost } from '../../client/json.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
@@ -23,14 +24,7 @@ import { RemoteLoginError } from '../../core/bridge/login-error.ts'
 import { CairnError, ignore } from '../../kernel/errors.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { RemoteServiceName } from './nacos-forms.ts'
-import {
-  isCairn,
-  NAMESPACE_LIST_RESOURCE,
-  openNacos,
-  undefinedIfDenied,
-  undefinedIfNotFound,
-  type NacosReadApi,
-} from './nacos-http.ts'
+import { isCairn, NAMESPACE_LIST_RESOURCE, openNacos, type NacosReadApi } from './nacos-http.ts'
 import { NacosConfigSource } from './nacos-config-source.ts'
 import { BRIDGE_APP_NAME, type RemoteServiceRef } from '../../core/bridge/remote-instance.ts'
 import type { Metadata } from '../../core/registry/instance.ts'

@@ -65,7 +65,7 @@ export interface ConnectionIdentity {
  */
 export function bindAccount(
   client: ConnectionIdentity | undefined,
-  { account, credential }: Pick<CallerIdentity, 'account' | 'credential'>,
+  { account, credential }: Pick<RequestIdentity, 'account' | 'credential'>,
 ): boolean {
   if (client === undefined || account === ANONYMOUS) return false
   const isNew = account !== client.account || credential !== client.credential
@@ -98,7 +98,7 @@ export const AUTH_FAILURE_MESSAGES: Readonly<Record<AuthFailure, string>> = {
 }
 
 /** The result of authenticating a request. If `fault` is set, the account is `anonymous`. */
-export interface CallerIdentity {
+export interface RequestIdentity {
   readonly account: AccountName
   readonly fault: AuthFailure | undefined
   /** The machine key that was presented instead of a password, if any. */
@@ -146,7 +146,7 @@ export class Authenticator {
   /**
    * Password checks in flight, shared so that many clients with the same credentials need only one.
    */
-  readonly #checks = new Map<string, Promise<CallerIdentity>>()
+  readonly #checks = new Map<string, Promise<RequestIdentity>>()
   readonly #throttle = new LoginThrottle()
   readonly #queue = new PasswordQueue(QUEUED_CHECKS_MAX)
   /**
@@ -194,7 +194,7 @@ export class Authenticator {
   identify(
     { token, username, password }: Credentials,
     client: string,
-  ): MaybePromise<CallerIdentity> {
+  ): MaybePromise<RequestIdentity> {
     if (token !== '') {
       const verified = this.#verifyToken(token)
       if (verified.fault !== undefined) this.#recordIfExpired(token, client)
@@ -210,7 +210,7 @@ export class Authenticator {
    * Rejects with `overloaded` if the password check takes too long, because the client may have
    * stopped waiting. The check continues, and its cached result serves the next request.
    */
-  #withTimeout(identity: Promise<CallerIdentity>): Promise<CallerIdentity> {
+  #withTimeout(identity: Promise<RequestIdentity>): Promise<RequestIdentity> {
     return new Promise((resolve, reject) => {
       const timer = this.#deps.clock.after(CHECK_TIMEOUT_MS, () => {
         reject(new CairnError('overloaded', 'too many password checks in progress: try again'))
@@ -219,7 +219,7 @@ export class Authenticator {
     })
   }
 
-  login(username: string, password: string, client: string): MaybePromise<CallerIdentity> {
+  login(username: string, password: string, client: string): MaybePromise<RequestIdentity> {
     const account = this.#find(username)
     const key = account && this.#findValidKey(account, password)
     if (account === undefined || key === undefined) {
@@ -232,7 +232,7 @@ export class Authenticator {
   }
 
   /** Verifies a username and password. Machine keys are not accepted. */
-  checkPassword(username: string, password: string, client: string): MaybePromise<CallerIdentity> {
+  checkPassword(username: string, password: string, client: string): MaybePromise<RequestIdentity> {
     const account = this.#find(username)
     if (username === '' || password === '' || password.length > CREDENTIAL_BYTES_MAX)
       return anonymousIdentity('wrong_password')
@@ -265,7 +265,7 @@ export class Authenticator {
     return check.then((identity) => this.#recordResult(guess, identity))
   }
 
-  #recordResult(guess: Guess, identity: CallerIdentity): CallerIdentity {
+  #recordResult(guess: Guess, identity: RequestIdentity): RequestIdentity {
     if (identity.fault === undefined) this.#throttle.recordSuccess(guess)
     else this.#throttle.recordFailure(guess, this.#deps.clock.now())
     return identity
@@ -294,7 +294,7 @@ export class Authenticator {
     this.#expired.record(`${account} ${client}`, [account, client], this.#deps.clock.now())
   }
 
-  #verifyToken(token: string, now = this.#deps.clock.wall()): CallerIdentity {
+  #verifyToken(token: string, now = this.#deps.clock.wall()): RequestIdentity {
     const { accounts } = this.#deps
     const key = parseApiKey(token)
     if (key?.id === this.#operator.id) {
@@ -336,7 +336,7 @@ export class Authenticator {
     return keys.find((stored) => stored.id === key.id && isValidKey(stored, key, now))
   }
 
-  async #check(guess: Guess, password: string, rank: LoginRank): Promise<CallerIdentity> {
+  async #check(guess: Guess, password: string, rank: LoginRank): Promise<RequestIdentity> {
     const { username, client } = guess
     const { clock, passwords } = this.#deps
     const before = this.#find(username)
@@ -371,7 +371,7 @@ export class Authenticator {
    * Records a failed login and returns the anonymous identity. Nothing is logged while
    * authentication is disabled, since no password is then needed.
    */
-  #fail(result: 'wrong' | 'limited', username: string, client: string): CallerIdentity {
+  #fail(result: 'wrong' | 'limited', username: string, client: string): RequestIdentity {
     this.#count(result)
     const { accounts, denialAudit } = this.#deps
     if (!accounts.isOpen) denialAudit.logLogin(username, client)
@@ -401,10 +401,10 @@ export class Authenticator {
   }
 }
 
-function identityOf(account: Account, key?: ApiKey): CallerIdentity {
+function identityOf(account: Account, key?: ApiKey): RequestIdentity {
   return { account: account.name, fault: undefined, credential: key ?? account }
 }
 
-function anonymousIdentity(fault: AuthFailure): CallerIdentity {
+function anonymousIdentity(fault: AuthFailure): RequestIdentity {
   return { account: ANONYMOUS, fault }
 }

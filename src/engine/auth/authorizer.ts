@@ -1,4 +1,8 @@
-import type { Author, ConfigRef } from '../../core/config/state.ts'
+/**
+ * Decides whether a request is allowed, and issues the grant that proves it. Both are in one file,
+ * because then no other code can construct a grant.
+ */
+import type { Author } from '../../core/config/state.ts'
 import { ANONYMOUS, OPERATOR_ACCOUNT, type AccountName } from '../../core/auth/ids.ts'
 import { parseApiKey } from '../../core/auth/api-keys.ts'
 import type { RequiredPermission } from '../../core/auth/permissions.ts'
@@ -31,7 +35,7 @@ import {
   NO_CREDENTIALS,
   type Credentials,
   type AuthFailure,
-  type CallerIdentity,
+  type RequestIdentity,
   type Authenticator,
 } from './authenticator.ts'
 import { AccessDeniedError, DelayedDenials } from './delayed-denials.ts'
@@ -42,14 +46,7 @@ import {
   summarizeAction,
   allows,
   WRITE_ACTIONS,
-  configResource,
-  type CopyConfigs,
-  type ReadOwnAccount,
-  type ListenConfigs,
-  type ReadConfigs,
-  type BrowseConfigs,
   type Action,
-  type WriteConfigs,
   type WriteService,
 } from './actions.ts'
 import type { DenialAudit } from './denial-audit.ts'
@@ -73,12 +70,13 @@ interface RequestOrigin {
   /** Detects process stalls. Undefined if the request can never be stale. */
   readonly stalls: StallDetector | undefined
   /** Returns true if the request's browser session has ended. Absent if there is no session. */
-  readonly isSessionEnded?: CallerIdentity['isSessionEnded']
+  readonly isSessionEnded?: RequestIdentity['isSessionEnded']
 }
 
-type Caller = Pick<CallerIdentity, 'account' | 'credential'>
+/** The account on whose behalf a request runs, and the password or key that proved it. */
+type Principal = Pick<RequestIdentity, 'account' | 'credential'>
 
-const ANONYMOUS_CALLER: Caller = { account: ANONYMOUS }
+const ANONYMOUS_PRINCIPAL: Principal = { account: ANONYMOUS }
 
 type PermissionLookup = (
   account: AccountName,
@@ -100,7 +98,7 @@ class AccessGrant<W extends Action> {
   constructor(
     action: W,
     origin: RequestOrigin,
-    { account, credential }: Caller,
+    { account, credential }: Principal,
     permissionsOf: PermissionLookup,
   ) {
     this.#action = action
@@ -309,7 +307,7 @@ export interface AuthorizerDeps {
     onChange: (() => void) | undefined
   }
   readonly logins: Pick<Authenticator, 'identify' | 'judge'>
-  readonly credentialClients: { record(caller: Caller, address: string, program: string): void }
+  readonly credentialClients: { record(caller: Principal, address: string, program: string): void }
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly stalls: StallDetector
   readonly load: LoadChecks
@@ -409,7 +407,7 @@ export class Authorizer {
       allows(this.#permissionsOf(ANONYMOUS), action, ANONYMOUS)
     ) {
       const client = credentials.client ?? { account: ANONYMOUS }
-      const onIdentified = (caller: Caller): void => {
+      const onIdentified = (caller: Principal): void => {
         if (bindAccount(client, caller)) this.#deps.deliveries.retryRefused()
         this.#deps.credentialClients.record(caller, address, credentials.program)
         this.#recordAnonymousAccess(action, origin, caller.account)
@@ -417,7 +415,7 @@ export class Authorizer {
       identity.then(onIdentified).catch(ignore)
       const withClient = { ...origin, credentials: { ...credentials, client } }
       return rejectStaleWrite(
-        new AccessGrant(action, withClient, ANONYMOUS_CALLER, this.#permissionsOf),
+        new AccessGrant(action, withClient, ANONYMOUS_PRINCIPAL, this.#permissionsOf),
       )
     }
     return identity.then((resolved) => this.#decide(action, origin, resolved))
@@ -475,7 +473,7 @@ export class Authorizer {
     return isQuick ? NO_DELAY : DENIAL_DELAY
   }
 
-  #decide<W extends Action>(action: W, origin: RequestOrigin, identity: CallerIdentity): Grant<W> {
+  #decide<W extends Action>(action: W, origin: RequestOrigin, identity: RequestIdentity): Grant<W> {
     const { account, fault, isSessionEnded } = identity
     const effective = isSessionEnded === undefined ? origin : { ...origin, isSessionEnded }
     if (bindAccount(effective.credentials.client, identity)) this.#deps.deliveries.retryRefused()
@@ -568,32 +566,4 @@ interface RequestSource {
 
 function hasApiKey({ token, password }: Credentials): boolean {
   return parseApiKey(token || password) !== undefined
-}
-
-/** Returns true if the grant's holder may read the config. */
-export function mayReadConfig(
-  grant: Grant<ListenConfigs | CopyConfigs | BrowseConfigs | ReadOwnAccount>,
-  config: ConfigRef,
-): boolean {
-  return grant.may({ verb: 'read', ...configResource(config) })
-}
-
-/** Returns true if a listener may still read the config. Checked before each push. */
-export function mayStillReadConfig(grant: Grant<ListenConfigs>, config: ConfigRef): boolean {
-  return grant.mayStill({ verb: 'read', ...configResource(config) })
-}
-
-/**
- * Returns true if the grant gives access to the config. A `copy_configs` grant covers any config
- * that the caller may read, in any namespace. Other grants cover only their own namespace.
- */
-export function coversConfig(
-  grant: Grant<ReadConfigs | BrowseConfigs | WriteConfigs | CopyConfigs>,
-  ref: ConfigRef,
-): boolean {
-  const { action } = grant
-  const isAnywhere = action.action === 'copy_configs'
-  if (!isAnywhere && ref.namespace !== action.namespace) return false
-  const needsItemCheck = isAnywhere || action.action === 'see_configs'
-  return !needsItemCheck || grant.may({ verb: 'read', ...configResource(ref) })
 }

@@ -45,7 +45,8 @@ import { utf8Length } from '../../kernel/charsets.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
 import type { Rng } from '../../kernel/rng.ts'
-import { coversConfig, type Grant } from '../auth/authorizer.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import { coversConfig } from '../auth/config-access.ts'
 import type { Audit } from '../auth/audit.ts'
 import {
   configResource,

@@ -46,7 +46,7 @@ export class MetadataEdits {
     const error = findRejectedMetadata(from, to, key === undefined ? 'service' : 'instance')
     if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
     if (key === undefined) {
-      return naming.updateService(grant, { metadata: to }, ({ metadata }) => {
+      return naming.services.updateService(grant, { metadata: to }, ({ metadata }) => {
         checkUnchanged(metadata, from)
         rejectNewNegation({ metadata }, { metadata: to }, naming.find(grant)?.instances.list ?? [])
       })
@@ -66,7 +66,7 @@ export class MetadataEdits {
     check: (split: string) => void,
   ): Promise<CanaryOutcome> {
     let outcome: CanaryOutcome | undefined
-    await this.#naming.updateSettings(grant, (settings) => {
+    await this.#naming.services.updateSettings(grant, (settings) => {
       const before = settings.metadata.get(SPLIT_KEY) ?? ''
       check(before)
       const split = decideSplit(settings, this.#naming.find(grant)?.instances.list ?? [], decision)

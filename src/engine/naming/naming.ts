@@ -1,21 +1,10 @@
+import { ServiceAdmin } from './service-admin.ts'
 import { ignore } from '../../kernel/errors.ts'
 import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { targetsEphemeral } from '../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
 import { removal, type RegistryChange, type PutReason } from '../../core/registry/changes.ts'
-import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
-import {
-  setCheck,
-  updateNacosCluster,
-  type CheckChange,
-  type NacosClusterUpdate,
-} from '../../core/registry/checkers/check-updates.ts'
-import {
-  splitInstanceKey,
-  type ClusterName,
-  type InstanceKey,
-  type InstanceKind,
-} from '../../core/registry/ids.ts'
+import { splitInstanceKey, type InstanceKey, type InstanceKind } from '../../core/registry/ids.ts'
 import {
   isClosed,
   isSameInstance,
@@ -26,12 +15,10 @@ import {
   type OwnInstance,
 } from '../../core/registry/instance.ts'
 import {
-  DEFAULT_SETTINGS,
   findService,
   type Namespace,
   type RegistryService,
   type ServiceRef,
-  type ServiceSettings,
 } from '../../core/registry/state.ts'
 import { isUsable } from '../../core/registry/registration.ts'
 import { applyChanges, type ApplyResult } from '../../core/registry/apply-changes.ts'
@@ -54,7 +41,6 @@ import type { EngineClock } from '../ports.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { NamingCluster } from './cluster-port.ts'
 import { applyInstancePatch, type WeightChange } from './patches.ts'
-import { prepareDeletion } from './service-deletion.ts'
 import {
   partialUpdateError,
   unlessImported,
@@ -63,7 +49,6 @@ import {
   tooManyChangesError,
   type ImportStatus,
 } from './write-errors.ts'
-import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import { instanceRecordKey } from '../../core/registry/storage-format.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import { describeDrains, type DrainRequest } from '../../core/registry/drain-reasons.ts'
@@ -110,10 +95,14 @@ interface VacancyObserver {
  * promise.
  */
 export class Naming {
+  readonly services: ServiceAdmin
   readonly #deps: NamingDeps
 
   constructor(deps: NamingDeps) {
     this.#deps = deps
+    this.services = new ServiceAdmin(deps, (grant, decide) =>
+      this.#decide(grant, 'persistent', decide),
+    )
   }
 
   /** True while the saved instances are being loaded, so that an unknown instance may exist. */
@@ -374,113 +363,6 @@ export class Naming {
     })
   }
 
-  createService(
-    grant: Grant<WriteService>,
-    fields: ServiceFields,
-  ): MaybePromise<'created' | 'exists'> {
-    const ref = grant.action.service
-    return this.#decide(grant, 'persistent', () => {
-      if (this.#service(ref) !== undefined) return { outcome: 'exists' }
-      const settings = { ...fields, clusters: DEFAULT_SETTINGS.clusters }
-      return { changes: [this.#declare(grant, settings)], outcome: 'created' }
-    })
-  }
-
-  /** Updates the given settings of a service. Nothing changes if `check` throws. */
-  updateService(
-    grant: Grant<WriteService>,
-    fields: Partial<ServiceFields>,
-    check?: (before: ServiceSettings) => void,
-  ): MaybePromise<'updated' | 'not_found'> {
-    return this.updateSettings(grant, (before) => {
-      check?.(before)
-      return { ...before, ...fields }
-    })
-  }
-
-  /** Updates a service for Nacos' API, which cannot remove every key (`withKeptMetadata`). */
-  replaceService(
-    grant: Grant<WriteService>,
-    fields: ServiceFields,
-  ): MaybePromise<'updated' | 'not_found'> {
-    return this.updateSettings(grant, (before) => {
-      return { ...before, ...fields, metadata: withKeptMetadata(before, fields.metadata) }
-    })
-  }
-
-  /** Sets a cluster's health check settings, creating the cluster if necessary. */
-  updateCluster(
-    grant: Grant<WriteService>,
-    cluster: ClusterName,
-    fields: NacosClusterUpdate,
-  ): MaybePromise<'updated' | 'not_found'> {
-    return this.updateSettings(grant, (before) => updateNacosCluster(before, cluster, fields))
-  }
-
-  /**
-   * Sets or removes the health check of a service or of one of its clusters. Setting a check
-   * creates the service if necessary. A dry run fails like the real write, but stores nothing.
-   */
-  setCheck(
-    grant: Grant<WriteService>,
-    { cluster, input, isDryRun }: CheckRequest,
-    check?: (before: ServiceSettings) => void,
-  ): MaybePromise<CheckChange & { readonly isChanged: boolean }> {
-    const ref = grant.action.service
-    return this.#decide(grant, 'persistent', () => {
-      const before = this.#service(ref)?.settings ?? DEFAULT_SETTINGS
-      check?.(before)
-      const change = setCheck(before, cluster, input)
-      const outcome = { ...change, isChanged: change.settings !== before }
-      if (!outcome.isChanged) return { outcome }
-      const changes = [this.#declare(grant, change.settings)]
-      if (!isDryRun) return { changes, outcome }
-      this.#deps.builder.check(ref, applyChanges(this.#deps.registry.snapshot, changes))
-      return { outcome }
-    })
-  }
-
-  /**
-   * Replaces a service's settings with the result of `change`. Nothing changes if `change` throws.
-   */
-  updateSettings(
-    grant: Grant<WriteService>,
-    change: (before: ServiceSettings) => ServiceSettings,
-  ): MaybePromise<'updated' | 'not_found'> {
-    return this.#decide(grant, 'persistent', () => {
-      const before = this.#service(grant.action.service)
-      if (before === undefined) return { outcome: 'not_found' }
-      return { changes: [this.#declare(grant, change(before.settings))], outcome: 'updated' }
-    })
-  }
-
-  /**
-   * Deletes a service. A service with instances is not deleted, which is safer and matches Nacos
-   * 2.x. Closed instances do not count. Deleting a service that has vanished ends its outage.
-   */
-  async deleteService(grant: Grant<WriteService>): Promise<'deleted' | 'not_found' | 'not_empty'> {
-    const ref = grant.action.service
-    await prepareDeletion(this.#deps, grant)
-    return this.#decide(grant, 'persistent', () => {
-      const service = this.#service(ref)
-      if (service === undefined) {
-        return { outcome: this.#deps.statuses().recordDeletion(ref) ? 'deleted' : 'not_found' }
-      }
-      if (service.instances.size > 0) return { outcome: 'not_empty' }
-      return { changes: [{ kind: 'service_removed', ref }], outcome: 'deleted' }
-    })
-  }
-
-  #declare(grant: Grant<WriteService>, fields: ServiceSettings): RegistryChange {
-    this.#deps.collisions.checkExtraNames(grant, fields)
-    const settings = {
-      ...fields,
-      isImplicit: undefined,
-      yields: this.#deps.collisions.mustYield(grant),
-    }
-    return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
-  }
-
   /**
    * Updates the existing instances among `keys` atomically. The keys must be all ephemeral or all
    * persistent.
@@ -564,17 +446,6 @@ export class Naming {
   #find(ref: ServiceRef, key: InstanceKey): Instance | undefined {
     return this.#deps.registry.find(ref, key)
   }
-}
-
-/** A service's own settings, excluding checks, clusters and overrides. */
-type ServiceFields = Omit<ServiceSettings, 'check' | 'clusters' | 'overrides'>
-
-export interface CheckRequest {
-  /** Undefined for the check of the whole service. */
-  readonly cluster: ClusterName | undefined
-  /** Undefined to remove the check. */
-  readonly input: CheckInput | undefined
-  readonly isDryRun: boolean
 }
 
 function put<Outcome>(

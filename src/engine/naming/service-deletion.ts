@@ -8,7 +8,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { MaybePromise, StoreClient } from '../store/store-client.ts'
 import type { NamingCluster } from './cluster-port.ts'
 
-interface DeletionDeps {
+export interface DeletionDeps {
   readonly registry: Registry
   readonly durable: StoreClient
   readonly cluster: NamingCluster | undefined

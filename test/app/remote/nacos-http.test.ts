@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { isCairn, NacosHttpSession, NacosV1 } from '../../../src/app/remote/nacos-http.ts'
+import { isCairn, NacosV1 } from '../../../src/app/remote/nacos-http.ts'
+import { NacosHttpSession } from '../../../src/app/remote/nacos-session.ts'
 import { CairnError, type ErrorCode } from '../../../src/kernel/errors.ts'
 import { HttpFixture } from '../../adapters/http/fixture.ts'
 

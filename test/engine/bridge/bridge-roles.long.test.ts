@@ -29,8 +29,8 @@ type Pairs = Readonly<Record<string, string>>
 
 async function setMetadata({ member }: EngineFixture, pairs: Pairs): Promise<void> {
   const metadata = new Map(Object.entries(pairs))
-  await member.naming.createService(toWrite(DB), DEFAULT_SETTINGS)
-  await member.naming.updateService(toWrite(DB), { metadata })
+  await member.naming.services.createService(toWrite(DB), DEFAULT_SETTINGS)
+  await member.naming.services.updateService(toWrite(DB), { metadata })
 }
 
 function setResults({ prober }: EngineFixture, results: Record<number, ProbeResult>): void {
@@ -51,7 +51,7 @@ async function addDatabase(
   const { naming } = site.member
   await setMetadata(site, pairs)
   const input = parseCheck({ type: 'redis', interval: '1s' })
-  await naming.setCheck(toWrite(DB), { cluster: undefined, input, isDryRun: false })
+  await naming.services.setCheck(toWrite(DB), { cluster: undefined, input, isDryRun: false })
   setResults(site, results)
   for (const n of Object.keys(results)) await naming.register(toWrite(DB), persistent(Number(n)))
 }

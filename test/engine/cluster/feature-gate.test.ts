@@ -38,12 +38,18 @@ async function start(peer: Peer, store = new MemoryStore()): Promise<EngineFixtu
 }
 
 async function setMetadata({ member }: EngineFixture, pairs: object): Promise<unknown> {
-  return await member.naming.updateService(DB, { metadata: new Map(Object.entries(pairs)) })
+  return await member.naming.services.updateService(DB, {
+    metadata: new Map(Object.entries(pairs)),
+  })
 }
 
 async function setCheck({ member }: EngineFixture, check: object, isOwn = true): Promise<unknown> {
   const cluster = isOwn ? DEFAULT_CLUSTER : undefined
-  return await member.naming.setCheck(DB, { cluster, input: parseCheck(check), isDryRun: true })
+  return await member.naming.services.setCheck(DB, {
+    cluster,
+    input: parseCheck(check),
+    isDryRun: true,
+  })
 }
 
 test('settings that an older member ignores are rejected', async () => {

@@ -49,8 +49,8 @@ function setBehavior({ prober }: EngineFixture, { ip, port }: Instance, to: Prob
 async function addService(built: EngineFixture, of: ServiceRef, check: Load['check']) {
   const { naming } = built.member
   const input = parseCheck(check)
-  await naming.setCheck(toWrite(of), { cluster: undefined, input, isDryRun: false })
-  if (check.type === 'redis') await naming.updateService(toWrite(of), BY_ROLE)
+  await naming.services.setCheck(toWrite(of), { cluster: undefined, input, isDryRun: false })
+  if (check.type === 'redis') await naming.services.updateService(toWrite(of), BY_ROLE)
 }
 
 /** Adds the load to the namespace `a`, and returns its instances. */

@@ -13,7 +13,7 @@ const BY_ROLE = { metadata: new Map([['dns.route', 'role=primary']]) }
 
 async function setCheck({ member }: EngineFixture, check: object, service = DB): Promise<void> {
   const request = { cluster: undefined, input: parseCheck(check), isDryRun: false }
-  await member.naming.setCheck(toWrite(service), request)
+  await member.naming.services.setCheck(toWrite(service), request)
 }
 
 async function withCheck(check: object, given?: EngineFixture): Promise<EngineFixture> {
@@ -58,7 +58,7 @@ test('a role route makes checks run every second and recover after one result', 
   const events: CheckEvent[] = []
   built.member.probes.onResult((event) => events.push(event))
   built.prober.targets.set(AT, REFUSED)
-  await built.member.naming.updateService(toWrite(DB), BY_ROLE)
+  await built.member.naming.services.updateService(toWrite(DB), BY_ROLE)
   expect(countDuring(built, 59_500)).toBe(60)
   expect(events.map(({ startedAt }) => startedAt)).toEqual(built.prober.checked.map(({ at }) => at))
   built.prober.targets.set(AT, HEALTHY_TARGET)
@@ -79,7 +79,7 @@ test.each([{ perSecondMax: 10 }, { concurrentMax: 4 }])(
       await built.member.naming.register(toWrite(web), other)
     }
     await withCheck({ type: 'postgres' }, built)
-    await built.member.naming.updateService(toWrite(DB), BY_ROLE)
+    await built.member.naming.services.updateService(toWrite(DB), BY_ROLE)
     expect(countDuring(built, 59_500)).toBe(60)
     expect(built.prober.checked.length).toBeGreaterThan(60)
   },

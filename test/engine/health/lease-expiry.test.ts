@@ -331,7 +331,7 @@ describe('an empty service', () => {
 
   test('that was declared is kept', async () => {
     const { member, clock } = await build()
-    void member.naming.createService(toWrite(ORDERS), DEFAULT_SETTINGS)
+    void member.naming.services.createService(toWrite(ORDERS), DEFAULT_SETTINGS)
     void member.naming.register(toWrite(ORDERS), ONE)
     void member.naming.deregister(toWrite(ORDERS), ONE.key)
     clock.pass(3_600_000)

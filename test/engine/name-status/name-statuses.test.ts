@@ -342,7 +342,7 @@ test.each([
   // Wait until the stored state has loaded.
   await new Promise((resolve) => void setImmediate(resolve))
   await member.naming.register(toWrite(ORDERS), ONE)
-  if (isDeclared) await member.naming.updateService(toWrite(ORDERS), DEFAULT_SETTINGS)
+  if (isDeclared) await member.naming.services.updateService(toWrite(ORDERS), DEFAULT_SETTINGS)
   await member.naming.deregister(toWrite(ORDERS), ONE.key)
   clock.pass(waitMs)
   expect(findService(member.registry.snapshot, ORDERS) === undefined).toBe(waitMs > 60_000)
@@ -350,10 +350,10 @@ test.each([
   expect(reasons()).toEqual(['deregistered'])
   member.naming.discover(toRead(ORDERS))
   expect(reasons()).toEqual(['in_demand'])
-  expect(await member.naming.deleteService(toWrite(ORDERS))).toBe('deleted')
+  expect(await member.naming.services.deleteService(toWrite(ORDERS))).toBe('deleted')
   member.naming.discover(toRead(ORDERS))
   expect(reasons()).toEqual(['deleted'])
-  expect(await member.naming.deleteService(toWrite(ORDERS))).toBe('not_found')
+  expect(await member.naming.services.deleteService(toWrite(ORDERS))).toBe('not_found')
 })
 
 test.each([

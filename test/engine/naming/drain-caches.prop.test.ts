@@ -80,7 +80,10 @@ test('no cache holds a drained instance after the reported clearAt time', () => 
       void member.naming.register(toWrite(ORDERS), STAYING)
       const setTtl = (ttl: number): void => {
         const metadata = new Map([['dns.ttl', String(ttl)]])
-        void member.naming.updateService(toWrite(ORDERS), { ...DEFAULT_SETTINGS, metadata })
+        void member.naming.services.updateService(toWrite(ORDERS), {
+          ...DEFAULT_SETTINGS,
+          metadata,
+        })
       }
       setTtl(ttls[0] ?? 0)
       for (const [i, ttl] of ttls.entries())

@@ -148,7 +148,7 @@ test('a drain waits for the old TTL if it was lowered recently', async () => {
   const { naming } = built.member
   const withTtl = async (ttl: number): Promise<void> => {
     const settings = { ...DEFAULT_SETTINGS, metadata: new Map([['dns.ttl', String(ttl)]]) }
-    await naming.updateService(toWrite(ORDERS), settings)
+    await naming.services.updateService(toWrite(ORDERS), settings)
   }
   await withTtl(600)
   await withTtl(5)
@@ -228,8 +228,8 @@ test.runIf(IS_LONG)('remembers lowered TTLs for only the latest 10,000 services'
   const { naming } = built.member
   const lower = async (name: string): Promise<void> => {
     const high = { ...DEFAULT_SETTINGS, metadata: new Map([['dns.ttl', '600']]) }
-    await naming.createService(toWrite(ref(name)), high)
-    await naming.updateService(toWrite(ref(name)), DEFAULT_SETTINGS)
+    await naming.services.createService(toWrite(ref(name)), high)
+    await naming.services.updateService(toWrite(ref(name)), DEFAULT_SETTINGS)
   }
   const delayOf = async (name: string): Promise<number> => {
     await naming.register(toWrite(ref(name)), ONE)

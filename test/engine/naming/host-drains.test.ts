@@ -63,7 +63,7 @@ test('a repeated --keep renews the rule, and reports no change', async () => {
 test('dns.drain takes a new instance out at once, and a known one after the TTL', async () => {
   const { naming, registry } = (await build()).member
   await naming.register(WEB, FIXED)
-  await naming.updateService(WEB, { metadata: new Map([['dns.ttl', '10']]) })
+  await naming.services.updateService(WEB, { metadata: new Map([['dns.ttl', '10']]) })
   const metadata = new Map([['dns.drain', 'true']])
   for (const one of [BEATING, FIXED]) await naming.register(WEB, { ...one, metadata })
   const phases = [BEATING, FIXED].map(({ key }) => registry.find(ref('web'), key)?.drain?.phase)
@@ -124,7 +124,7 @@ test.for([false, true])(
       scope: 'address',
       forMs: 200_000,
     })
-    if (isDeclared) await naming.updateService(WEB, {})
+    if (isDeclared) await naming.services.updateService(WEB, {})
     await pass(built, 190_000)
     expect(naming.find(WEB)?.settings.overrides).toHaveLength(1)
     await pass(built, 20_000)

@@ -55,7 +55,8 @@ test.each([
   ],
   [
     'creates the service',
-    ({ naming }: Engine, grant: Grant<WriteService>) => naming.createService(grant, SETTINGS),
+    ({ naming }: Engine, grant: Grant<WriteService>) =>
+      naming.services.createService(grant, SETTINGS),
   ],
 ])(
   'a client that %s cannot take over the DNS name of a protected service',
@@ -117,7 +118,7 @@ test.each([
     const member = await buildWithAuth(names.map((name) => `public:*:naming/${name}`))
     if (owner !== undefined) await member.naming.register(toWrite(owner), ONE)
     const create = async (): Promise<unknown> =>
-      member.naming.createService(await byAnn(member, WEB), WITH_NAME)
+      member.naming.services.createService(await byAnn(member, WEB), WITH_NAME)
     const outcome = await create().then(
       () => 'created',
       (error: unknown) => String(error),
@@ -128,10 +129,10 @@ test.each([
 
 test('a service that differs in case yields to an extra name that its creator may not write', async () => {
   const member = await buildWithAuth(['public:*:naming/Orders'])
-  await member.naming.createService(toWrite(WEB), WITH_NAME)
+  await member.naming.services.createService(toWrite(WEB), WITH_NAME)
   await member.naming.register(await byAnn(member, CAPITAL), ONE)
   expect(findService(member.registry.snapshot, CAPITAL)?.yields).toBe(true)
-  await member.naming.deleteService(toWrite(WEB))
+  await member.naming.services.deleteService(toWrite(WEB))
   await member.naming.register(await byAnn(member, CAPITAL), instance(2))
   expect(findService(member.registry.snapshot, CAPITAL)?.yields).toBeUndefined()
 })

@@ -86,7 +86,9 @@ describe('while the DNS table is full', () => {
     })
     expect(() => member.naming.register(toWrite(ORDERS), instance(3))).toThrow(full)
     expect(() => member.naming.fullBeat(toWrite(ref('c')), ONE)).toThrow(full)
-    expect(() => member.naming.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(full)
+    expect(() => member.naming.services.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(
+      full,
+    )
     expect([member.registry.snapshot.revision, member.health.leaseCount]).toEqual([revision, 2])
     void member.naming.register(toWrite(ORDERS), ONE)
     void member.naming.patch(toWrite(ORDERS), ONE.key, { enabled: false })
@@ -118,7 +120,7 @@ describe('while memory is full', () => {
     const existing = instance(0)
     const longer = { ...existing, metadata: new Map([['a', 'b']]) }
     expect(() => naming.register(toWrite(ref('s0')), longer)).toThrow(full)
-    expect(() => naming.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(full)
+    expect(() => naming.services.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(full)
     expect(() => {
       void member.connections.register(toWrite(ref('s1')), connectionId('1'), [
         instance(90),
@@ -168,32 +170,36 @@ describe('the limits', () => {
   test('reject one service too many, by registration, heartbeat or declaration', async () => {
     const { member } = await build({ limits })
     void member.naming.register(toWrite(ref('a')), ONE)
-    void member.naming.createService(toWrite(ref('b')), DEFAULT_SETTINGS)
+    void member.naming.services.createService(toWrite(ref('b')), DEFAULT_SETTINGS)
     const tooMany = expect.objectContaining({
       code: 'too_large',
       message: expect.stringContaining('naming.services_per_namespace_max'),
     })
     expect(() => member.naming.register(toWrite(ref('c')), ONE)).toThrow(tooMany)
     expect(() => member.naming.fullBeat(toWrite(ref('c')), ONE)).toThrow(tooMany)
-    expect(() => member.naming.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(tooMany)
+    expect(() => member.naming.services.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(
+      tooMany,
+    )
     expect(member.registry.snapshot.revision).toBe(2)
   })
 
   test('refuse one namespace too many, until another one is gone', async () => {
     const { member } = await build({ limits })
     void member.naming.register(toWrite(ref('a', '', 'one')), ONE)
-    await member.naming.createService(toWrite(ref('a', '', 'two')), DEFAULT_SETTINGS)
+    await member.naming.services.createService(toWrite(ref('a', '', 'two')), DEFAULT_SETTINGS)
     const tooMany = expect.objectContaining({
       code: 'too_large',
       message: expect.stringContaining('naming.namespaces_max'),
     })
     expect(() => member.naming.register(toWrite(ref('a', '', 'three')), ONE)).toThrow(tooMany)
-    expect(() => member.naming.createService(toWrite(ref('a')), DEFAULT_SETTINGS)).toThrow(tooMany)
+    expect(() => member.naming.services.createService(toWrite(ref('a')), DEFAULT_SETTINGS)).toThrow(
+      tooMany,
+    )
     void member.naming.register(toWrite(ref('b', '', 'two')), ONE)
-    await member.naming.deleteService(toWrite(ref('a', '', 'two')))
+    await member.naming.services.deleteService(toWrite(ref('a', '', 'two')))
     expect(() => member.naming.register(toWrite(ref('a')), ONE)).toThrow(tooMany)
     void member.naming.deregister(toWrite(ref('b', '', 'two')), ONE.key)
-    await member.naming.deleteService(toWrite(ref('b', '', 'two')))
+    await member.naming.services.deleteService(toWrite(ref('b', '', 'two')))
     void member.naming.register(toWrite(ref('a')), ONE)
   })
 
@@ -246,9 +252,11 @@ describe('the limits', () => {
   test('free a slot when a service is deleted', async () => {
     const { member } = await build({ limits })
     for (const name of ['a', 'b'])
-      await member.naming.createService(toWrite(ref(name)), DEFAULT_SETTINGS)
-    await member.naming.deleteService(toWrite(ref('a')))
-    expect(await member.naming.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toBe('created')
+      await member.naming.services.createService(toWrite(ref(name)), DEFAULT_SETTINGS)
+    await member.naming.services.deleteService(toWrite(ref('a')))
+    expect(await member.naming.services.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toBe(
+      'created',
+    )
   })
 })
 
@@ -373,16 +381,18 @@ describe('a service', () => {
 
   test('is created once', async () => {
     const { member } = await build()
-    expect(await member.naming.createService(toWrite(ORDERS), settings)).toBe('created')
-    expect(await member.naming.createService(toWrite(ORDERS), DEFAULT_SETTINGS)).toBe('exists')
+    expect(await member.naming.services.createService(toWrite(ORDERS), settings)).toBe('created')
+    expect(await member.naming.services.createService(toWrite(ORDERS), DEFAULT_SETTINGS)).toBe(
+      'exists',
+    )
     expect(findService(member.registry.snapshot, ORDERS)?.settings).toEqual(settings)
   })
 
   test('created by a registration can be updated, which makes it declared', async () => {
     const { member } = await build()
-    expect(await member.naming.updateService(toWrite(ORDERS), settings)).toBe('not_found')
+    expect(await member.naming.services.updateService(toWrite(ORDERS), settings)).toBe('not_found')
     void member.naming.register(toWrite(ORDERS), ONE)
-    expect(await member.naming.updateService(toWrite(ORDERS), settings)).toBe('updated')
+    expect(await member.naming.services.updateService(toWrite(ORDERS), settings)).toBe('updated')
     expect(findService(member.registry.snapshot, ORDERS)).toMatchObject({
       declared: true,
       settings,
@@ -391,11 +401,11 @@ describe('a service', () => {
 
   test('is deleted only when it is empty', async () => {
     const { member, zones } = await build()
-    expect(await member.naming.deleteService(toWrite(ORDERS))).toBe('not_found')
+    expect(await member.naming.services.deleteService(toWrite(ORDERS))).toBe('not_found')
     void member.naming.register(toWrite(ORDERS), ONE)
-    expect(await member.naming.deleteService(toWrite(ORDERS))).toBe('not_empty')
+    expect(await member.naming.services.deleteService(toWrite(ORDERS))).toBe('not_empty')
     void member.naming.deregister(toWrite(ORDERS), ONE.key)
-    expect(await member.naming.deleteService(toWrite(ORDERS))).toBe('deleted')
+    expect(await member.naming.services.deleteService(toWrite(ORDERS))).toBe('deleted')
     expect(zones.published.size).toBe(0)
   })
 })

@@ -64,7 +64,11 @@ test('the pending state ends if the check is removed', async () => {
   const { member, clock } = await withRefusing()
   clock.pass(100)
   const input = parseCheck({ type: 'none' })
-  await member.naming.setCheck(toWrite(WEB), { cluster: undefined, input, isDryRun: false })
+  await member.naming.services.setCheck(toWrite(WEB), {
+    cluster: undefined,
+    input,
+    isDryRun: false,
+  })
   clock.pass(100)
   expect(find(member, WEB, ONE)).toMatchObject({ healthy: true, pending: undefined })
 })

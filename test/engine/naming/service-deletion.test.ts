@@ -26,7 +26,7 @@ test('every member deletes an empty service that a registration created', async 
     const change = changes.find(({ key }) => key === serviceRecordKey(orders))
     if (change !== undefined) writes.push(change.value === undefined ? 'delete' : 'put')
   }
-  const outcome = naming?.deleteService(toWrite(orders))
+  const outcome = naming?.services.deleteService(toWrite(orders))
   await sim.pass(2_000)
   expect(await outcome).toBe('deleted')
   expect(writes).toEqual(['put', 'delete'])

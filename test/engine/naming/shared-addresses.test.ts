@@ -121,7 +121,7 @@ test("a silent holder restores the instance only when it responds, with the oper
   void server.member.naming.patch(toWrite(ORDERS), KEY, DISABLED)
   server.deregister('b')
   expect(server.listed()).toBeUndefined()
-  void server.member.naming.deleteService(toWrite(ORDERS))
+  void server.member.naming.services.deleteService(toWrite(ORDERS))
   server.clock.pass(100)
   server.hear('a')
   expect(server.listed()).toMatchObject({ weight: 1, healthy: true, enabled: false })
@@ -222,7 +222,7 @@ describe('the instance of a client that has ended', () => {
     const server = await start()
     server.register('a', 1)
     server.close('a')
-    expect(await server.member.naming.deleteService(toWrite(ORDERS))).toBe('deleted')
+    expect(await server.member.naming.services.deleteService(toWrite(ORDERS))).toBe('deleted')
   })
 
   test('is not assumed after a timeout, or after a stall of the server', async () => {

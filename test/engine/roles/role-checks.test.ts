@@ -29,7 +29,7 @@ function range(from: number, count: number): readonly number[] {
 
 async function setCheck({ member }: EngineFixture, of: ServiceRef, options = {}): Promise<void> {
   const input = parseCheck({ type: 'redis', ...options })
-  await member.naming.setCheck(toWrite(of), { cluster: undefined, input, isDryRun: false })
+  await member.naming.services.setCheck(toWrite(of), { cluster: undefined, input, isDryRun: false })
 }
 
 async function addDatabase(
@@ -39,7 +39,7 @@ async function addDatabase(
   options = {},
 ): Promise<void> {
   const { naming } = built.member
-  await naming.createService(toWrite(of), {
+  await naming.services.createService(toWrite(of), {
     ...DEFAULT_SETTINGS,
     metadata: new Map([['dns.route', 'role=primary']]),
   })

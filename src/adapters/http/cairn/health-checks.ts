@@ -26,7 +26,7 @@ import { rolesOf, type InstanceRole } from '../../../core/registry/roles.ts'
 import { groupedName, type ServiceRef, type ServiceSettings } from '../../../core/registry/state.ts'
 import { addressOf } from '../../../core/roles/primary-record.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
-import type { CheckRequest } from '../../../engine/naming/naming.ts'
+import type { CheckRequest } from '../../../engine/naming/service-admin.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseJson } from '../../../kernel/json.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -125,7 +125,7 @@ function updateEndpoint(
           cluster === undefined ? before.check : ownCheckerOf(before.clusters.get(cluster))
         check(checkSettingToJson(stored))
       }
-      const { isChanged, isPasswordChanged, checker } = await naming.setCheck(
+      const { isChanged, isPasswordChanged, checker } = await naming.services.setCheck(
         grant,
         request,
         checkUnchanged,

@@ -63,7 +63,7 @@ export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
     },
     access: writesService,
     async handle({ protectThreshold, check }, grant) {
-      const outcome = await naming.updateService(grant, { protectThreshold }, (before) =>
+      const outcome = await naming.services.updateService(grant, { protectThreshold }, (before) =>
         check({ protectThreshold: before.protectThreshold }),
       )
       if (outcome === 'not_found') throw serviceNotFound()

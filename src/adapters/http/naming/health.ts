@@ -41,7 +41,7 @@ function updateCluster(
     parse: ({ params }) => parseClusterUpdate(params, limits.metadata),
     access: writesService,
     handle({ ref, cluster, settings }, grant) {
-      return mapMaybePromise(naming.updateCluster(grant, cluster, settings), (outcome) => {
+      return mapMaybePromise(naming.services.updateCluster(grant, cluster, settings), (outcome) => {
         if (outcome === 'updated') return success
         return failure(30000, texts.serviceOfClusterMissing(groupedName(ref)))
       })

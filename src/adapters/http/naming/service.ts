@@ -28,7 +28,7 @@ export function serviceEndpoints(
     },
     access: writesService,
     handle: ({ ref, settings }, grant) =>
-      mapMaybePromise(naming.createService(grant, settings), (outcome) => {
+      mapMaybePromise(naming.services.createService(grant, settings), (outcome) => {
         if (outcome === 'created') return success
         return failure(21007, texts.serviceExists(groupedName(ref)))
       }),
@@ -40,7 +40,7 @@ export function serviceEndpoints(
     },
     access: writesService,
     handle: ({ ref, settings }, grant) =>
-      mapMaybePromise(naming.replaceService(grant, settings), (outcome) => {
+      mapMaybePromise(naming.services.replaceService(grant, settings), (outcome) => {
         return outcome === 'updated' ? success : missing(ref)
       }),
   })
@@ -49,7 +49,7 @@ export function serviceEndpoints(
     parse: ({ params }) => ({ ref: parseServiceRef(params) }),
     access: writesService,
     handle: ({ ref }, grant) =>
-      mapMaybePromise(naming.deleteService(grant), (outcome) => {
+      mapMaybePromise(naming.services.deleteService(grant), (outcome) => {
         if (outcome === 'deleted') return success
         if (outcome === 'not_found') return missing(ref)
         return failure(21009, texts.serviceNotEmpty(groupedName(ref)))

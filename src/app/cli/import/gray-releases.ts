@@ -2,13 +2,12 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asString, isObject } from '../../../kernel/json.ts'
 import { fetchAllPages } from '../../remote/api-client.ts'
 import type { RemoteConfigName } from '../../remote/nacos-forms.ts'
+import { NacosV1, type NacosReadApi } from '../../remote/nacos-http.ts'
 import {
-  NacosV1,
   undefinedIfNotFound,
   type NacosHttpReader,
   type NacosQueryParams,
-  type NacosReadApi,
-} from '../../remote/nacos-http.ts'
+} from '../../remote/nacos-session.ts'
 import type { ImportReport } from './report.ts'
 import type { RawEnvelope, RawConfigChange, RawBeta } from '../../remote/nacos-responses.ts'
 

@@ -16,15 +16,8 @@ import {
   sortedJson,
   type RemoteConfigName,
 } from '../../remote/nacos-forms.ts'
-import {
-  findContextPath,
-  isCairn,
-  NacosHttpSession,
-  NacosV1,
-  openNacos,
-  undefinedIfDenied,
-  type NacosReadApi,
-} from '../../remote/nacos-http.ts'
+import { isCairn, NacosV1, openNacos, type NacosReadApi } from '../../remote/nacos-http.ts'
+import { undefinedIfDenied, findContextPath, NacosHttpSession } from '../../remote/nacos-session.ts'
 import type { Progress } from '../progress.ts'
 import { nacosErrorMapper } from '../../remote/nacos-auth-hints.ts'
 import { ImportReport, type ImportKind } from './report.ts'

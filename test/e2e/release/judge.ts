@@ -10,6 +10,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { EXIT } from '../../../src/app/cli/exit-codes.ts'
 import { forEachConcurrent } from '../../../src/app/remote/for-each-concurrent.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
@@ -34,6 +35,7 @@ import {
 } from './draw-release.ts'
 
 const CONCURRENCY = 8
+const ATTEMPTS_MAX = 5
 const REQUEST_PAUSE_MS = 40
 const SLOW_START_MS = 1_500
 /** Three checks fail in this time, unless the interval is long. */
@@ -168,12 +170,17 @@ class ReleaseRun implements Disposable {
     for (const { host, paths } of backends) await this.#backends.start(host, paths)
   }
 
-  #apply(version: Version, ...flags: readonly string[]): Promise<CairnRunResult> {
+  /** Like a pipeline, repeats a command that a stalled server has told to try again. */
+  async #apply(version: Version, ...flags: readonly string[]): Promise<CairnRunResult> {
     const file = formatFile(this.#release, version, this.#backends.port)
     writeFileSync(join(this.#folder, 'shop.toml'), file)
     const owner = `--owner=pipeline${this.#release.seed}`
     const words = ['apply', 'shop.toml', owner, '--prune', '--wait', '--server', this.#url]
-    return runCairn([...words, ...flags], { folder: this.#folder, command: this.#site.command })
+    const options = { folder: this.#folder, command: this.#site.command }
+    for (let attempt = 1; ; attempt++) {
+      const result = await runCairn([...words, ...flags], options)
+      if (result.code !== EXIT.TRY_AGAIN || attempt === ATTEMPTS_MAX) return result
+    }
   }
 
   /** Waits until every name has all running servers of a version, on every member. */

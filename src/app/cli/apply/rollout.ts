@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DifferenceJson, TrialResponse } from '../../../api/definitions.ts'
 import { groupedName } from '../../../core/registry/state.ts'
+import { hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 import { warn } from '../changes.ts'
@@ -85,7 +86,7 @@ class Preparation {
       await this.#stage()
       // The caller reports these errors, and says that nothing was applied.
       if (errors.length > 0 && this.#writeCount === 0) return
-      if (errors.length === 0 && (await this.#tryRound())) return this.#reportReady()
+      if (errors.length === 0 && (await this.#tryRoundBefore(deadline))) return this.#reportReady()
       const hasWritten = this.#writeCount > writeCount
       // Even after the timeout, the instances get the chance to show the effect of a write.
       if (errors.length > 0 || (!hasWritten && performance.now() >= deadline)) throw this.#fail()
@@ -128,12 +129,30 @@ class Preparation {
     for (const target of [...this.#listUntried(), ...unstaged]) this.#trials.set(target, undefined)
   }
 
+  /** Like `#tryRound`. A stall or an election does not end a wait that has time left. */
+  async #tryRoundBefore(deadline: number): Promise<boolean> {
+    try {
+      return await this.#tryRound()
+    } catch (error) {
+      if (hasCode(error, 'unavailable', 'overloaded') && performance.now() < deadline) return false
+      throw error
+    }
+  }
+
   /** Returns true if the switch may follow. */
   async #tryRound(): Promise<boolean> {
     const { args, url } = this.#run
+    // Every request ends before the round does, so that no late reply replaces a newer one.
+    const failures: unknown[] = []
     await forEachConcurrent([...this.#trials], CONCURRENCY, async ([target, previous]) => {
-      this.#trials.set(target, await this.#fetchTrial(target, previous?.memory))
+      if (failures.length > 0) return
+      try {
+        this.#trials.set(target, await this.#fetchTrial(target, previous?.memory))
+      } catch (error) {
+        failures.push(explainFailure(error, target, this.#run))
+      }
     })
+    if (failures.length > 0) throw failures[0]
     const listIn = (state: TrialResponse['state']): readonly Target[] =>
       [...this.#trials].flatMap(([target, trial]) => (trial?.state === state ? [target] : []))
     if (listIn('waiting').length > 0) return false
@@ -153,7 +172,7 @@ class Preparation {
     return !this.#hasRisks() && !awaitsResults && this.#listUntried().length === 0
   }
 
-  async #fetchTrial(target: Target, memory: string | undefined): Promise<TrialResponse> {
+  #fetchTrial(target: Target, memory: string | undefined): Promise<TrialResponse> {
     const { args, url } = this.#run
     const form = {
       namespaceId: target.ref.namespace,
@@ -166,11 +185,7 @@ class Preparation {
       memory: memory ?? '',
     }
     const signal = AbortSignal.timeout(TRIAL_TIMEOUT_MS)
-    try {
-      return await callRoute(url, 'POST /service/definition/check/test', form, signal)
-    } catch (error) {
-      throw explainFailure(error, target, this.#run)
-    }
+    return callRoute(url, 'POST /service/definition/check/test', form, signal)
   }
 
   #listTrials(): readonly ServiceTrial[] {

@@ -25,6 +25,14 @@ const BACKOFF_FACTOR = 20
 const LATENCY_MS = 100
 const BACKOFF_MS_MAX = 30_000
 /**
+ * A list that takes 20 ms gets no backoff, but under constant changes it would still take 5% of a
+ * core for each open window. So two requests are also at least this multiple of their duration
+ * apart.
+ */
+const PAUSE_FACTOR = 40
+/** The longest such pause. It is below the 2 s after which the console says that it is updating. */
+const PAUSE_MS_MAX = 1_500
+/**
  * HTTP statuses that discard the cached response, because the resource is deleted or now forbidden.
  */
 const DISCARD_STATUSES: ReadonlySet<number> = new Set([403, 404])
@@ -64,6 +72,8 @@ interface QueryRef {
   shown: number
   tookMs: number
   tookMsBefore: number
+  /** When the latest request was sent. */
+  sentAt: number
   readonly staleness: Staleness
 }
 
@@ -87,6 +97,7 @@ export function useQuery<Route extends Extract<keyof Responses, `GET ${string}`>
     if (route === undefined || url === undefined) return
     const sequence = ++latest.current.count
     const started = performance.now()
+    latest.current.sentAt = started
     const accept = (): boolean => {
       if (sequence <= latest.current.shown) return false
       latest.current.shown = sequence
@@ -140,7 +151,15 @@ export function useQuery<Route extends Extract<keyof Responses, `GET ${string}`>
 
 function createQueryRef(): QueryRef {
   const staleness = new Staleness()
-  return { isRelevant: () => false, count: 0, shown: 0, tookMs: 0, tookMsBefore: 0, staleness }
+  return {
+    isRelevant: () => false,
+    count: 0,
+    shown: 0,
+    tookMs: 0,
+    tookMsBefore: 0,
+    sentAt: 0,
+    staleness,
+  }
 }
 
 /** Refetches after relevant live events. Returns a function that unsubscribes. */
@@ -168,8 +187,11 @@ function refetchOnEvents(latest: QueryRef, refetch: () => void): () => void {
   }
 }
 
-function refetchDelay({ tookMs, tookMsBefore }: QueryRef): number {
+function refetchDelay({ tookMs, tookMsBefore, sentAt }: QueryRef): number {
   // One slow response is the network's doing. A query that costs the server much is always slow.
-  const backoffMs = (Math.min(tookMs, tookMsBefore) - LATENCY_MS) * BACKOFF_FACTOR
-  return Math.min(BACKOFF_MS_MAX, Math.max(DEBOUNCE_MS, backoffMs))
+  const usualMs = Math.min(tookMs, tookMsBefore)
+  const backoffMs = (usualMs - LATENCY_MS) * BACKOFF_FACTOR
+  // The pause counts from the last request, so a change after a quiet time does not wait for it.
+  const pauseLeftMs = sentAt + Math.min(PAUSE_MS_MAX, usualMs * PAUSE_FACTOR) - performance.now()
+  return Math.min(BACKOFF_MS_MAX, Math.max(DEBOUNCE_MS, backoffMs, pauseLeftMs))
 }

@@ -11,8 +11,12 @@ test("compiled code is cached only in the user's private directory", () => {
   expect(findCompileCache(path, uid)).toBe(join(path, 'cairn-compile-cache'))
   expect(findCompileCache(path, uid + 1)).toBeUndefined()
   symlinkSync(path, join(path, 'link'))
-  for (const other of ['', relative('.', path), join(path, 'link'), join(path, 'missing')])
+  for (const other of [join(path, 'link'), join(path, 'missing')])
     expect(findCompileCache(other, uid)).toBeUndefined()
+  for (const other of ['', relative('.', path)]) {
+    expect(findCompileCache(other, 1_000)).toBeUndefined()
+    expect(findCompileCache(other, 0)).toBe('/run/cairn-compile-cache')
+  }
   chmodSync(path, 0o770)
   expect(findCompileCache(path, uid)).toBeUndefined()
 })

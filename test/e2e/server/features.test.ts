@@ -294,7 +294,12 @@ async function outputOf(line: string): Promise<string> {
 
 test('a service shows its aliases, and a host is known by its record', async () => {
   await outputOf('record add wiki.example pages.nacos')
-  expect(await outputOf('record show wiki.example')).toContain('target missing')
+  expect(
+    await runCairn(['record', 'show', 'wiki.example', `--server=${server().url}`]),
+  ).toMatchObject({
+    stdout: expect.stringMatching(/ pages\.nacos\.\n$/),
+    stderr: expect.stringContaining('note: wiki.example. CNAME: target missing'),
+  })
   await define('pages', { instances: ['10.9.7.1:80'], check: { type: 'none' } })
   expect(await outputOf('service show pages')).toMatch(/aliases:? +wiki\.example/i)
   expect(await outputOf('why pages')).toContain('Aliases: wiki.example')

@@ -9,7 +9,7 @@ import { callRoute, type Form } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
-import { formatObject, formatRows, type OutputRow } from '../format-output.ts'
+import { formatObject, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import { printHints } from './hints.ts'
 import { formatHostsFile } from './hosts-file.ts'
 import { importFile } from './import.ts'
@@ -18,6 +18,7 @@ import { describeUnknownTarget, warnOfHiddenTypes, warnOfUnknownTarget } from '.
 import type { RecordArgs } from './usage.ts'
 import { describeRisk } from '../risks.ts'
 import type { Risk } from '../../../api/risks.ts'
+import { findTerminal } from '../terminal.ts'
 import { fetchLookups, NotAskedFilter, summarizeLookups } from '../observation.ts'
 
 const SOURCE_NOTES: Readonly<Record<string, string>> = {
@@ -59,15 +60,28 @@ const TARGET_NOTES: Readonly<Record<TargetState, string>> = {
   unforwarded: 'no forwarding rule',
 }
 
-function formatSets(
+/**
+ * Prints records. A note on an alias's target comes and goes with an outage. In a pipe, it would
+ * change the last field of the row, so it goes to standard error.
+ */
+function printSets(
   sets: readonly RecordSetJson[],
   { output }: RecordArgs,
+  context: ClientCommandContext,
   more: OutputRow = {},
-): string {
-  const rows = sets.flatMap((set) =>
-    set.values.map((value) => ({ ...toRow(set, value, output === 'table'), ...more })),
-  )
-  return formatRows(rows, output)
+): void {
+  const isTable = output === 'table'
+  const isPiped = isTable && findTerminal() === undefined
+  const rows = sets.flatMap((set) => {
+    const shown = isPiped ? { ...set, target: undefined } : set
+    return set.values.map((value) => ({ ...toRow(shown, value, isTable), ...more }))
+  })
+  context.write(formatRows(rows, output))
+  for (const { name, type, target } of isPiped ? sets : []) {
+    const note = target === undefined ? '' : TARGET_NOTES[target.state]
+    if (note !== '')
+      context.writeStderr(`${sanitizeForTerminal(`note: ${name} ${type}: ${note}`)}\n`)
+  }
 }
 
 function toRow(set: RecordSetJson, value: string, isTable: boolean): OutputRow {
@@ -109,7 +123,7 @@ async function list(args: RecordArgs, context: ClientCommandContext): Promise<nu
   } = args
   const filter: Form = { search, zone: flags.get('zone') ?? '', type: flags.get('type') ?? '' }
   const sets = await fetchSets(context.url, filter, new NotAskedFilter(flags, context))
-  context.write(formatSets(sets, args))
+  printSets(sets, args, context)
   if (sets.length === 0 && args.output === 'table') context.writeStderr('no records found\n')
   return 0
 }
@@ -121,7 +135,7 @@ async function show(args: RecordArgs, context: ClientCommandContext): Promise<nu
   const lookups = await fetchLookups(context.url, 'GET /record/callers', { name })
   const isTable = args.output === 'table'
   const more = isTable || lookups === undefined ? {} : { lastAskedAt: lookups.lastAskedAt ?? '' }
-  context.write(formatSets(sets, args, more))
+  printSets(sets, args, context, more)
   // Standard output keeps only the released table.
   if (isTable) context.writeStderr(formatObject({ lookups: summarizeLookups(lookups) }, 'table'))
   return 0

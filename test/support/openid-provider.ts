@@ -12,6 +12,8 @@ export class OpenIdProvider {
   user = { sub: 'id-1', preferred_username: 'alice', groups: ['ops'] as string[] }
   /** Claims to replace in the ID token, which is then signed again. */
   wrongClaims: object | undefined
+  /** Claims to add to the response of UserInfo, or `refused` for a response with status 401. */
+  userInfo: object | 'refused' | undefined
   readonly #server: Server
 
   constructor(port: number, redirectUri: string) {
@@ -33,7 +35,11 @@ export class OpenIdProvider {
         context.redirect(await provider.interactionResult(context.req, context.res, result))
         return
       }
+      if (context.path === '/me' && this.userInfo === 'refused')
+        context.headers.authorization = 'Bearer x'
       await next()
+      if (context.path === '/me' && typeof this.userInfo === 'object')
+        context.body = { ...(context.body as object), ...this.userInfo }
       const body = context.body as { id_token?: string } | undefined
       if (body?.id_token !== undefined && this.wrongClaims !== undefined)
         body.id_token = replaceClaims(body.id_token, this.wrongClaims)

@@ -23,7 +23,15 @@ export interface RelyingPartyOptions {
   readonly redirectUri: string
   /** The claims that are requested from UserInfo if the ID token lacks one. */
   readonly claims: readonly string[]
+  /** True if `email_verified` matters. Okta, for example, sends it only in UserInfo. */
+  readonly checksEmail: boolean
   readonly clock: Pick<EngineClock, 'now'>
+}
+
+export interface SignIn {
+  readonly claims: VerifiedClaims
+  /** Why UserInfo could not be read, if only `email_verified` was wanted from it. */
+  readonly emailCheckFailure?: string
 }
 
 export class RelyingParty {
@@ -51,7 +59,7 @@ export class RelyingParty {
   }
 
   /** Redeems the code in the `query` with which the provider has sent the browser back. */
-  async finish(ticket: string, query: string): Promise<VerifiedClaims> {
+  async finish(ticket: string, query: string): Promise<SignIn> {
     const configuration = await this.#configuration()
     const url = new URL(this.#options.redirectUri)
     url.search = query
@@ -63,14 +71,36 @@ export class RelyingParty {
       })
       const claims = tokens.claims()
       if (claims === undefined) throw new Error('the provider sent no ID token')
-      const isComplete = this.#options.claims.every((name) => claims[name] !== undefined)
-      if (isComplete || configuration.serverMetadata().userinfo_endpoint === undefined)
-        return claims
-      const userInfo = await oidc.fetchUserInfo(configuration, tokens.access_token, claims.sub)
-      return { ...userInfo, ...claims }
+      return await this.#completeClaims(configuration, tokens.access_token, claims)
     } catch (error) {
       const message = `the sign-in with ${this.#options.issuer} failed: ${describeError(error)}`
       throw new CairnError('permission_denied', message)
+    }
+  }
+
+  /**
+   * Adds the claims that the ID token lacks from UserInfo. Without a user's name or groups, the
+   * sign-in cannot go on. `email_verified` is different, because many providers never send it.
+   */
+  async #completeClaims(
+    configuration: oidc.Configuration,
+    accessToken: string,
+    claims: VerifiedClaims,
+  ): Promise<SignIn> {
+    const lacksRequired = this.#options.claims.some((name) => claims[name] === undefined)
+    const lacksVerified = this.#options.checksEmail && claims['email_verified'] === undefined
+    const hasUserInfo = configuration.serverMetadata().userinfo_endpoint !== undefined
+    if (!hasUserInfo || !(lacksRequired || lacksVerified)) return { claims }
+    try {
+      const userInfo = await oidc.fetchUserInfo(configuration, accessToken, claims.sub)
+      // The ID token takes precedence, except that either source can mark the address as
+      // unverified.
+      const isUnverified = String(userInfo['email_verified']) === 'false'
+      return { claims: { ...userInfo, ...claims, ...(isUnverified && { email_verified: false }) } }
+    } catch (error) {
+      const failure = `UserInfo failed: ${describeUserInfoError(error)}`
+      if (lacksRequired) throw new CairnError('unavailable', failure)
+      return { claims, emailCheckFailure: failure }
     }
   }
 
@@ -110,6 +140,12 @@ function basicAuthentication(clientId: string, secret: string): oidc.ClientAuth 
 
 function derive(ticket: string, purpose: string): string {
   return createHmac('sha256', ticket).update(purpose).digest('base64url')
+}
+
+/** UserInfo takes the user's access token, so a refusal says nothing about Cairn's credentials. */
+function describeUserInfoError(error: unknown): string {
+  const isRefused = error instanceof oidc.WWWAuthenticateChallengeError
+  return isRefused ? 'the provider refused the access token' : describeError(error)
 }
 
 /** Returns the most specific reason in an error. It contains no code or token. */

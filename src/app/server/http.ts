@@ -279,7 +279,7 @@ export class HttpListeners {
     return {
       ...engine,
       archives: ARCHIVES,
-      sso: createSingleSignOn(settings, engine, clock),
+      sso: createSingleSignOn(settings, engine, clock, log),
       clock,
       admission,
       pushes,

@@ -1,8 +1,8 @@
 import type { SingleSignOn } from '../../adapters/http/dependencies.ts'
 import type { RelyingParty } from '../../adapters/oidc/relying-party.ts'
-import { readExternalUser } from '../../core/auth/external-users.ts'
+import { readExternalUser, usesEmail } from '../../core/auth/external-users.ts'
 import type { Engine } from '../../engine/engine.ts'
-import type { EngineClock } from '../../engine/ports.ts'
+import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { errorMessage, LimitedError } from '../../kernel/errors.ts'
 import { clientNetworkOf } from '../../kernel/ip.ts'
 import { readSecretFile } from '../settings/secret-file.ts'
@@ -20,6 +20,7 @@ export function createSingleSignOn(
   { oidc, http }: Pick<Settings, 'oidc' | 'http'>,
   { sessions, denialAudit }: Pick<Engine, 'sessions' | 'denialAudit'>,
   clock: Pick<EngineClock, 'now'>,
+  telemetry: Pick<Telemetry, 'event'>,
 ): SingleSignOn | undefined {
   if (oidc.issuer === '') return undefined
   let party: RelyingParty | undefined
@@ -30,6 +31,7 @@ export function createSingleSignOn(
       readSecret: () => readSecretFile(oidc.clientSecretFile).value,
       redirectUri: http.consoleUrl,
       claims: [oidc.usernameClaim, oidc.groupsClaim],
+      checksEmail: usesEmail(oidc),
       clock,
     }))
   }
@@ -57,8 +59,14 @@ export function createSingleSignOn(
     begin: (address) => attempt(address, (loaded) => loaded.begin()),
     finish: (ticket, query, address) =>
       attempt(address, async (loaded) => {
-        const claims = await loaded.finish(ticket, query)
-        return sessions.loginExternal(readExternalUser(claims, oidc), address)
+        const { claims, emailCheckFailure } = await loaded.finish(ticket, query)
+        const user = { ...readExternalUser(claims, oidc), emailCheckFailure }
+        if (emailCheckFailure !== undefined)
+          telemetry.event('warn', 'sso_email_unchecked', {
+            user: user.name,
+            message: emailCheckFailure,
+          })
+        return sessions.loginExternal(user, address)
       }),
   }
 }

@@ -18,6 +18,8 @@ export interface ExternalUser {
   readonly groupsText: string
   /** The roles of the person's groups, which may include `admin`. */
   readonly roles: readonly RoleName[]
+  /** Why Cairn could not ask whether the email address is verified. A new user is then refused. */
+  readonly emailCheckFailure?: string | undefined
 }
 
 export interface ClaimRules {
@@ -33,13 +35,18 @@ export interface VerifiedClaims {
   readonly [claim: string]: unknown
 }
 
+/** Returns true if a user's name or roles follow from the email address, which must be verified. */
+export function usesEmail({ usernameClaim, groupsClaim }: Omit<ClaimRules, 'roles'>): boolean {
+  return usernameClaim === 'email' || groupsClaim === 'email'
+}
+
 /** Maps a provider's claims to a user. Throws `invalid_argument` if they hold no name. */
 export function readExternalUser(claims: VerifiedClaims, rules: ClaimRules): ExternalUser {
   const name = claims[rules.usernameClaim]
   if (typeof name !== 'string' || name === '') {
     throw invalid(`the provider sent no claim ${rules.usernameClaim}: check oidc.username_claim`)
   }
-  if (rules.usernameClaim === 'email' && String(claims['email_verified']) === 'false') {
+  if (usesEmail(rules) && String(claims['email_verified']) === 'false') {
     throw invalid('the provider has not verified your email address')
   }
   // Some providers send a single group as a string.

@@ -187,7 +187,11 @@ export class AccountAdmin {
     )
   }
 
-  #newExternal({ name, externalId }: ExternalUser): Account {
+  #newExternal({ name, externalId, emailCheckFailure }: ExternalUser): Account {
+    if (emailCheckFailure !== undefined) {
+      const problem = 'cannot find out whether your email address is verified'
+      throw new CairnError('permission_denied', `${problem}: ${emailCheckFailure}`)
+    }
     if (this.#find(name) !== undefined) {
       throw new CairnError('permission_denied', `the user name ${name} belongs to another account`)
     }

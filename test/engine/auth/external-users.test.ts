@@ -97,3 +97,28 @@ test.each([
   const { warnings } = resolveSettings({ file: undefined, env, flags: [] }, { name: 'a', cores: 1 })
   expect(warnings).toHaveLength(count)
 })
+
+test('an unverified address gives no roles either', () => {
+  const claims = {
+    iss: 'https://id.test',
+    sub: '1',
+    name: 'al',
+    email: 'ops',
+    email_verified: false,
+  }
+  const rules = { usernameClaim: 'name', groupsClaim: 'email', roles }
+  expect(() => readExternalUser(claims, rules)).toThrow('not verified')
+  expect(readExternalUser(claims, { ...rules, groupsClaim: 'groups' }).name).toBe('al')
+})
+
+test('while an address cannot be checked, only a known user signs in', async () => {
+  const { member } = await build()
+  await signIn(member)
+  const signInUnchecked = (sub: string, email: string): Promise<Session> => {
+    const claims = { iss: 'https://id.test', sub, email, groups: ['dev'] }
+    const user = readExternalUser(claims, { usernameClaim: 'email', groupsClaim: 'groups', roles })
+    return member.sessions.loginExternal({ ...user, emailCheckFailure: 'UserInfo failed' }, '')
+  }
+  expect(await signInUnchecked('1', 'alice')).toMatchObject({ account: ALICE })
+  await expect(signInUnchecked('2', 'bob')).rejects.toThrow('is verified: UserInfo failed')
+})

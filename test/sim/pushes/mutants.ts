@@ -72,7 +72,7 @@ export const PUSH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an old report suppresses the notice of a rollback',
-    seed: 1,
+    seed: 3,
     file: LISTENERS,
     find: 'isUntouched = !this.#isOutdated(reader, watched)',
     put: 'isUntouched = true',

@@ -58,6 +58,10 @@ export interface Site {
 /** Runs the releases, several at a time, and returns a line for each fault. */
 export async function judgeReleases(site: Site, releases: readonly Release[]): Promise<string[]> {
   const port = await freeHttpPort()
+  // Each running command adds a listener that kills it when this process exits.
+  const listenersMax = process.getMaxListeners()
+  process.setMaxListeners(listenersMax + CONCURRENCY)
+  using _ = { [Symbol.dispose]: () => process.setMaxListeners(listenersMax) }
   const faults: string[] = []
   await forEachConcurrent(releases, CONCURRENCY, async (release) => {
     using run = new ReleaseRun(site, release, port)

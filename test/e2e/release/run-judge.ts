@@ -22,9 +22,6 @@ const { values } = parseArgs({
     previous: { type: 'string' },
   },
 })
-// Each running server and command is killed by a listener for this process's exit.
-process.setMaxListeners(20)
-
 const { command, previous } = values
 const flags = ['--health.checks=true']
 

@@ -19,10 +19,17 @@ export async function emptyEtcd(url: string): Promise<void> {
 /** A member's etcd store together with its local replica. */
 export class MemberStore implements AsyncDisposable {
   readonly store: EtcdStore
+  readonly client: EtcdClient
   readonly #replica: SqliteReplica
   readonly events: readonly string[]
 
-  private constructor(store: EtcdStore, replica: SqliteReplica, events: readonly string[]) {
+  private constructor(
+    store: EtcdStore,
+    client: EtcdClient,
+    replica: SqliteReplica,
+    events: readonly string[],
+  ) {
+    this.client = client
     this.store = store
     this.#replica = replica
     this.events = events
@@ -43,7 +50,7 @@ export class MemberStore implements AsyncDisposable {
     const clock = new SystemClock()
     const store = await EtcdStore.open({ client, replica, clock, member, telemetry, ...more })
     await store.catchUp()
-    return new MemberStore(store, replica, events)
+    return new MemberStore(store, client, replica, events)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

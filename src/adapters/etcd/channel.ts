@@ -60,6 +60,8 @@ export class EtcdChannel implements Disposable {
   /** The certificate that etcd presented. Undefined without TLS. */
   readonly certificate: CertificateValidity | undefined
   readonly #session: ClientHttp2Session
+  /** The unary calls that have not ended. */
+  readonly #calls = new Set<Promise<Buffer>>()
 
   private constructor(url: string, session: ClientHttp2Session, certificate?: CertificateValidity) {
     this.url = url
@@ -138,7 +140,8 @@ export class EtcdChannel implements Disposable {
       stream?.close(constants.NGHTTP2_CANCEL)
     }, options.deadlineMs)
     stream?.end(frameOf(request))
-    return promise
+    this.#calls.add(promise)
+    return promise.finally(() => this.#calls.delete(promise))
   }
 
   /** Starts a streaming gRPC call with one request. `onEnd` is called once. */
@@ -157,6 +160,11 @@ export class EtcdChannel implements Disposable {
       resume: () => stream?.resume(),
       close: () => stream?.close(constants.NGHTTP2_CANCEL),
     }
+  }
+
+  /** Closes the connection once the unary calls that are running now have ended. */
+  closeAfterCalls(): void {
+    void Promise.allSettled(this.#calls).then(() => this[Symbol.dispose]())
   }
 
   [Symbol.dispose](): void {

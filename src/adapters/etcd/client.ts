@@ -1,7 +1,10 @@
 import type { EtcdStatus } from '../../core/cluster/raft-status.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { EtcdChannel, type EtcdTls, type WatchHandle } from './channel.ts'
+import { STORE_KEY } from './keys.ts'
+import { OwnEtcdTester } from './own-etcd.ts'
 import { AUTHENTICATE, MEMBER_STATUS } from './proto/cluster.ts'
+import { RANGE } from './proto/kv.ts'
 import { decodeWatch, encodeWatch, WATCH_PATH } from './proto/watch.ts'
 import type { EtcdWatchResponse, WatchRequest } from './proto/watch.ts'
 import type { EtcdMethod } from './proto/wire.ts'
@@ -9,6 +12,8 @@ import type { EtcdMethod } from './proto/wire.ts'
 export interface EtcdClientOptions {
   /** Endpoints of the etcd members. The first that works is used. */
   readonly urls: readonly string[]
+  /** The one of `urls` on this member's own host. The client returns to it once it is healthy. */
+  readonly ownUrl?: string | undefined
   readonly tls: EtcdTls
   /** The etcd user name. Empty if etcd does not require authentication. */
   readonly user: string
@@ -19,6 +24,8 @@ export interface EtcdClientOptions {
 export interface EtcdWatchCallbacks {
   readonly onResponse: (response: EtcdWatchResponse) => void
   readonly onEnd: (error: CairnError) => void
+  /** Called when the client has moved to another etcd, without a fault. The watch must be closed. */
+  readonly onMove?: () => void
 }
 
 /**
@@ -38,7 +45,11 @@ const MISSED_MAX = 2
 /** Delay before reconnecting after no etcd member could be reached. */
 const RECONNECT_DELAY_MS = 500
 
-/** Client for etcd's v3 API. Uses one member at a time and fails over to the next. */
+/**
+ * Client for etcd's v3 API. Uses one member at a time and fails over to the next. A server's client
+ * later returns to the etcd on its own host. Otherwise one rolling restart of etcd would leave all
+ * servers on one host's etcd, and the loss of that host would interrupt them all.
+ */
 export class EtcdClient implements Disposable {
   #config: EtcdClientOptions
   #next = 0
@@ -54,11 +65,17 @@ export class EtcdClient implements Disposable {
   #status: EtcdStatus | undefined
   #missed = 0
   #isClosed = false
+  readonly #ownEtcd = new OwnEtcdTester()
+  /** The callbacks of the running watches. */
+  readonly #watches = new Set<EtcdWatchCallbacks>()
   readonly #pollTimer: NodeJS.Timeout
 
   constructor(config: EtcdClientOptions) {
     this.#config = config
-    this.#pollTimer = setInterval(() => void this.#pollStatus(), STATUS_POLL_MS).unref()
+    this.#pollTimer = setInterval(() => {
+      void this.#pollStatus()
+      void this.#returnToOwnEtcd()
+    }, STATUS_POLL_MS).unref()
   }
 
   /** Status of the current etcd member, at most one second old. Undefined while disconnected. */
@@ -94,16 +111,16 @@ export class EtcdClient implements Disposable {
   }
 
   /** Starts an etcd watch. Rejects with `unavailable`. */
-  async watch(
-    request: WatchRequest,
-    { onResponse, onEnd }: EtcdWatchCallbacks,
-  ): Promise<WatchHandle> {
+  async watch(request: WatchRequest, callbacks: EtcdWatchCallbacks): Promise<WatchHandle> {
     const channel = await this.#getChannel()
-    const callbacks = {
-      onMessage: (message: Uint8Array) => onResponse(decodeWatch(message)),
-      onEnd,
-    }
-    return channel.watch(WATCH_PATH, encodeWatch(request), this.#token, callbacks)
+    this.#watches.add(callbacks)
+    return channel.watch(WATCH_PATH, encodeWatch(request), this.#token, {
+      onMessage: (message) => callbacks.onResponse(decodeWatch(message)),
+      onEnd: (error) => {
+        this.#watches.delete(callbacks)
+        callbacks.onEnd(error)
+      },
+    })
   }
 
   /**
@@ -120,6 +137,7 @@ export class EtcdClient implements Disposable {
   [Symbol.dispose](): void {
     this.#isClosed = true
     clearInterval(this.#pollTimer)
+    this.#ownEtcd[Symbol.dispose]()
     this.#channel?.[Symbol.dispose]()
   }
 
@@ -193,12 +211,9 @@ export class EtcdClient implements Disposable {
     return channel
   }
 
-  async #fetchStatus(channel: EtcdChannel): Promise<EtcdStatus> {
-    const bytes = await channel.call(
-      MEMBER_STATUS.path,
-      MEMBER_STATUS.encode(),
-      this.#options(ETCD_DEADLINE_MS),
-    )
+  async #fetchStatus(channel: EtcdChannel, token: string = this.#token): Promise<EtcdStatus> {
+    const options = { token, deadlineMs: ETCD_DEADLINE_MS }
+    const bytes = await channel.call(MEMBER_STATUS.path, MEMBER_STATUS.encode(), options)
     const status = MEMBER_STATUS.decode(bytes)
     if (status.leader !== undefined) return status
     throw new CairnError(
@@ -221,6 +236,50 @@ export class EtcdClient implements Disposable {
       const isDown = error.code === 'unavailable' || ++this.#missed >= MISSED_MAX
       if (channel !== undefined && isDown) this.#disconnect(channel)
     }
+  }
+
+  /** Tests the own etcd while another one is in use, and moves to it once it has proved healthy. */
+  async #returnToOwnEtcd(): Promise<void> {
+    const url = this.#ownUrlIfAway()
+    if (url === undefined) return this.#ownEtcd[Symbol.dispose]()
+    const healthy = await this.#ownEtcd.test({
+      open: () => EtcdChannel.open(url, this.#config.tls, ETCD_DEADLINE_MS),
+      run: (channel) => this.#testOwnEtcd(channel),
+    })
+    if (healthy === undefined) return
+    const { channel, result: token } = healthy
+    // The client may have been closed, reconfigured or disconnected during the test.
+    if (channel.url !== this.#ownUrlIfAway()) return channel[Symbol.dispose]()
+    const former = this.#channel
+    this.#channel = channel
+    this.#token = token
+    this.#next = this.#config.urls.indexOf(channel.url)
+    this.#missed = 0
+    for (const { onMove } of this.#watches) onMove?.()
+    // A write that was cut off would have an unknown outcome.
+    former?.closeAfterCalls()
+  }
+
+  /** Returns the URL of the own etcd if the client is connected to another one. */
+  #ownUrlIfAway(): string | undefined {
+    const { urls, ownUrl } = this.#config
+    const isAway = !this.#isClosed && this.#channel?.isOpen === true && this.#channel.url !== ownUrl
+    return isAway ? urls.find((url) => url === ownUrl) : undefined
+  }
+
+  /** Returns a token for the own etcd. Rejects unless that etcd could serve this member now. */
+  async #testOwnEtcd(channel: EtcdChannel): Promise<string> {
+    if (this.#isClosed) throw new CairnError('unavailable', 'the etcd client is closed')
+    const token = await logInToEtcd(channel, this.#config)
+    // An etcd that was emptied or cut off may be the leader of a cluster of its own.
+    const { leader } = await this.#fetchStatus(channel, token)
+    if (leader !== this.#status?.leader) {
+      throw new CairnError('unavailable', `etcd at ${channel.url} follows another leader`)
+    }
+    // A linearizable read succeeds only on a voting member that has applied all committed writes.
+    const options = { token, deadlineMs: ETCD_DEADLINE_MS }
+    await channel.call(RANGE.path, RANGE.encode({ from: STORE_KEY }), options)
+    return token
   }
 
   #disconnect(channel: EtcdChannel): void {

@@ -110,6 +110,8 @@ export class EtcdReplicator implements Disposable {
     while (!this.#isStopped) {
       try {
         await this.#replicate()
+        // The next etcd is known to work, so the member stays in sync and need not wait.
+        if (this.#watch?.hasMoved === true) continue
       } catch (error) {
         if (!(error instanceof CairnError)) throw error
         if (!this.#isStopped) this.#onFailure(error)
@@ -121,8 +123,8 @@ export class EtcdReplicator implements Disposable {
   }
 
   /**
-   * Applies changes from etcd to the replica. Ends when the connection is lost, a restore replaces
-   * the data set, or etcd has compacted revisions that the replica still needs.
+   * Applies changes from etcd to the replica. Ends when the connection is lost or moves, a restore
+   * replaces the data set, or etcd has compacted revisions that the replica still needs.
    */
   async #replicate(): Promise<void> {
     const { store, revision: now } = await this.#readOrCreateStore()

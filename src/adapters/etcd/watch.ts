@@ -18,6 +18,8 @@ export class EtcdWatch {
   /** The error that ended the watch, if any. */
   error: CairnError | undefined
   hasEnded = false
+  /** True if the watch has ended only because the client has moved to another etcd. */
+  hasMoved = false
   /** True if changes that the replica lacks are no longer available, so it must be reloaded. */
   needsReload = false
 
@@ -35,7 +37,11 @@ export class EtcdWatch {
     const watch = new EtcdWatch(store, from)
     watch.#stream = await etcd.watch(
       { ...ALL_CAIRN_KEYS, revision: from },
-      { onResponse: (response) => watch.#onResponse(response), onEnd: (error) => watch.end(error) },
+      {
+        onResponse: (response) => watch.#onResponse(response),
+        onEnd: (error) => watch.end(error),
+        onMove: () => watch.#onMove(),
+      },
     )
     return watch
   }
@@ -62,6 +68,12 @@ export class EtcdWatch {
   /** Ends the watch and marks the replica for a full reload. */
   requestReload(): void {
     this.needsReload = true
+    this.end()
+  }
+
+  #onMove(): void {
+    if (this.hasEnded) return
+    this.hasMoved = true
     this.end()
   }
 

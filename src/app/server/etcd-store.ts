@@ -108,5 +108,6 @@ function accessOf(
     return URL.parse(url)?.hostname.replace(/^\[(.*)\]$/, '$1') === localHost
   }
   const { etcd: urls } = cluster
-  return { tls, ...login, urls: [...urls.filter(isLocal), ...urls.filter((url) => !isLocal(url))] }
+  const ordered = [...urls.filter(isLocal), ...urls.filter((url) => !isLocal(url))]
+  return { tls, ...login, urls: ordered, ownUrl: urls.find(isLocal) }
 }

@@ -4,7 +4,11 @@ export interface PrimaryServerJson {
   readonly address: string
   /** False for a rival or the recorded primary that is no longer an instance of the service. */
   readonly isRegistered: boolean
-  /** The role that Cairn assigns. A superseded server has that role even while it is down. */
+  /**
+   * The role that Cairn assigns. `superseded` marks a server that may lack the primary's data, such
+   * as a former primary, even while it is down. `contested` marks a rival: one of several servers
+   * that have claimed to be the primary at the same time.
+   */
   readonly role: 'primary' | 'replica' | 'superseded' | 'contested' | null
   /** The role that the server reported in its last check. */
   readonly reports: 'primary' | 'replica' | null
@@ -18,10 +22,13 @@ export interface PrimaryServerJson {
   readonly order: number | null
   /** True if `systemId` proves that the server shares no history with the recorded primary. */
   readonly isUnrelated?: boolean | undefined
+  /** PostgreSQL's timeline, which increases with every promotion. */
   readonly timeline: string | null
+  /** PostgreSQL's system identifier, Redis' replication ID, or a UUID of MySQL or Galera. */
   readonly systemId: string | null
+  /** How far the server has written or applied its log: an LSN, an offset or a GTID set. */
   readonly position: string | null
-  /** When the server reported the three values above. Null if that is not known. */
+  /** When the server reported `timeline`, `systemId` and `position`. Null if that is not known. */
   readonly evidenceAt: string | null
 }
 
@@ -29,15 +36,19 @@ export interface PrimaryResponse {
   readonly namespace: string
   readonly service: string
   /**
-   * `unconfirmed` means that the login rule keeps the primary. `pending` means that a server claims
-   * the role, but is not stored yet. `unknown` means that this member cannot know the roles.
+   * `confirmed` means that a current check has found the recorded primary in that role.
+   * `unconfirmed` means that the primary rejects the login of its check or has no free connection.
+   * DNS then keeps returning it for the time in `health.keep_primary`. `contested` means that several
+   * servers have claimed the role, and DNS returns none. `pending` means that a server claims the
+   * role, but Cairn has not stored that yet. `none` means that no eligible server claims the role.
+   * `unknown` means that this member cannot know the roles.
    */
   readonly state: 'confirmed' | 'unconfirmed' | 'contested' | 'pending' | 'none' | 'unknown'
   /** The stored primary as `host:port`, even while it is down. Null if there has been none. */
   readonly recordedPrimary: string | null
   /** The operator who named the recorded primary. Null if nobody did, or if it is not known. */
   readonly namedBy: string | null
-  /** The start of a stored contest or of the login rule. */
+  /** When the state `contested` or `unconfirmed` began. Null until Cairn has stored that time. */
   readonly since: string | null
   /** False if the member that runs the checks did not respond, so that results are missing. */
   readonly isCurrent: boolean
@@ -51,5 +62,6 @@ export interface NamePrimaryResponse {
   readonly primary: string
   /** False if the address already was the uncontested primary. */
   readonly changed: boolean
+  /** The servers that DNS does not return as the primary until they have replicated from it. */
   readonly superseded: readonly string[]
 }

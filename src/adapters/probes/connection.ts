@@ -11,6 +11,11 @@ import { certificateError, certificateExpiry, startTls, type TlsHandshake } from
 const LINGER_MS = 500
 /** How long optional queries may delay a result. A role expires if its checks take too long. */
 const OPTIONAL_MS = 500
+/**
+ * The silence after which TCP keepalive asks whether the host still has an overdue connection. Node
+ * repeats the question every second, and gives up after ten.
+ */
+const KEEPALIVE_MS = 1_000
 
 /** What a check has read from a database. */
 export type Findings = Pick<
@@ -21,10 +26,28 @@ export type Findings = Pick<
   readonly evidence?: { readonly [Field in keyof Evidence]: unknown }
 }
 
+/** A check of a database, which may run on after its timeout. See `DatabaseConnections`. */
+export interface DatabaseAttempt extends ProbeAttempt {
+  /** Resolves once the check has no open socket. */
+  readonly closed: Promise<void>
+  /** True if the check has reported its result, but the server still owes an optional reply. */
+  readonly awaitsOptionalReply: boolean
+  /** Returns the result that `abort` would return now, and lets the check run on. */
+  resultSoFar(): ProbeResult
+  /** Makes the connection fail if its host loses power, which would otherwise go unnoticed. */
+  watchHost(): void
+}
+
 /** The connection of one health check. It reports exactly one result, unless it is aborted. */
-export class ProbeConnection implements ProbeAttempt {
+export class ProbeConnection implements DatabaseAttempt {
+  /** True if the check must end with the result that it passes to `settle`. */
+  readonly skipsOptionalQueries: boolean
+  /** Set by a database check while the server works on its login. See `ProbeResult`. */
+  isLoginPending: boolean = false
   readonly #host: string
-  readonly #onResult: ResultCallback
+  /** Undefined once the result has been reported. */
+  #onResult: ResultCallback | undefined
+  readonly #tcpSocket: Socket
   #socket: Socket
   #state: 'connecting' | 'handshake' | 'open' | 'done' = 'connecting'
   /** What the check has read so far. It is part of any result, including a failure. */
@@ -34,7 +57,18 @@ export class ProbeConnection implements ProbeAttempt {
   constructor(endpoint: Endpoint, onResult: ResultCallback) {
     this.#host = endpoint.host
     this.#onResult = onResult
-    this.#socket = this.#watch(connectTo(endpoint))
+    this.skipsOptionalQueries = endpoint.skipsOptionalQueries === true
+    this.#tcpSocket = this.#socket = this.#watch(connectTo(endpoint))
+  }
+
+  get closed(): Promise<void> {
+    const socket = this.#tcpSocket
+    if (socket.closed) return Promise.resolve()
+    return new Promise((resolve) => socket.once('close', () => resolve()))
+  }
+
+  get awaitsOptionalReply(): boolean {
+    return this.#onResult === undefined && this.#state !== 'done'
   }
 
   /** The current socket, which `startTls` replaces. */
@@ -106,12 +140,20 @@ export class ProbeConnection implements ProbeAttempt {
     Object.assign(this.#findings, findings, evidence && { evidence })
   }
 
-  /** Sets the result, so that optional queries cannot fail the check by an error or a timeout. */
+  /**
+   * Sets the result, so that optional queries cannot fail the check by an error or a timeout. If
+   * they are slow, the result is reported without them. The connection then stays open until they
+   * end, because closing it would not stop the server's work.
+   */
   settle(result: ProbeResult): void {
     const isFirst = this.#settled === undefined
     this.#settled = result
     if (!isFirst || this.#state === 'done') return
-    const timer = setTimeout(() => this.finish(result), OPTIONAL_MS)
+    const timer = setTimeout(() => {
+      if (this.#state === 'done') return
+      this.watchHost()
+      this.#report(result)
+    }, OPTIONAL_MS)
     this.#socket.once('close', () => clearTimeout(timer))
   }
 
@@ -120,7 +162,7 @@ export class ProbeConnection implements ProbeAttempt {
     if (this.#state === 'done') return
     this.#state = 'done'
     this.#socket.destroy()
-    this.#onResult(this.#complete(result))
+    this.#report(result)
   }
 
   fail(error: string): void {
@@ -139,16 +181,30 @@ export class ProbeConnection implements ProbeAttempt {
     socket.once('close', () => clearTimeout(timer))
     if (quit === undefined) socket.end()
     else quit()
-    this.#onResult(this.#complete(result))
+    this.#report(result)
   }
 
   abort(): ProbeResult {
-    const isConnected = this.#state !== 'connecting'
+    const result = this.resultSoFar()
     this.#state = 'done'
     this.#socket.destroy()
-    return isConnected
-      ? this.#complete({ outcome: 'failed', error: 'no_answer' })
-      : { outcome: 'silent', error: 'timeout' }
+    return result
+  }
+
+  resultSoFar(): ProbeResult {
+    if (this.#state === 'connecting') return { outcome: 'silent', error: 'timeout' }
+    const login = this.isLoginPending ? ({ isLoginPending: true } as const) : {}
+    return this.#complete({ outcome: 'failed', error: 'no_answer', ...login })
+  }
+
+  watchHost(): void {
+    this.#tcpSocket.setKeepAlive(true, KEEPALIVE_MS)
+  }
+
+  #report(result: ProbeResult): void {
+    const onResult = this.#onResult
+    this.#onResult = undefined
+    onResult?.(this.#complete(result))
   }
 
   #complete(result: ProbeResult): ProbeResult {

@@ -16,6 +16,8 @@ export interface Endpoint {
   readonly port: number
   /** The time that remains for the check. */
   readonly timeoutMs: number
+  /** True if the database has not answered the optional queries of an earlier check yet. */
+  readonly skipsOptionalQueries?: boolean
 }
 
 /** Connects to the first of the endpoint's addresses that accepts the connection. */

@@ -49,7 +49,7 @@ const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 export type Row = Readonly<Record<string, string>>
 
 export interface MysqlSession {
-  readonly connection: Pick<ProbeConnection, 'record' | 'settle'>
+  readonly connection: Pick<ProbeConnection, 'record' | 'settle' | 'skipsOptionalQueries'>
   readonly checker: Checker<'MYSQL'>
   query(sql: string): Promise<readonly Row[]>
   /** Returns undefined if the account may not run the query, or the server does not support it. */

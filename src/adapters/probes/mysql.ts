@@ -2,9 +2,8 @@ import { Socket } from 'node:net'
 import { createConnection, type Connection, type SslOptions } from 'mysql2'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
-import type { ProbeAttempt } from '../../engine/ports.ts'
 import { asObject, asString, isObject } from '../../kernel/json.ts'
-import { ProbeConnection } from './connection.ts'
+import { ProbeConnection, type DatabaseAttempt } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import {
@@ -73,7 +72,7 @@ export function probeMysql(
   checker: Checker<'MYSQL'>,
   onResult: ResultCallback,
   needsRole: boolean,
-): ProbeAttempt {
+): DatabaseAttempt {
   const connection = new ProbeConnection(endpoint, onResult)
   const { socket } = connection
   const limitBytes = (stream: Socket): void => {
@@ -89,7 +88,11 @@ export function probeMysql(
     const client = logIn(socket, checker, offersTls(greeting), () => (login = 'unsupported'))
     const resultOf = (error: unknown): ProbeResult =>
       login === 'unsupported' ? UNSUPPORTED_LOGIN : errorResult(error, login === 'done')
-    client.once('connect', () => (login = 'done'))
+    connection.isLoginPending = true
+    client.once('connect', () => {
+      login = 'done'
+      connection.isLoginPending = false
+    })
     client.on('error', (error) => connection.finish(resultOf(error)))
     socket.once('close', () => client.destroy())
     limitBytes(socket)
@@ -130,7 +133,9 @@ function logIn(
     return [name, () => reply] as const
   })
   const authPlugins = Object.fromEntries(plugins)
-  return createConnection({ stream, user, password, authPlugins, ...hardening, ...transport })
+  // The driver's own timeout would abandon a login that the server delays.
+  const login = { user, password, authPlugins, connectTimeout: 0 }
+  return createConnection({ stream, ...login, ...hardening, ...transport })
 }
 
 /**
@@ -170,7 +175,7 @@ async function runQueries(session: MysqlSession, needsRole: boolean): Promise<Pr
   if (!needsWritable) await session.query(checker.command)
   if (needsRole && result.role !== 'replica') {
     connection.settle(PASSED)
-    connection.record(await readProgress(session, state))
+    if (!connection.skipsOptionalQueries) connection.record(await readProgress(session, state))
   }
   return PASSED
 }
@@ -179,7 +184,7 @@ async function runQueries(session: MysqlSession, needsRole: boolean): Promise<Pr
 async function checkWithoutRole(session: MysqlSession): Promise<ProbeResult> {
   const { connection, checker } = session
   await session.query(checker.command)
-  if (!DEFAULT_QUERY.test(checker.command)) return PASSED
+  if (!DEFAULT_QUERY.test(checker.command) || connection.skipsOptionalQueries) return PASSED
   // A proxy, or another product with MySQL's protocol, may reject or ignore further queries.
   connection.settle(PASSED)
   const state = await readState({ query: async (sql) => (await session.queryIfAllowed(sql)) ?? [] })

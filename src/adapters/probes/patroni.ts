@@ -1,9 +1,8 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
-import type { ProbeAttempt } from '../../engine/ports.ts'
 import { asObject, parseJson, type JsonObject } from '../../kernel/json.ts'
-import { ProbeConnection, type Findings } from './connection.ts'
+import { ProbeConnection, type DatabaseAttempt, type Findings } from './connection.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { exchangeHttp, hostHeader } from './http-exchange.ts'
 import { formatLsn, replayPosition } from './log-positions.ts'
@@ -21,7 +20,7 @@ export function probePatroni(
   endpoint: Endpoint,
   checker: Checker<'PATRONI'>,
   onResult: ResultCallback,
-): ProbeAttempt {
+): DatabaseAttempt {
   const connection = new ProbeConnection(endpoint, onResult)
   const isTls = checker.tls === true
   const host = hostHeader(checker.serverName ?? endpoint.host, endpoint.port, isTls)

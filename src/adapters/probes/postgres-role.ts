@@ -60,7 +60,13 @@ export async function checkRole(
   }
   connection.record({ role: isReplica ? 'replica' : 'primary' })
   if (!needsRole) return PASSED
-  if (!isReplica || checker.maxLagMs === undefined) connection.settle(PASSED)
+  // A check that ends early must not look like one that may not see replication.
+  if (isReplica) connection.record({ isReplicating: false, isApplying: false })
+  // Only `max_lag` depends on a further query, which reads the replica's position.
+  if (!isReplica || checker.maxLagMs === undefined) {
+    connection.settle(PASSED)
+    if (connection.skipsOptionalQueries) return PASSED
+  }
   await (isReplica ? readReplica(session) : readPrimary(session))
   return PASSED
 }
@@ -79,14 +85,13 @@ async function readPrimary(session: PostgresSession): Promise<void> {
 
 async function readReplica(session: PostgresSession): Promise<void> {
   const { connection } = session
-  // A check that ends early must not look like one that may not see replication.
-  connection.record({ isReplicating: false, isApplying: false })
   const [replayed, received, isConnected, isPaused] = await queryIfAllowed(session, REPLAY_POSITION)
   if (typeof isConnected === 'boolean') {
     const position = replayPosition(parseLsn(replayed), parseLsn(received))
     connection.record({ replication: { position, isConnected } })
   }
   connection.settle(PASSED)
+  if (connection.skipsOptionalQueries) return
   const [systemId, timeline] = await queryIfAllowed(session, IDENTITY)
   connection.record({
     evidence: { timeline, systemId, position: replayed },

@@ -1,8 +1,7 @@
 import { Client, DatabaseError, type ClientConfig } from 'pg'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
-import type { ProbeAttempt } from '../../engine/ports.ts'
-import { ProbeConnection } from './connection.ts'
+import { ProbeConnection, type DatabaseAttempt } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { checkRole } from './postgres-role.ts'
@@ -50,17 +49,26 @@ export function probePostgres(
   checker: Checker<'POSTGRES'>,
   onResult: ResultCallback,
   needsRole: boolean,
-): ProbeAttempt {
+): DatabaseAttempt {
   let isTlsRejected = false
   const onTlsRejected = (): void => void (isTlsRejected = true)
   let attempt = connect({ endpoint, checker, needsRole, onTlsRejected }, (result) => {
     if (!isTlsRejected || checker.tls !== undefined || result.outcome === 'passed') onResult(result)
     else attempt = connect({ endpoint, checker: { ...checker, tls: false }, needsRole }, onResult)
   })
-  return { abort: () => attempt.abort() }
+  return {
+    // A second connection has replaced `attempt` by the time that the first one closes.
+    closed: attempt.closed.then(() => attempt.closed),
+    get awaitsOptionalReply() {
+      return attempt.awaitsOptionalReply
+    },
+    abort: () => attempt.abort(),
+    resultSoFar: () => attempt.resultSoFar(),
+    watchHost: () => attempt.watchHost(),
+  }
 }
 
-function connect(check: PostgresCheck, onResult: ResultCallback): ProbeAttempt {
+function connect(check: PostgresCheck, onResult: ResultCallback): DatabaseAttempt {
   const { endpoint, checker } = check
   const connection = new ProbeConnection(endpoint, onResult)
   return connection.open(undefined, () => {
@@ -100,6 +108,7 @@ function logIn(connection: ProbeConnection, check: PostgresCheck, isEncrypted: b
   }
   client.on('error', onError)
   restrictAuthentication(client, connection, checker.password, isEncrypted)
+  client.connection.once('authenticationOk', () => (connection.isLoginPending = false))
   const denied = new DeniedQueries(endpoint, checker.user)
   client
     .connect()
@@ -145,6 +154,7 @@ function restrictAuthentication(
     messages.on(`authentication${request}`, () => {
       // Each repetition could start another key derivation. The exception stops the parser.
       if (++count > 1) throw new Error('repeated authentication request')
+      connection.isLoginPending = true
       if (password === '') connection.end(PASSED)
       else if (request === 'CleartextPassword' && !isEncrypted) {
         connection.end({ outcome: 'failed', error: 'cleartext_password' })

@@ -1,7 +1,6 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
-import type { ProbeAttempt } from '../../engine/ports.ts'
-import { ProbeConnection } from './connection.ts'
+import { ProbeConnection, type DatabaseAttempt } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { singleStream } from './log-positions.ts'
@@ -41,13 +40,14 @@ export function probeRedis(
   checker: Checker<'REDIS'>,
   onResult: ResultCallback,
   needsRole: boolean,
-): ProbeAttempt {
+): DatabaseAttempt {
   const { user, password } = checker
   const login = user === '' ? ['AUTH', password] : ['AUTH', user, password]
   const hasLogin = user !== '' || password !== ''
   const commands = [...(hasLogin ? [login] : []), ['PING'], ...(needsRole ? [[ROLE]] : [])]
   const connection = new ProbeConnection(endpoint, onResult)
   const denied = new DeniedQueries(endpoint, user)
+  const skipsInfo = denied.has(INFO) || connection.skipsOptionalQueries
   return connection.open(checker.tls === true ? checker : undefined, () => {
     let text = hasLogin ? '' : '+OK\r\n'
     let hasSentInfo = false
@@ -78,7 +78,7 @@ export function probeRedis(
         const systemId = /^master_replid:(\w+)/m.exec(String(info))?.[1]
         connection.record({ evidence: { systemId } })
         connection.end(result)
-      } else if (!needsRole || result.outcome !== 'passed' || denied.has(INFO)) {
+      } else if (!needsRole || result.outcome !== 'passed' || skipsInfo) {
         connection.end(result)
       } else if (!hasSentInfo) {
         hasSentInfo = true

@@ -2,6 +2,8 @@ import { parentPort } from 'node:worker_threads'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
+import type { DatabaseAttempt } from './connection.ts'
+import { DatabaseConnections, type Connect } from './database-connections.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 
 /** The types of checks that run in a worker. */
@@ -47,23 +49,36 @@ function lazy<Module>(load: () => Promise<Module>): () => Promise<Module> {
   return () => (loaded ??= load())
 }
 
-type Probe<Type extends ThreadType> = (
+type Probe<Type extends ThreadType, Attempt extends ProbeAttempt> = (
   endpoint: Endpoint,
   checker: Checker<Type>,
   onResult: ResultCallback,
   needsRole: boolean,
-) => ProbeAttempt
+) => Attempt
 
-const PROBES: { readonly [Type in ThreadType]: () => Promise<Probe<Type>> } = {
-  HTTPS: lazy(async () => (await import('./http.ts')).probeHttp),
-  GRPC: lazy(async () => (await import('./grpc.ts')).probeGrpc),
-  MYSQL: lazy(async () => (await import('./mysql.ts')).probeMysql),
-  POSTGRES: lazy(async () => (await import('./postgres.ts')).probePostgres),
-  REDIS: lazy(async () => (await import('./redis.ts')).probeRedis),
-  PATRONI: lazy(async () => (await import('./patroni.ts')).probePatroni),
+/** Starts a check. The caller aborts the returned attempt at the check's timeout. */
+type Starter<Type extends ThreadType> = Probe<Type, ProbeAttempt>
+
+const databases = new DatabaseConnections()
+
+/** Makes the checks of a type of database keep to the limits of `DatabaseConnections`. */
+function limited<Type extends ThreadType>(probe: Probe<Type, DatabaseAttempt>): Starter<Type> {
+  return (endpoint, checker, onResult, needsRole) => {
+    const connect: Connect = (target, report) => probe(target, checker, report, needsRole)
+    return databases.check({ endpoint, settings: [checker, needsRole], connect }, onResult)
+  }
 }
 
-function loadProbe<Type extends ThreadType>(type: Type): Promise<Probe<Type>> {
+const PROBES: { readonly [Type in ThreadType]: () => Promise<Starter<Type>> } = {
+  HTTPS: lazy(async () => (await import('./http.ts')).probeHttp),
+  GRPC: lazy(async () => (await import('./grpc.ts')).probeGrpc),
+  MYSQL: lazy(async () => limited((await import('./mysql.ts')).probeMysql)),
+  POSTGRES: lazy(async () => limited((await import('./postgres.ts')).probePostgres)),
+  REDIS: lazy(async () => limited((await import('./redis.ts')).probeRedis)),
+  PATRONI: lazy(async () => limited((await import('./patroni.ts')).probePatroni)),
+}
+
+function loadProbe<Type extends ThreadType>(type: Type): Promise<Starter<Type>> {
   return PROBES[type]()
 }
 

@@ -84,6 +84,11 @@ export interface ProbeResult extends Ancestry {
    * The result then has no role. An error of a connection pooler is never a denial.
    */
   readonly denial?: 'login' | 'connections'
+  /**
+   * Set with `no_answer` if the database began the login, but has neither accepted nor rejected it.
+   * MySQL's `connection_control` and PostgreSQL's `auth_delay` delay a rejection in this way.
+   */
+  readonly isLoginPending?: true
   /** True if the role is the decision of a manager with a leader lock, such as Patroni. */
   readonly isManaged?: true
   /**

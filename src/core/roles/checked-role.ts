@@ -38,6 +38,11 @@ export interface CheckedRole extends Ancestry {
   /** The position in the same member's preceding result, if that had the same role. */
   readonly previousPosition?: LogPosition | undefined
   readonly lockout?: Lockout | undefined
+  /**
+   * Set while consecutive checks have timed out in the login. Holds the result before them, which
+   * becomes `Lockout.after` if those logins turn out to be rejected. Peers do not read it.
+   */
+  readonly beforePendingLogin?: Lockout['after'] | undefined
   /** Set if the check could not run. Holds the result of the last check that did, if any. */
   readonly untried?: { readonly last: CheckedRole | undefined } | undefined
 }
@@ -82,6 +87,7 @@ export function updateCheckedRole(
   if (result.outcome === 'untried' && isCurrent && isInformative) return before
   const { role, isManaged, evidence, denial, detachedUptimeMs } = result
   const last = before?.untried === undefined ? before : before.untried.last
+  const lastAnswer = last?.beforePendingLogin ?? resultKindOf(last)
   // The last changes from a lost source must not look like progress from an archive.
   const hasDetached = before?.isReplicating === true && result.isReplicating === false
   const staysDetached = before?.isApplying === false && result.isReplicating === false
@@ -103,7 +109,8 @@ export function updateCheckedRole(
     position: result.replication?.position,
     previousPosition: before?.role === role && !hasDetached ? previousPosition : undefined,
     hasReplicas: result.hasReplicas,
-    lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
+    lockout: denial && (last?.lockout ?? { since: now, after: lastAnswer }),
+    beforePendingLogin: result.isLoginPending && lastAnswer,
     untried: result.outcome === 'untried' ? { last } : undefined,
   }
 }

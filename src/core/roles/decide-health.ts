@@ -35,6 +35,10 @@ export function decideHealth(input: HealthInput): HealthDecision {
   if (instance.down === 'checks' && isHealthyOnPeer && (verdict?.hasFailed === false || isKept)) {
     return { streak: { ...streak, failed: 0 }, change: PASSED }
   }
+  // The checks that seemed to get no response were logins whose rejection came late.
+  if (instance.down === 'checks' && instance.failure === 'no_answer' && isKept) {
+    return { streak: { ...streak, failed: 0 }, change: PASSED }
+  }
   const result = own && (verdict === undefined ? own : resultOf(verdict))
   if (result === undefined || result.outcome === 'untried') return { streak }
   updateStreak(streak, result)

@@ -444,9 +444,10 @@ function withLockout(input: RoleInput, since: number | undefined): PrimaryRecord
   // Members whose results differ must not undo each other's writes without checking again.
   if (keysCheckedBefore(results, recordSince).length > 0) return record
   if (since === undefined) {
-    // The first check after a start often cannot run, and only the record knows of the rule then.
-    const isUntried = results.some(({ seen }) => seen?.untried !== undefined)
-    return isStored && !isUntried ? { ...record, keptSince: undefined } : record
+    // After a start, only the record knows of the rule. It must outlast a first check that cannot
+    // run, or whose rejection the server delays.
+    const isOpen = results.some(({ seen }) => (seen?.untried ?? seen?.beforePendingLogin) !== undefined)
+    return isStored && !isOpen ? { ...record, keptSince: undefined } : record
   }
   if (isStored || now - since < STORED_LOCKOUT_MS) return record
   return { ...record, keptSince: Math.floor(wall - (now - since)) }

@@ -31,6 +31,8 @@ export interface ReplicaState {
   readonly verdict: 'current' | (typeof LAG_FAILURES)[number] | undefined
   /** When the first of the consecutive results without a connection arrived. */
   readonly disconnectedAt?: number | undefined
+  /** True if a check has failed since the verdict. The server may have been rebuilt meanwhile. */
+  readonly wasAbsent?: boolean | undefined
 }
 
 /** The replication state that one check found at some moment between `startedAt` and `now`. */
@@ -63,20 +65,23 @@ export function judgeReplica(
   primary: PrimaryProgress | undefined,
   maxLagMs: number,
 ): ReplicaState {
+  const { wasAbsent } = before
   if (reading.isConnected === false) {
     const disconnectedAt = before.disconnectedAt ?? reading.now
     // When a primary dies, its replicas notice first. Only a later check shows that it still runs.
     const isAtFault = primary !== undefined && primary.confirmedAt > disconnectedAt
     const verdict = isAtFault ? undefined : before.verdict
-    return { verdict: verdict ?? 'replica_disconnected', disconnectedAt }
+    return { verdict: verdict ?? 'replica_disconnected', disconnectedAt, wasAbsent }
   }
-  if (primary === undefined) return { verdict: before.verdict ?? 'current' }
+  if (primary === undefined) return { verdict: before.verdict, wasAbsent }
   const { position, startedAt } = reading
   const first = position && primary.samples.find((sample) => isBeyond(sample.position, position))
   if (first === undefined) return { verdict: 'current' }
-  // A replica behind the oldest sample may lag by any time, so it has not been seen to catch up.
-  const wasOut = before.verdict !== undefined && before.verdict !== 'current'
-  const isLagging = startedAt - first.at > maxLagMs || (wasOut && first === primary.samples[0])
+  // A replica behind the oldest sample may lag by any time. It stays in DNS only if it has been
+  // current until now, as most replicas have when a restart of Cairn discards the samples.
+  const isLagUnknown = first === primary.samples[0]
+  const wasCurrent = before.verdict === 'current' && wasAbsent !== true
+  const isLagging = startedAt - first.at > maxLagMs || (isLagUnknown && !wasCurrent)
   return { verdict: isLagging ? 'replica_lagging' : 'current' }
 }
 

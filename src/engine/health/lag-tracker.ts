@@ -19,8 +19,8 @@ import type { CheckTargets, ProbeTarget } from './check-targets.ts'
 export class LagTracker {
   readonly #registry: Pick<Registry, 'snapshot' | 'find'>
   readonly #targets: Pick<CheckTargets, 'find'>
-  /** Has an entry for a primary once a replica with `max_lag` has needed its progress. */
-  readonly #primaries = new WeakMap<ProbeTarget, PrimaryProgress | undefined>()
+  /** Kept even while there is no replica, because one may return with old data. */
+  readonly #primaries = new WeakMap<ProbeTarget, PrimaryProgress>()
   readonly #replicas = new WeakMap<ProbeTarget, ReplicaState>()
 
   constructor(registry: Pick<Registry, 'snapshot' | 'find'>, targets: Pick<CheckTargets, 'find'>) {
@@ -35,14 +35,13 @@ export class LagTracker {
     const { checker } = target.check
     if (result.role === 'primary') {
       this.#replicas.delete(target)
-      if (this.#primaries.has(target)) {
-        this.#primaries.set(target, advancePrimary(this.#primaries.get(target), reading))
-      }
+      this.#primaries.set(target, advancePrimary(this.#primaries.get(target), reading))
       return result
     }
     if (result.role === 'replica') this.#primaries.delete(target)
     // Redis may come back from a restart without its data.
     else if (checker.type === 'REDIS') this.#replicas.set(target, { verdict: undefined })
+    else this.#replicas.set(target, { ...this.#stateOf(target), wasAbsent: true })
     const maxLagMs = 'maxLagMs' in checker ? checker.maxLagMs : undefined
     if (maxLagMs === undefined || result.role !== 'replica' || result.outcome !== 'passed') {
       return result
@@ -53,9 +52,8 @@ export class LagTracker {
       this.#replicas.delete(target)
       return result
     }
-    const before =
-      this.#replicas.get(target) ?? stateOf(this.#registry.find(target.ref, target.key))
-    const after = judgeReplica(before, reading, primary && this.#progressOf(primary), maxLagMs)
+    const progress = primary && this.#primaries.get(primary)
+    const after = judgeReplica(this.#stateOf(target), reading, progress, maxLagMs)
     this.#replicas.set(target, after)
     const error = LAG_FAILURES.find((code) => code === after.verdict)
     return error === undefined ? result : { ...result, outcome: 'failed', error }
@@ -69,10 +67,8 @@ export class LagTracker {
     return key === undefined ? undefined : this.#targets.find(ref, key)
   }
 
-  /** Returns a primary's progress, and starts to track that primary. */
-  #progressOf(primary: ProbeTarget): PrimaryProgress | undefined {
-    if (!this.#primaries.has(primary)) this.#primaries.set(primary, undefined)
-    return this.#primaries.get(primary)
+  #stateOf(target: ProbeTarget): ReplicaState {
+    return this.#replicas.get(target) ?? stateOf(this.#registry.find(target.ref, target.key))
   }
 }
 

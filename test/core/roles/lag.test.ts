@@ -32,6 +32,10 @@ test.each<[string, Verdict, PrimaryProgress | undefined, number, number, Verdict
   ['is within max_lag again', 'replica_lagging', progressOf(1, 2, 3), 2, 3, 'current'],
   ['lagged before the first sample', 'replica_lagging', progressOf(7), 1, 1, 'replica_lagging'],
   ['has reconnected far behind', 'replica_disconnected', progressOf(7), 1, 1, 'replica_lagging'],
+  ['is new, and behind the first sample', undefined, progressOf(7), 1, 1, 'replica_lagging'],
+  ['is new, and has reached the first sample', undefined, progressOf(7, 8), 7, 1, 'current'],
+  ['was current before Cairn restarted', 'current', progressOf(7), 1, 1, 'current'],
+  ['is new, without a primary', undefined, undefined, 1, 1, undefined],
   ['follows a primary that lost data', 'current', progressOf(7, 8, 1), 1, 99, 'current'],
   ['lacks a stream', 'current', progressOf({ log: 1, other: 1 }), 9, 9, 'replica_lagging'],
   ['was current, without a primary', 'current', undefined, 0, 99, 'current'],
@@ -40,6 +44,18 @@ test.each<[string, Verdict, PrimaryProgress | undefined, number, number, Verdict
   const [, verdict, primary, log, second, expected] = row
   const reading = { position: { log }, isConnected: true, ...at(second) }
   expect(judgeReplica({ verdict }, reading, primary, MAX_LAG_MS).verdict).toBe(expected)
+})
+
+test('a replica that was absent must reach the first sample of a new primary', () => {
+  const reading = { position: { log: 1 }, isConnected: true, ...at(1) }
+  const alone = judgeReplica(
+    { verdict: 'current', wasAbsent: true },
+    reading,
+    undefined,
+    MAX_LAG_MS,
+  )
+  expect(alone.verdict).toBe('current')
+  expect(judgeReplica(alone, reading, progressOf(7), MAX_LAG_MS).verdict).toBe('replica_lagging')
 })
 
 test('a replica whose account may read nothing is current', () => {

@@ -973,6 +973,16 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot log in to {{ $labels.subject }}. A failover to that server would fail.
           runbook_url: docs/operations/alerts.md#cairnmonitorrejected
+      - alert: CairnMonitorBlocked
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_blocked"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The database server {{ $labels.subject }} of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} has blocked a host of Cairn.
+          runbook_url: docs/operations/alerts.md#cairnmonitorblocked
       - alert: CairnInstancesUnchecked
         expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_unchecked"})
         for: 5m
@@ -1013,6 +1023,16 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} does not follow the primary.
           runbook_url: docs/operations/alerts.md#cairnreplicabroken
+      - alert: CairnReplicaSourceUnknown
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="replica_source_unknown"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Cairn cannot tell which server the replica {{ $labels.subject }} of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} follows.
+          runbook_url: docs/operations/alerts.md#cairnreplicasourceunknown
       - alert: CairnReplicaSuperseded
         expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
         for: 5m

@@ -532,6 +532,18 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: `${PAY},subject="x"`, also: [PROD] },
   ),
   simple(
+    'CairnMonitorBlocked',
+    [`cairn_service_problems{${PAY},problem="monitor_blocked",subject="x"}`, 1, '_ _ 1 1'],
+    'The database server x of pay in Production has blocked a host of Cairn.',
+    { labels: `${PAY},subject="x"`, also: [PROD] },
+  ),
+  simple(
+    'CairnReplicaSourceUnknown',
+    [`cairn_service_problems{${PAY},problem="replica_source_unknown",subject="x"}`, 1, '_ _ 1x5'],
+    'Cairn cannot tell which server the replica x of pay in Production follows.',
+    { labels: `${PAY},subject="x"`, also: [PROD], minute: 6 },
+  ),
+  simple(
     'CairnCrashLoop',
     [ownProblem('crash_loop'), 1, '0x6'],
     'Cairn keeps crashing on a. Its clients get no answer during each restart.',

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { Ancestry, ProbeResult } from '../../core/health/check.ts'
 import { readEvidence, type Evidence } from '../../core/health/evidence.ts'
+import { addressOf } from '../../core/roles/primary-record.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { connectTo, type Endpoint, type ResultCallback } from './endpoint.ts'
 import { socketErrorResult } from './socket-errors.ts'
@@ -134,10 +135,21 @@ export class ProbeConnection implements DatabaseAttempt {
     return stream
   }
 
+  /**
+   * Records the addresses at which the check has reached the server. They differ from the
+   * instance's own if the instance has a host name, or if the check has a port of its own.
+   */
+  recordAddresses(): void {
+    const { remoteAddress = this.#host, remotePort: port = 0 } = this.#tcpSocket
+    const hosts = new Set([this.#host, remoteAddress])
+    this.record({ aliases: Array.from(hosts, (ip) => addressOf({ ip, port })) })
+  }
+
   /** Adds findings to the result. */
-  record({ evidence: source, ...findings }: Findings): void {
+  record({ evidence: source, aliases: added, ...findings }: Findings): void {
+    const aliases = added && [...(this.#findings.aliases ?? []), ...added]
     const evidence = source && readEvidence({ ...this.#findings.evidence, ...source })
-    Object.assign(this.#findings, findings, evidence && { evidence })
+    Object.assign(this.#findings, findings, evidence && { evidence }, aliases && { aliases })
   }
 
   /**

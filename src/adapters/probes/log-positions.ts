@@ -7,6 +7,8 @@ const WAL_PAGE_BYTES = 8_192
 const WAL_RECORD_BYTES = 4 * WAL_PAGE_BYTES
 /** A GTID set with more sources or domains has no position. */
 const STREAMS_MAX = 256
+/** A UUID or numbers, and MySQL's optional tag. */
+const STREAM_NAME = /^[\da-f-]{1,36}(?::\w{1,32})?$/i
 
 /** Returns the position in a log with one stream, or undefined if the offset is not valid. */
 export function singleStream(offset: number): LogPosition | undefined {
@@ -35,14 +37,21 @@ export function replayPosition(replayed: number, received: number): LogPosition 
   return singleStream(isInRecord ? received : replayed)
 }
 
-/** Counts the transactions of each source in a MySQL GTID set, such as `UUID:1-5:7,UUID:1`. */
+/**
+ * Reads the highest number of each source from a MySQL GTID set, such as `UUID:1-5:7,UUID:1`. A set
+ * may have gaps, for example on a replica that was attached by file and offset, so the size of the
+ * set is no position. A tag, as in `UUID:1-5:TAG:1-2`, numbers its transactions separately.
+ */
 export function parseGtidSet(set: string): LogPosition | undefined {
   return parseStreams(set, (source) => {
     const [uuid = '', ...parts] = source.split(':')
-    // The other parts are tags.
-    const intervals = parts.filter((part) => /^\d/.test(part)).map((part) => part.split('-'))
-    const sizes = intervals.map(([first, last = first]) => Number(last) - Number(first) + 1)
-    return [uuid, sizes.reduce((sum, size) => sum + size, 0)]
+    const intervals: Stream[] = []
+    let name = uuid
+    for (const part of parts) {
+      if (/^\d/.test(part)) intervals.push([name, Number(part.split('-').at(-1))])
+      else name = `${uuid}:${part}`
+    }
+    return intervals
   })
 }
 
@@ -50,19 +59,33 @@ export function parseGtidSet(set: string): LogPosition | undefined {
 export function parseGtidPosition(position: string): LogPosition | undefined {
   return parseStreams(position, (gtid) => {
     const [domain = '', , sequence] = gtid.split('-')
-    return [domain, Number(sequence)]
+    return [[domain, Number(sequence)]]
   })
 }
 
+/** Reads the highest sequence number of each server in each domain from a list of MariaDB GTIDs. */
+export function parseGtidWriters(gtids: string): LogPosition | undefined {
+  return parseStreams(gtids, (gtid) => {
+    const [domain = '', server = '', sequence] = gtid.split('-')
+    return [[`${domain}-${server}`, Number(sequence)]]
+  })
+}
+
+type Stream = readonly [name: string, count: number]
+
+/** Returns the highest count of each stream in a list, or undefined if the list is not valid. */
 function parseStreams(
   list: string,
-  parse: (item: string) => readonly [name: string, count: number],
+  parse: (item: string) => readonly Stream[],
 ): LogPosition | undefined {
-  const streams = list === '' ? [] : list.split(',', STREAMS_MAX + 1).map(parse)
-  const isValid = streams.every(
-    ([name, count]) => /^[\da-f-]{1,36}$/i.test(name) && isOffset(count),
-  )
-  return isValid && streams.length <= STREAMS_MAX ? Object.fromEntries(streams) : undefined
+  const items = list === '' ? [] : list.split(',', STREAMS_MAX + 1)
+  const highest = new Map<string, number>()
+  for (const [name, count] of items.flatMap(parse)) {
+    if (!STREAM_NAME.test(name) || !isOffset(count)) return undefined
+    highest.set(name, Math.max(count, highest.get(name) ?? 0))
+  }
+  const isTooLong = Math.max(items.length, highest.size) > STREAMS_MAX
+  return isTooLong ? undefined : Object.fromEntries(highest)
 }
 
 function isOffset(offset: number): boolean {

@@ -1,8 +1,8 @@
-import { NO_QUORUM, PASSED, type ProbeResult } from '../../core/health/check.ts'
+import { NO_QUORUM, PASSED, type LogPosition, type ProbeResult } from '../../core/health/check.ts'
 import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { Findings, ProbeConnection } from './connection.ts'
-import { parseGtidPosition, parseGtidSet, singleStream } from './log-positions.ts'
+import { parseGtidPosition, parseGtidSet, parseGtidWriters, singleStream } from './log-positions.ts'
 import { readSourceAddress } from './source-address.ts'
 
 /** Each of these variables makes a server reject writes. Aurora's readers set only the last. */
@@ -12,11 +12,16 @@ const DEFAULT_VARIABLES = ['transaction_read_only', 'tx_read_only']
 const OTHER_VARIABLES = [
   'wsrep_on',
   'wsrep_provider',
+  'wsrep_reject_queries',
   'group_replication_group_name',
   'server_uuid',
   'gtid_mode',
   'gtid_current_pos',
   'gtid_binlog_pos',
+  'gtid_binlog_state',
+  'gtid_slave_pos',
+  'log_bin',
+  'server_id',
 ]
 /** SHOW skips the variables that a server lacks, and needs no grant. */
 const VARIABLES = show('variables', [
@@ -44,12 +49,19 @@ const MYSQL_APPLIERS =
 const MARIADB_CHANNELS = 'show all slaves status'
 
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
+/** A Galera node with `wsrep_reject_queries` still answers SHOW, but gives applications this error. */
+const REJECTS_QUERIES: ProbeResult = { outcome: 'failed', error: 'mysql_1047' }
+/** SHOW may cut a value of this length. */
+const SHOWN_LENGTH_MAX = 1_023
 
 /** A row whose column names are in lower case. */
 export type Row = Readonly<Record<string, string>>
 
 export interface MysqlSession {
-  readonly connection: Pick<ProbeConnection, 'record' | 'settle' | 'skipsOptionalQueries'>
+  readonly connection: Pick<
+    ProbeConnection,
+    'record' | 'recordAddresses' | 'settle' | 'skipsOptionalQueries'
+  >
   readonly checker: Checker<'MYSQL'>
   query(sql: string): Promise<readonly Row[]>
   /** Returns undefined if the account may not run the query, or the server does not support it. */
@@ -70,13 +82,15 @@ function isGalera(state: ServerState): boolean {
   return state.get('wsrep_on') === 'ON' && state.get('wsrep_provider')?.toLowerCase() !== 'none'
 }
 
-/** Returns a failure if the server says that it has no quorum or is still loading. */
+/** Returns a failure if the server says that it has no quorum, is loading or rejects queries. */
 export async function findUnfitness(
   session: Pick<MysqlSession, 'queryIfAllowed'>,
   state: ServerState,
 ): Promise<ProbeResult | undefined> {
   if ((state.get('wsrep_cluster_status') ?? 'Primary') !== 'Primary') return NO_QUORUM
   if (state.get('wsrep_ready') === 'OFF') return { outcome: 'failed', error: 'loading' }
+  const rejectsQueries = (state.get('wsrep_reject_queries') ?? 'NONE') !== 'NONE'
+  if (isGalera(state) && rejectsQueries) return REJECTS_QUERIES
   if (!state.get('group_replication_group_name')) return undefined
   const members = await session.queryIfAllowed(GROUP_MEMBERS)
   return members && lacksQuorum(members, state.get('server_uuid')) ? NO_QUORUM : undefined
@@ -114,6 +128,7 @@ export async function readReplica(session: MysqlSession, state: ServerState): Pr
   const common = {
     ...progress,
     source: address ?? readLineage(row?.['source_uuid']),
+    sourceId: readLineage(row?.['master_server_id']),
     ...(Number.isFinite(seconds) && { detachedUptimeMs: seconds * 1_000 }),
   }
   // Galera replicates without a channel, and a node that is ready applies its cluster's changes.
@@ -179,10 +194,26 @@ export async function readProgress(
   // applied as a replica.
   const sent = isReadOnly(state) ? undefined : state.get('gtid_binlog_pos')?.replaceAll(/\s/g, '')
   const parse = ofMariaDb === undefined ? parseGtidSet : parseGtidPosition
+  const position = gtids === undefined ? undefined : parse(sent ?? gtids)
+  const writes = ofMariaDb === undefined ? position : readMariaDbWrites(state)
+  const serverId = ofMariaDb === undefined ? undefined : readLineage(state.get('server_id'))
   return {
     evidence: { systemId, position: gtids },
-    replication: { position: gtids === undefined ? undefined : parse(sent ?? gtids) },
+    replication: { position },
+    // Without a binary log, a server's own writes get no GTIDs.
+    lastWrites: state.get('log_bin') === 'ON' ? writes : undefined,
+    aliases: serverId === undefined ? undefined : [serverId],
   }
+}
+
+/**
+ * Returns the last transaction of each writer on a MariaDB server. Its binary log has the writes of
+ * other servers only with `log_slave_updates`, so its position as a replica counts too.
+ */
+function readMariaDbWrites(state: ServerState): LogPosition | undefined {
+  const lists = ['gtid_binlog_state', 'gtid_slave_pos'].map((name) => state.get(name) ?? '')
+  if (lists.some(({ length }) => length >= SHOWN_LENGTH_MAX)) return undefined
+  return parseGtidWriters(lists.filter(Boolean).join().replaceAll(/\s/g, ''))
 }
 
 /** Returns the replication channels that are connected, or undefined without the grant. */

@@ -164,6 +164,7 @@ async function runQueries(session: MysqlSession, needsRole: boolean): Promise<Pr
   const needsWritable = isReadOnlyQuery(checker.command)
   if (!needsRole && !needsWritable) return checkWithoutRole(session)
   const state = await readState(session)
+  if (needsRole) connection.recordAddresses()
   const result = await checkRole(session, state)
   // The status and position come first, so that no result has the role without them.
   if (needsRole && result.role === 'replica') {

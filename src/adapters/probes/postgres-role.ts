@@ -21,9 +21,15 @@ const REPLAY_POSITION =
   "where coalesce(status, 'streaming') = 'streaming'), " +
   'case when pg_is_in_recovery() then pg_is_wal_replay_paused() end'
 /** The values are null without a grant. */
-const SOURCE = 'select sender_host, sender_port, latest_end_lsn from pg_stat_wal_receiver'
+const SOURCE =
+  'select sender_host, sender_port, latest_end_lsn, received_tli from pg_stat_wal_receiver'
+/**
+ * A replica's checkpoint keeps a former timeline until the next restart point. Its recovery point
+ * moves on sooner, and is 0 on a primary.
+ */
 const IDENTITY =
-  'select system_identifier, timeline_id from pg_control_system(), pg_control_checkpoint()'
+  'select system_identifier, greatest(timeline_id, min_recovery_end_timeline) ' +
+  'from pg_control_system(), pg_control_checkpoint(), pg_control_recovery()'
 /** The sources of a setting that apply to all accounts. A monitor account is often read-only. */
 const SERVER_SOURCES: ReadonlySet<unknown> = new Set([
   'configuration file',
@@ -60,6 +66,7 @@ export async function checkRole(
   }
   connection.record({ role: isReplica ? 'replica' : 'primary' })
   if (!needsRole) return PASSED
+  connection.recordAddresses()
   // A check that ends early must not look like one that may not see replication.
   if (isReplica) connection.record({ isReplicating: false, isApplying: false })
   // Only `max_lag` depends on a further query, which reads the replica's position.
@@ -97,7 +104,10 @@ async function readReplica(session: PostgresSession): Promise<void> {
     evidence: { timeline, systemId, position: replayed },
     lineage: readLineage(systemId),
   })
-  const [host, port, sent] = isConnected === true ? await queryIfAllowed(session, SOURCE) : []
+  const receiver = isConnected === true ? await queryIfAllowed(session, SOURCE) : []
+  const [host, port, sent, receivedTimeline] = receiver
+  if (typeof receivedTimeline === 'number')
+    connection.record({ evidence: { timeline: receivedTimeline } })
   const isReplicating = typeof isConnected === 'boolean' ? isConnected : undefined
   // A diverged server also streams for a moment at each attempt, but is beyond its source's log.
   // A server that does not stream may restore from an archive, which its positions show.

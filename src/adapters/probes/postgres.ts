@@ -21,6 +21,12 @@ const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex')
 const LOGIN_REJECTED = /^(?:28...|3D000|42501|55000)$/
 /** The SQLSTATE `too_many_connections`, also for the limit of a user or a database. */
 const NO_CONNECTION = '53300'
+/**
+ * What the postmaster sends, in the format of protocol 2 and without an SQLSTATE, if the host has no
+ * room for another process. The server runs, so this is the same as a full connection table.
+ */
+const FORK_FAILED = 'Ecould not fork'
+const CANNOT_FORK: ProbeResult = { outcome: 'failed', error: 'cannot_fork', denial: 'connections' }
 /** PgBouncer gives its own errors the SQLSTATE 08P01, so only the message tells them apart. */
 const POOLER_ERRORS: readonly (readonly [message: RegExp, error: string])[] = [
   [/authentication failed|^no such (?:user|database)|login rejected/, 'pooler_login'],
@@ -72,6 +78,9 @@ function connect(check: PostgresCheck, onResult: ResultCallback): DatabaseAttemp
   const { endpoint, checker } = check
   const connection = new ProbeConnection(endpoint, onResult)
   return connection.open(undefined, () => {
+    connection.socket.once('data', (reply: Buffer) => {
+      if (reply.toString('latin1').startsWith(FORK_FAILED)) connection.finish(CANNOT_FORK)
+    })
     if (checker.tls === false) return logIn(connection, check, false)
     connection.socket.once('data', (reply: Buffer) => {
       // Bytes after the `S` would not be protected by TLS.

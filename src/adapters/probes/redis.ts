@@ -1,6 +1,7 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
+import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
-import { ProbeConnection, type DatabaseAttempt } from './connection.ts'
+import { ProbeConnection, type DatabaseAttempt, type Findings } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { singleStream } from './log-positions.ts'
@@ -9,6 +10,8 @@ import { readSourceAddress } from './source-address.ts'
 
 /** Maximum bytes read during a check. ROLE and INFO have about 130 bytes per replica. */
 const RESPONSE_BYTES_MAX = 16_384
+/** Maximum number of a primary's replicas whose addresses are kept and sent to peers. */
+const LISTED_REPLICAS_MAX = 32
 const INFO = 'INFO'
 const ROLE = 'ROLE'
 
@@ -20,6 +23,7 @@ const ERRORS: readonly (readonly [RegExp, ProbeResult])[] = [
   [/^-(?:NOAUTH|WRONGPASS|DENIED)/, REJECTED_LOGIN],
   [/^-ERR max number of clients/, NO_CONNECTION],
   [/^-NOPERM/, { ...failure('no_permission'), denial: 'login' }],
+  [/^-MISCONF/, failure('cannot_save')],
   [/^-LOADING/, failure('loading')],
   [/^-MASTERDOWN/, failure('replica_disconnected')],
 ]
@@ -76,7 +80,7 @@ export function probeRedis(
       if (info !== undefined) {
         if (isError(info)) denied.add(INFO)
         const systemId = /^master_replid:(\w+)/m.exec(String(info))?.[1]
-        connection.record({ evidence: { systemId } })
+        connection.record({ evidence: { systemId }, ...findingsOfId(result, systemId) })
         connection.end(result)
       } else if (!needsRole || result.outcome !== 'passed' || skipsInfo) {
         connection.end(result)
@@ -87,6 +91,21 @@ export function probeRedis(
       }
     })
     connection.socket.write(commands.map(encodeCommand).join(''))
+  })
+}
+
+/** A connected replica reports the replication ID of the primary at the end of its chain. */
+function findingsOfId({ role }: ProbeResult, replicationId: string | undefined): Findings {
+  const id = readLineage(replicationId)
+  if (id === undefined) return {}
+  return role === 'primary' ? { aliases: [id] } : { sourceId: id }
+}
+
+/** Reads the addresses from the list of replicas in a primary's reply to ROLE. */
+function readReplicaAddresses(replicas: Reply | undefined): readonly string[] {
+  if (typeof replicas !== 'object') return []
+  return replicas.slice(0, LISTED_REPLICAS_MAX).flatMap((replica) => {
+    return typeof replica === 'string' ? [] : (readSourceAddress(replica[0], replica[1]) ?? [])
   })
 }
 
@@ -115,7 +134,7 @@ function evaluateReplies(
 function evaluateRole({ connection, checker, needsRole }: RedisCheck, reply: Reply): ProbeResult {
   if (isError(reply)) return needsRole ? errorResult(reply) : PASSED
   if (typeof reply === 'string') return failure('protocol')
-  const [role, offsetOrHost, port, link, applied] = reply
+  const [role, offsetOrHost, replicasOrPort, link, applied] = reply
   if (role === 'sentinel') return PASSED
   if (role !== 'master' && role !== 'slave') return failure('protocol')
   const offset = Number(String(role === 'master' ? offsetOrHost : applied).slice(1))
@@ -123,9 +142,12 @@ function evaluateRole({ connection, checker, needsRole }: RedisCheck, reply: Rep
   if (needsRole) {
     const replication = { position: singleStream(offset), isConnected }
     connection.record({ evidence: { position: offset }, replication })
-    if (role === 'slave') {
+    connection.recordAddresses()
+    if (role === 'master') {
+      connection.record({ replicaAddresses: readReplicaAddresses(replicasOrPort) })
+    } else {
       const source = isConnected
-        ? readSourceAddress(offsetOrHost, String(port).slice(1))
+        ? readSourceAddress(offsetOrHost, String(replicasOrPort).slice(1))
         : undefined
       connection.record({ isReplicating: isConnected, isApplying: isConnected, source })
     }

@@ -43,6 +43,8 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
     pooler_login: '连接池拒绝了登录',
     pooler_full: '连接池没有空闲连接',
     pooler_no_server: '连接池无法连接数据库',
+    cannot_fork: '数据库无法为连接创建进程',
+    cannot_save: 'Redis 无法写入磁盘，因此拒绝写操作',
     redis_error: 'Redis 错误',
     network_not_allowed: '服务器不允许连接此地址',
     too_many_on_host: '对此主机的检查过多',
@@ -66,6 +68,8 @@ const CHINESE_MEANINGS: Readonly<Record<string, string>> = {
   'syntax error in the query': '查询有语法错误',
   'table does not exist': '表不存在',
   'blocked after too many errors': '因错误过多而被封禁',
+  "Cairn's host is blocked until the database's host cache is flushed":
+    'Cairn 所在主机已被封禁，清空数据库的主机缓存后才能恢复',
   'login plugin not supported': '不支持此登录插件',
   'password expired': '密码已过期',
   'server is in offline mode': '服务器处于离线模式',

@@ -58,12 +58,27 @@ export interface Ancestry {
   readonly lineage?: string | undefined
   /** Whether a replica is connected to a source. */
   readonly isReplicating?: boolean | undefined
-  /** That source, as `host:port` or as MySQL's server UUID. */
+  /** That source, as `host:port` in the replica's own spelling, or as MySQL's server UUID. */
   readonly source?: string | undefined
+  /** The ID of that source, which is MariaDB's `server_id` or Redis' replication ID. */
+  readonly sourceId?: string | undefined
+  /**
+   * What replicas may call this server in `source` or `sourceId`, besides the instance's address:
+   * the addresses at which the check has reached it, and its ID.
+   */
+  readonly aliases?: readonly string[] | undefined
+  /** The addresses of the servers that a Redis primary sends its changes to. */
+  readonly replicaAddresses?: readonly string[] | undefined
   /** Whether a replica's status says that it applies the changes of that source. */
   readonly isApplying?: boolean | undefined
   /** Whether a PostgreSQL primary sends its log to any server. */
   readonly hasReplicas?: boolean | undefined
+  /**
+   * For each server that has written to a MySQL or MariaDB database, the number of its last
+   * transaction there. Unlike MariaDB's position, this still shows a server's own writes after it
+   * has applied those of another. Absent without GTIDs or without a binary log.
+   */
+  readonly lastWrites?: LogPosition | undefined
 }
 
 /** The result of one health check. It has an `Ancestry` only under a role route. */

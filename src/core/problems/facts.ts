@@ -80,6 +80,10 @@ export interface ServiceFacts {
     readonly ref: ServiceRef
     readonly addresses: readonly string[]
   }[]
+  /** The MySQL servers that have blocked this member's host. */
+  readonly blockedMonitors: ServiceFacts['rejectedMonitors']
+  /** The replicas whose source Cairn lastingly cannot tell. */
+  readonly unknownSources: ServiceFacts['rejectedMonitors']
   /** The MySQL replicas whose checks see neither a status nor a position. */
   readonly blindMonitors: ServiceFacts['rejectedMonitors']
   /** The former primaries that are read-only, but do not follow the primary. */

@@ -16,6 +16,12 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
     ...facts.rejectedMonitors.map(({ ref, addresses: subjects }) =>
       createProblem('monitor_rejected', { ref, services: [ref], subjects }),
     ),
+    ...facts.blockedMonitors.map(({ ref, addresses: subjects }) =>
+      createProblem('monitor_blocked', { ref, services: [ref], subjects }),
+    ),
+    ...facts.unknownSources.map(({ ref, addresses: subjects }) =>
+      createProblem('replica_source_unknown', { ref, services: [ref], subjects }),
+    ),
     ...facts.blindMonitors.map(({ ref, addresses: subjects }) =>
       createProblem('monitor_lacks_grant', { ref, services: [ref], subjects }),
     ),

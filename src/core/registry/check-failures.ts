@@ -35,8 +35,13 @@ export const FAILURE_TEXTS = {
   pooler_login: 'connection pooler rejected the login',
   pooler_full: 'connection pooler has no free connection',
   pooler_no_server: 'connection pooler cannot reach the database',
+  cannot_fork: 'database cannot start a process for the connection',
+  cannot_save: 'Redis cannot save to disk, and rejects writes',
   redis_error: 'Redis error',
 } as const
+
+/** The error of a MySQL server that has blocked a host after `max_connect_errors`. */
+export const HOST_BLOCKED = 'mysql_1129'
 
 /** Causes that include a numeric status or an SQLSTATE, with the text that precedes the number. */
 const NUMBERED_FAILURES: readonly (readonly [pattern: RegExp, label: string])[] = [
@@ -61,7 +66,8 @@ export const DATABASE_ERRORS = {
   'node not ready for queries': 'mysql_1047',
   'syntax error in the query': 'mysql_1064',
   'table does not exist': 'mysql_1146',
-  'blocked after too many errors': 'mysql_1129 mysql_3955 mysql_4150',
+  'blocked after too many errors': 'mysql_3955 mysql_4150',
+  "Cairn's host is blocked until the database's host cache is flushed": 'mysql_1129',
   'login plugin not supported': 'mysql_1251 mysql_1275 mysql_1524',
   'password expired': 'mysql_1820 mysql_1862',
   'server is in offline mode': 'mysql_3032',

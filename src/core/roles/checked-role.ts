@@ -37,6 +37,8 @@ export interface CheckedRole extends Ancestry {
   readonly position?: LogPosition | undefined
   /** The position in the same member's preceding result, if that had the same role. */
   readonly previousPosition?: LogPosition | undefined
+  /** True if the same member's preceding result had a running applier with the same source. */
+  readonly wasApplying?: boolean | undefined
   readonly lockout?: Lockout | undefined
   /**
    * Set while consecutive checks have timed out in the login. Holds the result before them, which
@@ -62,8 +64,8 @@ interface Lockout {
 export interface Candidate {
   readonly key: InstanceKey
   readonly address: string
-  /** The wall-clock time at which a drain takes the instance out of DNS. */
-  readonly drainedAt?: number | undefined
+  /** True for MySQL and MariaDB, where a replica adds its source's data to the data that it has. */
+  readonly mergesData?: boolean
   /** True if the instance is drained or disabled. */
   readonly isWithdrawn?: boolean
   /** Undefined if this member has no result yet. */
@@ -74,7 +76,7 @@ export interface Claimant extends Candidate {
   readonly seen: CheckedRole
 }
 
-/** Returns an instance's observation after a check result. */
+/** Returns what a member knows of an instance after one more check. */
 export function updateCheckedRole(
   before: CheckedRole | undefined,
   result: ProbeResult,
@@ -85,9 +87,9 @@ export function updateCheckedRole(
   const isInformative = (before?.role ?? before?.lockout) !== undefined
   // A check that could not run implies nothing about the instance, so its role stands.
   if (result.outcome === 'untried' && isCurrent && isInformative) return before
-  const { role, isManaged, evidence, denial, detachedUptimeMs } = result
+  const { role, isManaged, evidence, detachedUptimeMs } = result
   const last = before?.untried === undefined ? before : before.untried.last
-  const lastAnswer = last?.beforePendingLogin ?? resultKindOf(last)
+  const lockout = lockoutAfter(last, result, now)
   // The last changes from a lost source must not look like progress from an archive.
   const hasDetached = before?.isReplicating === true && result.isReplicating === false
   const staysDetached = before?.isApplying === false && result.isReplicating === false
@@ -98,25 +100,49 @@ export function updateCheckedRole(
     error: result.error || undefined,
     startedAt,
     since: isCurrent && before.role === role ? before.since : now,
-    expiresAt: startedAt + lifetimeMs(times, (role ?? denial) === undefined ? 0 : now - startedAt),
+    expiresAt: startedAt + lifetimeMs(times, (role ?? lockout) === undefined ? 0 : now - startedAt),
     isManaged,
     detachedBootAt: detachedUptimeMs === undefined ? undefined : now - detachedUptimeMs,
     evidence,
     lineage: result.lineage,
     isReplicating: result.isReplicating,
     source: result.source,
+    sourceId: result.sourceId,
+    aliases: result.aliases,
+    replicaAddresses: result.replicaAddresses,
+    lastWrites: result.lastWrites,
     isApplying: result.isApplying,
+    wasApplying: (before?.isApplying === true && before.source === result.source) || undefined,
     position: result.replication?.position,
     previousPosition: before?.role === role && !hasDetached ? previousPosition : undefined,
     hasReplicas: result.hasReplicas,
-    lockout: denial && (last?.lockout ?? { since: now, after: lastAnswer }),
-    beforePendingLogin: result.isLoginPending && lastAnswer,
+    lockout,
+    beforePendingLogin: result.isLoginPending && lastAnswerOf(last),
     untried: result.outcome === 'untried' ? { last } : undefined,
   }
 }
 
 /**
- * Returns a member's observation with its lockout beginning anew, if `merged` shows that another
+ * Returns the lockout after one more result. A denial begins or continues a lockout. A login that
+ * the server delays only continues one: after repeated failures, MySQL delays even the first login
+ * with the corrected password, and that correction must not take the primary out of DNS.
+ */
+function lockoutAfter(
+  last: CheckedRole | undefined,
+  { denial, isLoginPending }: ProbeResult,
+  now: number,
+): Lockout | undefined {
+  if (denial !== undefined) return last?.lockout ?? { since: now, after: lastAnswerOf(last) }
+  return isLoginPending && last?.lockout
+}
+
+/** Returns the kind of the latest result that did not time out in the login. */
+function lastAnswerOf(seen: CheckedRole | undefined): Lockout['after'] {
+  return seen?.beforePendingLogin ?? resultKindOf(seen)
+}
+
+/**
+ * Returns a member's own result with its lockout beginning anew, if `merged` shows that another
  * member has since read the role. A lockout of one member alone must not use up the login rule.
  */
 export function restartLockout(own: CheckedRole, merged: CheckedRole): CheckedRole {

@@ -291,9 +291,7 @@ function rivalOf({ address, seen }: Claimant): Rival {
 /** Removes the rivals that have given up. One that fails, restarts or disappears has not. */
 function remainingRivals(joined: readonly Rival[], input: RoleInput): readonly Rival[] {
   const { candidates, record } = input
-  const rivals = joined.filter(
-    ({ address }) => !isReplica(address, input) && !hasRetired(address, input),
-  )
+  const rivals = joined.filter(({ address }) => !isReplica(address, input))
   const mayBeForeign = rivals.every(({ address, evidence }) => {
     const seen = candidates.find((each) => each.address === address)?.seen
     // A rival that is out of sight may have been rebuilt.
@@ -303,19 +301,6 @@ function remainingRivals(joined: readonly Rival[], input: RoleInput): readonly R
   // A stranger does not win by default, but only by an operator's removal of the primary.
   const isKept = rivals.length > 0 && mayBeForeign && !record.superseded.includes(record.primary)
   return isKept ? [{ address: record.primary }, ...rivals] : rivals
-}
-
-/** Returns true if the recorded primary was drained before the contest began, and has stopped. */
-function hasRetired(address: string, { candidates, record }: RoleInput): boolean {
-  const { primary, contest, restored } = record
-  if (address !== primary || contest === undefined || restored !== undefined) return false
-  const results = candidates.filter((each) => each.address === address)
-  return (
-    results.length > 0 &&
-    results.every(
-      ({ drainedAt = Infinity, seen }) => drainedAt < contest.since && seen?.error === 'refused',
-    )
-  )
 }
 
 /**
@@ -446,7 +431,9 @@ function withLockout(input: RoleInput, since: number | undefined): PrimaryRecord
   if (since === undefined) {
     // After a start, only the record knows of the rule. It must outlast a first check that cannot
     // run, or whose rejection the server delays.
-    const isOpen = results.some(({ seen }) => (seen?.untried ?? seen?.beforePendingLogin) !== undefined)
+    const isOpen = results.some(
+      ({ seen }) => (seen?.untried ?? seen?.beforePendingLogin) !== undefined,
+    )
     return isStored && !isOpen ? { ...record, keptSince: undefined } : record
   }
   if (isStored || now - since < STORED_LOCKOUT_MS) return record

@@ -19,7 +19,7 @@ export const OBSTACLE_TEXTS = {
 export type Obstacle = keyof typeof OBSTACLE_TEXTS
 
 /** `level` means that only equal positions speak for the server, as under an idle primary. */
-type Following = 'follows' | 'level' | Obstacle
+export type Following = 'follows' | 'level' | Obstacle
 
 export function isObstacle(following: Following): following is Obstacle {
   return following !== 'follows' && following !== 'level'
@@ -67,6 +67,16 @@ function comparePositions(replica: CheckedRole, primary: CheckedRole): Following
   }
   if (isBeyond(primary.previousPosition ?? {}, own)) return 'behind'
   if (isBeyond(goal, own) || !isBeyond(own, {})) return 'unproven'
-  // MariaDB gives the same sequence number to different transactions of two servers.
-  return replica.evidence?.position === primary.evidence?.position ? 'level' : 'unproven'
+  return hasSameWrites(replica, primary) ? 'level' : 'unproven'
+}
+
+/**
+ * Returns true if two servers with equal positions have reached them by the same transactions.
+ * MariaDB gives the same sequence number to different transactions of two servers.
+ */
+function hasSameWrites(replica: CheckedRole, primary: CheckedRole): boolean {
+  if (replica.evidence?.position === primary.evidence?.position) return true
+  // MySQL writes a GTID set differently on a replica that was attached after the first writes.
+  const [own, goal] = [replica.lastWrites, primary.lastWrites]
+  return own !== undefined && goal !== undefined && !isBeyond(own, goal) && !isBeyond(goal, own)
 }

@@ -1,7 +1,24 @@
-// How superseded marks follow the data.
+// Superseded marks keep the primary's name from a server that lacks the primary's data.
+//
+// The record puts each server of a service in one of three states:
+//
+// - The recorded primary. DNS returns it while it claims the role. The state ends when Cairn
+//   accepts a successor, or when a contest or an operator names another server. The former primary
+//   is then marked (`withPrimary`).
+// - Unmarked. Cairn takes the server for a copy of the primary, so its claim to the role can make
+//   it the successor. The state ends with that, or with a mark if the server is seen to replicate
+//   from a marked claimant (`isMisled`).
+// - Marked, which the manual calls superseded. The server may lack writes that clients have made
+//   through the name, so its claim counts for nothing. The state ends in one of three ways: the
+//   server follows the primary (`hasRejoined`), the primary follows the server and has no write
+//   that the server lacks (`hasPrimaryJoined`), or an operator decides (`operator-decisions.ts`).
+//
+// A mark that has ended does not come back when replication stops later, as it does in every
+// switchover. `BrokenReplicas` and `max_lag` watch such a server like any other replica.
 
-import { isObstacle, judgeFollowing, type Obstacle } from './following.ts'
+import { isObstacle, judgeFollowing, type Following, type Obstacle } from './following.ts'
 import type { Candidate } from './checked-role.ts'
+import { isBeyond } from './lag.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 import { findOrigin } from './replication.ts'
 
@@ -21,76 +38,115 @@ export function isReplica(address: string, { candidates, recordSince }: MarkInpu
   return results.some((seen) => seen?.role === 'replica' && seen.startedAt >= recordSince)
 }
 
-/**
- * Returns why a former primary that is read-only gets no role, or undefined for any other server.
- */
+/** Returns why a marked server that is read-only gets no role, or undefined for any other server. */
 export function findObstacle(
   server: Candidate,
-  { primary, superseded, onTrial = [] }: PrimaryRecord,
+  record: PrimaryRecord,
   candidates: readonly Candidate[],
 ): Obstacle | undefined {
-  const isMarked = superseded.includes(server.address)
-  if (server.seen?.role !== 'replica' || !(isMarked || onTrial.includes(server.address)))
-    return undefined
-  const following = judgeFollowing(server, primary, candidates)
-  if (!isObstacle(following)) return undefined
-  if (isMarked) return following
-  // The loss of the primary disconnects its replicas, and must not end a trial. A replica's check
-  // may show that loss before the primary's does, so its position decides.
-  const withoutStatus = { ...server.seen, isReplicating: undefined, isApplying: undefined }
-  const proof =
-    following === 'detached'
-      ? judgeFollowing({ ...server, seen: withoutStatus }, primary, candidates)
-      : following
-  const hasPrimary = candidates.some(
-    ({ address, seen }) => address === primary && seen?.role === 'primary',
-  )
-  return hasPrimary && isObstacle(proof) && proof !== 'unproven' ? following : undefined
+  const following = judgeMarked(server, record, candidates)
+  if (following === 'first_sign') return 'unproven'
+  return following !== undefined && isObstacle(following) ? following : undefined
 }
 
 /**
- * Returns the record after its marks have followed the data, or the same record. A server loses its
- * mark if it follows the primary or the primary follows it. A replica of a marked claimant gets a
- * mark, and so does a server that fails its trial. Old marks of absent addresses are dropped.
+ * Judges whether a marked server that is read-only follows the primary. Returns undefined for any
+ * other server. The applier of a diverged server also runs, until it meets its first conflict. A
+ * running applier is therefore only a `first_sign`, until the next check finds it running too.
+ */
+export function judgeMarked(
+  server: Candidate,
+  { primary, superseded }: PrimaryRecord,
+  candidates: readonly Candidate[],
+): Following | 'first_sign' | undefined {
+  const { address, seen } = server
+  if (seen?.role !== 'replica' || !superseded.includes(address)) return undefined
+  const following = judgeFollowing(server, primary, candidates)
+  const hasJustBegun = seen.isApplying === true && seen.wasApplying !== true
+  return following === 'follows' && hasJustBegun ? 'first_sign' : following
+}
+
+/**
+ * Returns the record after its marks have followed the data, or the same record. Old marks of
+ * absent addresses are dropped.
  */
 export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): PrimaryRecord {
-  const { primary, superseded, onTrial = [] } = record
-  if (superseded.length + onTrial.length === 0) return record
+  const { primary, superseded } = record
+  if (superseded.length === 0) return record
   const { candidates, recordSince } = input
+  const markedClaimants = candidates.filter(({ address, seen }) => {
+    return seen?.role === 'primary' && superseded.includes(address)
+  })
   const marks = new Set(superseded)
-  const trials = new Set(onTrial)
   for (const replica of candidates) {
     const { address, seen } = replica
     if (seen?.role !== 'replica' || seen.startedAt < recordSince) continue
-    if ((marks.has(address) || trials.has(address)) && isReplica(address, input)) {
-      const following = judgeFollowing(replica, primary, candidates)
-      // The applier of a diverged server also runs, until it meets its first conflict.
-      const isFirstSign = following === 'follows' && seen.isApplying === true && marks.has(address)
-      if (following === 'level' || isFirstSign) trials.add(address)
-      else if (following === 'follows') trials.delete(address)
-      if (!isObstacle(following)) marks.delete(address)
-      else if (findObstacle(replica, record, candidates)) marks.add(address)
-    }
-    const origin = findOrigin(replica, candidates)
-    if (origin?.seen?.role !== 'primary' || !superseded.includes(origin.address)) continue
-    if (seen.startedAt < origin.seen.since || origin.seen.startedAt < seen.since) continue
-    if (address !== primary) {
-      if (origin.address !== primary) marks.add(address)
-    } else if (!isObstacle(judgeFollowing(replica, origin.address, candidates))) {
-      marks.delete(origin.address)
+    if (isReplica(address, input) && hasRejoined(replica, record, candidates)) marks.delete(address)
+    for (const claimant of markedClaimants.filter((each) => haveRolesTogether(replica, each))) {
+      if (address === primary) {
+        if (hasPrimaryJoined(replica, claimant, candidates)) marks.delete(claimant.address)
+      } else if (isMisled(replica, claimant, record, candidates)) marks.add(address)
     }
   }
-  const nextMarks = limitAbsent([...marks], candidates)
-  const nextTrials = limitAbsent(
-    [...trials].filter((each) => each !== primary && !marks.has(each)),
-    candidates,
-  )
-  if (nextMarks.join() === superseded.join() && nextTrials.join() === onTrial.join()) return record
-  return {
-    ...record,
-    superseded: nextMarks,
-    onTrial: nextTrials.length > 0 ? nextTrials : undefined,
+  const next = limitAbsent([...marks], candidates)
+  return next.join() === superseded.join() ? record : { ...record, superseded: next }
+}
+
+/** Returns true if each server was checked after the other had taken its present role. */
+function haveRolesTogether({ seen: a }: Candidate, { seen: b }: Candidate): boolean {
+  return a !== undefined && b !== undefined && a.startedAt >= b.since && b.startedAt >= a.since
+}
+
+/**
+ * Returns true if a marked server has become a replica of the primary.
+ *
+ * Under an idle primary, equal positions may be all that a check can see. They suffice for a
+ * connected server whose data is a copy of its source's. A MySQL server is also level if it was
+ * only made read-only, or has stopped its applier. So it keeps its mark until it applies a change,
+ * although it may serve reads for as long as it is level.
+ */
+function hasRejoined(
+  server: Candidate,
+  record: PrimaryRecord,
+  candidates: readonly Candidate[],
+): boolean {
+  const following = judgeMarked(server, record, candidates)
+  if (following !== 'level') return following === 'follows'
+  return server.mergesData !== true && server.seen?.isReplicating === true
+}
+
+/** Returns true if a replica takes its data from a marked claimant, instead of from the primary. */
+function isMisled(
+  replica: Candidate,
+  claimant: Candidate,
+  { primary }: PrimaryRecord,
+  candidates: readonly Candidate[],
+): boolean {
+  const origin = findOrigin(replica, candidates)
+  return origin?.address === claimant.address && claimant.address !== primary
+}
+
+/**
+ * Returns true if the recorded primary, which is read-only, has become a replica of a marked
+ * claimant that has all its data.
+ *
+ * A PostgreSQL or Redis server can follow only after its data has been replaced by the source's,
+ * so it is enough to know the source. A MySQL or MariaDB server keeps its own writes, and follows
+ * an old source by accident if it restarts with the settings from before its promotion. There, the
+ * transactions decide, and a server that does not show its transactions proves nothing.
+ */
+function hasPrimaryJoined(
+  primary: Candidate,
+  claimant: Candidate,
+  candidates: readonly Candidate[],
+): boolean {
+  if (isObstacle(judgeFollowing(primary, claimant.address, candidates))) return false
+  if (primary.mergesData !== true) {
+    return findOrigin(primary, candidates)?.address === claimant.address
   }
+  const own = primary.seen?.lastWrites
+  const ofClaimant = claimant.seen?.lastWrites
+  return own !== undefined && ofClaimant !== undefined && !isBeyond(own, ofClaimant)
 }
 
 function limitAbsent(

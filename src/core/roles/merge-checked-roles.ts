@@ -4,7 +4,7 @@
 import { BEFORE_LOCKOUT, type CheckedRole } from './checked-role.ts'
 
 /**
- * Returns the observation on which a decision about an instance rests, given the latest one of each
+ * Returns the result on which a decision about an instance rests, given the latest one of each
  * member. Returns undefined if there is none.
  */
 export function mergeCheckedRoles(
@@ -40,7 +40,7 @@ function mergeLockouts(latestFirst: readonly CheckedRole[]): CheckedRole | undef
 }
 
 /**
- * Returns the observation that decides an instance's health. A failure that comes with the current
+ * Returns the result that decides an instance's health. A failure that comes with the current
  * role, such as too much lag, outweighs a passed check, because a member that cannot reach the
  * primary cannot see lag. Returns undefined if no member has read a role or passed a check.
  */

@@ -34,10 +34,6 @@ export interface PrimaryRecord {
   readonly term: number
   /** Former primaries and their replicas, until they follow the primary. Oldest first. */
   readonly superseded: readonly string[]
-  /**
-   * Servers that have lost their mark only by equal positions. A missed change restores the mark.
-   */
-  readonly onTrial?: readonly string[] | undefined
   /** The primary's address, if it has been drained or disabled since before its promotion. */
   readonly promotedDrained?: string | undefined
   /** The primary's `Ancestry.lineage` when a check last confirmed the primary. */
@@ -117,22 +113,26 @@ export function serviceKeyOf(primaryKey: string): string {
 
 /** Decodes a record, keeping the fields of newer versions. */
 export function readPrimaryRecord(value: string): PrimaryRecord {
-  const json = parseRecordJson(value)
+  const { onTrial, ...json } = parseRecordJson(value)
   const term = requireNumber(json['term'])
   const contest = asObject<Contest>(json['contest'])
   const named = asObject<PrimaryRecord['named']>(json['named'])
   const lineage = asObject(json['lineage'])
   const id = lineage['term'] === term ? readLineage(lineage['id']) : undefined
+  const primary = readAddress(json['primary'])
+  const currentContest = contest.term === term ? readContest(contest) : undefined
+  // Up to 0.10.0, a mark moved to `onTrial` at the first sign of replication. Such a server is not
+  // known to follow yet, so it is still marked, unless it has become the primary or a rival since.
+  const contenders = new Set(currentContest?.rivals.map(({ address }) => address)).add(primary)
+  const unproven = asStrings(onTrial).filter((address) => !contenders.has(address))
+  const marks = [...asStrings(json['superseded']), ...unproven].map(readAddress)
   return {
     ...json,
-    primary: readAddress(json['primary']),
+    primary,
     term,
-    superseded: asStrings(json['superseded'])
-      .map(readAddress)
-      .filter((address) => address !== ''),
-    onTrial: json['onTrial'] === undefined ? undefined : asStrings(json['onTrial']),
+    superseded: [...new Set(marks)].filter((address) => address !== ''),
     promotedDrained: asString(json['promotedDrained']) || undefined,
-    contest: contest.term === term ? readContest(contest) : undefined,
+    contest: currentContest,
     restored: asObject(json['restored'])['term'] === term ? { term } : undefined,
     named: named.term === term ? { term, by: asString(named.by) } : undefined,
     keptSince: typeof json['keptSince'] === 'number' ? json['keptSince'] : undefined,

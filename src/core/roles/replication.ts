@@ -8,7 +8,7 @@ const CHAIN_MAX = 8
 
 /**
  * Returns the instance at which a replica's chain of sources ends. That is the replica itself if it
- * replicates nothing. Returns undefined if a source is hidden or is no instance of the service.
+ * replicates nothing. Returns undefined if Cairn cannot tell which instance a source is.
  */
 export function findOrigin(
   replica: Candidate,
@@ -18,25 +18,89 @@ export function findOrigin(
   for (let length = 0; length < CHAIN_MAX; length++) {
     if (current?.seen?.role !== 'replica' || current.seen.isReplicating === false) return current
     if (current.seen.isApplying === false) return current
-    current = findSource(current.seen, candidates)
+    current = findSource(current, candidates)
   }
   return replica
 }
 
-function findSource(
-  { source, isReplicating, lineage }: CheckedRole,
+/**
+ * Returns the instance from which a replica takes its changes, or undefined if Cairn cannot tell.
+ * A replica may spell its source in a way that the service does not, such as by a host name, or
+ * with the port behind a pooler. So these facts are tried in order:
+ *
+ * 1. The source is written as an instance's address, or is that server's UUID.
+ * 2. The source's address or ID is an alias of exactly one other server.
+ * 3. A Redis primary lists the replica.
+ * 4. Exactly one PostgreSQL primary can be sending the replica's log.
+ */
+export function findSource(
+  replica: Candidate,
   candidates: readonly Candidate[],
 ): Candidate | undefined {
-  if (source !== undefined) {
-    return candidates.find(({ address, seen }) =>
-      [address, seen?.evidence?.systemId].includes(source),
-    )
-  }
-  // PostgreSQL hides the source from an ordinary account, but only one server may be left.
+  const { seen } = replica
+  if (seen === undefined) return undefined
+  const { source, sourceId } = seen
+  const others = candidates.filter(({ address }) => address !== replica.address)
+  return (
+    findByAddress(source, candidates) ??
+    findByAlias(source, others) ??
+    findByAlias(sourceId, others) ??
+    findByListedReplica(replica, others) ??
+    findPostgresSender(seen, others)
+  )
+}
+
+function findByAddress(
+  source: string | undefined,
+  candidates: readonly Candidate[],
+): Candidate | undefined {
+  if (source === undefined) return undefined
+  return candidates.find(({ address, seen }) =>
+    [address, seen?.evidence?.systemId].includes(source),
+  )
+}
+
+function findByAlias(
+  alias: string | undefined,
+  others: readonly Candidate[],
+): Candidate | undefined {
+  if (alias === undefined) return undefined
+  return onlyServerOf(others.filter(({ seen }) => seen?.aliases?.includes(alias) === true))
+}
+
+function findByListedReplica(
+  { address, seen: own }: Candidate,
+  others: readonly Candidate[],
+): Candidate | undefined {
+  if (own?.isReplicating !== true) return undefined
+  const names = [address, ...(own.aliases ?? [])]
+  return onlyServerOf(
+    others.filter(({ seen }) => names.some((name) => seen?.replicaAddresses?.includes(name))),
+  )
+}
+
+/**
+ * Returns the only primary that sends the log of a replica's database to any server. A replica that
+ * shows its source also shows the timeline that it receives, and the primary must be on that
+ * timeline. For an account that sees neither, all other servers must be known to be replicas.
+ */
+function findPostgresSender(
+  { source, isReplicating, lineage, evidence }: CheckedRole,
+  others: readonly Candidate[],
+): Candidate | undefined {
   if (isReplicating !== true || lineage === undefined) return undefined
-  const [only, second] = candidates.filter(({ seen }) => seen?.role !== 'replica')
-  const isSending = only?.seen?.hasReplicas === true && only.seen.lineage === lineage
-  return isSending && second === undefined ? only : undefined
+  const isSending = ({ seen }: Candidate): boolean =>
+    seen?.hasReplicas === true && seen.lineage === lineage
+  const isOnTimeline = ({ seen }: Candidate): boolean =>
+    seen?.evidence?.timeline === evidence?.timeline
+  if (source !== undefined) return onlyServerOf(others.filter(isSending).filter(isOnTimeline))
+  const only = onlyServerOf(others.filter(({ seen }) => seen?.role !== 'replica'))
+  return only !== undefined && isSending(only) ? only : undefined
+}
+
+/** Returns the first of the instances if they all have one address, as in several clusters. */
+function onlyServerOf([first, ...rest]: readonly Candidate[]): Candidate | undefined {
+  return rest.every(({ address }) => address === first?.address) ? first : undefined
 }
 
 interface KnownLineages {

@@ -2,6 +2,7 @@
 
 import {
   asString,
+  asStrings,
   objectsIn,
   parseJson,
   asObject,
@@ -112,6 +113,11 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     lineage: readLineage(json['lineage']),
     isReplicating: typeof isReplicating === 'boolean' ? isReplicating : undefined,
     source: asString(json['source']) || undefined,
+    sourceId: asString(json['sourceId']) || undefined,
+    aliases: readNames(json['aliases']),
+    replicaAddresses: readNames(json['replicaAddresses']),
+    lastWrites: readPosition(json['lastWrites']),
+    wasApplying: json['wasApplying'] === true || undefined,
     isApplying: typeof isApplying === 'boolean' ? isApplying : undefined,
     position: readPosition(json['position']),
     previousPosition: readPosition(json['previousPosition']),
@@ -126,6 +132,10 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     unstored: unstored === undefined ? undefined : readContest(unstored),
     streak: requireNumber(since),
   }
+}
+
+function readNames(json: unknown): readonly string[] | undefined {
+  return json === undefined ? undefined : asStrings(json)
 }
 
 function readPosition(json: unknown): LogPosition | undefined {

@@ -1,6 +1,6 @@
 import type { FailedHost, MissedInstances, ServiceFacts } from '../../core/problems/facts.ts'
 import type { ProbeResult } from '../../core/health/check.ts'
-import { describeFailure } from '../../core/registry/check-failures.ts'
+import { describeFailure, HOST_BLOCKED } from '../../core/registry/check-failures.ts'
 import { isClosed, type Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
@@ -31,7 +31,10 @@ const SLICE = 2_000
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
-  readonly roles: Pick<RoleDriver, 'services' | 'findObstacles' | 'findBrokenReplicas'>
+  readonly roles: Pick<
+    RoleDriver,
+    'services' | 'findObstacles' | 'findBrokenReplicas' | 'findUnknownSources'
+  >
   readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'after'>
 }
@@ -57,31 +60,32 @@ export class ServiceFactQueries {
       failedHosts,
       unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
       unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
-      rejectedMonitors: this.#findServers(databases, ({ denial }) => denial === 'login'),
+      rejectedMonitors: this.#findServers(databases, ({ denial, error }, isPrimary) => {
+        // The status of its name reports a primary that rejects the login.
+        return denial === 'login' && error !== HOST_BLOCKED && !isPrimary
+      }),
+      blockedMonitors: this.#findServers(databases, ({ error }) => error === HOST_BLOCKED),
       blindMonitors: this.#findServers(databases, ({ lacksGrant }) => lacksGrant === true),
+      unknownSources: listServers(databases, (each) => roles.findUnknownSources(each)),
       staleReplicas: listReplicas(databases, (each) => roles.findObstacles(each)),
       brokenReplicas: listReplicas(databases, (each) => roles.findBrokenReplicas(each)),
       withoutRoles: databases.filter((each) => rolesOf(each) === undefined).map(({ ref }) => ref),
     }
   }
 
-  /** Lists the servers, other than primaries, whose latest result matches. */
+  /** Lists the servers whose latest result matches. */
   #findServers(
     databases: readonly RegistryService[],
-    matches: (result: ProbeResult) => boolean,
+    matches: (result: ProbeResult, isPrimary: boolean) => boolean,
   ): ServiceFacts['rejectedMonitors'] {
-    const addressesIn = (service: RegistryService): readonly string[] =>
+    return listServers(databases, (service) =>
       service.instances.list
         .filter(({ key }) => {
           const result = this.#deps.probes.find(service.ref, key)?.results[0]
-          return result !== undefined && matches(result) && rolesOf(service)?.get(key) !== 'primary'
+          return result !== undefined && matches(result, rolesOf(service)?.get(key) === 'primary')
         })
-        .slice(0, LISTED_MAX)
-        .map(({ ip, port }) => formatAddress(ip, port))
-    return databases
-      .map((service) => ({ ref: service.ref, addresses: addressesIn(service) }))
-      .filter(({ addresses }) => addresses.length > 0)
-      .slice(0, LISTED_MAX)
+        .map(({ ip, port }) => formatAddress(ip, port)),
+    )
   }
 
   /** Scans the registry only if several services have a failed instance on one host. */
@@ -128,6 +132,19 @@ export class ServiceFactQueries {
     }
     return hosts
   }
+}
+
+function listServers(
+  databases: readonly RegistryService[],
+  findAddresses: (service: RegistryService) => readonly string[],
+): ServiceFacts['rejectedMonitors'] {
+  return databases
+    .map((service) => ({
+      ref: service.ref,
+      addresses: findAddresses(service).slice(0, LISTED_MAX),
+    }))
+    .filter(({ addresses }) => addresses.length > 0)
+    .slice(0, LISTED_MAX)
 }
 
 function listReplicas(

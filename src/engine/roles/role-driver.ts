@@ -30,7 +30,7 @@ import {
   type RoleDecision,
 } from '../../core/roles/decide-roles.ts'
 import type { Obstacle } from '../../core/roles/following.ts'
-import { findObstacle } from '../../core/roles/marks.ts'
+import { findObstacle, judgeMarked } from '../../core/roles/marks.ts'
 import {
   updateCheckedRole,
   EXPIRY_INTERVALS,
@@ -44,6 +44,7 @@ import {
   type Contest,
 } from '../../core/roles/primary-record.ts'
 import type { ReceivedResult, SharedResult } from '../../core/roles/role-messages.ts'
+import { UnknownSources } from '../../core/roles/unknown-sources.ts'
 import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
@@ -68,6 +69,11 @@ const MARGIN_MS = 100
 const NO_PRIMARY_MS = 1_200
 /** A decision reads every instance, so results of a larger service wait for the next tick. */
 const IMMEDIATE_MAX = 32
+/**
+ * How soon a superseded server is checked again after its applier was first seen running. That
+ * gives the applier time to meet a conflict, and delays the server's return by less than an interval.
+ */
+const SECOND_CHECK_MS = 200
 /** Interval between searches for primary records without a service. */
 const ORPHANS_MS = millis(60_000)
 
@@ -109,6 +115,7 @@ interface RoleService {
   readonly ref: ServiceRef
   readonly id: string
   readonly replicas: BrokenReplicas
+  readonly sources: UnknownSources
   tenure: Tenure
   view: RoleView | undefined
   /** The contest that any member has seen. It outlasts the claims while the store is down. */
@@ -206,6 +213,8 @@ export class RoleDriver implements Disposable {
     if (tenure === undefined || record === undefined) return []
     const { candidates } = this.#candidatesOf(service, tenure)
     return candidates.flatMap((each) => {
+      // The second check follows at once, so a first sign is no problem.
+      if (judgeMarked(each, record, candidates) === 'first_sign') return []
       const obstacle = findObstacle(each, record, candidates)
       return obstacle === undefined || each.isWithdrawn === true
         ? []
@@ -218,6 +227,11 @@ export class RoleDriver implements Disposable {
     const superseded = this.records.find(ref)?.record.superseded ?? []
     const broken = this.#services.get(serviceId(ref))?.replicas.list() ?? []
     return broken.filter(({ address }) => !superseded.includes(address))
+  }
+
+  /** Lists the addresses of the replicas whose source Cairn lastingly cannot tell. */
+  findUnknownSources({ ref }: RegistryService): readonly string[] {
+    return this.#services.get(serviceId(ref))?.sources.list() ?? []
   }
 
   [Symbol.dispose](): void {
@@ -244,7 +258,11 @@ export class RoleDriver implements Disposable {
     } else if (change.kind === 'service_put' && usesRoles(change.settings)) {
       const empty = { tenure: this.#beginTenure(), view: undefined, contest: undefined }
       const added = { ref, id, ...empty, expiresAt: Number.POSITIVE_INFINITY, dueAt: 0 }
-      this.#services.set(id, { ...added, replicas: new BrokenReplicas() })
+      this.#services.set(id, {
+        ...added,
+        replicas: new BrokenReplicas(),
+        sources: new UnknownSources(),
+      })
       this.#startTicker()
     }
   }
@@ -473,6 +491,8 @@ export class RoleDriver implements Disposable {
     if (write !== undefined) this.records.update(ref, () => this.#recordToStore(state, tenure))
     const leader = candidates.find(({ key }) => roles.get(key)?.role === 'primary')
     state.replicas.review(leader, candidates, now)
+    state.sources.review(leader, this.records.find(ref)?.record ?? NO_RECORD, candidates, now)
+    this.#confirmFirstSigns(state, candidates, now)
     const syncedAt = Math.min(now, this.#exchange?.syncedAt ?? now)
     const primary = roles.values().find(({ role }) => role === 'primary')
     const answerUntil = primary?.until ?? (this.#exchange ? syncedAt + NO_PRIMARY_MS : Infinity)
@@ -480,6 +500,22 @@ export class RoleDriver implements Disposable {
     // A confirmation of the record causes no update, so a view that has lapsed polls for it.
     if (until <= now + MARGIN_MS) state.dueAt = Math.min(state.dueAt, now + MARGIN_MS)
     state.view = { until: Math.max(until, now), roles, isPrimaryKept }
+  }
+
+  /** Brings forward the second check that a superseded server needs to lose its mark. */
+  #confirmFirstSigns(state: RoleService, candidates: readonly Candidate[], now: number): void {
+    const { ref, tenure } = state
+    const record = this.records.find(ref)?.record ?? NO_RECORD
+    for (const server of candidates) {
+      if (judgeMarked(server, record, candidates) !== 'first_sign') continue
+      tenure.isWaiting = true
+      const own = tenure.results.own.get(server.key)
+      // The sign may come from a peer, for example of a release that never reports a second one.
+      if (own?.isApplying !== true || own.wasApplying === true) continue
+      const dueAt = own.startedAt + SECOND_CHECK_MS
+      if (dueAt <= now) this.#deps.probes.recheck(ref, server.key, dueAt)
+      else state.dueAt = Math.min(state.dueAt, dueAt)
+    }
   }
 
   /** Returns true if each instance has a result, and no reachable peer's result is overdue. */
@@ -541,7 +577,7 @@ export class RoleDriver implements Disposable {
       candidates.push({
         key,
         address: addressOf(instance),
-        drainedAt: instance.drain?.outAt,
+        mergesData: check.checker.type === 'MYSQL',
         isWithdrawn: isWithdrawn(instance),
         seen,
       })

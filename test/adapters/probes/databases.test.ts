@@ -2,6 +2,7 @@ import { createServer, type Socket } from 'node:net'
 import { describe, expect, test, vi } from 'vitest'
 import { checkRole } from '../../../src/adapters/probes/mysql-role.ts'
 import { ProbeThread } from '../../../src/adapters/probes/probe-thread.ts'
+import type { HealthCheck } from '../../../src/core/health/check.ts'
 import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { listen, loopbackEndpoint, runCheck, summarize } from './fixture.ts'
@@ -164,6 +165,29 @@ describe('PostgreSQL', () => {
   })
 })
 
+test.each([{}, { tls: false }])('PostgreSQL cannot fork for a check with %j', async (options) => {
+  const { port } = await startMock('Ecould not fork new process for connection: text\n\0')
+  const checker = { type: 'POSTGRES', user: 'u', password: 'p', database: '', ...options } as const
+  expect(summarize(await runCheck(port, checker))).toBe('failed cannot_fork connections')
+})
+
+test.each<HealthCheck['checker']>([
+  { type: 'POSTGRES', user: 'u', password: 'p', database: '' },
+  { type: 'MYSQL', user: 'u', password: 'p', command: 'select 1' },
+  { type: 'REDIS', user: '', password: '' },
+  { type: 'PATRONI' },
+])('$type checks keep two connections to a server that never answers', async (checker) => {
+  const sockets: Socket[] = []
+  const port = await listen(createServer((socket) => sockets.push(socket.resume())))
+  let unanswered = 0
+  await eventually(async () => {
+    const { error } = await runCheck(port, { ...checker, timeoutMs: 50 })
+    if (error === 'no_answer') unanswered++
+    expect(unanswered).toBeGreaterThan(3)
+  })
+  expect(sockets.filter(({ closed }) => !closed)).toHaveLength(2)
+})
+
 function replicaRole(state: string): string {
   return `*5\r\n$5\r\nslave\r\n$1\r\nh\r\n:1\r\n$${state.length}\r\n${state}\r\n:0\r\n`
 }
@@ -176,6 +200,7 @@ describe('Redis', () => {
     ['is a primary', `+PONG\r\n${MASTER}`, 'passed primary'],
     ['is a replica', `+PONG\r\n${replicaRole('connected')}`, 'passed replica'],
     ['is synchronizing', `+PONG\r\n${replicaRole('sync')}`, 'failed replica_disconnected replica'],
+    ['cannot save', `-MISCONF text\r\n${MASTER}`, 'failed cannot_save primary'],
     ['is loading', `-LOADING text\r\n${MASTER}`, 'failed loading primary'],
     ['is a sentinel', '+PONG\r\n*2\r\n$8\r\nsentinel\r\n*0\r\n', 'passed'],
     ['has disabled ROLE', '+PONG\r\n-ERR unknown command\r\n', 'passed'],

@@ -3,6 +3,7 @@ import {
   formatLsn,
   parseGtidPosition,
   parseGtidSet,
+  parseGtidWriters,
   parseLsn,
   replayPosition,
 } from '../../../src/adapters/probes/log-positions.ts'
@@ -23,8 +24,10 @@ test.each([
   expect(replayPosition(replayed, received)).toEqual({ log })
 })
 
-test('GTIDs are counted for each source or domain', () => {
-  expect(parseGtidSet('a-1:1-5:7:tag:1-2,b-2:3')).toEqual({ 'a-1': 8, 'b-2': 1 })
+test('a GTID position is the highest number of each source, tag, domain or writer', () => {
+  expect(parseGtidSet('a-1:1-5:7:tag:1-2,b-2:3')).toEqual({ 'a-1': 7, 'a-1:tag': 2, 'b-2': 3 })
+  expect(parseGtidSet('a-1:11-40')).toEqual(parseGtidSet('a-1:1-40'))
+  expect(parseGtidWriters('0-1-9,0-2-7,0-1-5')).toEqual({ '0-1': 9, '0-2': 7 })
   expect(parseGtidPosition('0-1-5,1-2-7')).toEqual({ 0: 5, 1: 7 })
   expect(parseGtidSet('')).toEqual({})
   expect(parseGtidPosition('0-1')).toBeUndefined()

@@ -51,3 +51,28 @@ test.each([
     })
   },
 )
+
+test.each([
+  ['ON', 'NONE', ''],
+  ['ON', 'ALL', 'mysql_1047'],
+  ['ON', 'ALL_KILL', 'mysql_1047'],
+  ['OFF', 'ALL', ''],
+])(
+  'with wsrep_on=%s and wsrep_reject_queries=%s, the error is %j',
+  async (isOn, rejects, error) => {
+    const state = { read_only: 'OFF', wsrep_on: isOn, wsrep_reject_queries: rejects }
+    const session = { queryIfAllowed: vi.fn<MysqlSession['query']>() }
+    expect(await checkRole(session, new Map(Object.entries(state)))).toMatchObject({ error })
+  },
+)
+
+test.each([
+  ['ON', '0-1-3,0-2-8', { '0-1': 5, '0-2': 8 }],
+  ['OFF', '', undefined],
+  ['ON', '0-1-3,'.repeat(200) + '0-2-8', undefined],
+])("MariaDB's last writes with log_bin=%s need a whole state (%#)", async (isOn, gtids, writes) => {
+  const positions = { gtid_current_pos: '0-2-8', gtid_slave_pos: '0-1-5', gtid_binlog_state: gtids }
+  const state = new Map(Object.entries({ ...positions, log_bin: isOn }))
+  const session = { queryIfAllowed: vi.fn<MysqlSession['query']>() }
+  expect((await readProgress(session, state)).lastWrites).toEqual(writes)
+})

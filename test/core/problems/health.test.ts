@@ -365,6 +365,8 @@ test.each([
   const databases = {
     rejectedMonitors: [],
     blindMonitors: [],
+    blockedMonitors: [],
+    unknownSources: [],
     staleReplicas: [],
     brokenReplicas: [],
     withoutRoles: [],

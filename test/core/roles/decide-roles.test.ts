@@ -26,8 +26,8 @@ const RECORD: PrimaryRecord = { primary: 'db1', term: 4, superseded: [] }
  * Returns instance `n` with a result from a check at `startedAt`, in a run that began at `since`.
  */
 function seen(n: number, role: CheckedRole['role'], startedAt: number, since = 0): Candidate {
-  const observation = { role, hasFailed: !role, startedAt, since, expiresAt: startedAt + 3_000 }
-  return { key: instance(n).key, address: `db${n}`, seen: observation }
+  const checked = { role, hasFailed: !role, startedAt, since, expiresAt: startedAt + 3_000 }
+  return { key: instance(n).key, address: `db${n}`, seen: checked }
 }
 
 const INPUT: RoleInput = {
@@ -260,18 +260,14 @@ test('a restored primary is contested only by a check that ran after the other c
   expect(decide(record, untried, claim).write).toBeUndefined()
 })
 
-test.each([
-  [0, 'refused', 'db2'],
-  [0, 'timeout', undefined],
-  [2, 'refused', undefined],
-])(
-  'a contested primary, drained at %i, that fails with %s yields to %s',
-  (drainedAt, error, to) => {
-    const stopped = { ...withFields(seen(1, undefined, 1_500), { error }), drainedAt }
-    const { write } = decide({ ...RECORD, contest: CONTEST }, stopped, seen(2, 'primary', 1_500))
-    expect(write?.primary).toBe(to)
-  },
-)
+test('a contested primary does not yield by stopping, even if it is drained', () => {
+  const stopped = {
+    ...withFields(seen(1, undefined, 1_500), { error: 'refused' }),
+    isWithdrawn: true,
+  }
+  const { write } = decide({ ...RECORD, contest: CONTEST }, stopped, seen(2, 'primary', 1_500))
+  expect(write).toBeUndefined()
+})
 
 test('a lineage stops even the holder of a leader lock, but only in its term', () => {
   const record = { ...RECORD, lineage: { term: 4, id: '1' } }

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { judgeFollowing } from '../../../src/core/roles/following.ts'
-import { withUpdatedMarks } from '../../../src/core/roles/marks.ts'
 import {
   limitExpiry,
   updateCheckedRole,
@@ -50,57 +49,11 @@ test('empty positions prove nothing, and neither does progress beside a second c
   expect(judgeFollowing(server('a', moved(1, 2)), 'b', claimants)).toBe('behind')
 })
 
-test('a level server is on trial until it applies or misses a change', () => {
-  const inputOf = (own: number, primary: Candidate) => {
-    return { candidates: [server('a', moved(5, own)), primary], recordSince: 0 }
-  }
-  const marked = { primary: 'b', term: 2, superseded: ['a'] }
-  const trial = withUpdatedMarks(marked, inputOf(5, primaryAt(5)))
-  expect(trial).toEqual({ ...marked, superseded: [], onTrial: ['a'] })
-  expect(withUpdatedMarks(trial, inputOf(6, primaryAt(6)))).toEqual({ ...marked, superseded: [] })
-  expect(withUpdatedMarks(trial, inputOf(5, primaryAt(6)))).toEqual(marked)
-  expect(withUpdatedMarks(trial, inputOf(5, server('b', { role: undefined })))).toBe(trial)
-})
-
-test('an applier that runs for one check only does not clear a mark', () => {
-  const primary = primaryAt(5)
-  const inputOf = (isApplying: boolean) => {
-    const replica = server('a', { isReplicating: true, isApplying })
-    return { candidates: [replica, primary], recordSince: 0 }
-  }
-  const marked = { primary: 'b', term: 2, superseded: ['a'] }
-  const trial = withUpdatedMarks(marked, inputOf(true))
-  expect(trial.superseded).toEqual([])
-  expect(withUpdatedMarks(trial, inputOf(false))).toEqual(marked)
-  expect(withUpdatedMarks(trial, inputOf(true))).toEqual({ ...marked, superseded: [] })
-})
-
-test("a lost connection ends no trial, even if the primary's last check has passed", () => {
-  const trial = { primary: 'b', term: 2, superseded: [], onTrial: ['a'] }
-  const replica = server('a', { isReplicating: false, isApplying: false, position: { log: 5 } })
-  const marksAt = (count: number) => {
-    const candidates = [replica, primaryAt(count)]
-    return withUpdatedMarks(trial, { candidates, recordSince: 0 }).superseded
-  }
-  expect([marksAt(5), marksAt(6)]).toEqual([[], ['a']])
-})
-
-test('a server that stays detached with changes of its own fails its trial', () => {
-  const trial = { primary: 'b', term: 2, superseded: [], onTrial: ['a'] }
-  const status = { role: 'replica', isReplicating: false, isApplying: false } as const
-  const result = { ...PASSED, ...status, replication: { position: { log: 5, own: 1 } } }
-  let { seen } = server('a', { isReplicating: true, isApplying: true })
-  const marks = [2, 3].map((now) => {
-    seen = updateCheckedRole(seen, result, {
-      intervalMs: 1_000,
-      timeoutMs: 1_000,
-      startedAt: now,
-      now,
-    })
-    const candidates = [server('a', seen), primaryAt(5)]
-    return withUpdatedMarks(trial, { candidates, recordSince: 0 }).superseded
-  })
-  expect(marks).toEqual([[], ['a']])
+test('a GTID set with a gap is level with the whole set', () => {
+  const lastWrites = { log: 5 }
+  const replica = server('a', { ...moved(5, 5), lastWrites, evidence: { position: 'a:3-5' } })
+  const primary = server('b', { role: 'primary', ...moved(5, 5), lastWrites })
+  expect(judgeFollowing(replica, 'b', [replica, primary])).toBe('level')
 })
 
 test('the end of the backlog from a lost source is no progress', () => {
@@ -129,3 +82,28 @@ test.each([
     expect(limitExpiry(seen, pace).expiresAt).toBeGreaterThan(nextStart + timeoutMs)
   },
 )
+
+test.each([
+  ['timed out in the login', { isLoginPending: true } as const, 'primary'],
+  ['got no greeting', {}, 'failure'],
+])('a lockout after checks that %s', (_, login, after) => {
+  const unanswered = { outcome: 'failed', error: 'no_answer', ...login } as const
+  const rejected = { outcome: 'failed', error: 'mysql_1045', denial: 'login' } as const
+  let { seen } = primaryAt(5)
+  for (const result of [unanswered, unanswered, rejected]) {
+    seen = updateCheckedRole(seen, result, { intervalMs: 1, timeoutMs: 1, startedAt: 2, now: 3 })
+  }
+  expect(seen?.lockout?.after).toBe(after)
+})
+
+test('a lockout lasts through a login that the server delays, but not through a freeze', () => {
+  const lockout = { since: 1, after: 'primary' } as const
+  const { seen } = server('b', { role: undefined, lockout })
+  const unanswered = { outcome: 'failed', error: 'no_answer' } as const
+  const times = { intervalMs: 1_000, timeoutMs: 1_500, startedAt: 0, now: 1_300 }
+  const delayed = updateCheckedRole(seen, { ...unanswered, isLoginPending: true }, times)
+  expect(delayed.lockout).toBe(lockout)
+  // The next check starts after 2 s, and times out as well.
+  expect(delayed.expiresAt).toBeGreaterThan(3_500)
+  expect(updateCheckedRole(seen, unanswered, times).lockout).toBeUndefined()
+})

@@ -29,7 +29,10 @@ async function watch(type: string, servers: readonly Database[]) {
   const bare = stack.use(await RoleNames.start())
   await granted.apply(servers, { type, timeout: '5s', ...GUIDE_LOGIN })
   await bare.apply(servers, { type, timeout: '5s', user: 'check', password: 'a check' })
-  const waitFor = async (primary: Database, ...replicas: readonly Database[]): Promise<void> => {
+  const waitFor = async (
+    primary: Database | undefined,
+    ...replicas: readonly Database[]
+  ): Promise<void> => {
     for (const names of [granted, bare]) await names.waitFor(primary, ...replicas)
   }
   /** Waits until both say why the former primary stays out, and then reads the replicas' name. */
@@ -172,8 +175,6 @@ test.skipIf(!HAS_MYSQL)(
     await expect.poll(() => names.readAfter('applier_stopped|diverged')).toEqual([])
     await b.run("drop schema twice; start replica for channel 'named'")
     await whileWriting(a, names.waitFor(a, b))
-    // The first sign of a running applier only begins a trial, which a stopped replication fails.
-    await Promise.all([names.granted, names.bare].map((each) => each.waitForChecks(b, 3)))
 
     // Without GTIDs, only the grants show replication.
     await switchOver(a, b, 'three')
@@ -189,5 +190,54 @@ test.skipIf(!HAS_MYSQL)(
     await names.waitFor(b, a)
     await switchOver(b, a, 'four')
     await names.granted.waitFor(a)
+  },
+)
+
+test.skipIf(!HAS_MARIADB)(
+  `a MariaDB primary hands back the name only with its data ${notice(HAS_MARIADB, 'mariadb-server')}`,
+  async () => {
+    await using a = await MariaDb.start({ host: A })
+    await using b = await a.startReplica({ host: B })
+    await a.run(SCHEMA)
+    await eventually(() => b.run('select * from shop.t'))
+    await using names = await watch('mysql', [a, b])
+    await names.waitFor(a, b)
+    const failOverAndRestart = async (sql: string): Promise<void> => {
+      await a.kill()
+      await b.run('stop slave; change master to master_use_gtid = slave_pos')
+      await b.run('set global read_only = off')
+      await names.waitFor(b)
+      await b.run(sql)
+      await a.start()
+      await b.stop()
+      // The server resumes its replication from A.
+      await b.start('--read-only')
+    }
+    await failOverAndRestart('do 1')
+    await names.waitFor(a, b)
+
+    await failOverAndRestart(WRITE)
+    await names.waitFor(undefined, b)
+    for (const each of [names.granted, names.bare]) {
+      await each.waitForChecks(b, 3)
+      expect(await each.resolve('db')).toEqual([])
+    }
+  },
+)
+
+test.skipIf(!HAS_POSTGRES)(
+  `a switchback works if replication uses a host name ${notice(HAS_POSTGRES, 'postgresql')}`,
+  async () => {
+    await using a = await Postgres.start()
+    await using b = await a.startReplica({ host: B })
+    await using names = await watch('postgres', [a, b])
+    await names.waitFor(a, b)
+    await a.stop()
+    await b.promote()
+    await names.waitFor(b)
+    await b.stop()
+    await a.start()
+    await b.follow(a, 'localhost')
+    await names.waitFor(a, b)
   },
 )

@@ -111,6 +111,8 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
           unreached: [],
           rejectedMonitors: [],
           blindMonitors: [],
+          blockedMonitors: [],
+          unknownSources: [],
           staleReplicas: [],
           brokenReplicas: [],
           withoutRoles: [],

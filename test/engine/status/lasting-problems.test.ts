@@ -142,6 +142,8 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   instances_unchecked: services({ unchecked: [MISSED] }),
   check_overruled: services({ unreached: [MISSED] }),
   monitor_lacks_grant: services({ blindMonitors: [MISSED] }),
+  monitor_blocked: services({ blockedMonitors: [MISSED] }),
+  replica_source_unknown: services({ unknownSources: [MISSED] }),
   replica_broken: services({ brokenReplicas: [REPLICA] }),
   replica_superseded: services({ staleReplicas: [REPLICA] }),
 

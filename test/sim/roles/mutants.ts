@@ -2,7 +2,7 @@ import type { Mutant } from '../mutants/list.ts'
 
 const RULES = 'src/core/roles/decide-roles.ts'
 const MARKS = 'src/core/roles/marks.ts'
-const OBSERVATION = 'src/core/roles/checked-role.ts'
+const CHECKED_ROLE = 'src/core/roles/checked-role.ts'
 const RECORD = 'src/core/roles/primary-record.ts'
 const OPERATOR = 'src/core/roles/operator-decisions.ts'
 const RECORDS = 'src/engine/roles/primary-records.ts'
@@ -113,7 +113,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   {
     name: 'a planned switchover counts as contested',
     seed: 100,
-    file: OBSERVATION,
+    file: CHECKED_ROLE,
     find: ' && a.seen.startedAt >= b.since && b.startedAt >= a.seen.since',
     put: '',
   },
@@ -121,8 +121,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a mark stays after the instance has become a replica',
     seed: 16,
     file: MARKS,
-    find: '&& isReplica(address, input)',
-    put: '&& false',
+    find: 'isReplica(address, input) &&',
+    put: 'false &&',
   },
   {
     name: 'a failed check clears a mark',

@@ -101,11 +101,11 @@ export class MysqlGroupNode implements AsyncDisposable {
       ssl_cert = '${cert}', ssl_key = '${key}'; alter instance reload tls`)
   }
 
-  /** Runs SQL statements as root. */
-  async run(sql: string): Promise<void> {
+  /** Runs SQL statements as root and returns the rows. */
+  async run(sql: string): Promise<unknown> {
     const connection = await this.#connect()
     try {
-      await connection.query(sql)
+      return (await connection.query(sql))[0]
     } finally {
       await connection.end()
     }

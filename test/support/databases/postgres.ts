@@ -74,10 +74,10 @@ export class Postgres implements AsyncDisposable {
   }
 
   /** Discards this server's data and restarts it as a replica of `primary`. */
-  async follow(primary: Postgres): Promise<void> {
+  async follow(primary: Postgres, host: string = primary.host): Promise<void> {
     await this.kill()
     rmSync(this.#data, { recursive: true, force: true })
-    const source = ['-h', primary.host, '-p', `${primary.port}`, '-U', 'postgres']
+    const source = ['-h', host, '-p', `${primary.port}`, '-U', 'postgres']
     await this.#exec('pg_basebackup', ...source, '-R', '--no-sync', '-c', 'fast', '-D', this.#data)
     await this.start()
   }

@@ -1,5 +1,5 @@
 import type { PrimaryResponse, PrimaryServerJson } from '../../../api/primary.ts'
-import { describeFailure } from '../../../core/registry/check-failures.ts'
+import { describeFailure, HOST_BLOCKED } from '../../../core/registry/check-failures.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
@@ -74,9 +74,12 @@ function describeNaming(
   ].filter((line) => line !== false)
 }
 
-/** Explains why DNS omits a server that looks usable. */
+/** Explains why DNS omits, or will omit, a server that looks usable. */
 function describeOmission(server: PrimaryServerJson): readonly string[] {
   const { address } = server
+  if (server.error === HOST_BLOCKED) {
+    return [`${address} has blocked Cairn's host. On that server, run: mysqladmin flush-hosts`]
+  }
   if (server.role === 'primary' && server.isDrained === true) {
     return [`${address} is drained or disabled, so DNS omits it. See cairn instance undrain.`]
   }

@@ -390,6 +390,16 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '故障转移到该服务器后，主库域名将没有地址。',
     '请在该数据库上修正检查账号。查看错误：',
   ],
+  monitor_blocked: [
+    '{subjects} 已封禁 {services} 的健康检查所在的主机。',
+    'Cairn 无法读取该服务器的角色，Cairn 所在主机上的任何程序也无法登录。',
+    '请排查本机上只连接而不登录的 TCP 检查或其他程序。如需解除封禁，请在该数据库上清空主机缓存：',
+  ],
+  replica_source_unknown: [
+    'Cairn 无法判断 {subjects} 从 {services} 的哪台服务器复制。',
+    '切回原主库后，主库域名可能一直没有地址，直到手动指定主库。',
+    '请授予检查账号查看复制状态的权限，并让从库使用服务中列出的地址指定复制源。查看这些地址：',
+  ],
   replica_broken: [
     '{services} 的从库 {subjects} 未跟随主库（{detail}）。',
     '从该服务器会读到旧数据；故障转移到该服务器将丢失写入。',

@@ -20,10 +20,12 @@ interface OfService {
 export interface ServiceProblemFacts {
   readonly host_down: OfService & { readonly isAnyDown: boolean }
   readonly monitor_rejected: OfService
+  readonly monitor_blocked: OfService
   readonly instances_unchecked: OfService
   readonly check_overruled: OfService
   readonly monitor_lacks_grant: OfService
   readonly replica_broken: OfService & { readonly cause: string }
+  readonly replica_source_unknown: OfService
   readonly replica_superseded: OfService & { readonly cause: string }
 }
 
@@ -58,6 +60,26 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       message: `The health check of ${ref.name} cannot log in to ${listNames(subjects)}.`,
       advice: "Correct the check's account on that database server. For the error",
       command: formatScopedCommand('primary', ref),
+    }),
+  },
+  monitor_blocked: {
+    severity: 'warning',
+    meaning:
+      "A MySQL or MariaDB server under a role route has blocked this member's host after too " +
+      'many connection errors (error 1129).',
+    effect: 'Cairn cannot read the role of this server, and no program on its host can log in.',
+    alert: {
+      name: 'CairnMonitorBlocked',
+      for: '2m',
+      severity: 'warning',
+      summary: 'The database server {subject} of {service} has blocked a host of Cairn.',
+    },
+    describe: ({ ref, subjects }) => ({
+      message: `The health check of ${ref.name} comes from a host that ${listNames(subjects)} has blocked.`,
+      advice:
+        'Look for a TCP check or another program on this host that connects without logging in. ' +
+        'To lift the block, flush the host cache on that database server',
+      command: 'mysqladmin flush-hosts',
     }),
   },
   instances_unchecked: {
@@ -132,6 +154,27 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     describe: ({ ref, subject, cause }) => ({
       message: `Replica ${subject} of ${ref.name} is broken: ${cause}.`,
       advice: REPAIR_REPLICA,
+      command: formatScopedCommand('primary', ref),
+    }),
+  },
+  replica_source_unknown: {
+    severity: 'warning',
+    meaning:
+      'For 30 s, Cairn could not tell [which server](database-roles.md#sources-of-replicas) a ' +
+      'replica that is not drained follows.',
+    effect:
+      'After a switchback, the name of the primary could stay empty until you name the primary.',
+    alert: {
+      name: 'CairnReplicaSourceUnknown',
+      for: '5m',
+      severity: 'warning',
+      summary: 'Cairn cannot tell which server the replica {subject} of {service} follows.',
+    },
+    describe: ({ ref, subjects }) => ({
+      message: `Cairn cannot tell which server of ${ref.name} is the source of ${listNames(subjects)}.`,
+      advice:
+        "Give the check's account the grants to see replication, and let the replica name its " +
+        'source by the address that the service lists. For the addresses',
       command: formatScopedCommand('primary', ref),
     }),
   },

@@ -1,5 +1,8 @@
 // A model of replicated databases. It knows nothing of Cairn's rules. `real-servers.long.test.ts`
 // compares its reports with those of real servers.
+//
+// A PostgreSQL or Redis server that follows another has exactly its source's data. A MySQL server,
+// which here stands for MariaDB too, merges: it keeps what it has, and adds its source's writes.
 
 import type { ProbeResult } from '../../../../src/core/health/check.ts'
 
@@ -36,6 +39,8 @@ export interface Server {
   bootAt: number
   /** Identifies the server's last write. Later writes have higher numbers. */
   position: number
+  /** For each server, the last of its writes that this one has. Only `mysql` reports them. */
+  writes: readonly number[]
   /** Why the server applies nothing, even while it is connected to its source. */
   stuck: 'diverged' | 'paused' | undefined
   drainedAt: number | undefined
@@ -60,6 +65,7 @@ export function createServers(count: number): Server[] {
     loss: undefined,
     bootAt: 0,
     position: 1,
+    writes: [1, 0, 0],
     stuck: undefined,
     drainedAt: undefined,
   }))
@@ -123,17 +129,36 @@ export function applyServerEvent(
     pauses: { stuck: server.stuck ?? 'paused' },
     drains: { drainedAt: now },
     undrains: { drainedAt: undefined },
-    empties: { ...rebuilt(fresh, lost), position: now },
-    copies: { ...rebuilt(other.history, other.loss && lost), position: other.position },
+    empties: { ...rebuilt(fresh, lost), position: now, writes: [0, 0, 0] },
+    copies: {
+      ...rebuilt(other.history, other.loss && lost),
+      position: other.position,
+      writes: other.writes,
+    },
     // A dump and reload, or `pg_upgrade`. Only the twins of limits use it.
     upgrades: rebuilt(fresh, server.loss),
+    // A client that does not use the name. Only the comparisons with real servers use it.
+    writes: {},
   }
   if (changes[action] === undefined) throw new Error(`unknown event: ${event}`)
   Object.assign(server, changes[action])
+  if (action === 'writes') write(servers, NAMES.indexOf(name), now)
   if (server.source === undefined) server.stuck = undefined
-  // A server is rewound or cloned before it follows a running source.
+  for (const each of servers) {
+    // A server has no write that its source lacks if that source is a copy of it.
+    const isLevel = each.position === servers[each.source ?? -1]?.position
+    if (each.stuck === 'diverged' && isLevel) each.stuck = undefined
+  }
+  // A PostgreSQL server is rewound or cloned before it follows a running source.
   if (action === 'follows' && other.isUp) server.history = other.history
   replicate(product, servers)
+}
+
+/** Lets the server at `index` take a write. `id` must be higher than those of all earlier writes. */
+export function write(servers: readonly Server[], index: number, id: number): void {
+  const server = servers[index] as Server
+  server.position = id
+  server.writes = server.writes.with(index, id)
 }
 
 export function replicate(product: Product, servers: readonly Server[]): void {
@@ -141,8 +166,11 @@ export function replicate(product: Product, servers: readonly Server[]): void {
     const source = appliedSource(product, servers, server)
     if (source === undefined) continue
     if (!server.isWritable) server.position = source.position
+    if (product === 'mysql') {
+      server.writes = server.writes.map((id, writer) => Math.max(id, source.writes[writer] ?? 0))
+    }
     if (source.loss === undefined) server.loss = undefined
-    else if (!server.isWritable) server.loss ??= 'missed writes'
+    else if (!server.isWritable && product !== 'mysql') server.loss ??= 'missed writes'
   }
 }
 
@@ -195,6 +223,7 @@ export function reportOf(
       product === 'postgres' &&
       servers.some((each) => connectedSource(product, servers, each) === server),
     replication: { position: { log: server.position } },
+    lastWrites: product === 'mysql' ? Object.fromEntries(server.writes.entries()) : undefined,
   }
   const hasUptime = product === 'mysql' && !server.isWritable && isReplicating !== true
   return hasUptime ? Object.assign(result, { detachedUptimeMs: now - server.bootAt }) : result

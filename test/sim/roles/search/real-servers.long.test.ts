@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { HealthCheck, ProbeResult } from '../../../../src/core/health/check.ts'
+import { isBeyond } from '../../../../src/core/roles/lag.ts'
 import { runCheck } from '../../../adapters/probes/fixture.ts'
 import { GUIDE_LOGIN } from '../../../support/databases/guide-account.ts'
 import { HAS_MARIADB, MariaDb } from '../../../support/databases/mariadb.ts'
@@ -40,8 +41,9 @@ function compareWithModel(site: Site, checker: HealthCheck['checker']) {
   const servers = createServers(2)
   const realLineages = new Map<string, number>()
   const modelLineages = new Map<string, number>()
+  let now = 1
   return async (event: string, ...real: readonly { readonly port: number }[]): Promise<void> => {
-    applyServerEvent(site.product, servers, event, { now: 0, newHistory: 2 })
+    applyServerEvent(site.product, servers, event, { now: ++now, newHistory: 2 })
     const addresses = await Promise.all(
       real.map(async ({ port }) => {
         const { evidence } = await runCheck(port, checker, { reportsRole: true })
@@ -80,6 +82,7 @@ test.skipIf(!HAS_POSTGRES).each(ACCOUNTS)(
     await a.start()
     await expectAfter('A starts', a, b)
     await a.run('create table lost ()')
+    await expectAfter('A writes', a, b)
     await a.attach(b.asSource)
     await expectAfter('A attaches B', a, b)
     await a.follow(b)
@@ -135,7 +138,9 @@ test.skipIf(!HAS_MYSQL)(
     await expectAfter('B pauses')
     await b.promote()
     await expectAfter('B promotes')
-    await a.run('create database twice; set global read_only = on')
+    await a.run('create database twice')
+    await expectAfter('A writes')
+    await a.run('set global read_only = on')
     await expectAfter('A demotes')
     await b.run('create database twice')
     await a.follow(b)
@@ -163,5 +168,76 @@ test.skipIf(!HAS_REDIS)(
     await a.follow(b)
     await a.promote()
     await expectAfter('A copies B', a, b)
+  },
+)
+
+interface MergingServer extends AsyncDisposable {
+  readonly port: number
+  run(sql: string): Promise<unknown>
+  follow(source: this): Promise<void>
+}
+
+/** Returns whether A has a write that B lacks, and the reverse. */
+function compareWrites([a, b]: readonly ProbeResult[]): readonly boolean[] {
+  const [ofA = {}, ofB = {}] = [a?.lastWrites, b?.lastWrites]
+  return [isBeyond(ofA, ofB), isBeyond(ofB, ofA)]
+}
+
+/**
+ * Lets a promoted server resume its old replication. Each write creates a schema, so the servers'
+ * own lists of schemas judge both the model and what checks read.
+ */
+async function expectMerging<Server extends MergingServer>(
+  a: Server,
+  b: Server,
+  prepareResumption = 'do 1',
+): Promise<void> {
+  const site = { product: 'mysql' } as const
+  const checker = { type: 'MYSQL', ...GUIDE_LOGIN, command: 'select 1' } as const
+  const servers = createServers(2)
+  let now = 1
+  const listSchemas = async (server: Server): Promise<ReadonlySet<string>> => {
+    const rows = (await server.run('show schemas')) as readonly { Database: string }[]
+    return new Set(rows.map(({ Database }) => Database))
+  }
+  const expectAfter = async (event: string, expected: readonly boolean[]): Promise<void> => {
+    applyServerEvent('mysql', servers, event, { now: ++now, newHistory: 2 })
+    expect(compareWrites([0, 1].map((i) => reportOf(site, servers, i, now)))).toEqual(expected)
+    await eventually(async () => {
+      const [ofA, ofB] = [await listSchemas(a), await listSchemas(b)]
+      expect([!ofA.isSubsetOf(ofB), !ofB.isSubsetOf(ofA)], `data after ${event}`).toEqual(expected)
+      const checks = [a, b].map(({ port }) => runCheck(port, checker, { reportsRole: true }))
+      expect(compareWrites(await Promise.all(checks)), `checks after ${event}`).toEqual(expected)
+    })
+  }
+  await b.follow(a)
+  await a.run('create schema early')
+  await expectAfter('A writes', [false, false])
+  await b.run('stop replica; set global read_only = off')
+  await expectAfter('B promotes', [false, false])
+  await b.run('create schema of_b')
+  await expectAfter('B writes', [false, true])
+  // A's sequence number overtakes B's, so MariaDB's positions alone would hide B's write.
+  await a.run('create schema of_a_1; create schema of_a_2; create schema of_a_3')
+  await expectAfter('A writes', [true, true])
+  await b.run(`${prepareResumption}; set global read_only = on; start replica`)
+  await expectAfter('B follows A', [false, true])
+}
+
+test.skipIf(!HAS_MYSQL)(
+  `MySQL merges as the model does ${notice(HAS_MYSQL, 'mysql-server')}`,
+  async () => {
+    await using a = await MysqlGroupNode.start('127.0.0.1')
+    await using b = await MysqlGroupNode.start('127.0.0.1')
+    await expectMerging(a, b)
+  },
+)
+
+test.skipIf(!HAS_MARIADB)(
+  `MariaDB merges as the model does ${notice(HAS_MARIADB, 'mariadb-server')}`,
+  async () => {
+    await using a = await MariaDb.start()
+    await using b = await MariaDb.start()
+    await expectMerging(a, b, 'change master to master_use_gtid = slave_pos')
   },
 )

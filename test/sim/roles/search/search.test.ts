@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { PrimaryRecord } from '../../../../src/core/roles/primary-record.ts'
 import { IS_LONG } from '../../../support/long.ts'
 import type { Product, Site } from './databases.ts'
 import { PLAIN_SITES, search, step, WIDE_SITES, type Finding } from './search.ts'
@@ -26,7 +27,7 @@ const LIMITS: readonly (readonly [Finding, Product, harmful: string, harmless: s
 const EXPECTED: ReadonlySet<Finding> = new Set([...LIMITS.map(([kind]) => kind), 'absent primary'])
 const SIZES = [
   { servers: 2, events: IS_LONG ? 6 : 3 },
-  { servers: 3, events: IS_LONG ? 4 : 2 },
+  { servers: 3, events: IS_LONG ? 5 : 2 },
 ]
 const WIDE_SIZES = IS_LONG
   ? [
@@ -50,6 +51,7 @@ function play(site: Site, sequence: string, rules: Rules = RULES, servers = 3) {
       Array.from(world.servers, (_server, i) => ({
         ...checkResultOf(each.world, i),
         replication: undefined,
+        lastWrites: undefined,
       })),
     ),
   }
@@ -82,7 +84,7 @@ test('a forgotten replica does not bring back a superseded server while the prim
 function without(field: string): Rules {
   return {
     ...RULES,
-    observe: (...args) => ({ ...RULES.observe(...args), [field]: undefined }),
+    updateCheckedRole: (...args) => ({ ...RULES.updateCheckedRole(...args), [field]: undefined }),
     decideRoles: (input) => RULES.decideRoles({ ...input, [field]: undefined }),
   }
 }
@@ -110,3 +112,49 @@ test.each<[Product, string]>([
   expect(play(site, sequence, without('position'), 2).findings).toEqual(['stale reads'])
   expect(play(site, sequence, RULES, 2).findings).toEqual([])
 })
+
+/** The rules as they would be if following replaced a MySQL server's data. */
+const WITHOUT_MERGING: Rules = {
+  ...RULES,
+  decideRoles: (input) => {
+    const candidates = input.candidates.map((each) => ({ ...each, mergesData: false }))
+    return RULES.decideRoles({ ...input, candidates })
+  },
+}
+
+test('a MySQL primary that resumes its old replication does not hand back the name', () => {
+  const sequence = 'A stops, B unlocks, A starts, A promotes, B stops, B starts'
+  expect(play({ product: 'mysql' }, sequence, WITHOUT_MERGING, 2).findings).toEqual(['deposed'])
+  expect(play({ product: 'mysql' }, sequence, RULES, 2)).toMatchObject({
+    findings: [],
+    roles: ['superseded', 'replica'],
+  })
+})
+
+test('the search finds rules that take no account of merging', () => {
+  const { findings } = search({ product: 'mysql' }, { servers: 2, events: 4 }, WITHOUT_MERGING)
+  expect(findings.has('deposed')).toBe(true)
+})
+
+test.runIf(IS_LONG)(
+  "the search finds rules that leave a superseded server's replicas unmarked",
+  () => {
+    const rules: Rules = {
+      ...RULES,
+      decideRoles: (input) => {
+        const decision = RULES.decideRoles(input)
+        const { record } = input
+        if (decision.write?.term !== record.term) return decision
+        // Within a term, only such replicas get a mark.
+        const superseded = decision.write.superseded.filter((each) =>
+          record.superseded.includes(each),
+        )
+        const write: PrimaryRecord = { ...decision.write, superseded }
+        const isSame = JSON.stringify(write) === JSON.stringify(record)
+        return { ...decision, write: isSame ? undefined : write }
+      },
+    }
+    const { findings } = search({ product: 'redis' }, { servers: 3, events: 5 }, rules)
+    expect(findings.get('misled')).toMatch(/C promotes/)
+  },
+)

@@ -1,8 +1,9 @@
 // Visits every state that short sequences of events reach, and judges the name in each by what the
 // databases really hold. Usage: node search.ts SERVERS EVENTS [CHECKOUT whose rules to use]
 
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { addressAt, appliedSource, PRODUCTS, replicate } from './databases.ts'
+import { addressAt, appliedSource, PRODUCTS, replicate, write } from './databases.ts'
 import type { Loss, Server, Site } from './databases.ts'
 import {
   advance,
@@ -104,7 +105,7 @@ function sourceIn({ product, servers }: World, server: Server | undefined): Serv
   return server?.isWritable === false ? appliedSource(product, servers, server) : undefined
 }
 
-/** Notes what a DBA who has only Cairn's observations and data knows about the servers. */
+/** Notes what a DBA who has only Cairn's check results and data knows about the servers. */
 function trackKnowledge(world: World, event: string): void {
   const { servers, hasQuorum, roles } = world
   if (event.includes('restored')) {
@@ -119,10 +120,11 @@ function trackKnowledge(world: World, event: string): void {
     // A replica of the last primary has all that this primary has kept.
     if (direct !== undefined && direct === servers[world.named]) server.loss = direct.loss
     const source = (direct && isVisible(world, direct) && sourceIn(world, direct)) || direct
-    if (hasQuorum && source?.loss === 'deposed' && source.isWritable && isVisible(world, source)) {
-      // A primary that follows its predecessor has had its own data replaced.
-      if (i === world.named) source.loss = 'replaced data'
-      else server.loss = 'misled'
+    if (hasQuorum && source?.isWritable === true && isVisible(world, source)) {
+      const isMarked = source.loss === 'deposed' || source.loss === 'misled'
+      if (i !== world.named && source.loss === 'deposed') server.loss = 'misled'
+      // If the primary has lost its own writes too, no server is left that could be preferred.
+      if (i === world.named && isMarked && server.loss !== undefined) source.loss = 'replaced data'
     }
     if (world.unstored === i && !server.isWritable) world.unstored = undefined
     const isPending = server.isWritable && roles[i] === undefined && i !== world.named
@@ -173,7 +175,10 @@ function judge(world: World): Finding | undefined {
   return (world.namedHistory ?? named.history) === named.history ? named.loss : 'stranger'
 }
 
-/** Returns the only writable server, if one replicates from it and none follows another source. */
+/**
+ * Returns the only writable server, if one replicates from it, none follows another source, and
+ * the last primary has kept no writes that it lacks.
+ */
 function findEvidentPrimary(world: World): Server | undefined {
   const running = world.servers.filter(({ isUp }) => isUp)
   if (!world.hasQuorum || !running.every((server) => isVisible(world, server))) return undefined
@@ -183,7 +188,10 @@ function findEvidentPrimary(world: World): Server | undefined {
     return server === writable || (world.servers[server.source ?? -1] ?? writable) === writable
   })
   const isFollowed = running.some((server) => sourceIn(world, server) === writable)
-  return isAgreed && isFollowed ? writable : undefined
+  const last = world.servers[world.named]
+  const isFollowedByBetter =
+    sourceIn(world, last) === writable && last?.loss === undefined && writable.loss !== undefined
+  return isAgreed && isFollowed && !isFollowedByBetter ? writable : undefined
 }
 
 /**
@@ -197,9 +205,16 @@ function needsGrant({ product, lacksGrants, servers, roles }: World, evident: Se
   )
 }
 
+/** Returns true if the recorded primary has merged a server's data, and has kept more than that. */
+function lacksRecordedWrites(world: World, evident: Server): boolean {
+  const recorded = world.servers.find((_server, i) => addressAt(i) === world.record.primary)
+  if (world.product !== 'mysql' || sourceIn(world, recorded) !== evident) return false
+  return evident.writes.some((id, writer) => id < (recorded?.writes[writer] ?? 0))
+}
+
 /** The name may wait only for a rival that is down, or for the recorded primary. */
 function judgeWait(world: World, evident: Server): Finding | undefined {
-  if (needsGrant(world, evident)) return undefined
+  if (needsGrant(world, evident) || lacksRecordedWrites(world, evident)) return undefined
   const absent = world.servers.flatMap((server, i) => {
     if (server === evident || sourceIn(world, server) === evident) return []
     return { isUp: server.isUp, isRival: world.roles[i] === 'contested', address: addressAt(i) }
@@ -220,7 +235,7 @@ function writeThroughName(world: World): boolean {
   if (named?.isWritable !== true) return false
   const isFirst = index !== world.named || named.loss !== undefined
   if (isFirst) {
-    named.position = ++world.now
+    write(world.servers, index, ++world.now)
     const lossOfFormer = world.isNamedForgotten ? 'restored backup' : 'deposed'
     for (const [i, server] of world.servers.entries()) {
       server.loss = i === world.named ? lossOfFormer : (server.loss ?? 'missed writes')
@@ -234,12 +249,17 @@ function writeThroughName(world: World): boolean {
   return isFirst
 }
 
+/** Loads the rules of another checkout. */
 async function loadRules(checkout: string): Promise<Rules> {
-  const roles = ['decide-roles', 'observation', 'operator-decisions'].map((name) => `roles/${name}`)
-  const modules = [...roles, 'routing/name-status'].map((name) => {
-    return import(resolve(checkout, `src/core/${name}.ts`)) as Promise<object>
-  })
-  return Object.assign({}, ...(await Promise.all(modules))) as Rules
+  const pathOf = (name: string): string => resolve(checkout, `src/core/${name}.ts`)
+  // Up to 0.10.0, `updateCheckedRole` was `observe` in `observation.ts`.
+  const results = existsSync(pathOf('roles/observation')) ? 'observation' : 'checked-role'
+  const roles = ['decide-roles', results, 'operator-decisions'].map((name) => `roles/${name}`)
+  const modules = await Promise.all(
+    [...roles, 'routing/name-status'].map((name) => import(pathOf(name)) as Promise<object>),
+  )
+  const rules = Object.assign({}, ...modules) as Rules & { observe?: Rules['updateCheckedRole'] }
+  return { ...rules, updateCheckedRole: rules.observe ?? rules.updateCheckedRole }
 }
 
 if (import.meta.main) {

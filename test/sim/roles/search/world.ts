@@ -20,14 +20,14 @@ import * as model from './databases.ts'
 
 export interface Rules {
   readonly decideRoles: typeof decideRoles
-  readonly observe: typeof updateCheckedRole
+  readonly updateCheckedRole: typeof updateCheckedRole
   readonly restoredRecord: typeof restoredRecord
   readonly deriveStatuses: typeof deriveStatuses
 }
 
 export const RULES: Rules = {
   decideRoles,
-  observe: updateCheckedRole,
+  updateCheckedRole,
   restoredRecord,
   deriveStatuses,
 }
@@ -131,8 +131,8 @@ export function nameStatusOf({ servers, roles, record, now }: World, rules: Rule
 }
 
 function writeEverywhere(world: World): void {
-  for (const server of world.servers) {
-    if (server.isUp && server.isWritable) server.position = ++world.now
+  for (const [i, server] of world.servers.entries()) {
+    if (server.isUp && server.isWritable) model.write(world.servers, i, ++world.now)
   }
   model.replicate(world.product, world.servers)
 }
@@ -143,8 +143,8 @@ export function settle(world: World, rules: Rules, isReversed: boolean): void {
   const all = (world.seen = world.servers.map((_server, i) => world.seen[i]))
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const { record } = world
-    // Positions show progress only from one check to the next.
-    let hasNews = round === 0 && world.lacksGrants === true
+    // Progress shows only from one check to the next, and a running applier must be seen twice.
+    let hasNews = round === 0 && (world.lacksGrants === true || record.superseded.length > 0)
     if (world.isBusy === true) writeEverywhere(world)
     for (const i of order) {
       const times = {
@@ -153,7 +153,7 @@ export function settle(world: World, rules: Rules, isReversed: boolean): void {
         intervalMs: INTERVAL_MS,
         timeoutMs: 0,
       }
-      const seen = rules.observe(all[i], checkResultOf(world, i), times)
+      const seen = rules.updateCheckedRole(all[i], checkResultOf(world, i), times)
       const isNews = !isSameFinding(all[i], seen)
       hasNews ||= isNews
       all[i] = seen
@@ -171,7 +171,10 @@ function decide(world: World, rules: Rules): void {
     candidates: keys.map((key, i) => {
       const drainedAt = world.servers[i]?.drainedAt
       const isWithdrawn = drainedAt !== undefined
-      return { key, address: model.addressAt(i), drainedAt, isWithdrawn, seen: world.seen[i] }
+      const mergesData = world.product === 'mysql'
+      // Only the rules of 0.10.0 read `drainedAt`.
+      const address = model.addressAt(i)
+      return { key, address, mergesData, drainedAt, isWithdrawn, seen: world.seen[i] }
     }),
     record,
     recordSince,
@@ -191,6 +194,14 @@ function store(world: World, record: PrimaryRecord): void {
   world.recordSince = world.now
 }
 
+/** Returns a bit for each server that has made a write which `other` has and `server` lacks. */
+function lackedWriters(server: model.Server, other: model.Server): number {
+  return server.writes.reduce(
+    (bits, id, writer) => 2 * bits + Number(id < (other.writes[writer] ?? 0)),
+    0,
+  )
+}
+
 /** Returns a text that is equal for worlds that differ only in times, terms and identifiers. */
 export function stateKeyOf(world: World): string {
   const { servers, record, backup, knownContest } = world
@@ -200,7 +211,6 @@ export function stateKeyOf(world: World): string {
     contest && [
       contest.rivals.map(({ address, evidence }) => [address, rename(evidence?.systemId)]),
       world.product === 'mysql' && servers.map(({ bootAt }) => bootAt >= contest.since),
-      servers.map(({ drainedAt = Infinity }) => drainedAt < contest.since),
     ]
   const ofRecord = ({
     primary,
@@ -218,7 +228,8 @@ export function stateKeyOf(world: World): string {
     [world.hasQuorum, world.hasNetwork],
     servers.map(({ stuck, drainedAt }) => [stuck, drainedAt === undefined]),
     world.lacksGrants && servers.map((a) => servers.filter((b) => b.position < a.position).length),
-    [record.onTrial, record.promotedDrained, world.isDrainForgotten],
+    world.product === 'mysql' && servers.map((a) => servers.map((b) => lackedWriters(a, b))),
+    [record.promotedDrained, world.isDrainForgotten],
     [world.named, rename(world.namedHistory), world.unstored, world.isNamedForgotten],
     [ofRecord(record), rename(backup.lineage?.id)],
     knownContest?.term === record.term + 1 && ofContest(knownContest),

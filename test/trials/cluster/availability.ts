@@ -29,6 +29,13 @@ const NORMAL_MS = 500
 const FAULT_MS = 12_000
 const DNSMASQ_MS = 100
 const FAILOVER_MS = 3_000
+/**
+ * What the manual allows when a host with etcd's leader falls silent: one other member may answer
+ * SERVFAIL for role names for this long, within `ELECTION_MS` of the fault. The row is in
+ * "In a cluster" of docs/reference/database-roles.md.
+ */
+const LEADER_GAP_MS = 1_000
+const ELECTION_MS = 5_000
 const BALANCE_MS = 300_000
 const BALANCE_TOLERANCE = 0.2
 /** The time for which a scenario waits for the lookups that are still running. */
@@ -68,6 +75,14 @@ const FAULTS = {
     return () => blocks.dispose()
   },
 } as const satisfies Record<string, Fault>
+
+/** The faults in which the others lose the member's etcd without notice. */
+const SILENCING_FAULTS: ReadonlySet<keyof typeof FAULTS> = new Set([
+  'kill',
+  'freeze',
+  'cut',
+  'partition',
+])
 
 function addressOf(member: Name): string {
   return HOSTS[member]
@@ -145,12 +160,40 @@ function checkHosts(samples: readonly Sample[], start: number, end = Infinity): 
   expect(slowestOf(dnsmasq) <= DNSMASQ_MS, `dnsmasq: slowest lookup ${slowestOf(dnsmasq)} ms`)
 }
 
-/** Checks that the members answer correctly. Only `faulty` may decline to answer. */
-function checkMembers(samples: readonly Sample[], start: number, faulty?: Name): void {
+/**
+ * Returns the samples that the manual excuses after the loss of etcd's leader at `lostAt`: the
+ * answers SERVFAIL for `db.nacos` from the first member that gave one, for less than a second.
+ */
+function findLeaderGap(others: readonly Sample[], lostAt: number): ReadonlySet<Sample> {
+  const failed = others
+    .filter(({ name, result }) => name === 'db.nacos' && result === 'ESERVFAIL')
+    .filter(({ at }) => at < lostAt + ELECTION_MS)
+  const [first] = failed.toSorted((a, b) => a.at - b.at)
+  if (first === undefined) return new Set()
+  return new Set(
+    failed.filter(({ source, at }) => source === first.source && at - first.at < LEADER_GAP_MS),
+  )
+}
+
+/**
+ * Checks that the members answer correctly. Only `faulty` may decline to answer, and briefly one
+ * other member if etcd lost its leader at `leaderLostAt`.
+ */
+function checkMembers(
+  samples: readonly Sample[],
+  start: number,
+  faulty?: Name,
+  leaderLostAt?: number,
+): void {
   const direct = samples.filter(({ source }) => NAMES.some((name) => HOSTS[name] === source))
+  const isOfFaulty = ({ source }: Sample): boolean =>
+    faulty !== undefined && source === HOSTS[faulty]
+  const others = direct.filter((sample) => !isOfFaulty(sample))
+  const gap = leaderLostAt === undefined ? new Set() : findLeaderGap(others, leaderLostAt)
+  if (gap.size > 0) expect(true, `${gap.size} × SERVFAIL from one member during the election`)
   expectNone('failed queries to members', direct, start, (sample) => {
-    const isExcused = faulty !== undefined && sample.source === HOSTS[faulty]
-    return !isRight(sample) && !(isExcused && NO_ANSWER.has(sample.result))
+    const isExcused = gap.has(sample) || (isOfFaulty(sample) && NO_ANSWER.has(sample.result))
+    return !isRight(sample) && !isExcused
   })
 }
 
@@ -192,10 +235,16 @@ async function injectFault(kind: keyof typeof FAULTS, count: number): Promise<vo
     const holder = [...left].find((name) => site.holdsAddress(name))
     const [member = 'a'] = holder === undefined ? left : [holder]
     left.delete(member)
-    const duties = [member === holder && ', has the address', member === ownerOfDb() && ', owns db']
+    const isLeader = member === site.findEtcdLeader()
+    const duties = [
+      member === holder && ', has the address',
+      member === ownerOfDb() && ', owns db',
+      isLeader && ', leads etcd',
+    ]
     if (kind === 'kill') site.saveJournal(member)
     const start = begin(`${kind} ${member}${duties.filter(Boolean).join('')}`)
     const end = await FAULTS[kind](member)
+    const leaderLostAt = isLeader && SILENCING_FAULTS.has(kind) ? Date.now() : undefined
     let endedAt: number
     try {
       await operateApplications(member === 'a' ? 'b' : 'a', kind === 'partition')
@@ -208,7 +257,7 @@ async function injectFault(kind: keyof typeof FAULTS, count: number): Promise<vo
     await site.waitUntilHealthy()
     const samples = await samplesSince(start)
     checkHosts(samples, start, endedAt)
-    checkMembers(samples, start, member)
+    checkMembers(samples, start, member, leaderLostAt)
     disturbedAt = Date.now()
   }
 }

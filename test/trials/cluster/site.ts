@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterResponse } from '../../../src/api/cluster.ts'
 import { guideAccount } from '../../support/databases/guide-account.ts'
 import { fetchPackages } from '../nacos/client.ts'
 import { java } from '../nacos/clients/list.ts'
@@ -183,6 +184,13 @@ export class Site extends LoggedHosts {
   /** Returns true if a member has the floating address. */
   holdsAddress(member: Name): boolean {
     return this.do(member, 'ip -br addr').includes(`${FLOATING_ADDRESS}/`)
+  }
+
+  findEtcdLeader(): Name | undefined {
+    const header = `Authorization: Bearer ${this.#keys.ops}`
+    const text = this.do('a', `curl -s -H '${header}' 127.0.0.1:8848/cairn/v1/cluster`)
+    const { leader } = JSON.parse(text) as ClusterResponse
+    return NAMES.find((name) => name === leader)
   }
 
   grpcConnectionsOf(member: Name): number {

@@ -38,10 +38,10 @@ export interface PrimaryResponse {
   /**
    * `confirmed` means that a current check has found the recorded primary in that role.
    * `unconfirmed` means that the primary rejects the login of its check or has no free connection.
-   * DNS then keeps returning it for the time in `health.keep_primary`. `contested` means that several
-   * servers have claimed the role, and DNS returns none. `pending` means that a server claims the
-   * role, but Cairn has not stored that yet. `none` means that no eligible server claims the role.
-   * `unknown` means that this member cannot know the roles.
+   * DNS then keeps returning it for the time in `health.keep_primary`. `contested` means that
+   * several servers have claimed the role, and DNS returns none. `pending` means that a server
+   * claims the role, but Cairn has not stored that yet. `none` means that no eligible server claims
+   * the role. `unknown` means that this member cannot know the roles.
    */
   readonly state: 'confirmed' | 'unconfirmed' | 'contested' | 'pending' | 'none' | 'unknown'
   /** The stored primary as `host:port`, even while it is down. Null if there has been none. */

@@ -24,7 +24,7 @@ export interface EtcdClientOptions {
 export interface EtcdWatchCallbacks {
   readonly onResponse: (response: EtcdWatchResponse) => void
   readonly onEnd: (error: CairnError) => void
-  /** Called when the client has moved to another etcd, without a fault. The watch must be closed. */
+  /** Called when the client has returned to its own etcd. The watch must then be closed. */
   readonly onMove?: () => void
 }
 

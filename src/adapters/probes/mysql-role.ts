@@ -49,7 +49,9 @@ const MYSQL_APPLIERS =
 const MARIADB_CHANNELS = 'show all slaves status'
 
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
-/** A Galera node with `wsrep_reject_queries` still answers SHOW, but gives applications this error. */
+/**
+ * A Galera node with `wsrep_reject_queries` still answers SHOW, but gives applications this error.
+ */
 const REJECTS_QUERIES: ProbeResult = { outcome: 'failed', error: 'mysql_1047' }
 /** SHOW may cut a value of this length. */
 const SHOWN_LENGTH_MAX = 1_023

@@ -22,8 +22,8 @@ const LOGIN_REJECTED = /^(?:28...|3D000|42501|55000)$/
 /** The SQLSTATE `too_many_connections`, also for the limit of a user or a database. */
 const NO_CONNECTION = '53300'
 /**
- * What the postmaster sends, in the format of protocol 2 and without an SQLSTATE, if the host has no
- * room for another process. The server runs, so this is the same as a full connection table.
+ * What the postmaster sends, in the format of protocol 2 and without an SQLSTATE, if the host has
+ * no room for another process. The server runs, so this is the same as a full connection table.
  */
 const FORK_FAILED = 'Ecould not fork'
 const CANNOT_FORK: ProbeResult = { outcome: 'failed', error: 'cannot_fork', denial: 'connections' }

@@ -38,7 +38,7 @@ export function isReplica(address: string, { candidates, recordSince }: MarkInpu
   return results.some((seen) => seen?.role === 'replica' && seen.startedAt >= recordSince)
 }
 
-/** Returns why a marked server that is read-only gets no role, or undefined for any other server. */
+/** Returns why a marked, read-only server gets no role, or undefined for any other server. */
 export function findObstacle(
   server: Candidate,
   record: PrimaryRecord,

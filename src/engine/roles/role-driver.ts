@@ -71,7 +71,8 @@ const NO_PRIMARY_MS = 1_200
 const IMMEDIATE_MAX = 32
 /**
  * How soon a superseded server is checked again after its applier was first seen running. That
- * gives the applier time to meet a conflict, and delays the server's return by less than an interval.
+ * gives the applier time to meet a conflict, and delays the server's return by less than a
+ * whole interval would.
  */
 const SECOND_CHECK_MS = 200
 /** Interval between searches for primary records without a service. */

@@ -194,7 +194,7 @@ test.skipIf(!HAS_MYSQL)(
 )
 
 test.skipIf(!HAS_MARIADB)(
-  `a MariaDB primary hands back the name only with its data ${notice(HAS_MARIADB, 'mariadb-server')}`,
+  `MariaDB hands back the name only with the data ${notice(HAS_MARIADB, 'mariadb-server')}`,
   async () => {
     await using a = await MariaDb.start({ host: A })
     await using b = await a.startReplica({ host: B })

@@ -75,7 +75,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       summary: 'The database server {subject} of {service} has blocked a host of Cairn.',
     },
     describe: ({ ref, subjects }) => ({
-      message: `The health check of ${ref.name} comes from a host that ${listNames(subjects)} has blocked.`,
+      message: `The health check of ${ref.name} is blocked by ${listNames(subjects)}.`,
       advice:
         'Look for a TCP check or another program on this host that connects without logging in. ' +
         'To lift the block, flush the host cache on that database server',
@@ -171,7 +171,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       summary: 'Cairn cannot tell which server the replica {subject} of {service} follows.',
     },
     describe: ({ ref, subjects }) => ({
-      message: `Cairn cannot tell which server of ${ref.name} is the source of ${listNames(subjects)}.`,
+      message: `Cairn cannot tell the source of ${listNames(subjects)} in ${ref.name}.`,
       advice:
         "Give the check's account the grants to see replication, and let the replica name its " +
         'source by the address that the service lists. For the addresses',

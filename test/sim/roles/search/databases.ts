@@ -154,7 +154,7 @@ export function applyServerEvent(
   replicate(product, servers)
 }
 
-/** Lets the server at `index` take a write. `id` must be higher than those of all earlier writes. */
+/** Lets the server at `index` take a write. `id` must be higher than all earlier ones. */
 export function write(servers: readonly Server[], index: number, id: number): void {
   const server = servers[index] as Server
   server.position = id

@@ -113,32 +113,42 @@ export function serviceKeyOf(primaryKey: string): string {
 
 /** Decodes a record, keeping the fields of newer versions. */
 export function readPrimaryRecord(value: string): PrimaryRecord {
-  const { onTrial, ...json } = parseRecordJson(value)
+  const json = parseRecordJson(value)
   const term = requireNumber(json['term'])
   const contest = asObject<Contest>(json['contest'])
   const named = asObject<PrimaryRecord['named']>(json['named'])
   const lineage = asObject(json['lineage'])
   const id = lineage['term'] === term ? readLineage(lineage['id']) : undefined
-  const primary = readAddress(json['primary'])
-  const currentContest = contest.term === term ? readContest(contest) : undefined
-  // Up to 0.10.0, a mark moved to `onTrial` at the first sign of replication. Such a server is not
-  // known to follow yet, so it is still marked, unless it has become the primary or a rival since.
-  const contenders = new Set(currentContest?.rivals.map(({ address }) => address)).add(primary)
-  const unproven = asStrings(onTrial).filter((address) => !contenders.has(address))
-  const marks = [...asStrings(json['superseded']), ...unproven].map(readAddress)
   return {
     ...json,
-    primary,
+    primary: readAddress(json['primary']),
     term,
-    superseded: [...new Set(marks)].filter((address) => address !== ''),
+    superseded: asStrings(json['superseded'])
+      .map(readAddress)
+      .filter((address) => address !== ''),
     promotedDrained: asString(json['promotedDrained']) || undefined,
-    contest: currentContest,
+    contest: contest.term === term ? readContest(contest) : undefined,
     restored: asObject(json['restored'])['term'] === term ? { term } : undefined,
     named: named.term === term ? { term, by: asString(named.by) } : undefined,
     keptSince: typeof json['keptSince'] === 'number' ? json['keptSince'] : undefined,
     hasRivalLocks: json['hasRivalLocks'] === true || undefined,
     lineage: id === undefined ? undefined : { term, id },
   }
+}
+
+/**
+ * Returns a record without the field `onTrial`. Up to 0.10.0, a mark moved there at the first sign
+ * of replication. Such a server is not known to follow yet, so it counts as marked, unless it has
+ * become the primary or a rival since.
+ */
+export function withTrialsAsMarks(
+  stored: PrimaryRecord & { readonly onTrial?: unknown },
+): PrimaryRecord {
+  const { onTrial, ...record } = stored
+  const rivals = record.contest?.rivals.map(({ address }) => address) ?? []
+  const contenders = new Set([record.primary, ...rivals])
+  const unproven = asStrings(onTrial).filter((address) => !contenders.has(address))
+  return { ...record, superseded: [...new Set([...record.superseded, ...unproven])] }
 }
 
 export function readContest(json: unknown): Contest {

@@ -22,6 +22,7 @@ import {
   addressOf,
   primaryRecordKey,
   readPrimaryRecord,
+  withTrialsAsMarks,
   serviceKeyOf,
   NO_RECORD,
   PRIMARY_PREFIX,
@@ -239,7 +240,8 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
     const ref = readServiceKey(serviceKeyOf(key))
     if (value === undefined) return { key, ref, applied: undefined, isLive }
     const hash = Number.parseInt(md5(key + value).slice(0, 8), 16)
-    const applied = { record: readPrimaryRecord(value), since: this.#deps.clock.now(), hash }
+    const record = withTrialsAsMarks(readPrimaryRecord(value))
+    const applied = { record, since: this.#deps.clock.now(), hash }
     return { key, ref, applied, isLive }
   }
 

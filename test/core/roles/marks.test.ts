@@ -2,7 +2,11 @@ import { expect, test } from 'vitest'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { updateCheckedRole, type Candidate } from '../../../src/core/roles/checked-role.ts'
 import { findObstacle, withUpdatedMarks } from '../../../src/core/roles/marks.ts'
-import { readPrimaryRecord, type PrimaryRecord } from '../../../src/core/roles/primary-record.ts'
+import {
+  readPrimaryRecord,
+  withTrialsAsMarks,
+  type PrimaryRecord,
+} from '../../../src/core/roles/primary-record.ts'
 import { UnknownSources } from '../../../src/core/roles/unknown-sources.ts'
 import { instance } from '../registry/build.ts'
 
@@ -72,7 +76,8 @@ test('a PostgreSQL primary hands back the name only to a server that it is known
 })
 
 test('a server that 0.10.0 had on trial is marked, unless it has become the primary', () => {
-  const record = readPrimaryRecord(JSON.stringify({ ...RECORD, onTrial: ['a', 'b', 'c'] }))
+  const stored = JSON.stringify({ ...RECORD, onTrial: ['a', 'b', 'c'] })
+  const record = withTrialsAsMarks(readPrimaryRecord(stored))
   expect(record.superseded).toEqual(['a', 'c'])
   expect(record).not.toHaveProperty('onTrial')
 })

@@ -101,9 +101,9 @@ function haveRolesTogether({ seen: a }: Candidate, { seen: b }: Candidate): bool
  * Returns true if a marked server has become a replica of the primary.
  *
  * Under an idle primary, equal positions may be all that a check can see. They suffice for a
- * connected server whose data is a copy of its source's. A MySQL server is also level if it was
- * only made read-only, or has stopped its applier. So it keeps its mark until it applies a change,
- * although it may serve reads for as long as it is level.
+ * PostgreSQL server whose sources lead to the primary. A MySQL server is also level if it was only
+ * made read-only, or has stopped its applier. Any server but the first kind therefore keeps its
+ * mark until it applies a change, although it may serve reads for as long as it is level.
  */
 function hasRejoined(
   server: Candidate,
@@ -112,7 +112,7 @@ function hasRejoined(
 ): boolean {
   const following = judgeMarked(server, record, candidates)
   if (following !== 'level') return following === 'follows'
-  return server.mergesData !== true && server.seen?.isReplicating === true
+  return server.mergesData !== true && findOrigin(server, candidates)?.address === record.primary
 }
 
 /** Returns true if a replica takes its data from a marked claimant, instead of from the primary. */

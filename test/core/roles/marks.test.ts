@@ -55,8 +55,11 @@ test('a level MySQL server loses its role if it misses a change, and its mark if
   expect(play(true, [LEVEL, PRIMARY], [{ ...LEVEL, ...moved }, busy]).isMarked).toBe(false)
 })
 
-test('a level PostgreSQL server loses its mark if it is connected', () => {
-  expect(play(false, [{ ...LEVEL, isReplicating: true }, PRIMARY]).isMarked).toBe(false)
+test('a level PostgreSQL server loses its mark if the primary is its source', () => {
+  const connected = { ...LEVEL, isReplicating: true, lineage: '7' }
+  const primary = { ...PRIMARY, lineage: '7' }
+  expect(play(false, [connected, { ...primary, hasReplicas: true }]).isMarked).toBe(false)
+  expect(play(false, [connected, primary]).isMarked).toBe(true)
 })
 
 test.each<[string, Report['lastWrites'], boolean]>([

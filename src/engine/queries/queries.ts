@@ -126,15 +126,10 @@ export interface QuerySettings {
 export function createQueries(
   ports: EnginePorts,
   sources: QuerySources,
-  {
-    answers = DEFAULT_POLICY,
-    clientKinds = [],
-    failOpen = true,
-    eventStreamsMax: streamsMax,
-    hookNetworks: networks = [],
-    records: recordSettings,
-  }: QuerySettings,
+  settings: QuerySettings,
 ): Queries {
+  const { answers = DEFAULT_POLICY, failOpen = true } = settings
+  const { eventStreamsMax: streamsMax, hookNetworks: networks = [] } = settings
   const { history, webhooks } = ports
   const now = createCausalClock(ports.clock, sources.cluster)
   const writerDeps = { ...ports, ...sources, now, failOpen }
@@ -158,48 +153,72 @@ export function createQueries(
   const deps = { ...ports, ...sources, queries, nameStatuses, gaps, answers, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceQueries = new ServiceQueries(deps)
-  const isClustered = ports.features !== undefined
-  const onChange = createRecordHistory(historyWriter)
-  const lookUpName = (name: string): Answer => localNames.view().lookup(name)
-  const records = new Records({ ...deps, isClustered, onChange, lookUpName }, recordSettings)
-  const localNames = new LocalNames({ ...deps, store: records.store })
-  const nameUses = new NameUseReader({ ...deps, records })
-  trackNameArrivals({ ...deps, records })
   const serviceClients = new ServiceClientQueries(deps)
-  const changeRisks = new ChangeRisks({
-    ...deps,
-    store: records.store,
-    localNames,
-    nameUses,
-    clientKinds,
-    listSubscribers: async (ref) => (await serviceClients.listOf(ref)).clients,
-  })
+  const names = createNameQueries({ ...deps, serviceQueries, serviceClients }, settings)
   return {
     nameStatuses,
     recentChanges,
     serviceQueries,
     notifier,
     hookAdmin,
-    records,
-    localNames,
-    nameUses,
-    changeRisks,
-    callerQueries: new CallerQueries({ ...deps, nameUses, records, serviceQueries }),
+    ...names,
     clusterHistory: new ClusterHistory(deps),
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceQueries(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceQueries, failOpen }),
-    aliasTargets: new AliasTargets({ ...deps, store: records.store, localNames, nameUses }),
     hostQueries: new HostQueries({ ...deps, serviceQueries }),
     hostTraffic: new HostTraffic(deps),
     dnsBarrier: new DnsBarrier(ports.zones),
     serviceHealth: new ServiceHealthQueries(deps),
     serviceFacts: new ServiceFactQueries(deps),
-    targets: new PrometheusTargets({ ...deps, nameUses }),
+    targets: new PrometheusTargets({ ...deps, nameUses: names.nameUses }),
     overviews: new Overviews({ ...deps, failOpen }),
     configClients: new ConfigClientQueries(deps),
     serviceChecks: new ServiceCheckQueries(deps),
     serviceClients,
+  }
+}
+
+type NameQueries = Pick<
+  Queries,
+  'records' | 'localNames' | 'nameUses' | 'changeRisks' | 'callerQueries' | 'aliasTargets'
+>
+
+interface NameQueryDeps
+  extends
+    EnginePorts,
+    QuerySources,
+    Pick<Queries, 'nameStatuses' | 'serviceQueries' | 'serviceClients'> {
+  readonly queries: ClusterQueries | undefined
+  readonly answers: AnswerPolicy
+  readonly historyWriter: HistoryWriter | undefined
+}
+
+/** Creates the stored records, and the queries that span them and the names of services. */
+function createNameQueries(
+  deps: NameQueryDeps,
+  { clientKinds = [], records: recordSettings }: QuerySettings,
+): NameQueries {
+  const isClustered = deps.features !== undefined
+  const onChange = createRecordHistory(deps.historyWriter)
+  const lookUpName = (name: string): Answer => localNames.view().lookup(name)
+  const records = new Records({ ...deps, isClustered, onChange, lookUpName }, recordSettings)
+  const localNames = new LocalNames({ ...deps, store: records.store })
+  const nameUses = new NameUseReader({ ...deps, records })
+  trackNameArrivals({ ...deps, records })
+  const nameDeps = { ...deps, records, store: records.store, localNames, nameUses }
+  const changeRisks = new ChangeRisks({
+    ...nameDeps,
+    clientKinds,
+    listSubscribers: async (ref) => (await deps.serviceClients.listOf(ref)).clients,
+  })
+  return {
+    records,
+    localNames,
+    nameUses,
+    changeRisks,
+    callerQueries: new CallerQueries(nameDeps),
+    aliasTargets: new AliasTargets(nameDeps),
   }
 }
 

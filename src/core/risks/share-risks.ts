@@ -2,7 +2,8 @@
  * Finds the risks of a service's split. They move traffic between versions while the name keeps
  * answering, so the comparison of answers in `compare-name.ts` cannot see them.
  */
-import { isSameMetadata, type Instance } from '../registry/instance.ts'
+import type { Instance } from '../registry/instance.ts'
+import { isStaged } from '../registry/owners.ts'
 import { formatSelector, remainingPercent, type Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { chooseForRoute } from '../routing/candidates.ts'
@@ -50,7 +51,9 @@ function listEmptyShares(service: RegistryService): readonly Share[] | undefined
  * An unhealthy instance counts, because it may recover. These do not:
  *
  * - an instance that already answers, because no other part is healthy;
- * - an instance that the change adds or relabels, which is no longer the version that had 0%;
+ * - an instance that the change adds, or that a release has only staged so far;
+ * - an instance that gets another value for a key of the split, and so is no longer the version
+ *   that had 0%. Any other label, such as a team's name, says nothing about its version;
  * - an instance whose part the new split or route names, because that gives it traffic on purpose.
  */
 export function findLiftedZeroShares(
@@ -62,10 +65,12 @@ export function findLiftedZeroShares(
   const planBefore = planServiceRoute(withFinishedDrains(before), routeBefore, false)
   const answering = new Set(listRouted(before, routeBefore).map(({ key }) => key))
   const planAfter = planServiceRoute(withFinishedDrains(after), routeAfter, false)
+  const versionKeys = listSplitKeys(routeBefore)
   const lifted = new Set<string>()
   for (const instance of listRouted(after, routeAfter)) {
     const former = before.instances.get(instance.key)
-    if (former === undefined || !isSameMetadata(former.metadata, instance.metadata)) continue
+    if (former === undefined || isStaged(former)) continue
+    if (versionKeys.some((key) => former.metadata.get(key) !== instance.metadata.get(key))) continue
     if (!hasZeroShare(former, planBefore) || answering.has(former.key)) continue
     // If the part keeps its 0%, it answers only as the last resort, which `empty_share` reports.
     if (routeAfter.split.length > 0 && hasZeroShare(instance, planAfter)) continue
@@ -100,6 +105,11 @@ function keepsAnyPart(before: Route, after: Route): boolean {
 /** Returns true if a new route takes over from the split, by selecting with one of its keys. */
 function routesByVersion(before: Route, after: Route): boolean {
   const [formerStep = [], step = []] = [before.steps[0], after.steps[0]]
-  const keys = new Set(before.split.flatMap(({ selector }) => selector.map(([key]) => key)))
+  const keys = new Set(listSplitKeys(before))
   return formatSelector(step) !== formatSelector(formerStep) && step.some(([key]) => keys.has(key))
+}
+
+/** Returns the metadata keys by which a split tells versions apart. */
+function listSplitKeys({ split }: Route): readonly string[] {
+  return split.flatMap(({ selector }) => selector.map(([key]) => key))
 }

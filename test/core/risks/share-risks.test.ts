@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
+import { parseWeight } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { Instances } from '../../../src/core/registry/instances.ts'
+import { STAGED_KEY } from '../../../src/core/registry/owners.ts'
 import {
   DEFAULT_SETTINGS,
   emptyService,
@@ -12,14 +14,18 @@ import { instance, ref } from '../registry/build.ts'
 const STATES: Readonly<Record<string, Partial<Instance>>> = {
   dead: { healthy: false },
   off: { enabled: false },
+  staged: { weight: parseWeight(0) },
 }
+const LABELS: Readonly<Record<string, string>> = { staged: STAGED_KEY, tagged: 'team' }
 
 /** Takes the split, the instances as in `1 2+dead` for the versions 1 and 2, and the route. */
 function serviceOf([split, instances, route = '']: Setup): RegistryService {
   const policy = Object.entries({ 'dns.split': split, 'dns.route': route })
   const list = instances.split(' ').map((text, i) => {
     const [version = '', state = ''] = text.split('+')
-    return instance(i + 1, { metadata: new Map([['v', version]]), ...STATES[state] })
+    const metadata = new Map([['v', version]])
+    if (LABELS[state] !== undefined) metadata.set(LABELS[state], 'true')
+    return instance(i + 1, { metadata, ...STATES[state] })
   })
   return {
     ...emptyService(ref('web')),
@@ -37,11 +43,14 @@ test.each<readonly [string, Setup, Setup, readonly string[]]>([
   ['the next canary replaces the part', ['v=2:0', '1 2 3'], ['v=3:5', '1 2 3'], ['v=2']],
   ['the next canary follows a promotion', ['v=2:100', '1 2 3'], ['v=3:5', '1 2 3'], ['*']],
   ['an old route prefers the version', ['v=2:0', '1 2', 'v=2;*'], ['', '1 2', 'v=2;*'], ['v=2']],
+  ['another label changes too', ['v=2:0', '1 2+tagged'], ['', '1 2'], ['v=2']],
   ['the version is removed too', ['v=2:0', '1 2'], ['', '1'], []],
   ['the version is disabled', ['v=2:0', '1 2+off'], ['', '1 2+off'], []],
   ['the version had a share', ['v=2:5', '1 2'], ['', '1 2'], []],
   ['the version answers already', ['v=2:0', '1+dead 2'], ['', '1+dead 2'], []],
   ['the version is added now', ['v=2:0', '1'], ['', '1 2'], []],
+  ['the version is only staged', ['v=2:0', '1 2+staged'], ['', '1 2'], []],
+  ['the rest becomes a third version', ['v=2:100', '1 2'], ['', '3 2'], []],
   ['the instances are relabelled', ['v=2:0', '1 2'], ['', '1 1'], []],
   ['the share is raised', ['v=2:0', '1 2'], ['v=2:5', '1 2'], []],
   ['a promotion is taken back', ['v=2:100', '1 2'], ['v=2:50', '1 2'], []],

@@ -85,12 +85,17 @@ function* listRisks(
   const unknownUses: UnknownUse[] = []
   const counts = { unlistedRisks: 0, unobservedNames: 0 }
   let temporary = 0
+  const deletedServices = new Set(
+    judged.flatMap(([{ kind, name }]) => (kind === 'has_subscribers' ? name : [])),
+  )
   for (const [risk, use] of judged) {
     yield undefined
     if (risk.kind === 'has_subscribers' && use?.isSubscribed !== true) continue
     if (risk.kind === 'name_in_use' && use?.isAsked !== true) {
-      // A name with a subscriber is known to be in use, and has a risk that says so.
-      if (unknownReason === undefined || use?.isSubscribed === true) continue
+      // A deleted service with a subscriber is known to be in use, and has a risk that says so. A
+      // service that only loses a name, as with its namespace's alias, has no such risk.
+      const hasOtherRisk = use?.isSubscribed === true && deletedServices.has(risk.name)
+      if (unknownReason === undefined || hasOtherRisk) continue
       counts.unobservedNames++
       if (unknownUses.length < LISTED_MAX && mayRead(grant, found, risk.name))
         unknownUses.push({ name: withoutDot(risk.name), reason: unknownReason })

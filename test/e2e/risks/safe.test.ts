@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -5,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
 import { runInProcess } from '../../support/in-process.ts'
 import { IS_LONG, seedCount } from '../../support/long.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, spawnCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { startUpstream, type Upstream } from './answers.ts'
 import { APPLY, hostsOf, Shop } from './rollout.ts'
@@ -168,6 +170,24 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
   expect(stderr).not.toContain('no healthy instance')
   expect(stderr).toContain('shop.corp.example is an alias of legacy.nacos')
   expect(stderr).toContain('crm.file.example is an alias of legacy.nacos')
+})
+
+test('a subscriber does not hide that the use of a name is unknown', async () => {
+  await using subscriber = createSocket('udp4')
+  await once(subscriber.bind(0, '127.0.0.1'), 'listening')
+  await cairn('namespace add stage --alias stg')
+  await cairn('instance add pay 127.0.0.8:0 --namespace stage')
+  const query = `namespaceId=stage&serviceName=pay&udpPort=${subscriber.address().port}`
+  await sendRequest(`${server.url}/nacos/v1/ns/instance/list?${query}&clientIP=127.0.0.1`, {
+    headers: { 'user-agent': 'Nacos-Java-Client:v1.4.1' },
+  })
+  const deletion = await cairn('service delete pay --namespace stage --safe --dry-run')
+  expect(deletion.stderr).toContain('1 Nacos client subscribes')
+  expect(deletion.stderr).not.toContain('cannot rule out')
+  expect(await cairn('namespace set stage --alias test --safe --yes')).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('pay.default.stg.nacos, and Cairn cannot rule out a use'),
+  })
 })
 
 test('--accept retires one name, and a second mistake is still refused', async () => {

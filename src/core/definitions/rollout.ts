@@ -80,7 +80,9 @@ export interface Candidate {
   readonly isRegistered: boolean
   /** The check in the files. Undefined if it does not run on this instance. */
   readonly check: HealthCheck | undefined
-  /** True if the instance's health still follows another check. */
+  /** The check that the instance's health follows now. */
+  readonly savedCheck: HealthCheck | undefined
+  /** True if that is another check than the one in the files. */
   readonly hasUnsavedCheck: boolean
 }
 
@@ -129,6 +131,11 @@ export function planRollout(input: RolloutInput): Rollout {
 /** Returns true if the command has to try instances before it makes the change. */
 export function needsTrial({ candidates, groups }: Rollout): boolean {
   return groups.length > 0 || candidates.some(({ duty }) => duty !== 'none')
+}
+
+/** Returns true if the instance holds up the switch for as long as it has not passed its trial. */
+export function hasToPass({ duty, instance }: Candidate): boolean {
+  return duty === 'pass' || (duty === 'pass_or_be_unhealthy' && instance.healthy)
 }
 
 /**
@@ -209,12 +216,14 @@ class Duties {
     return after.instances.list.flatMap((instance): Candidate[] => {
       const { key, enabled, healthy } = instance
       const { duty = 'none', labels = [] } = this.#byKey.get(key) ?? {}
-      const isRegistered = before.instances.get(key) !== undefined
+      const stored = before.instances.get(key)
+      const isRegistered = stored !== undefined
       const hasUnsavedCheck = this.#keysWithUnsavedCheck.has(key)
       const isWorthTrying = newKeys.has(key) ? isRegistered : hasUnsavedCheck && healthy
       if (duty === 'none' && !(enabled && isWorthTrying)) return []
       const check = healthCheckOf(instance, after.settings)
-      const facts = { isNew: newKeys.has(key), isRegistered, check, hasUnsavedCheck }
+      const savedCheck = stored && healthCheckOf(stored, before.settings)
+      const facts = { isNew: newKeys.has(key), isRegistered, check, savedCheck, hasUnsavedCheck }
       return [{ instance, duty, labels: [...labels], ...facts }]
     })
   }
@@ -273,10 +282,9 @@ function findObstacles(
   passes: (candidate: Candidate) => boolean,
   works: (candidate: Candidate) => boolean,
 ): Obstacles {
-  const awaited = candidates.filter((candidate) => {
-    if (candidate.duty === 'pass') return !works(candidate)
-    return candidate.duty !== 'none' && candidate.instance.healthy && !passes(candidate)
-  })
+  const awaited = candidates
+    .filter(hasToPass)
+    .filter((candidate) => !(candidate.duty === 'pass' ? works(candidate) : passes(candidate)))
   const workingKeys = new Set(candidates.filter(works).map(({ instance }) => instance.key))
   const emptyGroups = groups.filter(
     ({ gainers }) => !gainers.some(({ key }) => workingKeys.has(key)),

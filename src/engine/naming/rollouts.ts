@@ -1,5 +1,6 @@
 import type { DefinitionRequest } from '../../core/definitions/plan.ts'
 import {
+  hasToPass,
   judgeRollout,
   type Candidate,
   type Rollout,
@@ -8,6 +9,7 @@ import {
 } from '../../core/definitions/rollout.ts'
 import type { HealthCheck } from '../../core/health/check.ts'
 import { FORBIDDEN, type Finding } from '../../core/health/opinions.ts'
+import { passwordOf } from '../../core/registry/checkers/checker.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import type { WriteService } from '../auth/actions.ts'
@@ -25,6 +27,9 @@ import type { Definitions, RolloutOptions } from './definitions.ts'
 const BURST = 20
 const REFILL_MS = 500
 const BUCKETS_MAX = 10_000
+
+/** The finding of an instance that is not tried because of `redirectsPassword`. */
+const NEEDS_PASSWORD: Finding = { outcome: 'untried', error: 'needs_password' }
 
 /** What a command carries from one round to the next. The server keeps nothing. */
 export interface RolloutMemory {
@@ -77,17 +82,22 @@ export class Rollouts {
     const options = { isAccepted, startingKeys: memory?.startingKeys }
     const planned = await definitions.findRollout(grant, request, options)
     const mayTry = this.#rounds.take(`${grant.client} ${serviceId(ref)}`, clock.now())
-    const findings = await this.#try(mayTry ? listTrials(planned, passedBefore) : [])
+    const findings = await this.#try(mayTry ? listTrials(planned, request, passedBefore) : [])
 
     // Health may have changed during the trials.
     const { startingKeys } = planned
     const rollout = await definitions.findRollout(grant, request, { isAccepted, startingKeys })
-    const outcomeOf = (candidate: Candidate): TrialOutcome => {
-      const { key } = candidate.instance
-      return this.#outcomeOf(ref, candidate, findings.get(key), passedBefore.has(key))
-    }
+    const findingOf = (candidate: Candidate): Finding | undefined =>
+      redirectsPassword(candidate, request) ? NEEDS_PASSWORD : findings.get(candidate.instance.key)
+    const outcomeOf = (candidate: Candidate): TrialOutcome =>
+      this.#outcomeOf(
+        ref,
+        candidate,
+        findingOf(candidate),
+        passedBefore.has(candidate.instance.key),
+      )
     const candidates = rollout.candidates.map((candidate) => {
-      const error = findings.get(candidate.instance.key)?.error ?? ''
+      const error = findingOf(candidate)?.error ?? ''
       return { ...candidate, outcome: outcomeOf(candidate), error }
     })
     if (mayTry) trials.hurry(ref, listKeys(candidates.filter(contradictsHealth)))
@@ -110,7 +120,7 @@ export class Rollouts {
     // A round may be too short for all instances. The others keep their latest result.
     if (finding === undefined || isPostponed(finding)) return hasPassedBefore ? 'passed' : 'untried'
     if (finding.outcome !== 'untried') return finding.outcome === 'passed' ? 'passed' : 'failed'
-    const mayNotRun = finding.error === FORBIDDEN || finding.error === 'checks_disabled'
+    const mayNotRun = [FORBIDDEN, 'checks_disabled', NEEDS_PASSWORD.error].includes(finding.error)
     // A host name that does not resolve fails, unless the scheduled checks cannot try it either.
     return mayNotRun || this.#deps.gaps.isUnchecked(ref, instance.key) ? 'unchecked' : 'failed'
   }
@@ -122,16 +132,46 @@ interface Trial {
 }
 
 /**
- * Lists the checks to run. The instances that have not passed yet go first, so that each gets its
- * turn in a large service. Only registered instances are tried, because a check may carry the
+ * Lists the checks to run. Only registered instances are tried, because a check may carry the
  * stored password, and the history must show every address that it was sent to.
+ *
+ * A round may be too short for all instances of a large service, so the order matters:
+ *
+ * 1. Those that hold up the switch, so that each gets its turn in some round.
+ * 2. Those that have passed, because only the latest result counts.
+ * 3. The others, such as a stopped idle colour. Each may take a whole timeout, in every round.
  */
-function listTrials({ candidates }: Rollout, passedKeys: ReadonlySet<InstanceKey>): Trial[] {
+function listTrials(
+  { candidates }: Rollout,
+  request: DefinitionRequest,
+  passedKeys: ReadonlySet<InstanceKey>,
+): Trial[] {
+  const rankOf = (candidate: Candidate): number => {
+    if (passedKeys.has(candidate.instance.key)) return 2
+    return hasToPass(candidate) ? 1 : 3
+  }
   return candidates
-    .flatMap(({ instance: { key }, check, isRegistered }) =>
-      check !== undefined && isRegistered ? [{ key, check }] : [],
-    )
-    .toSorted((a, b) => Number(passedKeys.has(a.key)) - Number(passedKeys.has(b.key)))
+    .filter((candidate) => candidate.isRegistered && !redirectsPassword(candidate, request))
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .flatMap(({ instance: { key }, check }) => (check === undefined ? [] : [{ key, check }]))
+}
+
+/**
+ * Returns true if a trial would send a stored password where the saved check does not send it, as
+ * when the files change the check's port and omit its password. A trial leaves no history, so it
+ * may not do that. `CheckTests` has the same rule.
+ */
+function redirectsPassword(
+  { check, savedCheck }: Candidate,
+  { definition }: DefinitionRequest,
+): boolean {
+  const password = passwordOf(check?.checker)
+  if (password === '') return false
+  if (savedCheck?.port === check?.port && passwordOf(savedCheck?.checker) === password) return false
+  const isGiven = definition?.policy.some(
+    (entry) => entry.kind === 'check' && passwordOf(entry.input.checker) === password,
+  )
+  return isGiven !== true
 }
 
 /**

@@ -106,9 +106,9 @@ export function describeUnchecked(trials: readonly ServiceTrial[]): readonly str
     const unchecked = instances.filter(
       ({ outcome, healthy, names }) => outcome === 'unchecked' && healthy && names.length > 0,
     )
-    if (unchecked.length === 0) return []
-    const list = listNames(unchecked.map(addressOf))
-    return `${dns}: not checked, because no check runs there: ${list}`
+    return Array.from(Map.groupBy(unchecked, explainUnchecked), ([reason, group]) => {
+      return `${dns}: not checked, because ${reason}: ${listNames(group.map(addressOf))}`
+    })
   })
 }
 
@@ -141,9 +141,17 @@ function addressOf({ address, cluster }: TriedInstanceJson): string {
   return cluster === DEFAULT_CLUSTER ? address : `${address} in cluster ${cluster}`
 }
 
-function describeResult({ outcome, error, hasUnsavedCheck }: TriedInstanceJson): string {
+function explainUnchecked({ error }: TriedInstanceJson): string {
+  if (error === 'needs_password')
+    return "the file must have the check's password to try another address or port"
+  const failure = describeFailure(error)
+  return failure === undefined ? 'no check runs there' : `the check cannot run (${failure})`
+}
+
+function describeResult(instance: TriedInstanceJson): string {
+  const { outcome, error, hasUnsavedCheck } = instance
   if (outcome === 'passed') return 'has passed its check, but is not healthy yet'
-  if (outcome === 'unchecked') return 'is unhealthy, and no check runs on it'
+  if (outcome === 'unchecked') return `is unhealthy, and ${explainUnchecked(instance)}`
   if (outcome === 'untried') return 'has no result yet'
   return `fails ${hasUnsavedCheck ? 'the new' : 'its'} check: ${describeFailure(error) ?? error}`
 }

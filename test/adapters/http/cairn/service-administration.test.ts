@@ -18,10 +18,19 @@ class Fixture extends HttpFixture {
     expect(await this.text('PUT /cairn/v1/instance', form)).toContain('registered')
   }
 
-  /** Tests a check, letting virtual time pass while the request is pending. */
-  async testCheck(check: unknown, more = ''): Promise<JsonObject> {
-    const form = `serviceName=db&check=${encode(check)}${more}`
-    const pending = this.request(`POST ${SERVICE}/check/test`, form)
+  testCheck(check: unknown, more = ''): Promise<JsonObject> {
+    return this.#post('check/test', `serviceName=db&check=${encode(check)}${more}`)
+  }
+
+  /** Runs one round of a release's trials. */
+  tryDefinition(definition: unknown): Promise<JsonObject> {
+    const form = `serviceName=db&definition=${encode(definition)}`
+    return this.#post('definition/check/test', form)
+  }
+
+  /** Lets virtual time pass while the request is pending. */
+  async #post(path: string, form: string): Promise<JsonObject> {
+    const pending = this.request(`POST ${SERVICE}/${path}`, form)
     for (let i = 0; i < 1_000; i++) {
       const tick = new Promise<undefined>((resolve) => void setImmediate(resolve, undefined))
       const response = await Promise.race([pending, tick])
@@ -42,6 +51,56 @@ class Fixture extends HttpFixture {
     return { username: 'ann', password: account.password }
   }
 }
+
+describe('POST /service/definition/check/test', () => {
+  test('sends a stored password only where the stored check sends it', async () => {
+    await using fixture = new Fixture()
+    await fixture.add('10.0.0.1')
+    const stored = { ...POSTGRES, password: 'secret' }
+    await fixture.text(`PUT ${SERVICE}/check?serviceName=db`, `check=${encode(stored)}`)
+    const probe = vi.spyOn(fixture.prober, 'probe')
+    const check = { ...POSTGRES, timeout: '2s' }
+    expect(await fixture.tryDefinition({ check: { ...check, port: 81 } })).toMatchObject({
+      state: 'ready',
+      instances: [{ outcome: 'unchecked', error: 'needs_password' }],
+    })
+    await fixture.tryDefinition({ check })
+    await fixture.tryDefinition({ check: { ...check, port: 82, password: 'secret' } })
+    const sent = probe.mock.calls
+      .filter(([{ checker }]) => checker.timeoutMs === 2_000)
+      .map(([{ port, checker }]) => `${port} ${passwordOf(checker)}`)
+    expect(sent).toEqual(['5432 secret', '82 secret'])
+  })
+
+  test('tries the instances that hold up the switch before a large idle colour', async () => {
+    await using fixture = new Fixture()
+    for (let i = 1; i <= 60; i++) await fixture.add(`10.0.0.${i}`, '&weight=0')
+    await fixture.add('10.0.1.1')
+    for (let i = 1; i <= 60; i++) fixture.prober.targets.set(`10.0.0.${i}:81`, LOST)
+    const check = { type: 'tcp', port: 81, timeout: '2500ms' }
+    expect(await fixture.tryDefinition({ check })).toMatchObject({ state: 'ready' })
+  })
+
+  test('runs no check for a client that asks too fast', async () => {
+    await using fixture = new Fixture()
+    await fixture.add('10.0.0.1')
+    const states = []
+    for (let i = 0; i < 21; i++)
+      states.push((await fixture.tryDefinition({ check: { type: 'http' } }))['state'])
+    expect(states.slice(-2)).toEqual(['ready', 'waiting'])
+  })
+
+  test.each([
+    ['reader@public', 403],
+    ['client@public', 200],
+  ])('answers the role %s with %d', async (role, status) => {
+    await using fixture = new Fixture()
+    await fixture.add('10.0.0.1')
+    const route = `POST ${SERVICE}/definition/check/test`
+    const form = `serviceName=db&definition=${encode({ ttl: '5s' })}`
+    expect(await fixture.request(route, form, await fixture.signIn(role))).toMatchObject({ status })
+  })
+})
 
 describe('POST /service/check/test', () => {
   test('tests the instances that the check would apply to, and changes nothing', async () => {

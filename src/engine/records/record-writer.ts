@@ -6,6 +6,7 @@ import { CairnError, CapacityError } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
+import type { EnginePorts } from '../ports.ts'
 import { authorOf, type Decision, type StoreClient } from '../store/store-client.ts'
 import { describeSetChange } from './described-change.ts'
 import type { RecordLock } from './record-lock.ts'
@@ -17,7 +18,7 @@ const LENGTH_MIN = 1 << 20
 /** The length of a value in the log. */
 const LOGGED_LENGTH_MAX = 4_096
 
-export interface RecordWriterDeps {
+export interface RecordWriterDeps extends Pick<EnginePorts, 'listSecondaries'> {
   readonly store: RecordStore
   readonly lock: RecordLock
   readonly durable: Pick<StoreClient, 'write'>
@@ -62,7 +63,7 @@ export class RecordWriter {
     decide: () => RecordDraft,
     { zone, isFence = false }: { readonly zone?: ZoneAudit; readonly isFence?: boolean } = {},
   ): Promise<RecordDraft> {
-    const { durable, audit, store, isClustered } = this.#deps
+    const { durable, audit, store, isClustered, listSecondaries } = this.#deps
     const toDecision = (): Decision<RecordDraft> => {
       const draft = decide()
       this.check(grant, draft)
@@ -71,7 +72,7 @@ export class RecordWriter {
         throw new CairnError('too_large', `one change must not affect more than ${limit}`)
       }
       const isWritten = !draft.isEmpty || (isFence && isClustered)
-      const changes = isWritten ? draft.toEntries(authorOf(grant)) : []
+      const changes = isWritten ? draft.toEntries(authorOf(grant), listSecondaries?.()) : []
       return { changes, outcome: draft, guardedPrefix: DNS_PREFIX }
     }
     const draft = await (zone === undefined

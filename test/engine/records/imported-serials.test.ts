@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { SecondarySerial } from '../../../src/core/dns/transfer/secondary-serial.ts'
 import { Site } from './site.ts'
 
 function zoneFile(serial: number, lines: string, apex = 'lan.'): string {
@@ -47,4 +48,32 @@ test("the import of a zone's own export keeps its serial", async () => {
     await site.import(await site.export(apex))
     expect(site.serialOf(apex)).toBe(serial)
   }
+})
+
+test.each<[SecondarySerial['state'], string, number[]]>([
+  ['ahead', 'lan.', [102, 105, 106]],
+  ['silent', 'lan.', [102, 105, 106]],
+  ['signing', 'lan.', [102, 103, 104]],
+  ['ahead', 'other.', [102, 103, 104]],
+])('beside %s secondaries of %s at 103 and 104, changes give %j', async (state, zone, expected) => {
+  const reports = [104, 103].map((serial): SecondarySerial => {
+    return { zone, secondary: `::${serial}`, state, serial, ownSerial: 101, isLasting: false }
+  })
+  const site = await Site.start({ ports: { listSecondaries: () => reports } })
+  await site.import(zoneFile(101, 'a A 10.0.0.1'))
+  const serials = []
+  for (const name of ['b', 'c', 'd']) {
+    await site.run(`add ${name}.lan 10.0.0.2`)
+    serials.push(site.serialOf('lan.'))
+  }
+  expect(serials).toEqual(expected)
+})
+
+test("the import of a secondary's own copy keeps its serial", async () => {
+  const ahead = { state: 'ahead', serial: 102, ownSerial: 101, isLasting: true } as const
+  const listSecondaries = () => [{ ...ahead, zone: 'lan.', secondary: '::1' }]
+  const site = await Site.start({ ports: { listSecondaries } })
+  await site.import(zoneFile(101, 'a A 10.0.0.1'))
+  await site.import(zoneFile(102, 'a A 10.0.0.1\nb A 10.0.0.2'))
+  expect(site.serialOf('lan.')).toBe(102)
 })

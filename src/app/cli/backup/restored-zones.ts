@@ -26,8 +26,9 @@ export function planRestoredDns(
   const changes = restored ? [...zones, toEntryChange(HEAD_KEY, restored)] : zones
   const warning =
     `warning: the current serial of ${listNames(unknown)} is unknown. The servers in ` +
-    'dns.secondaries get the restored records by themselves. If another secondary has the serial ' +
-    'that cairn zone list shows, or a higher one, run: cairn zone set ZONE --serial NUMBER'
+    'dns.secondaries get the restored records by themselves, unless they refuse queries from ' +
+    'Cairn. If another secondary has the serial that cairn zone list shows, or a higher one, ' +
+    'run: cairn zone set ZONE --serial NUMBER'
   return {
     changes: current.hasRecordLock ? [...changes, { key: LOCK_KEY, value: '{}' }] : changes,
     warnings: unknown.length > 0 ? [warning] : [],

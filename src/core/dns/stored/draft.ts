@@ -1,5 +1,6 @@
 import type { EntryChange } from '../../store/write.ts'
 import { TYPE } from '../protocol.ts'
+import type { SecondarySerial } from '../transfer/secondary-serial.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import {
   listClaimedNames,
@@ -131,12 +132,15 @@ export class RecordDraft {
   }
 
   /** Returns the write: the head, the names, the zones, and a higher serial for each other zone. */
-  toEntries(by: string | undefined): readonly EntryChange[] {
+  toEntries(
+    by: string | undefined,
+    secondaries: readonly SecondarySerial[] = [],
+  ): readonly EntryChange[] {
     const zones = new Map(this.#zones.entries().map(([apex, { after }]) => [apex, after]))
     for (const apex of this.isEmpty ? [] : this.#touched) {
       const zone = this.zoneAt(apex)
       if (zone === undefined || zones.has(apex)) continue
-      zones.set(apex, { ...zone, serial: nextSerial(zone.serial) })
+      zones.set(apex, { ...zone, serial: nextUnusedSerial(apex, zone.serial, secondaries) })
     }
     return [
       toEntryChange(HEAD_KEY, { ...this.tree.head, number: this.number, by }),
@@ -169,6 +173,25 @@ export function nextSerial(first: number, ...others: readonly (number | undefine
     if (other !== undefined && isNewerSerial(other, newest)) newest = other
   // Some secondaries take 0 for "no zone".
   return (newest + 1) >>> 0 || 1
+}
+
+/**
+ * Returns the serial of a zone's next version, skipping those that its secondaries already have.
+ *
+ * A secondary is ahead after the import of an outdated file, and ordinary changes then approach its
+ * serial. If one of them took that serial, the secondary would seem current with other records. A
+ * secondary that signs the zone does not count, because its serials are its own.
+ */
+function nextUnusedSerial(
+  apex: string,
+  current: number,
+  secondaries: readonly SecondarySerial[],
+): number {
+  const copies = secondaries.filter(({ zone, state }) => zone === apex && state !== 'signing')
+  const used = new Set(copies.map(({ serial }) => serial))
+  let next = nextSerial(current)
+  while (used.has(next)) next = nextSerial(next)
+  return next
 }
 
 export function listSetChanges(

@@ -66,6 +66,8 @@ export interface Candidate {
   readonly address: string
   /** True for MySQL and MariaDB, where a replica adds its source's data to the data that it has. */
   readonly mergesData?: boolean
+  /** The wall-clock time at which a drain takes the instance out of DNS. */
+  readonly drainedAt?: number | undefined
   /** True if the instance is drained or disabled. */
   readonly isWithdrawn?: boolean
   /** Undefined if this member has no result yet. */

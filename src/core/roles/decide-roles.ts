@@ -288,10 +288,15 @@ function rivalOf({ address, seen }: Claimant): Rival {
   return { address, evidence: seen.evidence }
 }
 
-/** Removes the rivals that have given up. One that fails, restarts or disappears has not. */
+/**
+ * Removes the rivals that have given up, by becoming a replica or by retiring. A rival that only
+ * fails, restarts or disappears has not given up.
+ */
 function remainingRivals(joined: readonly Rival[], input: RoleInput): readonly Rival[] {
   const { candidates, record } = input
-  const rivals = joined.filter(({ address }) => !isReplica(address, input))
+  const rivals = joined.filter(
+    ({ address }) => !isReplica(address, input) && !hasRetired(address, input),
+  )
   const mayBeForeign = rivals.every(({ address, evidence }) => {
     const seen = candidates.find((each) => each.address === address)?.seen
     // A rival that is out of sight may have been rebuilt.
@@ -301,6 +306,26 @@ function remainingRivals(joined: readonly Rival[], input: RoleInput): readonly R
   // A stranger does not win by default, but only by an operator's removal of the primary.
   const isKept = rivals.length > 0 && mayBeForeign && !record.superseded.includes(record.primary)
   return isKept ? [{ address: record.primary }, ...rivals] : rivals
+}
+
+/**
+ * Returns true if the recorded primary was drained before the contest began, and has stopped.
+ *
+ * This ends a planned switchover with Redis Sentinel, which leaves the old primary writable. The
+ * drain shows that the operator wants to leave this server, and has kept the name from sending it
+ * writes that its rival lacks. Only a refused connection shows a stop, because a server that times
+ * out may still be running.
+ */
+function hasRetired(address: string, { candidates, record }: RoleInput): boolean {
+  const { primary, contest, restored } = record
+  if (address !== primary || contest === undefined || restored !== undefined) return false
+  const results = candidates.filter((each) => each.address === address)
+  return (
+    results.length > 0 &&
+    results.every(
+      ({ drainedAt = Infinity, seen }) => drainedAt < contest.since && seen?.error === 'refused',
+    )
+  )
 }
 
 /**

@@ -579,6 +579,7 @@ export class RoleDriver implements Disposable {
         key,
         address: addressOf(instance),
         mergesData: check.checker.type === 'MYSQL',
+        drainedAt: instance.drain?.outAt,
         isWithdrawn: isWithdrawn(instance),
         seen,
       })

@@ -260,14 +260,19 @@ test('a restored primary is contested only by a check that ran after the other c
   expect(decide(record, untried, claim).write).toBeUndefined()
 })
 
-test('a contested primary does not yield by stopping, even if it is drained', () => {
-  const stopped = {
-    ...withFields(seen(1, undefined, 1_500), { error: 'refused' }),
-    isWithdrawn: true,
-  }
-  const { write } = decide({ ...RECORD, contest: CONTEST }, stopped, seen(2, 'primary', 1_500))
-  expect(write).toBeUndefined()
-})
+test.each([
+  [0, 'refused', 'db2'],
+  [0, 'timeout', undefined],
+  [2, 'refused', undefined],
+  [undefined, 'refused', undefined],
+])(
+  'a contested primary, drained at %s, that fails with %s yields to %s',
+  (drainedAt, error, to) => {
+    const stopped = { ...withFields(seen(1, undefined, 1_500), { error }), drainedAt }
+    const { write } = decide({ ...RECORD, contest: CONTEST }, stopped, seen(2, 'primary', 1_500))
+    expect(write?.primary).toBe(to)
+  },
+)
 
 test('a lineage stops even the holder of a leader lock, but only in its term', () => {
   const record = { ...RECORD, lineage: { term: 4, id: '1' } }

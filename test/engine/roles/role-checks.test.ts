@@ -3,6 +3,7 @@ import { parseDefinition } from '../../../src/core/definitions/parse-definition.
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import { parseClusterName } from '../../../src/core/registry/ids.ts'
+import { DRAIN_KEY } from '../../../src/core/registry/instance.ts'
 import { DEFAULT_SETTINGS, findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { LOST } from '../../sim/prober.ts'
@@ -258,4 +259,15 @@ test('a renamed service keeps its marks', async () => {
   await rolesAfter(built, 2_100, [REFUSED, PRIMARY])
   await apply(built, DB, [1, 2])
   expect(await rolesAfter(built, 2_100, [PRIMARY, REFUSED])).toEqual(['superseded', undefined])
+})
+
+test('a drained primary that Sentinel has left writable hands over the name by stopping', async () => {
+  const built = await build()
+  await addDatabase(built, DB, [1, 2])
+  await rolesAfter(built, 1_100, [PRIMARY, REPLICA])
+  const drained = instance(1, { kind: 'persistent', metadata: new Map([[DRAIN_KEY, 'true']]) })
+  await built.member.naming.register(toWrite(DB), drained)
+  await rolesAfter(built, 5_000)
+  expect(await rolesAfter(built, 2_100, [PRIMARY, PRIMARY])).toEqual(['contested', 'contested'])
+  expect(await rolesAfter(built, 2_100, [REFUSED, PRIMARY])).toEqual([undefined, 'primary'])
 })

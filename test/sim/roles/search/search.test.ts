@@ -81,6 +81,15 @@ test('a forgotten replica does not bring back a superseded server while the prim
   expect(roles).toEqual(['superseded', 'primary', undefined])
 })
 
+test.each([
+  ['A drains, B promotes, A stops', [undefined, 'primary']],
+  ['A drains, B promotes, A stops, A starts', ['superseded', 'primary']],
+  ['B promotes, A drains, A stops', ['contested', 'contested']],
+])('a switchover with Sentinel, "%s", leaves the roles %j', (sequence, roles) => {
+  const site = { product: 'redis', hasDrains: true } as const
+  expect(play(site, sequence, RULES, 2)).toMatchObject({ roles, findings: [] })
+})
+
 function without(field: string): Rules {
   return {
     ...RULES,

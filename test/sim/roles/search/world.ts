@@ -172,7 +172,6 @@ function decide(world: World, rules: Rules): void {
       const drainedAt = world.servers[i]?.drainedAt
       const isWithdrawn = drainedAt !== undefined
       const mergesData = world.product === 'mysql'
-      // Only the rules of 0.10.0 read `drainedAt`.
       const address = model.addressAt(i)
       return { key, address, mergesData, drainedAt, isWithdrawn, seen: world.seen[i] }
     }),
@@ -211,6 +210,7 @@ export function stateKeyOf(world: World): string {
     contest && [
       contest.rivals.map(({ address, evidence }) => [address, rename(evidence?.systemId)]),
       world.product === 'mysql' && servers.map(({ bootAt }) => bootAt >= contest.since),
+      servers.map(({ drainedAt = Infinity }) => drainedAt < contest.since),
     ]
   const ofRecord = ({
     primary,

@@ -271,3 +271,27 @@ test('a drained primary that Sentinel has left writable hands over the name by s
   expect(await rolesAfter(built, 2_100, [PRIMARY, PRIMARY])).toEqual(['contested', 'contested'])
   expect(await rolesAfter(built, 2_100, [REFUSED, PRIMARY])).toEqual([undefined, 'primary'])
 })
+
+test('a server that has blocked the host is reported, and a replica also as rejecting', async () => {
+  const built = await build()
+  const blocked: ProbeResult = { outcome: 'failed', error: 'mysql_1129', denial: 'login' }
+  await addDatabase(built, DB, [1, 2, 3])
+  await rolesAfter(built, 1_100, [PRIMARY, REPLICA, REPLICA])
+  await rolesAfter(built, 2_100, [blocked, blocked, { ...blocked, error: 'mysql_1045' }])
+  expect(await built.member.serviceFacts.read()).toMatchObject({
+    blockedMonitors: [{ addresses: [address(1), address(2)] }],
+    rejectedMonitors: [{ addresses: [address(2), address(3)] }],
+  })
+})
+
+test('a pending replica with an unknown lag stays out until it has caught up', async () => {
+  const built = await build()
+  await addDatabase(built, DB, [1], { type: 'postgres', max_lag: '30s' })
+  await rolesAfter(built, 2_100, [at(PRIMARY, 5), at(REPLICA, 1)])
+  const added = instance(2, { kind: 'persistent', pending: true })
+  await built.member.naming.register(toWrite(DB), added)
+  await rolesAfter(built, 5_000)
+  expect(healthOf(built)).toEqual(['ok', 'replica_lagging'])
+  await rolesAfter(built, 2_100, [at(PRIMARY, 6), at(REPLICA, 5)])
+  expect(healthOf(built)).toEqual(['ok', 'ok'])
+})

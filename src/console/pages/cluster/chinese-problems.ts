@@ -388,7 +388,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   monitor_rejected: [
     '{services} 的健康检查无法登录 {subjects}。',
     '故障转移到该服务器后，主库域名将没有地址。',
-    '请在该数据库上修正检查账号。查看错误：',
+    '除非该数据库已封禁本机，否则请在该数据库上修正检查账号。查看错误：',
   ],
   monitor_blocked: [
     '{subjects} 已封禁 {services} 的健康检查所在的主机。',

@@ -58,7 +58,9 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     },
     describe: ({ ref, subjects }) => ({
       message: `The health check of ${ref.name} cannot log in to ${listNames(subjects)}.`,
-      advice: "Correct the check's account on that database server. For the error",
+      advice:
+        "Correct the check's account on that database server, unless the server has blocked " +
+        'this host. For the error',
       command: formatScopedCommand('primary', ref),
     }),
   },

@@ -6,6 +6,10 @@
  * connected now. Two more principles therefore limit the rule. A member knows best which
  * connections are open on itself. And only a recent sign of life puts an instance into DNS.
  *
+ * A version consists of the time of the edit, the member that made it, and a *stage*: `OPEN`,
+ * `CLOSED` or `GONE` (a tombstone). Of two records of the same edit, the later stage is newer. So a
+ * peer that has missed the end of a connection cannot open it again by repeating its record.
+ *
  * These are the cases, in the order in which they are tested. The first that applies decides.
  *
  * 1. The record is not newer than the local one. Nothing changes, but the record may still count
@@ -103,7 +107,11 @@ export interface MergeResult {
    * members still store the record.
    */
   readonly rejected?: ReplicaRecord
-  /** True if the record counts as a heartbeat of the local instance. */
+  /**
+   * True if the record counts as a heartbeat of the local instance, at the time that its `ageMs`
+   * gives. The engine's `applyHeartbeat` then renews the lease. It makes an unhealthy instance
+   * healthy only if that instance has no connection, and the heartbeat is recent enough.
+   */
   readonly isHeartbeat?: boolean
 }
 

@@ -3,8 +3,9 @@
  * additions for the names of services. The table has a *block* for each name. A block is either a
  * service or a *node*, which holds ordinary records, and its flags say what lies around it.
  *
- * The search (`#find`) first tries the whole name, which is all that most queries need. If the
- * table lacks that name, it goes on:
+ * The search (`#find`) first tries the whole name, which is all that most queries need. A name that
+ * has children but no records (an *empty non-terminal*) has a node too, so no wildcard answers for
+ * it. If the table lacks the name, the search goes on:
  *
  * 1. If the name is a service's name behind *selectors*, such as `_http._tcp`, it is that service.
  * 2. Otherwise it finds the *closest encloser*: the nearest ancestor that exists (RFC 4592 §3.3.1).
@@ -51,7 +52,10 @@ import type { ViewMatcher } from '../locality/views.ts'
 export const LOOKUP_RESULT = {
   /** The name is not in any local zone. */
   NOT_LOCAL: 0,
-  /** The name exists. `NameLookup.block` is the table offset of its data. */
+  /**
+   * The name exists. `NameLookup.block` is the table offset of its data. For an empty non-terminal,
+   * that is a node without records.
+   */
   NAME: 1,
   /**
    * The name does not exist but matches a wildcard (RFC 4592). `NameLookup.block` is the table
@@ -59,8 +63,9 @@ export const LOOKUP_RESULT = {
    */
   WILDCARD: 2,
   /**
-   * The answer is NODATA. The name is either an empty non-terminal or a service name with an
-   * incomplete prefix, such as `_tcp.orders` instead of `_http._tcp.orders`.
+   * The answer is NODATA, although the name has no block of its own. It is a service's name with
+   * incomplete selectors, such as `_tcp.orders` instead of `_http._tcp.orders`, or another spelling
+   * of a name above services, or a name that has children only in a view.
    */
   EMPTY: 3,
   NO_SUCH_NAME: 4,
@@ -303,6 +308,7 @@ export class NameLookup {
   ): void {
     this.selectors.reset()
     const block = this.#finder.find(view, 0, length)
+    // Outside all zones, `*.lan` gives `lan` a block only so that the search finds the wildcard.
     const exists = block !== 0 && !this.hasFlag(block, BLOCK_FLAG.WILDCARD_ONLY)
     if (exists) this.#setResult(LOOKUP_RESULT.NAME, block)
     else this.#findInexact(key, view, length, labelAt, labelCount)

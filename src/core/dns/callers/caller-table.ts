@@ -19,9 +19,13 @@
  *    The thread finds the pair, and writes the time into its row and into the name's row.
  * 2. The name or the pair is new, or older than a day. The thread takes the lock, and adds or
  *    refreshes the row.
- * 3. There is no room, or the lock cannot be had. The lookup is *missed*, and only the time of the
- *    miss is kept: in the name's row if a client was missed, and for the whole table if a name was.
- *    Readers then report that their list may be incomplete.
+ * 3. There is no room, or the lock cannot be had. The lookup is *missed*. Each of the two hash
+ *    tables has its own limit, so there are two kinds of miss:
+ *    - The name has a row, but the client gets none. That also happens if its address is unknown,
+ *      or beyond `NEW_CLIENTS_PER_DAY`. The name's time still advances, and its row notes the miss.
+ *      A reader knows that the name is in use, and that its list of clients may be incomplete.
+ *    - The name gets no row. Only `nameMissedAt` advances. A reader must then assume that any name
+ *      without a row may have been asked for until that time.
  *
  * A full table never evicts a row for a new one. Otherwise a flood of queries with forged sources
  * could push out the one client that asks once a month, and its name would look unused. Rows leave

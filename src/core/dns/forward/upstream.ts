@@ -18,10 +18,16 @@
  * - **Looping.** It is Cairn itself, or forwards back to Cairn. It is left out of the order. A loop
  *   can produce usable responses, so only a probe ends this state.
  *
- * Independently of its state, a server has a speed (`ewmaMs`), and may have two weaknesses: it
- * rejects EDNS, or it does not preserve letter case. Both features protect against forged responses
- * or are needed for DNSSEC. So one UDP response, which may be forged, never turns a feature off,
- * and a feature that is off is tried again after some time.
+ * Independently of its state, a server has a speed (`ewmaMs`), which orders the servers of a tier.
+ * If it misses a question that another server of its tier answers, it counts as slower (`demote`).
+ * Queries therefore usually leave a failing server before a probe has marked it as down. It still
+ * gets a few queries first (`EXPLORE_ONE_IN`). A server that was down regains its measured speed
+ * with its first usable response. Any other server regains it gradually, with each response.
+ *
+ * A server may also have two weaknesses: it rejects EDNS, or it does not preserve letter case. Both
+ * features protect against forged responses or are needed for DNSSEC. So one UDP response, which
+ * may be forged, never turns a feature off, and a feature that is off is tried again after some
+ * time.
  */
 import type { Rng } from '../../../kernel/rng.ts'
 import { isInternalAddress } from './mixed-list.ts'

@@ -281,8 +281,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a write is not re-evaluated after a conflict',
     seed: 1,
     file: DURABLE,
-    find: '      decision = decide()\n',
-    put: '      decide()\n',
+    find: 'throw stalledRequestError()\n        decision = decide()\n',
+    put: 'throw stalledRequestError()\n        decide()\n',
   },
   {
     name: 'a member keeps deleted entries after a reload',

@@ -140,7 +140,9 @@ export async function observe(
   }
   const [own] = isService ? [] : ((await dns.query(name, 'CNAME')).answers ?? [])
   const target = own?.type === 'CNAME' ? own.data.toLowerCase() : answer.chain[0]
-  return { ...answer, others, target, emptyShares, addresses }
+  // An alias leads to its target's ordinary name, where a split picks a random version.
+  const ownAddresses = answer.chain.length === 0 ? addresses : []
+  return { ...answer, others, target, emptyShares, addresses: ownAddresses }
 }
 
 /** Returns the kinds of risk that a name in use has suffered. */

@@ -286,7 +286,7 @@ export class Judge implements Disposable {
       for (const kind of listHarms(name, was, is)) {
         const isCovered = name.includes('-alias')
           ? kind !== 'name_in_use'
-          : isNewZone && kind === 'hides_answer'
+          : isNewZone && kind === 'hides_answer' && was.state === 'public'
         if (!isCovered) harms.add(`${kind} ${plain(name)}`)
       }
     }

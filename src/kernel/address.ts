@@ -81,3 +81,8 @@ export function isSameHost(a: string, b: string): boolean {
 export function formatAddress(host: string, port: string | number): string {
   return `${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
 }
+
+/** Returns true for an IP address of the loopback interface, which no other host can reach. */
+export function isLoopback(address: string): boolean {
+  return address === '::1' || /^(::ffff:)?127\./.test(address)
+}

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import ssh2, { type IdentityCallback, type ParsedKey } from 'ssh2'
+import ssh2, { type IdentityCallback, type KnownPublicKeys, type ParsedKey } from 'ssh2'
 
 /** The `IdentityFile` and `IdentitiesOnly` options of the SSH configuration. */
 export interface IdentityOptions {
@@ -37,32 +37,37 @@ export class OrderedKeyAgent extends ssh2.OpenSSHAgent {
     this.#isIdentitiesOnly = isIdentitiesOnly
   }
 
-  /** Returns the number of keys that ssh2 can use, or undefined if the agent is unavailable. */
-  count(): Promise<number | undefined> {
+  /** Returns the public keys that ssh2 will offer, in base64. An unavailable agent has none. */
+  list(): Promise<readonly string[]> {
     return new Promise((resolve) => {
-      this.getIdentities((error, keys) => resolve(error ? undefined : keys?.length))
+      super.getIdentities((_error, keys) => resolve(this.#order(keys ?? []).map(toBase64)))
     })
   }
 
   override getIdentities(done: IdentityCallback<ParsedKey>): void {
     super.getIdentities((error, keys) => {
-      done(error, keys && this.#order(keys.filter((key): key is ParsedKey => !('pubKey' in key))))
+      done(error, keys && this.#order(keys))
     })
   }
 
-  #order(keys: readonly ParsedKey[]): ParsedKey[] {
-    const { first = [], others = [] } = Object.groupBy(keys, (key) =>
-      this.#configured.has(key.getPublicSSH().toString('base64')) ? 'first' : 'others',
+  #order(keys: KnownPublicKeys<ParsedKey>): ParsedKey[] {
+    const parsed = keys.filter((key): key is ParsedKey => !('pubKey' in key))
+    const { first = [], others = [] } = Object.groupBy(parsed, (key) =>
+      this.#configured.has(toBase64(key)) ? 'first' : 'others',
     )
     return this.#isIdentitiesOnly ? first : [...first, ...others]
   }
+}
+
+function toBase64(key: ParsedKey): string {
+  return key.getPublicSSH().toString('base64')
 }
 
 /**
  * Returns the base64 public key of an identity file. Like `ssh`, looks in the file itself, which
  * may be a public key or a private key in OpenSSH's format, and in the `.pub` file beside it.
  */
-async function readPublicKey(file: string): Promise<string | undefined> {
+export async function readPublicKey(file: string): Promise<string | undefined> {
   const [own = '', beside = ''] = await Promise.all(
     [file, `${file}.pub`].map((path) => readFile(path, 'utf8').catch(() => '')),
   )

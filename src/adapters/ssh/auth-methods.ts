@@ -1,12 +1,6 @@
 import type { AnyAuthMethod } from 'ssh2'
-import { OrderedKeyAgent, type IdentityOptions } from './agent-key-order.ts'
-import {
-  RETRY_PREFIX,
-  agentNeedsOpenSsh,
-  keyNeedsOpenSsh,
-  type SecretPrompt,
-  type KeyFiles,
-} from './key-files.ts'
+import { OrderedKeyAgent, readPublicKey, type IdentityOptions } from './agent-key-order.ts'
+import { RETRY_PREFIX, type SecretPrompt, type KeyFiles } from './key-files.ts'
 import type { HostConfig } from './ssh-config.ts'
 
 /**
@@ -27,14 +21,13 @@ export class SshAuthenticator {
   /** Human-readable descriptions of the credentials tried so far. */
   readonly tried: string[] = []
   /**
-   * True if there are keys that ssh2 cannot use. The `ssh` program is then tried before prompting
-   * for a password.
+   * The public keys offered so far, in base64. Like `ssh`, Cairn offers a key only once, because
+   * each offer counts toward the server's `MaxAuthTries`.
    */
-  needsOpenSsh: boolean
+  readonly #offered = new Set<string>()
   readonly #attempts: Iterator<AuthAttempt>
 
   constructor(config: HostConfig, keys: KeyFiles, promptSecret: SecretPrompt) {
-    this.needsOpenSsh = config.hasOtherKeys
     this.#attempts = this.#generateAttempts(config, keys, promptSecret)
   }
 
@@ -58,8 +51,22 @@ export class SshAuthenticator {
     keys: KeyFiles,
     promptSecret: SecretPrompt,
   ): Generator<AuthAttempt, undefined> {
-    const { user: username, agent, keyFiles } = config
+    const { user: username } = config
+    const prompt = `Password for ${username} on ${config.host}`
     yield { kind: 'none', create: () => Promise.resolve({ type: 'none', username }) }
+    for (const kind of config.methods) {
+      if (kind === 'publickey') yield* this.#keyAttempts(config, keys)
+      if (kind === 'password') yield* this.#passwordAttempts(username, prompt, promptSecret)
+      if (kind === 'keyboard-interactive') {
+        const method = this.#keyboardInteractive(username, prompt, promptSecret)
+        yield { kind, create: () => Promise.resolve(method) }
+      }
+    }
+    return undefined
+  }
+
+  *#keyAttempts(config: HostConfig, keys: KeyFiles): Generator<AuthAttempt> {
+    const { user: username, agent, keyFiles } = config
     if (agent !== undefined) {
       const choice = { files: keyFiles, isIdentitiesOnly: config.isIdentitiesOnly }
       yield { kind: 'publickey', create: () => this.#fromAgent(username, agent, choice) }
@@ -67,12 +74,13 @@ export class SshAuthenticator {
     for (const file of keyFiles) {
       yield { kind: 'publickey', create: () => this.#fromFile(username, file, keys) }
     }
-    if (this.needsOpenSsh) return undefined
-    const prompt = `Password for ${username} on ${config.host}`
-    yield {
-      kind: 'keyboard-interactive',
-      create: () => Promise.resolve(this.#keyboardInteractive(username, prompt, promptSecret)),
-    }
+  }
+
+  *#passwordAttempts(
+    username: string,
+    prompt: string,
+    promptSecret: SecretPrompt,
+  ): Generator<AuthAttempt> {
     for (let i = 0; i < TRIES; i++) {
       yield {
         kind: 'password',
@@ -85,7 +93,6 @@ export class SshAuthenticator {
         },
       }
     }
-    return undefined
   }
 
   async #fromAgent(
@@ -94,9 +101,9 @@ export class SshAuthenticator {
     choice: IdentityOptions,
   ): Promise<AnyAuthMethod | undefined> {
     const agent = await OrderedKeyAgent.open(path, choice)
-    const count = await agent.count()
-    if (count === undefined) return undefined
-    if (await agentNeedsOpenSsh(path)) this.needsOpenSsh = true
+    const publicKeys = await agent.list()
+    for (const key of publicKeys) this.#offered.add(key)
+    const count = publicKeys.length
     if (count === 0) return undefined
     this.#recordTried(`${count} ${count === 1 ? 'key' : 'keys'} from ssh-agent`)
     return { type: 'agent', username, agent }
@@ -107,15 +114,15 @@ export class SshAuthenticator {
     file: string,
     keys: KeyFiles,
   ): Promise<AnyAuthMethod | undefined> {
-    if (await keyNeedsOpenSsh(file)) this.needsOpenSsh = true
+    const publicKey = await readPublicKey(file)
+    if (publicKey !== undefined && this.#offered.has(publicKey)) return undefined
     const key = await keys.read(file)
     if (key === undefined) return undefined
     if (key instanceof Error) {
-      // `ssh` reads more formats than ssh2, such as PKCS#8.
-      if (!/passphrase/i.test(key.message)) this.needsOpenSsh = true
       this.#recordTried(`${file} (${key.message})`)
       return undefined
     }
+    if (publicKey !== undefined) this.#offered.add(publicKey)
     this.#recordTried(file)
     return { type: 'publickey', username, key }
   }

@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } from 'ssh2'
 import { CairnError, hasCode, systemErrorCode, invalid, errorMessage } from '../../kernel/errors.ts'
@@ -15,13 +16,13 @@ import type { SecretPrompt, KeyFiles } from './key-files.ts'
 import { SshAuthenticator } from './auth-methods.ts'
 import type { RemoteHost } from './remote-host.ts'
 import { readHostConfig, type HostConfig } from './ssh-config.ts'
-import { Ssh2Remote } from './ssh2-remote.ts'
+import { NeedsOpenSsh, whyOpenSsh } from './needs-openssh.ts'
+import { KEEPALIVE_MS, watchSilence } from './silence-watch.ts'
+import { OPENSSH_ADVICE, Ssh2Remote } from './ssh2-remote.ts'
 import { formatAddress } from '../../kernel/address.ts'
 
 /** Time allowed for an SSH server to present its host key. */
 const HOST_KEY_TIMEOUT_MS = 15_000
-/** Interval of SSH keepalives. The connection is dropped after three go unanswered. */
-const KEEPALIVE_MS = 5_000
 /** Maximum nesting depth of jump hosts. */
 const JUMPS_MAX = 8
 
@@ -49,29 +50,35 @@ export class UnknownHostKey extends CairnError {
   }
 }
 
-/** Thrown when ssh2 cannot connect to a server that the `ssh` program may be able to reach. */
-export class NeedsOpenSsh extends CairnError {
-  constructor(why: string) {
-    super('permission_denied', why)
-  }
+/** A host to log in to, which is the destination or one of its jump hosts. */
+interface Hop {
+  readonly config: HostConfig
+  /** The `known_hosts` entries for the host's name and port, such as `[host]:2222`. */
+  readonly knownKeys: readonly KnownHostEntry[]
+  /** The entries for the name alone, on which `ssh` falls back. */
+  readonly portlessKeys: readonly KnownHostEntry[]
 }
 
 /**
- * Connects and logs in with ssh2, through any configured jump hosts. Throws `UnknownHostKey` before
+ * Connects and logs in with ssh2, through any configured jump hosts. Throws `NeedsOpenSsh` before
+ * the first connection if any of the hosts needs the `ssh` program. Throws `UnknownHostKey` before
  * sending credentials to an unknown host.
  */
 export async function connectSsh2(
   destination: string,
   options: SshConnectOptions,
 ): Promise<RemoteHost> {
+  const configs = await resolveHops(await readHostConfig(destination, options.configFile), options)
+  const hops = await Promise.all(configs.map(prepareHop))
   const clients: Client[] = []
   try {
-    for (const hop of await resolveHops(
-      await readHostConfig(destination, options.configFile),
-      options,
-    )) {
+    for (const hop of hops) {
       const last = clients.at(-1)
-      clients.push(await logIn(hop, options, last && (await forward(last, hop))))
+      const { host, port } = hop.config
+      const sock = last === undefined ? connect(port, host) : await forward(last, hop.config)
+      clients.push(await logIn(hop, options, sock))
+      // Closing the first connection also closes those that pass through it.
+      watchSilence(sock, () => clients[0]?.destroy())
     }
     return new Ssh2Remote(clients)
   } catch (error) {
@@ -112,33 +119,45 @@ async function readJumpConfig(jump: string, configFile: string | undefined): Pro
   }
 }
 
-async function logIn(
-  config: HostConfig,
-  { promptSecret, keys }: SshConnectOptions,
-  sock: Duplex | undefined,
-): Promise<Client> {
-  if (config.proxyCommand !== undefined) {
-    throw new NeedsOpenSsh('ProxyCommand is set')
+/** Reads a host's known keys. Throws `NeedsOpenSsh` if ssh2 cannot do what `ssh` would do. */
+async function prepareHop(config: HostConfig): Promise<Hop> {
+  const { keyName, host, port, hasKeyAlias, knownHosts } = config
+  const reason = await whyOpenSsh(config)
+  if (reason !== undefined) throw new NeedsOpenSsh(reason)
+  if (algorithmsFor(config, []).length === 0) throw new NeedsOpenSsh('HostKeyAlgorithms is set')
+  const knownKeys = await findKnownKeys(keyName, knownHosts)
+  const portlessKeys =
+    port === 22 || hasKeyAlias ? [] : await findKnownKeys(host.toLowerCase(), knownHosts)
+  if ([...knownKeys, ...portlessKeys].some(({ marker }) => marker === 'authority')) {
+    throw new NeedsOpenSsh(`the host key of ${keyName} is signed by a CA`)
   }
-  const [knownKeys, portlessKeys] = await loadKnownKeys(config)
+  return { config, knownKeys, portlessKeys }
+}
+
+async function logIn(
+  hop: Hop,
+  { promptSecret, keys }: SshConnectOptions,
+  sock: Duplex,
+): Promise<Client> {
+  const { config, knownKeys } = hop
   const login = new SshAuthenticator(config, keys, promptSecret)
   const client = new ssh2.Client()
   let failure: unknown
   let firstKey: Buffer | undefined
   const timeout = setTimeout(() => {
-    failure ??= new CairnError('timeout', `connection to ${hostLabel(config)} timed out`)
+    const message = `connection to ${hostLabel(config)} timed out ${OPENSSH_ADVICE}`
+    failure ??= new CairnError('timeout', message)
     client.destroy()
   }, HOST_KEY_TIMEOUT_MS)
   const ready = once(client, 'ready')
   client.connect({
-    host: config.host,
-    port: config.port,
     username: config.user,
-    ...(sock === undefined ? {} : { sock }),
+    sock,
     // No timeout, because the user may take a while to type a password.
     readyTimeout: 0,
     keepaliveInterval: KEEPALIVE_MS,
-    keepaliveCountMax: 3,
+    // `watchSilence` decides when the connection is lost.
+    keepaliveCountMax: Infinity,
     algorithms: { serverHostKey: algorithmsFor(config, knownKeys) },
     hostVerifier: (blob: Buffer, verify: (isGood: boolean) => void) => {
       clearTimeout(timeout)
@@ -147,7 +166,7 @@ async function logIn(
       firstKey = Buffer.from(blob)
       void (async () => {
         try {
-          failure = await verifyHostKey(config, parseHostKey(blob), [knownKeys, portlessKeys])
+          failure = await verifyHostKey(hop, parseHostKey(blob))
         } catch (error) {
           failure = error
         }
@@ -181,31 +200,10 @@ async function logIn(
   }
 }
 
-/**
- * Returns two lists of a host's `known_hosts` entries. The first is looked up by name and port,
- * such as `[host]:2222`. The second is a fallback, looked up without the port. Throws
- * `NeedsOpenSsh` if the ssh2 library cannot verify the host as OpenSSH would.
- */
-async function loadKnownKeys(
-  config: HostConfig,
-): Promise<readonly [readonly KnownHostEntry[], readonly KnownHostEntry[]]> {
-  const { unsupportedOption, keyName, host, port, hasKeyAlias, knownHosts } = config
-  if (unsupportedOption !== undefined) throw new NeedsOpenSsh(`${unsupportedOption} is set`)
-  if (algorithmsFor(config, []).length === 0) throw new NeedsOpenSsh('HostKeyAlgorithms is set')
-  const knownKeys = await findKnownKeys(keyName, knownHosts)
-  const withoutPort =
-    port === 22 || hasKeyAlias ? [] : await findKnownKeys(host.toLowerCase(), knownHosts)
-  if ([...knownKeys, ...withoutPort].some(({ marker }) => marker === 'authority')) {
-    throw new NeedsOpenSsh(`the host key of ${keyName} is signed by a CA`)
-  }
-  return [knownKeys, withoutPort]
-}
-
 /** Verifies a host key. Returns undefined if it is trusted, and otherwise the error to throw. */
 async function verifyHostKey(
-  config: HostConfig,
+  { config, knownKeys, portlessKeys }: Hop,
   key: HostKey,
-  [knownKeys, portlessKeys]: readonly [readonly KnownHostEntry[], readonly KnownHostEntry[]],
 ): Promise<CairnError | undefined> {
   const verdict = matchHostKey(knownKeys, key)
   if ('location' in verdict) return hostKeyError(config, verdict)
@@ -241,9 +239,7 @@ function hostKeyError(
 function loginError({ user, host }: HostConfig, login: SshAuthenticator): CairnError {
   const tried = login.tried.length === 0 ? 'no SSH key found' : `tried ${login.tried.join(', ')}`
   const message = `SSH authentication failed for ${user} on ${host}: ${tried}`
-  return login.needsOpenSsh
-    ? new NeedsOpenSsh(message)
-    : new CairnError('permission_denied', message)
+  return new CairnError('permission_denied', `${message} ${OPENSSH_ADVICE}`)
 }
 
 /**
@@ -302,7 +298,9 @@ function connectionError(config: HostConfig, error: unknown): CairnError {
   const reason = REASONS[systemErrorCode(error)] ?? errorMessage(error)
   // A hardened server may allow only algorithms that ssh2 lacks.
   if (/no matching/i.test(reason)) return new NeedsOpenSsh(reason)
-  return new CairnError('unavailable', `${hostLabel(config)}: ${reason}`, { cause: error })
+  return new CairnError('unavailable', `${hostLabel(config)}: ${reason} ${OPENSSH_ADVICE}`, {
+    cause: error,
+  })
 }
 
 function hostLabel({ host, port }: HostConfig): string {

@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import ssh2, { type ParsedKey } from 'ssh2'
 
@@ -32,10 +31,10 @@ export class KeyFiles {
 
   async #open(file: string): Promise<ParsedKey | Error | undefined> {
     const text = await readOptional(file)
-    if (text === undefined || isFidoKey(text)) return undefined
+    if (text === undefined) return undefined
     const prompt = `Passphrase for ${file} (leave empty to skip this key)`
     let key = parse(text)
-    for (let i = 0; i < TRIES && key instanceof Error && /passphrase/i.test(key.message); i++) {
+    for (let i = 0; i < TRIES && needsPassphrase(key); i++) {
       const passphrase = await this.#promptSecret(i === 0 ? prompt : `${RETRY_PREFIX}${prompt}`)
       if (passphrase === undefined) return new Error('passphrase required')
       if (passphrase === '') return undefined
@@ -47,25 +46,19 @@ export class KeyFiles {
 }
 
 /**
- * Returns true if only the `ssh` program can use a key file, because it is a FIDO key or has a
- * certificate.
+ * Returns true if only the `ssh` program can use a key file: it has a certificate, is a FIDO key,
+ * or has a format that ssh2 cannot read, such as PKCS#8.
  */
 export async function keyNeedsOpenSsh(file: string): Promise<boolean> {
   const text = await readOptional(file)
   if (text === undefined) return false
-  return isFidoKey(text) || (await readOptional(`${file}-cert.pub`)) !== undefined
+  if (isFidoKey(text) || (await readOptional(`${file}-cert.pub`)) !== undefined) return true
+  const key = parse(text)
+  return key instanceof Error && !needsPassphrase(key)
 }
 
-/**
- * Returns true if the agent holds FIDO keys or certificates, which only the `ssh` program can use.
- */
-export function agentNeedsOpenSsh(agent: string): Promise<boolean> {
-  const env = { ...process.env, SSH_AUTH_SOCK: agent }
-  return new Promise((resolve) => {
-    execFile('ssh-add', ['-L'], { env }, (_error, stdout) => {
-      resolve(/^(sk-|\S+-cert-v01@)/m.test(stdout))
-    })
-  })
+function needsPassphrase(key: ParsedKey | Error): boolean {
+  return key instanceof Error && /passphrase/i.test(key.message)
 }
 
 /** Returns true for a FIDO key file. The key type is readable even if the key is encrypted. */

@@ -4,6 +4,17 @@ import { isAbsolute } from 'node:path'
 import { promisify } from 'node:util'
 import { CairnError, systemErrorCode, errorMessage } from '../../kernel/errors.ts'
 
+/** Each way to log in, in the default order of `ssh`, with the option that can turn it off. */
+const METHOD_OPTIONS = [
+  ['gssapi-with-mic', 'gssapiauthentication'],
+  ['hostbased', 'hostbasedauthentication'],
+  ['publickey', 'pubkeyauthentication'],
+  ['keyboard-interactive', 'kbdinteractiveauthentication'],
+  ['password', 'passwordauthentication'],
+] as const
+
+export type LoginMethod = (typeof METHOD_OPTIONS)[number][0]
+
 /** The effective OpenSSH configuration for a host, as resolved by `ssh -G`. */
 export interface HostConfig {
   readonly host: string
@@ -15,12 +26,14 @@ export interface HostConfig {
   readonly knownHosts: readonly string[]
   readonly hostKeyAlgorithms: readonly string[]
   /**
-   * Name of a configured host key option that the ssh2 library cannot honour, such as
+   * Name of a configured option that the ssh2 library cannot honour, such as
    * `CheckHostIP`. Undefined if there is none.
    */
   readonly unsupportedOption: string | undefined
   readonly strict: 'ask' | 'accept-new' | 'refuse'
   readonly isHashed: boolean
+  /** The enabled ways to log in, in the order in which `ssh` tries them. */
+  readonly methods: readonly LoginMethod[]
   readonly keyFiles: readonly string[]
   /**
    * True if only the `ssh` program can find some of the keys: certificates, keys on a PKCS#11
@@ -39,8 +52,11 @@ export interface HostConfig {
   readonly proxyCommand: string | undefined
 }
 
-/** Host key options that only OpenSSH implements, each with the value that turns it off. */
+/** Options that only OpenSSH implements, each with the value that turns it off. */
 const OPENSSH_ONLY_OPTIONS: Readonly<Record<string, string>> = {
+  AddressFamily: 'any',
+  BindAddress: 'none',
+  BindInterface: 'none',
   CheckHostIP: 'no',
   KnownHostsCommand: 'none',
   NoHostAuthenticationForLocalhost: 'no',
@@ -111,6 +127,7 @@ function parseHostConfig(text: string, env: NodeJS.ProcessEnv): HostConfig {
     unsupportedOption: findUnsupportedOption(first, userFiles, globalFiles),
     strict: isLax ? 'accept-new' : checking === 'ask' ? 'ask' : 'refuse',
     isHashed: first('hashknownhosts') === 'yes',
+    methods: loginMethodsOf(first),
     keyFiles: keyFiles.filter((path) => path !== undefined),
     hasOtherKeys:
       keyFiles.includes(undefined) ||
@@ -120,6 +137,14 @@ function parseHostConfig(text: string, env: NodeJS.ProcessEnv): HostConfig {
     jumps: (first('proxyjump') ?? '').split(',').filter((jump) => jump !== ''),
     proxyCommand: first('proxycommand'),
   }
+}
+
+function loginMethodsOf(valueOf: (name: string) => string | undefined): readonly LoginMethod[] {
+  const enabled = METHOD_OPTIONS.filter(
+    ([, option]) => !['no', 'false'].includes(valueOf(option) ?? 'no'),
+  ).map(([method]) => method)
+  const preferred = valueOf('preferredauthentications')?.split(',') ?? enabled
+  return preferred.flatMap((name) => enabled.filter((method) => method === name))
 }
 
 function findUnsupportedOption(

@@ -9,6 +9,9 @@ import {
   type RemoteHost,
 } from './remote-host.ts'
 
+/** Ends the message about a failure that the `ssh` program might not have had. */
+export const OPENSSH_ADVICE = '(if ssh works with this host, add --openssh)'
+
 const CONNECTION_LOST = 'the SSH connection was lost'
 const SESSION_REFUSED = 'the SSH server refused a session; raise its MaxSessions, or pass --openssh'
 /**
@@ -32,7 +35,7 @@ export class Ssh2Remote implements RemoteHost {
       resolve({
         code: SSH_FAILURE_CODE,
         stdout: '',
-        stderr: `${CONNECTION_LOST}: ${error.message}`,
+        stderr: `${CONNECTION_LOST}: ${error.message} ${OPENSSH_ADVICE}`,
       })
     }
     const open = (attempt: number): void => {
@@ -79,7 +82,7 @@ function collectOutput(
   channel.on('exit', (status: number | null) => (code = status ?? SSH_FAILURE_CODE))
   channel.on('close', () => {
     // Appended after any output that the command has already produced.
-    if (code === undefined) stderr += `\n${CONNECTION_LOST}`
+    if (code === undefined) stderr += `\n${CONNECTION_LOST} ${OPENSSH_ADVICE}`
     resolve({ code: code ?? SSH_FAILURE_CODE, stdout, stderr })
   })
   // A command may exit before it has read all its input.

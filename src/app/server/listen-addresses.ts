@@ -1,3 +1,4 @@
+import { isLoopback } from '../../kernel/address.ts'
 import { probeTcpPort } from '../../adapters/dns/port-check.ts'
 import { systemErrorCode } from '../../kernel/errors.ts'
 import { PortError } from '../../kernel/port-error.ts'
@@ -38,5 +39,5 @@ export function isAbsentLoopback(address: string, error: unknown): boolean {
 
 /** Returns true if all listen addresses are loopback addresses. */
 export function isLoopbackOnly(listen: readonly string[]): boolean {
-  return listen.every((address) => address === '::1' || address.startsWith('127.'))
+  return listen.every(isLoopback)
 }

@@ -3,7 +3,8 @@ import { readFileSync, renameSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
-import { connectSsh2, NeedsOpenSsh, UnknownHostKey } from '../../../src/adapters/ssh/connect.ts'
+import { connectSsh2, UnknownHostKey } from '../../../src/adapters/ssh/connect.ts'
+import { NeedsOpenSsh } from '../../../src/adapters/ssh/needs-openssh.ts'
 import { fingerprintOf, addKnownHost } from '../../../src/adapters/ssh/known-hosts.ts'
 import { KeyFiles } from '../../../src/adapters/ssh/key-files.ts'
 import { connectOpenSsh } from '../../../src/adapters/ssh/openssh-remote.ts'
@@ -136,7 +137,7 @@ real(`a key with a passphrase, and a key that the server rejects ${NOTICE}`, asy
   sshd.makeKey('stranger', 'ed25519')
   const unauthorized = [`IdentityFile ${sshd.path('stranger')}`]
   await expect(runEcho(sshd, unauthorized)).rejects.toThrow(
-    /authentication failed for \S+ on [\d.]+: tried \S+stranger, \S+id \(passphrase required\)$/,
+    /authentication failed for \S+ on [\d.]+: tried \S+stranger, \S+id \(passphrase required\) .*--openssh/,
   )
 })
 

@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { eventually } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 
-const SSHD = '/usr/sbin/sshd'
+/** `TESTS_SSHD` may name the sshd of another OpenSSH release. */
+const SSHD = process.env['TESTS_SSHD'] ?? '/usr/sbin/sshd'
 
 type Configure = (sshd: Sshd) => readonly string[]
 
@@ -58,7 +59,14 @@ export class Sshd implements AsyncDisposable {
       ...configure(this),
     ]
     writeFileSync(this.path('sshd_config'), `${lines.join('\n')}\n`)
-    this.#process = spawn(SSHD, ['-D', '-e', '-f', this.path('sshd_config')], { stdio: 'ignore' })
+    this.#process = spawn(SSHD, ['-D', '-E', this.path('log'), '-f', this.path('sshd_config')], {
+      stdio: 'ignore',
+    })
+  }
+
+  /** Counts the rejected keys and passwords in the log, which needs `LogLevel VERBOSE`. */
+  get failedAttempts(): number {
+    return readFileSync(this.path('log'), 'utf8').match(/^Failed (?!none)/gm)?.length ?? 0
   }
 
   path(name: string): string {

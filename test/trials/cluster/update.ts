@@ -103,7 +103,7 @@ assert.equal(machines.run('a', 'systemctl is-active cairn').status, 0)
 machines.setLink('a', 'up')
 assert.match(
   await errors,
-  /: the SSH connection was lost; the deployment continues on the host\. Run the /,
+  /: the SSH connection was lost \(.*\); the deployment continues on the host\. Run the /,
 )
 logStep(`after an interrupted deployment, the server runs version "${alone}"`)
 machines.operate(`${versions.add('cut2')} deploy ${all} --yes`)

@@ -1,3 +1,5 @@
+import { isLoopback } from '../../../kernel/address.ts'
+import type { HostError } from './connect-hosts.ts'
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -127,4 +129,27 @@ async function awaitCluster(
     }
     await sleep(POLL_INTERVAL_MS)
   }
+}
+
+/**
+ * Returns an error for each new member whose address the other members could not use. A new member
+ * gets the address at which its sshd accepted the connection. sshd does not always report that
+ * address, and a tunnel often ends at the host's loopback interface.
+ */
+export function addressFaults(jobs: readonly DeployJob[]): readonly HostError[] {
+  return jobs.flatMap(({ host, machine: { address }, facts }) => {
+    if (facts.isMember) return []
+    if (address === '') {
+      const what =
+        'SSH_CONNECTION has no IP address to use for the member; connect to sshd over TCP'
+      return [{ host, what }]
+    }
+    if (!isLoopback(address)) return []
+    const own = facts.addresses.find((each) => !isLoopback(each)) ?? 'ADDRESS'
+    const what =
+      `the SSH connection ends at ${address}, where other members cannot reach this host. ` +
+      `Connect to the address that they should use, such as ${own}, with ProxyJump if necessary. ` +
+      'Or deploy without --cluster, and then run cairn cluster init and join on the hosts'
+    return [{ host, what }]
+  })
 }

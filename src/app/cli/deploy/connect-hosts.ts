@@ -1,4 +1,5 @@
-import { connectSsh2, NeedsOpenSsh, UnknownHostKey } from '../../../adapters/ssh/connect.ts'
+import { connectSsh2, UnknownHostKey } from '../../../adapters/ssh/connect.ts'
+import { NeedsOpenSsh } from '../../../adapters/ssh/needs-openssh.ts'
 import { fingerprintOf, addKnownHost } from '../../../adapters/ssh/known-hosts.ts'
 import { KeyFiles } from '../../../adapters/ssh/key-files.ts'
 import { connectOpenSsh } from '../../../adapters/ssh/openssh-remote.ts'

@@ -47,3 +47,17 @@ export async function describeLostAliases(jobs: readonly DeployJob[]): Promise<s
     "those names' static addresses. It keeps the records for an upgrade.\n"
   )
 }
+
+/** Returns a warning for each host whose update would install an older version, or ''. */
+export function describeDowngrades(jobs: readonly DeployJob[]): string {
+  const downgrades = jobs.filter(
+    ({ action, version, facts: { installed = '' } }) =>
+      action === 'update' && isVersionBefore(version, installed.replace(/[^\d.].*/, '')),
+  )
+  return downgrades
+    .map(
+      ({ host, version, facts }) =>
+        `Warning: this is a downgrade of ${host} from ${facts.installed} to ${version}.\n`,
+    )
+    .join('')
+}

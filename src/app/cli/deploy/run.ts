@@ -7,8 +7,13 @@ import { formatSettingsErrors } from '../../settings/show.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
-import { describeLostAliases, describeLostKeys, describeLostRecords } from './lost-records.ts'
-import { installEtcd, makeCluster, replaceCa } from './cluster.ts'
+import {
+  describeDowngrades,
+  describeLostAliases,
+  describeLostKeys,
+  describeLostRecords,
+} from './lost-records.ts'
+import { addressFaults, installEtcd, makeCluster, replaceCa } from './cluster.ts'
 import {
   applyFloatingAddress,
   floatingFaults,
@@ -78,6 +83,7 @@ export async function runDeploy(
   if (unaddressed.length > 0) return stop(unaddressed, jobs)
   const plan =
     formatDeployPlan(jobs) +
+    describeDowngrades(jobs) +
     (await describeLostRecords(jobs)) +
     (await describeLostKeys(jobs)) +
     (await describeLostAliases(jobs))
@@ -120,17 +126,6 @@ async function changeCluster(
     note(formatHostErrors(errors))
     return errors
   }
-}
-
-/**
- * Returns an error for each new cluster member whose IP address is unknown. A new member's address
- * is the server address of its SSH connection, which sshd does not always report.
- */
-function addressFaults(jobs: readonly DeployJob[]): readonly HostError[] {
-  const what = 'SSH_CONNECTION has no IP address to use for the member; connect to sshd over TCP'
-  return jobs
-    .filter(({ machine, facts }) => !facts.isMember && machine.address === '')
-    .map(({ host }) => ({ host, what }))
 }
 
 const isGood = ({ result }: DeployOutcome): boolean => result === 'done' || result === 'same'

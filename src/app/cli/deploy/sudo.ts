@@ -79,6 +79,10 @@ export async function becomeRoot(
   if (passwordless.code === 127) {
     throw new CairnError('permission_denied', 'the user is not root, and sudo is not installed')
   }
+  // No password helps against `requiretty`, so do not ask for one.
+  if (/must have a tty/i.test(passwordless.stderr)) {
+    throw new CairnError('permission_denied', reasonOf(passwordless.stderr))
+  }
   const password = await passwords.prompt(name, async (password) => {
     const { code, stderr } = await attempt("sudo -k -S -p '' true", `${password}\n`)
     return code === 0 ? undefined : reasonOf(stderr)

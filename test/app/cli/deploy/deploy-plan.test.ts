@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { addressFaults } from '../../../../src/app/cli/deploy/cluster.ts'
+import type { DeployJob } from '../../../../src/app/cli/deploy/rollout.ts'
 import { floatingFaults, needsKeepalived } from '../../../../src/app/cli/deploy/floating-address.ts'
 import { parseHostInfo, type RemoteHostInfo } from '../../../../src/app/cli/deploy/host-facts.ts'
 import {
@@ -190,3 +192,17 @@ test('a member is never told to remove its package', () => {
   expect(text).toContain('one member at a time')
   expect(text).not.toContain('remove')
 })
+
+test.each([
+  ['10.0.0.1', false, /^$/],
+  ['127.0.0.1', false, /ends at 127.0.0.1.* such as 10.0.0.1,/],
+  ['::1', false, /ends at ::1/],
+  ['', false, /has no IP address/],
+  ['127.0.0.1', true, /^$/],
+])(
+  'a cluster through the address "%s" (a member already: %s) gives %s',
+  (address, isMember, error) => {
+    const job = { host: 'a', machine: { address }, facts: { isMember, addresses: ['10.0.0.1'] } }
+    expect(addressFaults([job as unknown as DeployJob])[0]?.what ?? '').toMatch(error)
+  },
+)

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import {
+  describeDowngrades,
   describeLostAliases,
   describeLostKeys,
   describeLostRecords,
@@ -40,4 +41,13 @@ test.each([
   const machine = { listAliases: () => Promise.resolve(names) }
   const job = { action: 'back', facts: { installed: '0.10.0', before }, machine }
   expect(await describeLostAliases([job as unknown as DeployJob])).toMatch(warning)
+})
+
+test.each([
+  ['0.11.0 aaaa', '0.10.0 bbbb', /downgrade of db1 from 0.11.0 aaaa to 0.10.0 bbbb/],
+  ['0.10.0 aaaa', '0.11.0 bbbb', /^$/],
+  ['0.11.0 aaaa', '0.11.0 bbbb', /^$/],
+])('an update from %s to %s warns %s', (installed, version, warning) => {
+  const job = { host: 'db1', action: 'update', version, facts: { installed } }
+  expect(describeDowngrades([job as unknown as DeployJob])).toMatch(warning)
 })

@@ -2,7 +2,7 @@ import type { ClientSnapshotStore } from './snapshot-store.ts'
 import { groupedKeyOf } from './keys.ts'
 import type { ConfigKey } from './transport.ts'
 import { NacosError } from './errors.ts'
-import { isDenied, LoginError } from './login.ts'
+import { isDenied } from './login.ts'
 
 /** On-disk snapshots of configs, which stand in for the servers during an outage. */
 export class ConfigSnapshots {
@@ -20,7 +20,7 @@ export class ConfigSnapshots {
 
   /** Deletes a config's snapshot if the error of a read is a denial. */
   noteFailure(config: ConfigKey, error: unknown): void {
-    if (isDenied(error) && !isOutage(error)) this.save(config, undefined)
+    if (isDenied(error)) this.save(config, undefined)
   }
 
   /** Returns a config's snapshot if there is one, and the error of a read is an outage. */
@@ -32,6 +32,5 @@ export class ConfigSnapshots {
 }
 
 function isOutage(error: unknown): boolean {
-  if (error instanceof LoginError) return !isDenied(error.cause)
   return error instanceof NacosError && ['UNREACHABLE', 'TIMEOUT'].includes(error.code)
 }

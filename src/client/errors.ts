@@ -38,3 +38,8 @@ export class NacosError extends Error {
     this.server = server
   }
 }
+
+/** Returns true if the server has refused a request, which has therefore changed nothing. */
+export function isRejection(error: unknown): boolean {
+  return error instanceof NacosError && (error.code === 'DENIED' || error.code === 'INVALID')
+}

@@ -8,7 +8,10 @@ import type { ClientSettings } from './options.ts'
 import type { NacosServerAddress } from './servers.ts'
 import type { ClientRuntime } from './runtime.ts'
 
-/** A request was denied because the login had failed, not for lack of a permission. */
+/**
+ * A request was rejected because the login had failed, not for lack of a permission. The code is
+ * `DENIED` if the server refused the login, and `UNREACHABLE` if the login got no verdict.
+ */
 export class LoginError extends NacosError {}
 
 /** The login paths to try in order: that of Nacos 3, then those of earlier versions. */
@@ -131,9 +134,10 @@ export class PasswordLogin implements TokenProvider {
     const details = { server: error.server, cause: failure ?? error }
     // After a failed login the server reports only an unknown user, so report the login failure
     // instead.
-    return failure === undefined
-      ? new NacosError('DENIED', `${user}: ${error.message}`, details)
-      : new LoginError('DENIED', `${user} cannot log in: ${failure.message}`, details)
+    if (failure === undefined) return new NacosError('DENIED', `${user}: ${error.message}`, details)
+    // Applications give up on `DENIED`, so that code needs a login that the server has refused.
+    const code = isDenied(failure) ? 'DENIED' : 'UNREACHABLE'
+    return new LoginError(code, `${user} cannot log in: ${failure.message}`, details)
   }
 }
 

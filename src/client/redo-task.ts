@@ -68,6 +68,11 @@ export class RedoTask<C extends TransportConnection> {
     return this.#confirmed.version > 0
   }
 
+  /** True if the latest change is still being sent, or waits to be sent again. */
+  get isPending(): boolean {
+    return this.#confirmed.version < this.#version
+  }
+
   /**
    * Marks the state as changed, sends it, and resolves once the server confirms it. If sending
    * fails, the promise rejects but the task keeps retrying in the background.
@@ -91,6 +96,11 @@ export class RedoTask<C extends TransportConnection> {
       this.#run = this.#sendLoop()
     }
     return this.#run
+  }
+
+  /** Resolves the calls of `change` that still wait, because their result no longer matters. */
+  resolveWaiters(): void {
+    for (const waiter of this.#waiters) waiter.resolve()
   }
 
   end(): void {

@@ -1,4 +1,4 @@
-import { NacosError } from './errors.ts'
+import { isRejection } from './errors.ts'
 import { groupedKeyOf, endpointKeyOf } from './keys.ts'
 import type { Instance, NamingConnection, ServiceKey } from './transport.ts'
 import { RedoTask, type RedoTaskDeps } from './redo-task.ts'
@@ -72,7 +72,8 @@ export class Registrations {
     const redo = async (entry: ServiceEntry): Promise<void> => {
       await entry.task.sync()
       // A new connection has no record of removed instances, so the entry can be dropped.
-      if (entry.instances.size === 0 && this.#deps.link.connection) this.#deleteEntry(entry)
+      const isSynced = this.#deps.link.connection !== undefined && !entry.task.isPending
+      if (entry.instances.size === 0 && isSynced) this.#deleteEntry(entry)
     }
     await Promise.all([...this.#entries.values()].map(redo))
   }
@@ -94,13 +95,24 @@ export class Registrations {
     return { ...spec, ip: this.addressOf(spec, connection) }
   }
 
+  /** Tells the server that instances were removed, and forgets a service that has none left. */
   async #syncRemoval(entry: ServiceEntry, signal?: AbortSignal): Promise<void> {
-    // Without a connection, the server has dropped the instances or will do so after the reconnect.
-    if (this.#deps.link.connection !== undefined) await entry.task.change(signal)
-    if (entry.instances.size === 0) this.#deleteEntry(entry)
+    const { instances, task } = entry
+    if (this.#deps.link.connection === undefined) {
+      // The server drops a lost connection's instances by itself, and the next connection
+      // registers only those that remain.
+      if (instances.size === 0) this.#deleteEntry(entry)
+      return
+    }
+    await task.change(signal)
+    // Another call may have emptied the set meanwhile. Deleting the entry now would cancel its
+    // request, so that call deletes the entry when it is done.
+    if (instances.size === 0 && !task.isPending) this.#deleteEntry(entry)
   }
 
   #deleteEntry(entry: ServiceEntry): void {
+    // Removals may still wait for a lost connection. They have what they wanted.
+    entry.task.resolveWaiters()
     entry.task.end()
     const key = groupedKeyOf(entry.service)
     if (this.#entries.get(key) === entry) this.#entries.delete(key)
@@ -120,10 +132,6 @@ export class Registrations {
     this.#entries.set(key, entry)
     return entry
   }
-}
-
-function isRejection(error: unknown): boolean {
-  return error instanceof NacosError && (error.code === 'DENIED' || error.code === 'INVALID')
 }
 
 function isSameEndpoint(spec: InstanceToAdd, other: InstanceToAdd): boolean {

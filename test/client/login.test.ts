@@ -83,6 +83,7 @@ test.for([
       throw new NacosError('DENIED', 'unknown user!')
     })
     .catch((error: unknown) => error)
+  expect(error).toMatchObject({ code: status === 403 ? 'DENIED' : 'UNREACHABLE' })
   const store = new ClientSnapshotStore(dir.path, () => undefined)
   const snapshots = new ConfigSnapshots(store, '')
   const key = { group: 'g', dataId: 'a' }

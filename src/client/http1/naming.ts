@@ -1,5 +1,5 @@
 import { parseJsonObject } from '../../core/nacos/json.ts'
-import { NacosError } from '../errors.ts'
+import { isRejection, NacosError } from '../errors.ts'
 import { groupedKeyOf, endpointKeyOf } from '../keys.ts'
 import { isSameList } from '../service-cache.ts'
 import { BaseConnection } from '../base-connection.ts'
@@ -29,7 +29,8 @@ export type IsForeignInstance = (instance: Instance) => boolean
 
 interface Registration {
   readonly instance: Instance
-  readonly heartbeats: HeartbeatSender
+  /** Undefined while it is unknown whether the server has this version of the instance. */
+  readonly heartbeats: HeartbeatSender | undefined
 }
 
 interface Subscription {
@@ -82,17 +83,27 @@ export class HttpNaming extends BaseConnection<HttpClientConnection> implements 
     const foreign = await this.#findForeign(service, signal)
     for (const [address, { instance, heartbeats }] of current) {
       if (desired.has(address)) continue
-      await heartbeats.stop()
+      await heartbeats?.stop()
       if (!foreign.has(address)) await this.#write('DELETE', service, instance, true, signal)
       current.delete(address)
     }
     for (const [address, instance] of desired) {
       const existing = current.get(address)
       const isUnchanged =
-        existing?.heartbeats.isStopped === false && isSameList([existing.instance], [instance])
+        existing?.heartbeats?.isStopped === false && isSameList([existing.instance], [instance])
       if (isUnchanged) continue
-      if (!foreign.has(address)) await this.#write('POST', service, instance, true, signal)
-      await existing?.heartbeats.stop()
+      try {
+        if (!foreign.has(address)) await this.#write('POST', service, instance, true, signal)
+      } catch (error) {
+        // The request may have reached the server, so the next call must send or delete the
+        // instance.
+        if (!isRejection(error)) {
+          await existing?.heartbeats?.stop()
+          current.set(address, { instance, heartbeats: undefined })
+        }
+        throw error
+      }
+      await existing?.heartbeats?.stop()
       current.set(address, { instance, heartbeats: this.#startHeartbeats(service, instance) })
     }
     if (current.size === 0) this.#registrations.delete(key)

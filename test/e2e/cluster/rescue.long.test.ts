@@ -85,7 +85,11 @@ describe.skipIf(!hasEtcd)(`cluster rescue ${NO_ETCD}`, { timeout: 240_000 }, () 
     const server = await a.start()
     await publish(a, 'only')
     await server[Symbol.asyncDispose]()
+    expect(await a.do('backup live.backup')).toContain('of the cluster')
     await killEtcdOnceSaved(a, 'only')
+    expect(await a.do('backup cold.backup')).toContain('no quorum')
+    for (const name of ['live.backup', 'cold.backup'])
+      expect(readFileSync(a.pathOf(name), 'utf8')).toContain('"only"')
     for (const path of globSync(a.pathOf('data/replica.db*'))) rmSync(path)
     const files = ['ca.key', 'member.key', 'member.crt', 'ca.crt', 'etcd.yaml']
     const hooks = [

@@ -14,7 +14,7 @@ import { CairnError, systemErrorCode } from '../../../kernel/errors.ts'
 import { localServerFirst, withKey } from '../../server/operator-key.ts'
 import { errorWithAdvice, fetchWithKey } from '../../remote/api-client.ts'
 import { memberPaths } from '../../cluster/member-paths.ts'
-import { DURABLE_DB_FILE } from '../../server/storage.ts'
+import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../../server/storage.ts'
 import { backUpStoppedStore } from './stopped-store.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { ServerList } from '../../remote/server-list.ts'
@@ -24,7 +24,7 @@ import { localServerUrl } from '../local-server-url.ts'
 import { FILES_DIRECTORY } from '../../settings/secret-files.ts'
 import type { RemoteResponse } from '../../remote/http-client.ts'
 import { makeScratchDirectory } from './scratch-directory.ts'
-import { backUpWitness } from './witness-backup.ts'
+import { backUpOwnCopy, backUpWithoutServer, type SourcedBackup } from './stopped-member.ts'
 
 export interface BackupArgs {
   readonly settings: Settings
@@ -39,6 +39,8 @@ interface MakeBackupArgs extends BackupArgs, Omit<BackupWriteOptions, 'recipient
   readonly urls: readonly string[]
   /** The settings directory to include, if any. */
   readonly settingsDir?: string | undefined
+  /** True if a stopped member's own files are wanted, even if its cluster responds. */
+  readonly isOwnCopy?: boolean
 }
 
 const NEVER_INCLUDED = 'ephemeral instances and service history'
@@ -53,7 +55,8 @@ export async function makeBackup(
     throw new CairnError('not_found', `cannot write the backup: ${dirname(target)} does not exist`)
   }
   if (settingsDir === undefined) {
-    const { source, ...written } = await backUpData(args)
+    const { source, warnings = [], ...written } = await backUpData(args)
+    for (const warning of warnings) print(warning)
     print(`${target}: ${kindOf(written)} of ${source}, ${written.bytes} bytes`)
     print(`not included: settings and zone files (see --with-settings), ${NEVER_INCLUDED}`)
     return written
@@ -69,7 +72,8 @@ export async function makeBackup(
     base64,
     root,
   }))
-  const { source, ...written } = await backUpData({ ...args, files: all })
+  const { source, warnings = [], ...written } = await backUpData({ ...args, files: all })
+  for (const warning of warnings) print(warning)
   print(`${target}: ${kindOf(written)} of ${source} and ${settingsDir}, ${written.bytes} bytes`)
   print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
   for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
@@ -118,9 +122,7 @@ function pathsOutside(directory: string, settings: Settings): readonly string[] 
  * Downloads a backup from the running server, or reads the data directory if no local server is
  * running.
  */
-export async function backUpData(
-  args: MakeBackupArgs,
-): Promise<BackupWriteResult & { readonly source: string }> {
+export async function backUpData(args: MakeBackupArgs): Promise<SourcedBackup> {
   const addKey = (url: string): string => withKey(url, args.settings, process.env)
   if (args.urls.length > 1) {
     return downloadFromAny(new ServerList(localServerFirst(args.urls, addKey), addKey), args)
@@ -135,10 +137,11 @@ export async function backUpData(
   const isLocal = !isServerGiven && existsSync(path)
   const options = { ...args, recipients: args.settings.backup.recipients }
   if (!isLocal) {
-    const paths = memberPaths(dataDir)
-    const isWitness =
-      !isServerGiven && args.settings.cluster.etcd.length === 0 && existsSync(paths.etcd)
-    if (isWitness) return backUpWitness(paths, args.target, options)
+    const clusterFiles = [memberPaths(dataDir).etcd, join(dataDir, REPLICA_DB_FILE)]
+    if (!isServerGiven && clusterFiles.some((file) => existsSync(file))) {
+      const backUp = args.isOwnCopy === true ? backUpOwnCopy : backUpWithoutServer
+      return backUp(dataDir, args.target, options)
+    }
     const detail = isServerGiven ? '' : `, and ${path} does not exist`
     throw new CairnError('not_found', `cannot connect to ${url}${detail}`)
   }

@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { isDamagedError } from '../../../adapters/sqlite/database.ts'
+import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { makeBackup } from '../backup/make-backup.ts'
 import { memberPaths } from '../../cluster/member-paths.ts'
 import { renameStore } from '../../server/standalone-migration.ts'
@@ -13,7 +14,7 @@ import { BackupSummary } from '../backup/summary.ts'
 
 /**
  * Backs up the data of a host that is about to join a cluster. Throws if there is such data and
- * `discard` is not set. A former member can be backed up only while its server runs.
+ * `discard` is not set.
  */
 export async function backUpLocalData(
   { settings, paths, print }: ClusterHost,
@@ -27,9 +28,10 @@ export async function backUpLocalData(
     if (existsSync(dataDir)) entries = await backUpAndCount(settings, backupPath)
   } catch (error) {
     // A member that lost its quorum while it was copying the configs can never finish a backup.
-    if (!isMember || !(error instanceof CairnError) || error.code !== 'unavailable') throw error
+    // Nor can one whose files are damaged, and joining again is how both are repaired.
+    if (!isMember || !(hasCode(error, 'unavailable') || isDamagedError(error))) throw error
     const outcome = `the previous data is not backed up, but its files stay in ${dataDir}`
-    print(`warning: ${outcome}: ${error.message}`)
+    print(`warning: ${outcome}: ${errorMessage(error)}`)
   }
   if (entries === 0 || !discard) rmSync(backupPath, { force: true })
   if (!discard && (entries > 0 || isMember)) {
@@ -64,7 +66,7 @@ async function backUpAndCount(settings: Settings, target: string): Promise<numbe
   try {
     const summary = new BackupSummary()
     await makeBackup(
-      { settings, target, urls: [], onEntry: (entry) => summary.add(entry) },
+      { settings, target, urls: [], isOwnCopy: true, onEntry: (entry) => summary.add(entry) },
       () => undefined,
     )
     return summary.count

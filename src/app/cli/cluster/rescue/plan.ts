@@ -18,7 +18,7 @@ import { millis } from '../../../../kernel/brand.ts'
 import { tryParse } from '../../../../kernel/try-parse.ts'
 import { BackupSummary } from '../../backup/summary.ts'
 import { planRestoredDns } from '../../backup/restored-zones.ts'
-import type { StoreCopy } from './surviving-data.ts'
+import type { StoreCopy } from '../../backup/surviving-data.ts'
 
 interface RescuePlan {
   /** Entries to write after those of the copy. */

@@ -31,7 +31,11 @@ import {
 } from '../sole-etcd.ts'
 import { hasUnits, printStartCommands, systemctl } from '../units.ts'
 import { planRescue } from './plan.ts'
-import { openSurvivingData, type StoreCopy, type SurvivingData } from './surviving-data.ts'
+import {
+  openSurvivingData,
+  type StoreCopy,
+  type SurvivingData,
+} from '../../backup/surviving-data.ts'
 
 /**
  * Runs `cluster rescue` after quorum loss. Describes this member's data and, with `discard`, forms

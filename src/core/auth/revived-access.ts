@@ -39,7 +39,7 @@ function compareAccounts(before: Account | undefined, after: Account): readonly 
   if (before === undefined) return [`the user ${name}`, ...keys]
   const roles = after.roles.filter((role) => !before.roles.includes(role))
   return [
-    ...(before.stamp === after.stamp ? [] : [`the former password and tokens of ${name}`]),
+    ...(before.stamp === after.stamp ? [] : [`the former password of ${name}`]),
     ...roles.map((role) => `the role ${role} of ${name}`),
     ...keys,
   ]

@@ -19,14 +19,14 @@ export interface WebhookResponse {
 interface ResultCode {
   /** Names of the JSON field that holds the code: the current name first, then older names. */
   readonly fields: readonly string[]
-  /** Codes for "busy" and "rate limited", which do not depend on the message. */
-  readonly transient: readonly number[]
+  /** Codes that do not depend on the message: busy, rate limited, or a wrong key or signature. */
+  readonly endpointErrors: readonly number[]
 }
 
 const CODES: Readonly<Partial<Record<TemplateName, ResultCode>>> = {
-  dingtalk: { fields: ['errcode'], transient: [-1, 90_030, 130_101, 410_100] },
-  feishu: { fields: ['code', 'StatusCode'], transient: [11_232] },
-  wecom: { fields: ['errcode'], transient: [-1, 45_009] },
+  dingtalk: { fields: ['errcode'], endpointErrors: [-1, 90_030, 130_101, 410_100] },
+  feishu: { fields: ['code', 'StatusCode'], endpointErrors: [11_232, 19_021] },
+  wecom: { fields: ['errcode'], endpointErrors: [-1, 45_009, 93_000] },
 }
 
 interface Failure {
@@ -125,7 +125,7 @@ function findFailure(
   const body = asObject(parseJson(text))
   const codes = CODES[requiredTemplate(url) ?? template]
   if (!isSuccessStatus(status)) {
-    const isRejection = MESSAGE_ERROR_STATUSES.has(status) && !isTransient(body, codes)
+    const isRejection = MESSAGE_ERROR_STATUSES.has(status) && !isEndpointError(body, codes)
     return { reason: `status ${status}`, isRejection }
   }
   if (codes === undefined) {
@@ -139,7 +139,7 @@ function findFailure(
     const code = body[field]
     if (code === 0) return undefined
     if (typeof code === 'number') {
-      return { reason: `${field} ${code}`, isRejection: !isTransient(body, codes) }
+      return { reason: `${field} ${code}`, isRejection: !isEndpointError(body, codes) }
     }
   }
   return {
@@ -148,9 +148,12 @@ function findFailure(
   }
 }
 
-function isTransient(body: JsonObject, codes: ResultCode | undefined): boolean {
+function isEndpointError(body: JsonObject, codes: ResultCode | undefined): boolean {
   if (codes === undefined) return false
   // Feishu has this code both for its rate limit and for a malformed message.
   if (body['code'] === 9_499) return /too many request/i.test(asString(body['msg']))
-  return codes.fields.some((field) => codes.transient.includes(Number(body[field])))
+  // DingTalk has this code for all its security settings. Only a missing keyword concerns the
+  // message.
+  if (body['errcode'] === 310_000) return !/keyword|关键词/i.test(asString(body['errmsg']))
+  return codes.fields.some((field) => codes.endpointErrors.includes(Number(body[field])))
 }

@@ -8,6 +8,7 @@ import {
   type ListedInstance,
 } from '../registry/select.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
+import { withoutDuplicates } from '../routing/duplicates.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
 import { hasNacosRouting, hasSplit, listRouted, type ClientList } from '../routing/routed-list.ts'
 import { hostJson } from './encode-instance.ts'
@@ -74,7 +75,9 @@ function selectRegistered(
   { clusters, healthyOnly, isForBridge }: InstanceListQuery,
   api: ListApi,
 ): ClientList {
-  const all = preferredInstances(inClusters(listedInstances(service, isForBridge), clusters))
+  const entries = listedInstances(service, isForBridge)
+  const offered = isForBridge === true ? entries : withoutDuplicates(entries)
+  const all = preferredInstances(inClusters(offered, clusters))
   const enabled = all.filter((instance) => instance.enabled)
   const counted = api === 'v1' ? all : enabled
   const healthy = counted.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
@@ -111,7 +114,7 @@ function selectRouted(
   const mayProtect = !healthyOnly || service.settings.protectThreshold > 0
   if (instances.length > 0)
     return { instances, isProtectedNow: routed.isProtectedNow && mayProtect }
-  const all = inClusters(listedInstances(service), clusters)
+  const all = inClusters(withoutDuplicates(listedInstances(service)), clusters)
   const enabled = all.filter((instance) => instance.enabled)
   const excluded = enabled.length > 0 || isForScript ? enabled : all.map(withoutDrainMarks)
   return {

@@ -104,3 +104,17 @@ export function resolveInstanceKey(
   const instance = address.isKindNamed ? undefined : findInstance(service, address, cluster)
   return instance?.key ?? registeredKey(service, { ...address, cluster })
 }
+
+/**
+ * Returns the entry of the other kind at an instance's address, if the request names no kind. Such
+ * a request means the address, so taking it offline must cover both entries.
+ */
+export function findTwin(
+  service: RegistryService | undefined,
+  { isKindNamed }: InstanceAddress,
+  { kind, ip, port, cluster }: Instance,
+): Instance | undefined {
+  if (isKindNamed) return undefined
+  const otherKind = kind === 'ephemeral' ? 'persistent' : 'ephemeral'
+  return service?.instances.get(instanceKey(otherKind, ip, port, cluster))
+}

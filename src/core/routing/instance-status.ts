@@ -27,6 +27,8 @@ export const INSTANCE_STATUS = {
   NO_ROLE: 20,
   SUPERSEDED: 21,
   CONTESTED: 22,
+  /** The name returns another entry with the same address (`duplicates.ts`). */
+  DUPLICATE: 23,
 } as const
 
 type StatusFields = Pick<

@@ -85,7 +85,8 @@ function judgeRoute(service: RegistryService, route: Route): (instance: Instance
   return (instance) => {
     const exclusion = plan.excluded.get(instance)
     if (exclusion === INSTANCE_STATUS.STANDBY && !route.isByRole) return INSTANCE_STATUS.HEALTHY
-    if (exclusion !== undefined) return exclusion
+    // The importer gets both entries of an address, and chooses between them itself.
+    if (exclusion !== undefined && exclusion !== INSTANCE_STATUS.DUPLICATE) return exclusion
     const status = plan.statusOf(instance)
     const isEligible = isHealthy(status) || (mayReturnUnhealthy && isCandidate(status))
     return isEligible ? INSTANCE_STATUS.HEALTHY : status

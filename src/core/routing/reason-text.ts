@@ -45,4 +45,5 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   superseded:
     'claims to be primary, but another instance has replaced it; see cairn primary and reinstate',
   contested: 'contests the primary role with another instance; decide with cairn primary',
+  duplicate: 'both declared and self-registered: callers get the other entry of this address',
 }

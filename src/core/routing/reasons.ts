@@ -30,6 +30,7 @@ export const INSTANCE_REASONS = [
   'no_role',
   'superseded',
   'contested',
+  'duplicate',
 ] as const
 export type InstanceReason = (typeof INSTANCE_REASONS)[number]
 

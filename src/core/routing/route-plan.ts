@@ -13,6 +13,7 @@ import {
   type Selectable,
 } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
+import { findDuplicates } from './duplicates.ts'
 import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
 import { allRolesOf, findWithheld, lacksSourceRoles } from './imported-routes.ts'
 
@@ -59,7 +60,15 @@ export function planServiceRoute(
     statusOf: instanceStatusOf,
     roleOf: roles === undefined ? NO_ROLE : ({ key }) => roles.get(key),
   })
-  return withheld ? { ...plan, excluded: new Map([...plan.excluded, ...withheld]) } : plan
+  // Duplicates go last, so that a route can still select either entry of an address.
+  const duplicates = findDuplicates(routedInstances(offered, plan))
+  if (withheld === undefined && duplicates.length === 0) return plan
+  const excluded = new Map([...plan.excluded, ...(withheld ?? [])])
+  for (const instance of duplicates) {
+    const status = instanceStatusOf(instance)
+    excluded.set(instance, isHealthy(status) ? INSTANCE_STATUS.DUPLICATE : status)
+  }
+  return { ...plan, excluded }
 }
 
 /** Returns true if a route needs roles that this member cannot know. DNS then answers SERVFAIL. */

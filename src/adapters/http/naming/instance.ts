@@ -3,10 +3,12 @@ import { hostJson } from '../../../core/nacos/encode-instance.ts'
 import {
   resolveCluster,
   findInstance,
+  findTwin,
   resolveInstanceKey,
 } from '../../../core/nacos/find-instance.ts'
 import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
-import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
+import type { Instance } from '../../../core/registry/instance.ts'
+import { parseInstanceUpdate, type InstanceUpdater } from '../../../core/nacos/parse-batch.ts'
 import {
   parseInstance,
   parseInstanceAddress,
@@ -19,6 +21,9 @@ import * as texts from '../../../core/nacos/error-messages.ts'
 import { DEFAULT_CLUSTER, instanceKey } from '../../../core/registry/ids.ts'
 import { isClosed } from '../../../core/registry/instance.ts'
 import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
+import type { WriteService } from '../../../engine/auth/actions.ts'
+import type { Grant } from '../../../engine/auth/authorizer.ts'
+import type { MaybePromise } from '../../../engine/store/store-client.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
@@ -90,14 +95,35 @@ export function updateInstanceEndpoint(
     access: writesService,
     handle: (input, grant) =>
       naming.withTargets(grant, [input], (service) => {
-        const { ref, amendment } = input
+        const { ref } = input
         if (service === undefined) return failure(21004, missingForUpdate(ref))
         const existing = findInstance(service, input, resolveCluster(service, input))
         if (existing === undefined) return noInstance
-        const changed = overrides.patch(grant, existing.key, amendment)
+        const twin = findTwin(service, input, existing)
+        const changed = patchAddress(overrides, grant, { existing, twin }, input.amendment)
         return mapMaybePromise(changed, ({ length }) => (length === 0 ? noInstance : success))
       }),
   })
+}
+
+/**
+ * Updates an instance. Its twin gets only the fields that decide about traffic, so that a client's
+ * metadata does not replace that of a service file.
+ */
+function patchAddress(
+  overrides: HttpDeps['overrides'],
+  grant: Grant<WriteService>,
+  { existing, twin }: { readonly existing: Instance; readonly twin: Instance | undefined },
+  amendment: InstanceUpdater,
+): MaybePromise<readonly Instance[]> {
+  if (twin === undefined) return overrides.patch(grant, existing.key, amendment)
+  const trafficOnly: InstanceUpdater = (instance) => {
+    const { enabled, weight } = amendment(instance)
+    return { ...(enabled !== undefined && { enabled }), ...(weight !== undefined && { weight }) }
+  }
+  return Promise.resolve(overrides.patch(grant, twin.key, trafficOnly)).then(() =>
+    overrides.patch(grant, existing.key, amendment),
+  )
 }
 
 function missingForUpdate(ref: ServiceRef): string {
@@ -143,7 +169,9 @@ export function putInstanceEndpoint({
         const { ref, instance, isStrict, amendment } = input
         const existing = findInstance(service, input, resolveCluster(service, input))
         if (existing !== undefined) {
-          return mapMaybePromise(overrides.patch(grant, existing.key, amendment), ({ length }) =>
+          const twin = findTwin(service, input, existing)
+          const changed = patchAddress(overrides, grant, { existing, twin }, amendment)
+          return mapMaybePromise(changed, ({ length }) =>
             length === 0 ? instanceMissing(ref, instance) : NAMING_V1.success,
           )
         }

@@ -228,6 +228,7 @@ function instanceRow(instance: InstanceJson): OutputRow {
     reason === 'told_unhealthy' && 'marked unhealthy',
     typeof error === 'string' && (describeFailure(error) ?? error),
     valuesOf(instance)['standby'] === 'true' && 'standby',
+    instance.excluded === 'duplicate' && 'duplicate: callers get the other entry',
     Boolean(override) && instance.isDrained !== true && 'overridden',
     copiedFrom !== undefined && `from ${copiedFrom}`,
   ]

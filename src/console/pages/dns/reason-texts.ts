@@ -32,6 +32,7 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
       'no role is confirmed: no check has read one, or it is not stored yet; see cairn primary',
     superseded: 'claims to be primary, but another instance has replaced it',
     contested: 'contests the primary role with another instance',
+    duplicate: 'both declared and self-registered: callers get the other entry of this address',
   },
   {
     healthy: '健康',
@@ -61,6 +62,7 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     no_role: '角色未确认：检查尚未读到角色，或角色尚未保存；参见 cairn primary',
     superseded: '自称主库，但已被其他实例取代',
     contested: '多个实例都曾自称主库',
+    duplicate: '此地址既已声明又已自行注册：调用方得到的是另一条记录',
   },
 )
 

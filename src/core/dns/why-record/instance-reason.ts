@@ -67,6 +67,7 @@ const OMITTED_BY_STATUS: Readonly<Record<number, number>> = {
   [INSTANCE_STATUS.NO_ROLE]: codeOf('no_role'),
   [INSTANCE_STATUS.SUPERSEDED]: codeOf('superseded'),
   [INSTANCE_STATUS.CONTESTED]: codeOf('contested'),
+  [INSTANCE_STATUS.DUPLICATE]: codeOf('duplicate'),
 }
 
 /**

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest'
+import { HttpFixture } from './fixture.ts'
+
+const INSTANCE = '/nacos/v1/ns/instance?serviceName=orders&port=80'
+
+/** 10.0.0.1 has a persistent entry and an ephemeral one. 10.0.0.2 has one entry. */
+async function start(): Promise<HttpFixture> {
+  const fixture = new HttpFixture()
+  await fixture.text(`POST ${INSTANCE}&ip=10.0.0.1&ephemeral=false&metadata=from=file`)
+  await fixture.text(`POST ${INSTANCE}&ip=10.0.0.1&metadata=from=application`)
+  await fixture.text(`POST ${INSTANCE}&ip=10.0.0.2&metadata=from=other`)
+  return fixture
+}
+
+async function listed(fixture: HttpFixture): Promise<string> {
+  const text = await fixture.text('GET /nacos/v1/ns/instance/list?serviceName=orders')
+  return JSON.parse(text)
+    .hosts.map(({ metadata }: { metadata: { from: string } }) => metadata.from)
+    .join(' ')
+}
+
+async function shares(fixture: HttpFixture): Promise<string[]> {
+  const { instances } = JSON.parse(await fixture.text('GET /cairn/v1/service?serviceName=orders'))
+  return instances.map((each: { metadata: { from: string }; share: number; excluded?: string }) =>
+    [each.metadata.from, each.excluded ?? each.share].join(' '),
+  )
+}
+
+test('an address with two entries is offered once, and operators see both', async () => {
+  await using fixture = await start()
+  expect(await listed(fixture)).toBe('application other')
+  expect((await shares(fixture)).toSorted()).toEqual([
+    'application 0.5',
+    'file duplicate',
+    'other 0.5',
+  ])
+})
+
+test('the other entry takes over when a request names the kind', async () => {
+  await using fixture = await start()
+  await fixture.text(`PUT ${INSTANCE}&ip=10.0.0.1&ephemeral=true&enabled=false`)
+  expect(await listed(fixture)).toBe('file other')
+})
+
+test.each(['PUT', 'PATCH'])('%s without a kind takes both offline, and back', async (method) => {
+  await using fixture = await start()
+  await fixture.text(`${method} ${INSTANCE}&ip=10.0.0.1&enabled=false&metadata=from=hook`)
+  expect(await listed(fixture)).toBe('other')
+  await fixture.text(`${method} ${INSTANCE}&ip=10.0.0.1&enabled=true`)
+  expect(await listed(fixture)).toBe('hook other')
+  await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1`)
+  expect(await listed(fixture)).toBe('file other')
+})

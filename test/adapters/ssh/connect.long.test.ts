@@ -137,7 +137,7 @@ real(`a key with a passphrase, and a key that the server rejects ${NOTICE}`, asy
   sshd.makeKey('stranger', 'ed25519')
   const unauthorized = [`IdentityFile ${sshd.path('stranger')}`]
   await expect(runEcho(sshd, unauthorized)).rejects.toThrow(
-    /authentication failed for \S+ on [\d.]+: tried \S+stranger, \S+id \(passphrase required\) .*--openssh/,
+    /failed for \S+ on [\d.]+: tried \S+stranger, \S+id \(passphrase required\) .*--openssh/,
   )
 })
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { connectSsh2 } from '../../../src/adapters/ssh/connect.ts'
 import { KeyFiles } from '../../../src/adapters/ssh/key-files.ts'
-import { hasSshd, Sshd } from './sshd.ts'
+import { hasSshd, Sshd } from '../../adapters/ssh/sshd.ts'
 
 const BYTES_PER_MS = 100
 const promptSecret = () => Promise.resolve(undefined)

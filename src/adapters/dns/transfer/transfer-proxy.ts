@@ -55,6 +55,9 @@ export class TransferProxy {
     }
     if (message.isLast) this.#clients.delete(id)
     client.writeTransfer(message.bytes, message.isLast, () => {
+      // Free the chunk now. A DNS worker makes little garbage, so it would otherwise keep the
+      // chunks of several whole transfers until its next collection.
+      message.bytes.buffer.transfer(0)
       if (!message.isLast) this.#send({ kind: 'transfer_taken', id })
     })
   }

@@ -35,6 +35,11 @@ const NO_COUNTS: TransferCounts = {
 }
 /** The least time between two log events about one rejected secondary. */
 const LOG_PAUSE_MS = 60_000
+/**
+ * A transfer makes short-lived objects for every record. V8 would answer that by growing the heap
+ * for new objects to many times this size, which a small server cannot spare.
+ */
+const YOUNG_HEAP_MB = 6
 
 /**
  * The main thread's handle for the zone transfer thread. Relays transfer requests from the DNS
@@ -62,6 +67,7 @@ export class TransferThread {
     this.#worker = new Worker(new URL('./transfer-worker.ts', import.meta.url), {
       name: 'transfers',
       workerData: options.data,
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MB },
     })
     this.#worker.on('message', (message: FromTransferThread) => this.#receive(message))
     this.#worker.unref()

@@ -157,10 +157,19 @@ export class TransferredZones {
     return found
   }
 
-  /** The sets are immutable, so the list stays one version for as long as a transfer takes. */
-  #listAll(apex: string): readonly NamedSets[] {
-    const own = this.#tree.listZone(apex).map((at): NamedSets => [at.name, listServedSets(at)])
-    return own.concat([...this.#tree.listDelegations(apex)])
+  /**
+   * Lists a whole zone. The sets are immutable, so the list stays one version for as long as a
+   * transfer takes. It is kept as two flat arrays, because a pair for each name would take several
+   * times the memory.
+   */
+  #listAll(apex: string): Iterable<NamedSets> {
+    const nodes = this.#tree.listZone(apex)
+    const sets = nodes.map(listServedSets)
+    const delegations = this.#tree.listDelegations(apex)
+    return (function* (): Generator<NamedSets> {
+      for (const [index, { name }] of nodes.entries()) yield [name, sets[index] ?? []]
+      yield* delegations
+    })()
   }
 
   /** The longest journal gives way, so that a busy zone does not displace the quiet ones. */

@@ -23,6 +23,7 @@ import { NacosConfigs } from './nacos-configs.ts'
 import { NacosConnection, type NacosConnectionDeps } from './nacos-connection.ts'
 import { NETWORK_PROTOCOLS, type RemoteProtocols } from './remote-protocols.ts'
 import { RemoteServers } from './remote-servers.ts'
+import { withProxyNote } from './proxy-note.ts'
 import { mapNacosError } from './error-mapping.ts'
 import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
 
@@ -127,7 +128,8 @@ export class RemoteNacos implements Disposable {
       .run((signal) => http.request(request, signal, NOT_FOUND_STATUSES))
       .catch((error: unknown) => {
         this.#servers.recordRead(server, path, isDenied(error))
-        throw mapNacosError(error)
+        const target = { host: server.host, isTls: this.#settings.httpTls !== undefined }
+        throw withProxyNote(mapNacosError(error), target, process.env)
       })
     this.#servers.recordRead(server, path, true)
     if (status !== 200)

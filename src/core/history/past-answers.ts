@@ -1,6 +1,12 @@
 import { INSTANCE_REASONS, type InstanceReason } from '../routing/reasons.ts'
 import { protectionOf } from '../routing/candidates.ts'
-import { planRoute, routedInstances, summarizeRoute, type Routable } from '../routing/route-plan.ts'
+import {
+  excludeDuplicates,
+  planRoute,
+  routedInstances,
+  summarizeRoute,
+  type Routable,
+} from '../routing/route-plan.ts'
 import {
   isInclusionReason,
   reasonForInactiveSide,
@@ -54,7 +60,7 @@ export function reconstructAnswers(
       return [{ ...instance, standing: Number(withheld ?? instance.standing), metadata, instance }]
     },
   )
-  const plan = planRoute(items, {
+  const routePlan = planRoute(items, {
     route,
     protectThreshold: serviceRecord?.protectThreshold ?? 0,
     failOpen: routing.failOpen ?? state === 'fail_open',
@@ -62,6 +68,7 @@ export function reconstructAnswers(
     roleOf: ({ metadata }) =>
       ROLES.find((role) => route.isByRole && role === metadata.get(ROLE_FIELD)),
   })
+  const plan = excludeDuplicates(items.toSorted(withTwinsTogether), routePlan)
   const routed = routedInstances(items, plan)
   const side = selectLocality(routed, ({ standing }) => statusRank(standing))
   const eligible = onSide(routed, side)
@@ -91,6 +98,12 @@ export function reconstructAnswers(
 /** Sorts instances that DNS returned first, then by address. */
 export function comparePastAnswers(a: PastDnsAnswer, b: PastDnsAnswer): number {
   return Number(b.isReturned) - Number(a.isReturned) || byAddress(a.instance, b.instance)
+}
+
+/** Puts an ephemeral entry just before the persistent entry of the same address and cluster. */
+function withTwinsTogether(a: PastInstance, b: PastInstance): number {
+  const byCluster = Number(a.cluster > b.cluster) - Number(a.cluster < b.cluster)
+  return byAddress(a, b) || byCluster || Number(b.isEphemeral) - Number(a.isEphemeral)
 }
 
 function byAddress(a: PastInstance, b: PastInstance): number {

@@ -6,31 +6,42 @@
  */
 
 import type { Instance } from '../registry/instance.ts'
-import { instanceStatusOf, statusRank } from './instance-status.ts'
+import { INSTANCE_STATUS, instanceStatusOf, statusRank } from './instance-status.ts'
+
+/** An instance of the registry or of the history. */
+export interface AddressEntry {
+  readonly ip: string
+  readonly port: number
+  readonly cluster: string
+  readonly far?: boolean | undefined
+}
 
 /**
- * Returns the entries that callers do not get, because the same address has a better one.
- * `instances` must be sorted by key, which puts an ephemeral entry just before its persistent twin.
+ * Returns the entries that callers do not get, because the same address has a better one. An
+ * ephemeral entry must come just before its persistent twin, as it does in a list sorted by key.
  */
-export function findDuplicates(instances: readonly Instance[]): readonly Instance[] {
-  const duplicates: Instance[] = []
-  let previous: Instance | undefined
-  for (const instance of instances) {
-    if (previous !== undefined && areTwins(previous, instance)) {
-      duplicates.push(prefersPersistent(previous, instance) ? previous : instance)
+export function findDuplicates<Entry extends AddressEntry>(
+  entries: readonly Entry[],
+  statusOf: (entry: Entry) => number,
+): readonly Entry[] {
+  const duplicates: Entry[] = []
+  let previous: Entry | undefined
+  for (const entry of entries) {
+    if (previous !== undefined && areTwins(previous, entry)) {
+      duplicates.push(prefersPersistent(previous, entry, statusOf) ? previous : entry)
     }
-    previous = instance
+    previous = entry
   }
   return duplicates
 }
 
 export function withoutDuplicates(instances: readonly Instance[]): readonly Instance[] {
-  const duplicates = new Set(findDuplicates(instances))
+  const duplicates = new Set(findDuplicates(instances, instanceStatusOf))
   return duplicates.size === 0 ? instances : instances.filter((each) => !duplicates.has(each))
 }
 
-function areTwins(a: Instance, b: Instance): boolean {
-  return a.kind !== b.kind && a.port === b.port && a.ip === b.ip && a.cluster === b.cluster
+function areTwins(a: AddressEntry, b: AddressEntry): boolean {
+  return a.port === b.port && a.ip === b.ip && a.cluster === b.cluster
 }
 
 /**
@@ -38,10 +49,14 @@ function areTwins(a: Instance, b: Instance): boolean {
  * because its callers may need its metadata. The exception is a copy from another data centre,
  * which would turn a local address into a last resort.
  */
-function prefersPersistent(ephemeral: Instance, persistent: Instance): boolean {
-  if (ephemeral.enabled !== persistent.enabled) return persistent.enabled
-  const ephemeralRank = statusRank(instanceStatusOf(ephemeral))
-  const persistentRank = statusRank(instanceStatusOf(persistent))
-  if (ephemeralRank !== persistentRank) return persistentRank < ephemeralRank
+function prefersPersistent<Entry extends AddressEntry>(
+  ephemeral: Entry,
+  persistent: Entry,
+  statusOf: (entry: Entry) => number,
+): boolean {
+  // Nacos' lists omit a disabled entry, so it ranks below any other that takes no traffic.
+  const rankOf = (entry: Entry): number =>
+    statusOf(entry) === INSTANCE_STATUS.DISABLED ? Infinity : statusRank(statusOf(entry))
+  if (rankOf(ephemeral) !== rankOf(persistent)) return rankOf(persistent) < rankOf(ephemeral)
   return ephemeral.far === true && persistent.far !== true
 }

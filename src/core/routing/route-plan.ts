@@ -13,7 +13,7 @@ import {
   type Selectable,
 } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { findDuplicates } from './duplicates.ts'
+import { findDuplicates, type AddressEntry } from './duplicates.ts'
 import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
 import { allRolesOf, findWithheld, lacksSourceRoles } from './imported-routes.ts'
 
@@ -60,12 +60,24 @@ export function planServiceRoute(
     statusOf: instanceStatusOf,
     roleOf: roles === undefined ? NO_ROLE : ({ key }) => roles.get(key),
   })
-  // Duplicates go last, so that a route can still select either entry of an address.
-  const duplicates = findDuplicates(routedInstances(offered, plan))
-  if (withheld === undefined && duplicates.length === 0) return plan
-  const excluded = new Map([...plan.excluded, ...(withheld ?? [])])
+  const excluded = withheld ? new Map([...plan.excluded, ...withheld]) : plan.excluded
+  return excludeDuplicates(offered, { ...plan, excluded })
+}
+
+/**
+ * Excludes the second entry of each address that a plan would return twice. This is the last step
+ * of a plan, so that a route can still select either entry. `findDuplicates` describes the order
+ * that `instances` must have.
+ */
+export function excludeDuplicates<Item extends AddressEntry>(
+  instances: readonly Item[],
+  plan: RoutePlan<Item>,
+): RoutePlan<Item> {
+  const duplicates = findDuplicates(routedInstances(instances, plan), plan.statusOf)
+  if (duplicates.length === 0) return plan
+  const excluded = new Map(plan.excluded)
   for (const instance of duplicates) {
-    const status = instanceStatusOf(instance)
+    const status = plan.statusOf(instance)
     excluded.set(instance, isHealthy(status) ? INSTANCE_STATUS.DUPLICATE : status)
   }
   return { ...plan, excluded }

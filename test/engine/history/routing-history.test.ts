@@ -12,7 +12,7 @@ import { Registry } from '../../../src/engine/registry/registry.ts'
 import { HistoryWriter } from '../../../src/engine/history/history-writer.ts'
 import { classifyChange } from '../../../src/engine/history/recent-change.ts'
 import { at } from '../../core/dns/answer/fixture.ts'
-import { ref } from '../../core/registry/build.ts'
+import { instance, ref } from '../../core/registry/build.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { MemoryHistory } from '../memory-history.ts'
 
@@ -107,6 +107,18 @@ test('the history reproduces routes, extra names, standbys and splits as they we
   expect(fixture.reasonsAt(split)).toBe('healthy zero_share')
   expect(fixture.reasonsAt(split, 'old')).toBe('healthy not_selected')
   expect(fixture.reasonsAt(standby)).toBe('standby healthy')
+})
+
+test('the history returns one entry of an address that has two', () => {
+  const fixture = new RoutingFixture()
+  const declared = instance(1, { kind: 'persistent', port: FIRST.port, cluster: FIRST.cluster })
+  fixture.record()
+  fixture.put(declared)
+  const both = fixture.mark()
+  fixture.put({ ...FIRST, healthy: false, down: 'checks' })
+  const declaredOnly = fixture.mark()
+  expect(fixture.reasonsAt(both)).toBe('healthy duplicate healthy')
+  expect(fixture.reasonsAt(declaredOnly)).toBe('healthy check_failed healthy')
 })
 
 test('the history follows a failover, including the times without a primary', () => {

@@ -3,6 +3,8 @@ import { instanceAddress } from './address.ts'
 import { ORIGIN_KEY, type RemoteInstance } from './remote-instance.ts'
 import { routingOf } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
+import { withoutDuplicates } from '../routing/duplicates.ts'
+import { INSTANCE_STATUS } from '../routing/instance-status.ts'
 import { listedInstance, listedInstances } from '../routing/listed-instances.ts'
 import { planServiceRoute } from '../routing/route-plan.ts'
 
@@ -52,10 +54,11 @@ export function selectExports({
     if (instance.healthy) return live.has(address) && !mayBeExport
     return live.has(address) || (unmarked.has(address) && !mayBeExport)
   }
-  return local
-    .filter(
-      (instance) => isLocalOrigin(instance) && instance.enabled && instance.drain === undefined,
-    )
+  const offered = local.filter(
+    (instance) => isLocalOrigin(instance) && instance.enabled && instance.drain === undefined,
+  )
+  // The remote registry has one entry for each address, so a second would overwrite the first.
+  return withoutDuplicates(offered)
     .filter((instance) => !isRemoteOwned(instance))
     .map(({ ip, port, cluster, weight, enabled, healthy, metadata }) => {
       const marks = new Map(metadata).set(ORIGIN_KEY, CAIRN)
@@ -71,10 +74,17 @@ export function exportableInstances(service: RegistryService): readonly Instance
   const { route } = routingOf(service.settings)
   if (!route.isByRole) return listedInstances(service)
   const { excluded } = planServiceRoute(service, route, false)
-  return Array.from(withoutClosed(service.instances.list), (instance) => {
+  const open = [...withoutClosed(service.instances.list)]
+  const takesTraffic = (instance: Instance): boolean =>
+    instance.healthy &&
+    (!excluded.has(instance) || excluded.get(instance) === INSTANCE_STATUS.DUPLICATE)
+  const serving = new Set(open.filter(takesTraffic).map(instanceAddress))
+  return open.flatMap((instance) => {
     const listed = listedInstance(service, instance)
-    if (instance.healthy && !excluded.has(instance)) return listed
-    return { ...listed, metadata: new Map(listed.metadata).set(DRAIN_KEY, 'true') }
+    if (takesTraffic(instance)) return [listed]
+    // If the name returns the address's other entry, this one must not drain the address.
+    if (serving.has(instanceAddress(instance))) return []
+    return [{ ...listed, metadata: new Map(listed.metadata).set(DRAIN_KEY, 'true') }]
   })
 }
 

@@ -39,6 +39,12 @@ test.each([
   expect(exported({ local: [instance(1, other), instance(2)] })).toBe('2')
 })
 
+test('an address with two entries is exported once, as the entry that can take traffic', () => {
+  const local = [instance(1), instance(1, { kind: 'persistent', healthy: false })]
+  const exports = selectExports({ local, remote: [], exported: new Set() })
+  expect(exports).toMatchObject([{ ip: '10.0.0.1', healthy: true }])
+})
+
 test('an instance that is also registered remotely is not exported twice', () => {
   const here = [instance(1), instance(2)]
   expect(exported({ local: here, remote: [remoteInstance(1, { cluster: 'a' })] })).toBe('2')

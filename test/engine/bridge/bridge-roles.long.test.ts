@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { exportableInstances } from '../../../src/core/bridge/exported-instances.ts'
+import { exportableInstances, selectExports } from '../../../src/core/bridge/exported-instances.ts'
 import { computeTrafficShares } from '../../../src/core/dns/compile/traffic-shares.ts'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
@@ -258,6 +258,20 @@ test('exported instances carry their role, and only the primary is left undraine
   expect(exported.map(({ metadata }) => Object.fromEntries(metadata))).toEqual([
     { 'cairn.role': 'primary' },
     { 'cairn.role': 'replica', 'dns.drain': 'true' },
+  ])
+})
+
+test('a primary that also registers itself is exported once, and undrained', async () => {
+  const { east } = await bridgedDatabase()
+  await east.member.naming.register(toWrite(DB), instance(1))
+  await pass(east, 3 * SECOND)
+  const service = findService(east.member.registry.snapshot, DB)
+  expect(service?.instances.size).toBe(3)
+  const local = service === undefined ? [] : exportableInstances(service)
+  const exports = selectExports({ local, remote: [], exported: new Set() })
+  expect(exports.map(({ ip, metadata }) => [ip, metadata.has('dns.drain')])).toEqual([
+    ['10.0.0.1', false],
+    ['10.0.0.2', true],
   ])
 })
 

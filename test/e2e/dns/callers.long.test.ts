@@ -87,12 +87,18 @@ test.skipIf(!HAS_DIG)(
     }
     await using second = await TestServer.start({}, folder)
     expect(await cairn(second, 'callers nas')).toMatch(
-      /Last lookup +\d.*\nDNS clients +0 \(recorded since .*\)\n$/,
+      /Last lookup +\d.*\nDNS clients +0 \(recorded since .*\)\nwarning: the name was added .*\n$/,
     )
     await second.stop('SIGKILL')
     await using third = await TestServer.start({}, folder)
-    expect(await cairn(third, 'record show nas')).toMatch(
-      /Lookups +last \d.*\n.*has lost its lookups/,
+    const show = ['record', 'show', 'nas', '--server', third.url]
+    expect(await runCairn(show)).toMatchObject({ code: 0, stderr: '' })
+    const terminal = join(folder, 'terminal.cjs')
+    writeFileSync(
+      terminal,
+      'Object.assign(process.stdout, { isTTY: true, hasColors: () => false })',
     )
+    const { stderr } = await runCairn(show, { env: { NODE_OPTIONS: `--require ${terminal}` } })
+    expect(stderr).toMatch(/Lookups +last \d.*\n.*has lost its lookups/)
   },
 )

@@ -136,8 +136,9 @@ async function show(args: RecordArgs, context: ClientCommandContext): Promise<nu
   const isTable = args.output === 'table'
   const more = isTable || lookups === undefined ? {} : { lastAskedAt: lookups.lastAskedAt ?? '' }
   printSets(sets, args, context, more)
-  // Standard output keeps only the released table.
-  if (isTable) context.writeStderr(formatObject({ lookups: summarizeLookups(lookups) }, 'table'))
+  // A script gets only the table. Cron, for example, would mail anything on standard error.
+  if (isTable && findTerminal() !== undefined)
+    context.writeStderr(formatObject({ lookups: summarizeLookups(lookups) }, 'table'))
   return 0
 }
 

@@ -14,6 +14,17 @@ const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
       after: '',
     },
   ],
+  '0.10.0': [
+    withoutAliasNote('cairn record show git.outage.example', 'target has no healthy instance'),
+    withoutAliasNote('cairn record show wiki.outage.example', 'target missing'),
+    withoutAliasNote('cairn record list --zone outage.example', 'target has no healthy instance'),
+    withoutAliasNote('cairn record list --zone outage.example', 'target missing'),
+  ],
+}
+
+function withoutAliasNote(command: string, note: string): Correction {
+  const wrongResult = "during an outage, an alias's row did not end with its value as in 0.9.0"
+  return { wrongResult, command, before: `  ${note}\n`, after: '\n' }
 }
 
 const PATHS = globSync('*/listings.txt', { cwd: import.meta.dirname })

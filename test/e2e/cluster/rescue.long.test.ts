@@ -80,6 +80,24 @@ describe.skipIf(!hasEtcd)(`cluster rescue ${NO_ETCD}`, { timeout: 240_000 }, () 
     expect(texts.filter((text) => text.includes('"first"'))).toHaveLength(3)
   })
 
+  test('join --discard backs up the own data of a stopped former member', async () => {
+    await using current = await formCluster(`${NETWORK}.4`)
+    await using former = await formCluster(`${NETWORK}.5`)
+    await current.start()
+    await publish(current, 'kept')
+    const server = await former.start()
+    await publish(former, 'discarded')
+    await server[Symbol.asyncDispose]()
+    await killEtcdOnceSaved(former, 'discarded')
+
+    const output = await former.do(`${await current.invite('b')} --discard`)
+    const [backup = '', ...others] = globSync(former.pathOf('data/replaced-*.backup'))
+    expect(others).toEqual([])
+    expect(output).toMatch(/is backed up in .*replaced-.*\.backup/)
+    expect(readFileSync(backup, 'utf8')).toContain('"discarded"')
+    expect(readFileSync(backup, 'utf8')).not.toContain('"kept"')
+  })
+
   test('can be killed at each step while etcd has the only copy', async () => {
     await using a = await formCluster(`${NETWORK}.3`)
     const server = await a.start()

@@ -57,7 +57,7 @@ async function startProxy(rng: SeededRng, target: URL, hasGrpc: boolean) {
 async function listPorts(server: URL, service: string): Promise<number[]> {
   const url = `${server.origin}/nacos/v1/ns/instance/list?serviceName=${service}`
   const { hosts } = JSON.parse(await (await sendRequest(url)).text())
-  return hosts.map(({ port }: { port: number }) => port).toSorted()
+  return hosts.map(({ port }: { port: number }) => port).toSorted((a: number, b: number) => a - b)
 }
 
 /** Runs one application. Those with an even number never lose a connection. */
@@ -77,7 +77,9 @@ async function runApplication(server: URL, hasGrpc: boolean, number: number): Pr
     else wanted.set(port, await nacos.register(service, { ip: '127.0.5.1', port }))
   }
   const expectWanted = async () =>
-    expect(await listPorts(server, service), service).toEqual([...wanted.keys()].toSorted())
+    expect(await listPorts(server, service), service).toEqual(
+      [...wanted.keys()].toSorted((a: number, b: number) => a - b),
+    )
 
   for (let round = 0; round < ROUNDS; round++) {
     // Every third round removes all instances, which ends the client's task for the service.

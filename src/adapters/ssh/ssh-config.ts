@@ -13,7 +13,7 @@ const METHOD_OPTIONS = [
   ['password', 'passwordauthentication'],
 ] as const
 
-export type LoginMethod = (typeof METHOD_OPTIONS)[number][0]
+type LoginMethod = (typeof METHOD_OPTIONS)[number][0]
 
 /** The effective OpenSSH configuration for a host, as resolved by `ssh -G`. */
 export interface HostConfig {

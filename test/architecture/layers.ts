@@ -312,7 +312,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   bcryptjs: 'src/adapters/passwords/',
   'cli-progress': 'src/app/cli/progress.ts',
   diff: 'src/app/cli/config/unified-diff.ts',
-  dns2: 'src/app/cli/doctor/dns-query.ts',
+  dns2: ['src/app/cli/doctor/dns-query.ts', 'src/app/cli/service-watch/dns-connection.ts'],
   esbuild: ['src/packaging/', 'src/adapters/bundler/'],
   fastify: 'src/adapters/http/',
   immutable: 'src/kernel/persistent-map.ts',

@@ -19,7 +19,12 @@ import {
   findStrayFlags,
   valueFlag,
 } from './define-command.ts'
-import { INSTANCE_NOUN, parseServiceNoun, SERVICE_NOUN } from './services/noun-usage.ts'
+import {
+  INSTANCE_NOUN,
+  parseService,
+  parseServiceNoun,
+  SERVICE_NOUN,
+} from './services/noun-usage.ts'
 import { WEBHOOK_NOUN } from './webhook/usage.ts'
 import { parsePrometheusCommand, PROMETHEUS_USAGE } from './prometheus/usage.ts'
 import { parseServiceCommand, SERVICE_VERBS, SERVICE_USAGES } from './services/usage.ts'
@@ -189,10 +194,10 @@ const ZONE = implement(
   async (args, context) => (await import('./record/zones.ts')).runZone(args, context),
 )
 
-const SERVICE = implement(
-  SERVICE_NOUN,
-  (words, flags) => parseServiceNoun(SERVICE_NOUN, words, flags),
-  async (args, context) => (await import('./services/commands.ts')).runService(args, context),
+const SERVICE = implement(SERVICE_NOUN, parseService, async (args, context) =>
+  args.verb === 'watch'
+    ? (await import('./service-watch/run.ts')).runWatch(args, context)
+    : (await import('./services/commands.ts')).runService(args, context),
 )
 
 const INSTANCE = implement(

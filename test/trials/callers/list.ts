@@ -5,6 +5,7 @@ import { crc32 } from 'node:zlib'
 import type { Nacos } from '../../../src/client/index.ts'
 import { CADDY, HAPROXY, NGINX, type Balancer } from '../../support/balancers.ts'
 import { recipe } from '../../support/recipe.ts'
+import { MAIN } from '../../support/server.ts'
 import { DUBBO, DUBBO_JARS } from '../nacos/applications/dubbo.ts'
 import { buildSpringArguments, SPRING } from '../nacos/applications/spring.ts'
 import { CACHE, java, shell, type Packages } from '../nacos/clients/list.ts'
@@ -74,6 +75,23 @@ function proxyCaller(name: string, balancer: Balancer): CallingProgram {
   }
 }
 
+/** Debian's nginx, with `cairn service watch` beside it until nginx ends. */
+function watchedNginx(): CallingProgram {
+  return {
+    name: 'nginx, watch',
+    command(port, folder) {
+      const file = join(folder, 'proxy.conf')
+      const block = recipe('nginx-watch', '127.0.0.1', 53).replace('/etc/nginx/cairn', folder)
+      writeFileSync(file, NGINX.complete(block, port))
+      const nginx = [...NGINX.command, file].join(' ')
+      const watch = `${process.execPath} ${MAIN} service watch orders --to . --dns-server 127.0.0.1`
+      const script = `${watch} --once
+        setpriv --pdeathsig TERM ${watch} --run '${nginx} -s reload' & exec ${nginx}`
+      return ['sh', '-c', script]
+    },
+  }
+}
+
 function javaCaller(version: string): CallingProgram {
   const program = ['java', NO_DELAY, '-cp', `${java(version).needs}/*`, JAVA_CALLER]
   return {
@@ -114,6 +132,7 @@ export const CALLERS: readonly CallingProgram[] = [
     // This build's default group does not exist in Debian.
     command: [`${NEW_NGINX}/sbin/nginx`, '-g', 'user nobody nogroup;', ...NGINX.command.slice(1)],
   }),
+  watchedNginx(),
   // The order of a fresh answer follows the weights, which shows at few requests per second.
   { ...proxyCaller('nginx, older', NGINX), dilutesWeights: true, needsCairn: true },
   { ...proxyCaller('Caddy', CADDY), needsCairn: true },

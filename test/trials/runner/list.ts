@@ -181,6 +181,15 @@ export const TRIALS: readonly Trial[] = [
     ],
   },
   {
+    name: 'nginx-watch',
+    command: ({ next, tree }) => [
+      'cluster/nginx-watch.ts',
+      next.deb,
+      next.cliDeb,
+      tree('nginx', 'python3'),
+    ],
+  },
+  {
     name: 'container-recipes',
     debian: '12',
     needs: ['micromamba'],

@@ -247,7 +247,8 @@ function parseWait(verb: Verb, flags: FlagValues<ConfigFlag>): number | string |
   return flags.has('timeout') ? '--timeout needs --wait' : undefined
 }
 
-function parseTimeout(text: string = DEFAULT_TIMEOUT): number | string {
+/** Parses `--timeout` into milliseconds, or returns an error message. */
+export function parseTimeout(text: string = DEFAULT_TIMEOUT): number | string {
   const timeoutMs = parseDuration(text, 1_000) ?? 0
   if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) return timeoutMs
   return `--timeout must be a duration of at most 24h, such as 30s, not "${text}"`

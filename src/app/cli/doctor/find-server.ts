@@ -33,7 +33,10 @@ export interface FoundServer {
   readonly findings: readonly Finding[]
 }
 
-export async function findServer(args: DoctorArgs, context: CommandContext): Promise<FoundServer> {
+export async function findServer(
+  args: Pick<DoctorArgs, 'name' | 'login'>,
+  context: CommandContext,
+): Promise<FoundServer> {
   const { url, servers } = context
   if (servers !== undefined) return checkList(servers.urls, 'the list of servers')
   const given = { url, isTrusted: true, findings: [] }

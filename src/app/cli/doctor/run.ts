@@ -1,12 +1,12 @@
 import type { Form } from '../../remote/api-client.ts'
 import { lookup } from 'node:dns/promises'
 import type { Me } from '../../../api/administration.ts'
-import { localServerUrl } from '../local-server-url.ts'
 import type { CommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { checkDnsPort, checkName, probeName, type Probe } from './direct-checks.ts'
 import { hasRecords, type DnsAddress } from './dns-query.ts'
+import { dnsPortOf } from './find-dns-server.ts'
 import { findServer } from './find-server.ts'
 import { fail, skip, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
@@ -72,7 +72,7 @@ async function checkDns(
   }
   const server = {
     host: host.address,
-    port: args.dnsServer?.port ?? dnsPortOf(args, context, url, me),
+    port: args.dnsServer === undefined ? dnsPortOf(url, me, context) : (args.dnsServer.port ?? 53),
   }
   const config = await readHostConfig(zone)
   const [udp, tcp, name] = await Promise.all([
@@ -118,14 +118,6 @@ async function findUpstreams(url: string, { query, response }: Probe): Promise<r
 }
 
 /** Returns the DNS port that the server reports, or else the most likely one. */
-function dnsPortOf(args: DoctorArgs, context: CommandContext, url: string, me?: Me): number {
-  if (args.dnsServer !== undefined) return 53
-  if (me !== undefined) return me.dns.port
-  const { settings } = context.local
-  const isLocal = new URL(url).host === new URL(localServerUrl(settings)).host
-  return isLocal ? settings.dns.port : 53
-}
-
 /** Queries a service with as many healthy instances as possible, because those reveal a cache. */
 async function probeService(
   url: string,

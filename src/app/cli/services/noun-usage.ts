@@ -24,6 +24,12 @@ import {
   type ServiceArgs,
   type ServiceFlag,
 } from './usage.ts'
+import {
+  parseWatchCommand,
+  WATCH_FLAGS,
+  type WatchArgs,
+  type WatchFlag,
+} from '../service-watch/usage.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 type CommonVerb = 'list' | 'add' | 'set' | 'delete'
@@ -37,42 +43,48 @@ const POLICY_HELP = Object.entries(POLICY_KEYS)
 const DRY_RUN_FLAG = { 'dry-run': switchFlag('show what would be deleted, and the risks') }
 const CHECK_FLAG = { check: valueFlag('CHECK', 'the same as check=CHECK') }
 
-export const SERVICE_NOUN: CommandUsage<ServiceNounVerb, ServiceNounFlag> = defineCommand({
-  name: 'service',
-  summary: 'services with their TTL, routing and health check',
-  subcommands: {
-    list: {
-      synopsis: '[PATTERN]',
-      summary: 'list the services of all namespaces and groups, problems first',
-      flags: {
-        status: valueFlag('STATUS,...', `only these of ${NAME_STATUSES.join(', ')}`),
-        ...NOT_ASKED_FLAG,
-        limit: valueFlag('NUMBER', 'default: 100 on a terminal, otherwise all'),
+export const SERVICE_NOUN: CommandUsage<ServiceNounVerb | 'watch', ServiceNounFlag | WatchFlag> =
+  defineCommand({
+    name: 'service',
+    summary: 'services with their TTL, routing and health check',
+    subcommands: {
+      list: {
+        synopsis: '[PATTERN]',
+        summary: 'list the services of all namespaces and groups, problems first',
+        flags: {
+          status: valueFlag('STATUS,...', `only these of ${NAME_STATUSES.join(', ')}`),
+          ...NOT_ASKED_FLAG,
+          limit: valueFlag('NUMBER', 'default: 100 on a terminal, otherwise all'),
+        },
+      },
+      show: {
+        synopsis: 'SERVICE',
+        summary: 'show names, status, policy, instances and check results',
+      },
+      add: { synopsis: 'NAME [KEY=VALUE...]', summary: 'create a service', flags: CHECK_FLAG },
+      set: {
+        synopsis: 'SERVICE KEY=VALUE...',
+        summary: 'change the named keys of a service',
+        flags: {
+          ...CHECK_FLAG,
+          cluster: valueFlag('NAME', 'set the check of this cluster only'),
+          ...SAFE_FLAGS,
+          ...YES_FLAG,
+        },
+      },
+      delete: {
+        synopsis: 'SERVICE',
+        summary: 'delete a service and its persistent instances',
+        flags: { ...DRY_RUN_FLAG, ...SAFE_FLAGS, ...YES_FLAG },
+      },
+      watch: {
+        synopsis: 'NAME...',
+        summary: 'keep the instances of DNS names in files, as for an upstream of nginx',
+        flags: WATCH_FLAGS,
       },
     },
-    show: {
-      synopsis: 'SERVICE',
-      summary: 'show names, status, policy, instances and check results',
-    },
-    add: { synopsis: 'NAME [KEY=VALUE...]', summary: 'create a service', flags: CHECK_FLAG },
-    set: {
-      synopsis: 'SERVICE KEY=VALUE...',
-      summary: 'change the named keys of a service',
-      flags: {
-        ...CHECK_FLAG,
-        cluster: valueFlag('NAME', 'set the check of this cluster only'),
-        ...SAFE_FLAGS,
-        ...YES_FLAG,
-      },
-    },
-    delete: {
-      synopsis: 'SERVICE',
-      summary: 'delete a service and its persistent instances',
-      flags: { ...DRY_RUN_FLAG, ...SAFE_FLAGS, ...YES_FLAG },
-    },
-  },
-  flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
-  notes: `  SERVICE is a service name or a DNS name. PATTERN matches any part of a name,
+    flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
+    notes: `  SERVICE is a service name or a DNS name. PATTERN matches any part of a name,
   and * matches any text.
 
   The keys of add and set, where KEY= removes a value:
@@ -83,7 +95,7 @@ ${POLICY_HELP}  names.LABEL=version=v2        an extra DNS name with its own rou
   Separate the selectors of a route, and the parts of a split, with ;
 
 ${CHECK_HELP}`,
-})
+  })
 
 const VALUES = {
   weight: valueFlag('NUMBER', 'relative share of traffic, from 0 to 10000'),
@@ -182,4 +194,20 @@ export function parseServiceNoun<Verb extends string>(
     return '--reset cannot be combined with new values'
   }
   return parseServiceArguments({ ...args, flags }, noun.name === 'service')
+}
+
+/** Parses the arguments of `cairn service`, or returns an error message. */
+export function parseService(
+  words: readonly string[],
+  flags: FlagValues<ServiceFlag | WatchFlag | 'output'>,
+): ServiceArgs<ServiceNounVerb> | WatchArgs | string {
+  // The other subcommands take one name, and then keys or an address.
+  const args = parseServiceNoun(
+    SERVICE_NOUN,
+    words[0] === 'watch' ? words.slice(0, 2) : words,
+    flags,
+  )
+  if (typeof args === 'string') return args
+  const { verb } = args
+  return verb === 'watch' ? parseWatchCommand(words.slice(1), flags) : { ...args, verb }
 }

@@ -1,0 +1,92 @@
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+import { DnsConnection, type DnsServer, type NoAnswer } from './dns-connection.ts'
+import { HostAddresses } from './host-addresses.ts'
+import { readList, type UpstreamList } from './read-list.ts'
+
+const NAME_CONCURRENCY = 8
+/** A server that answers only some of the names is left for the next after this time. */
+const PARTIAL_MAX_MS = 5_000
+
+export type Lists = ReadonlyMap<string, UpstreamList | NoAnswer>
+
+/**
+ * Reads the lists of some DNS names from one server, and stays with that server until it fails. It
+ * never mixes servers, because two members can differ for a moment, and each difference would cause
+ * a reload.
+ *
+ * A server has failed if it answers none of the names. It has also failed if it leaves some
+ * unanswered for a while, as a member does that is cut off and cannot know a database's primary.
+ */
+export class ListReader implements Disposable {
+  readonly #names: readonly string[]
+  readonly #findServers: () => Promise<readonly DnsServer[]>
+  readonly #hosts = new HostAddresses()
+  #servers: readonly DnsServer[] = []
+  #connection: DnsConnection | undefined
+  #partialSince: number | undefined
+
+  /** `findServers` is called again whenever all of its servers have failed. */
+  constructor(names: readonly string[], findServers: () => Promise<readonly DnsServer[]>) {
+    this.#names = names
+    this.#findServers = findServers
+  }
+
+  /** Returns each name's list, from the first server that answers. */
+  async read(): Promise<Lists> {
+    const problems = new Set<string>()
+    let hasSearched = false
+    for (;;) {
+      if (this.#servers.length === 0 && !hasSearched) {
+        this.#servers = await this.#findServers()
+        hasSearched = true
+      }
+      const [server] = this.#servers
+      if (server === undefined) break
+      const lists = await this.#readFrom(server)
+      const failures = [...lists.values()].filter((list) => 'problem' in list)
+      if (failures.length < lists.size) {
+        this.#noteAnswers(failures.length === 0)
+        return lists
+      }
+      problems.add(`${this.#connection?.label}: ${failures[0]?.problem}`)
+      this.#leaveServer()
+    }
+    const problem = [...problems].toSorted().join('; ') || 'no server was found'
+    return new Map(this.#names.map((name) => [name, { problem }]))
+  }
+
+  [Symbol.dispose](): void {
+    this.#connection?.[Symbol.dispose]()
+  }
+
+  async #readFrom(server: DnsServer): Promise<Lists> {
+    // A server closes idle connections, as during a long `--run`. That is no failure.
+    const isOpen = this.#connection !== undefined && this.#connection.failure === undefined
+    const connection = (isOpen ? this.#connection : undefined) ?? new DnsConnection(server)
+    this.#connection = connection
+    const lists = new Map<string, UpstreamList | NoAnswer>()
+    await forEachConcurrent(this.#names, NAME_CONCURRENCY, async (name) => {
+      lists.set(name, await readList(name, connection.ask, this.#hosts))
+    })
+    const { failure } = connection
+    if (failure === undefined) return lists
+    // A list may lack the hosts that were still to be looked up when the connection failed.
+    const isSure = (list: UpstreamList | NoAnswer): boolean =>
+      'problem' in list || list.warnings.length === 0
+    return new Map(Array.from(lists, ([name, list]) => [name, isSure(list) ? list : failure]))
+  }
+
+  #noteAnswers(isComplete: boolean): void {
+    if (isComplete) this.#hosts.forgetUnused()
+    this.#partialSince = isComplete ? undefined : (this.#partialSince ?? performance.now())
+    const partialMs = performance.now() - (this.#partialSince ?? Infinity)
+    if (partialMs >= PARTIAL_MAX_MS) this.#leaveServer()
+  }
+
+  #leaveServer(): void {
+    this.#connection?.[Symbol.dispose]()
+    this.#connection = undefined
+    this.#partialSince = undefined
+    this.#servers = this.#servers.slice(1)
+  }
+}

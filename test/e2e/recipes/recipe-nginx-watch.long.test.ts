@@ -1,0 +1,104 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { NGINX } from '../../support/balancers.ts'
+import { freePort } from '../../support/free-port.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
+import { hasServer, recipe } from '../../support/recipe.ts'
+import { sendRequest } from '../../support/send-request.ts'
+import { eventually, runCairn, TestServer } from '../../support/server.ts'
+import { startWatch } from './service-watch.ts'
+
+/** Answers with its name, and drops the connection once after `failsNext` is set. */
+async function startInstance(name: string) {
+  const state = { failsNext: false }
+  const server = createServer((request, reply) => {
+    if (state.failsNext) request.socket.destroy()
+    else reply.end(name)
+    state.failsNext = false
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  return Object.assign(state, { port, [Symbol.dispose]: () => server.close() })
+}
+
+test.skipIf(!hasServer('nginx', '-v'))('nginx follows ports, a canary and a drain', async () => {
+  await using server = await TestServer.start()
+  const { folder } = server
+  const cairn = async (line: string) =>
+    expect((await runCairn([...line.split(' '), '--server', server.url], { folder })).code).toBe(0)
+  using stable = await startInstance('stable')
+  using canary = await startInstance('canary')
+  const front = await freePort()
+  const block = recipe('nginx-watch', '127.0.0.1', 0).replace('/etc/nginx/cairn', `${folder}/lists`)
+  writeFileSync(join(folder, 'nginx.conf'), NGINX.complete(block, front))
+  const [program, ...args] = [...NGINX.command, join(folder, 'nginx.conf')]
+  const reload = `${program} ${args.join(' ')} -s reload`
+  const flags = ['--dns-server', `127.0.0.1:${server.dns}`, '--run', reload]
+  await using watch = startWatch(folder, ['orders', ...flags])
+  await eventually(() => watch.read('orders.conf'))
+  const nginx = spawn(program, args, { cwd: folder, stdio: 'ignore' })
+  const exited = once(nginx, 'exit')
+  await using _ = { [Symbol.asyncDispose]: async () => void (nginx.kill() && (await exited)) }
+  const get = () => sendRequest(`http://127.0.0.1:${front}/`)
+  const countCanary = async (requests: number) => {
+    let count = 0
+    for (let i = 0; i < requests; i++) {
+      const name = await (await get()).text()
+      expect(['stable', 'canary']).toContain(name)
+      if (name === 'canary') count++
+    }
+    return count
+  }
+  await eventually(async () => expect((await get()).status).toBe(502))
+
+  await cairn('service add orders split=version=v2:10')
+  await cairn(`instance add orders 127.0.0.1:${stable.port}`)
+  await cairn(`instance add orders 127.0.0.1:${canary.port} --metadata version=v2`)
+  await eventually(async () => expect(await countCanary(100)).toBe(10))
+
+  // nginx avoids a failed server for 10 s, and then restores its weight request by request.
+  stable.failsNext = true
+  await eventually(async () => {
+    await countCanary(1)
+    expect(stable.failsNext).toBe(false)
+  })
+  await expect.poll(() => countCanary(1), { timeout: 60_000 }).toBe(0)
+  const count = await countCanary(2_000)
+  expect(count).toBeGreaterThanOrEqual(160)
+  expect(count).toBeLessThanOrEqual(240)
+
+  await cairn(`instance drain orders 127.0.0.1:${canary.port}`)
+  await eventually(async () => expect(await countCanary(50)).toBe(0))
+})
+
+test('a large service is written whole, or not at all', async () => {
+  await using server = await TestServer.start()
+  const api = new NacosApi(server.url)
+  const add = async (from: number, to: number) => {
+    for (let i = from; i < to; i++) {
+      const metadata =
+        '&metadata={"preserved.heart.beat.timeout":"900000","preserved.ip.delete.timeout":"900000"}'
+      await api.register('orders', `10.0.${i >> 8}.${i & 255}`, 80, metadata)
+    }
+  }
+  await add(0, 1_000)
+  const lines = () => watch.read('orders.conf').match(/^server 10\.0\./gm)?.length
+  const flags = ['--dns-server', `127.0.0.1:${server.dns}`]
+  await using watch = startWatch(server.folder, ['orders', ...flags])
+  await eventually(() => expect(lines()).toBe(1_000))
+  await watch[Symbol.asyncDispose]()
+
+  await add(1_000, 3_000)
+  const { code, stderr } = await eventually(async () => {
+    const args = ['service', 'watch', 'orders', '--to', 'lists', '--once', ...flags]
+    return await runCairn(args, { folder: server.folder })
+  })
+  expect(stderr).toContain('too many instances for a DNS answer')
+  expect(code).toBe(75)
+  expect(lines()).toBe(1_000)
+})

@@ -1,0 +1,57 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { freePort } from '../../support/free-port.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
+import { eventually, runCairn, TestServer } from '../../support/server.ts'
+import { startWatch } from './service-watch.ts'
+
+const EMPTY = 'server 127.0.0.1:1 down;\n'
+
+test.concurrent('files follow DNS, and stay while no server answers', async () => {
+  await using server = await TestServer.start()
+  const api = new NacosApi(server.url)
+  await api.register('orders', '10.0.0.1', 8080, '&ephemeral=false&weight=9')
+  await api.register('orders', 'fd00::2', 8081, '&ephemeral=false')
+  const servers = `127.0.0.1:${await freePort()},127.0.0.1:${server.dns}`
+  const flags = ['--dns-server', servers, '--run', 'echo run >>runs']
+  await using watch = startWatch(server.folder, ['Orders', 'web.nacos.', ...flags])
+  const runs = () => readFileSync(join(server.folder, 'runs'), 'utf8').match(/run/g)?.length
+  await eventually(() => expect(runs()).toBe(1))
+  const orders = 'server 10.0.0.1:8080 weight=9;\nserver [fd00::2]:8081 weight=1;\n'
+  expect(watch.read('orders.conf')).toBe(orders)
+  expect(watch.read('web.nacos.conf')).toBe(EMPTY)
+  expect(watch.stderr()).toContain('web.nacos does not exist')
+
+  await api.register('web', '10.0.0.3', 80, '&ephemeral=false')
+  await eventually(() => expect(runs()).toBe(2))
+  expect(watch.read('web.nacos.conf')).toBe('server 10.0.0.3:80 weight=1;\n')
+
+  await server.stop('SIGKILL')
+  await eventually(() => expect(watch.stderr()).toContain('the files stay'))
+  expect(watch.read('orders.conf')).toBe(orders)
+  expect(runs()).toBe(2)
+})
+
+test.concurrent('the next start repeats a failed command, and creates missing files', async () => {
+  await using server = await TestServer.start()
+  const { folder } = server
+  await new NacosApi(server.url).register('orders', '10.0.0.1', 8080, '&ephemeral=false')
+  const once = async (...args: string[]) => {
+    const flags = ['--to', '.', '--once', '--format', 'json', '--run', 'rm ready']
+    return (await runCairn(['service', 'watch', ...args, ...flags], { folder })).code
+  }
+  const read = (name: string) => JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
+  const setReady = () => writeFileSync(join(folder, 'ready'), '')
+
+  // Without --dns-server, the server's HTTP API tells the DNS port.
+  expect(await once('orders', '--server', server.url)).toBe(1)
+  setReady()
+  expect(await once('orders', '--server', server.url)).toBe(0)
+  expect(existsSync(join(folder, 'ready'))).toBe(false)
+
+  setReady()
+  expect(await once('orders', 'web', '--dns-server', `127.0.0.1:${await freePort()}`)).toBe(75)
+  expect(read('orders')).toEqual([{ address: '10.0.0.1', port: 8080, weight: 1 }])
+  expect(read('web')).toEqual([])
+})

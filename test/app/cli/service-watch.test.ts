@@ -3,7 +3,7 @@ import type { Ask, DnsRecord } from '../../../src/app/cli/service-watch/dns-conn
 import { HostAddresses } from '../../../src/app/cli/service-watch/host-addresses.ts'
 import { readList } from '../../../src/app/cli/service-watch/read-list.ts'
 import { toSmallWeights } from '../../../src/app/cli/service-watch/small-weights.ts'
-import { parseWatchCommand } from '../../../src/app/cli/service-watch/usage.ts'
+import { parseWatchCommand } from '../../../src/app/cli/services/watch-usage.ts'
 
 test.each([
   ['45000 5000', '9 1'],
@@ -20,6 +20,10 @@ test.each(['../etc/passwd', '.hidden', 'a b', 'a;b', ''])('%j cannot name a file
   expect(parseWatchCommand([name], new Map([['to', '/tmp']]))).toContain('is not a DNS name')
 })
 
+const record = (data: string, more: Partial<DnsRecord> = {}): DnsRecord => {
+  return { name: '', ttl: 0, data, priority: 0, weight: 1, port: 80, ...more }
+}
+
 describe('a list', () => {
   const ADDRESSES: Record<string, string[]> = {
     'A two.test': ['10.0.0.2', '10.0.0.1'],
@@ -27,9 +31,6 @@ describe('a list', () => {
     'AAAA six.test': ['FD00:0::6'],
     'A one.test': ['10.0.0.3'],
     'A evil.test': ['10.0.0.9; include /etc/shadow'],
-  }
-  const record = (data: string, more: Partial<DnsRecord> = {}): DnsRecord => {
-    return { name: '', ttl: 0, data, priority: 0, weight: 1, port: 80, ...more }
   }
 
   async function read(...targets: DnsRecord[]): Promise<string[]> {

@@ -4,7 +4,7 @@ import { formatAddress } from '../../../kernel/address.ts'
 import { withFileErrors } from '../config/files.ts'
 import { stageFile, STAGING_PREFIX } from '../config/staged-file.ts'
 import type { Upstream } from './read-list.ts'
-import type { WatchArgs } from './usage.ts'
+import type { WatchArgs } from '../services/watch-usage.ts'
 
 /** nginx rejects an `upstream` block without a server. With this one, it answers 502. */
 const NGINX_EMPTY = 'server 127.0.0.1:1 down;\n'

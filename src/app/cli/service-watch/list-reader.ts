@@ -71,9 +71,7 @@ export class ListReader implements Disposable {
     const { failure } = connection
     if (failure === undefined) return lists
     // A list may lack the hosts that were still to be looked up when the connection failed.
-    const isSure = (list: UpstreamList | NoAnswer): boolean =>
-      'problem' in list || list.warnings.length === 0
-    return new Map(Array.from(lists, ([name, list]) => [name, isSure(list) ? list : failure]))
+    return new Map(Array.from(lists, ([name, list]) => [name, hasWarnings(list) ? failure : list]))
   }
 
   #noteAnswers(isComplete: boolean): void {
@@ -89,4 +87,8 @@ export class ListReader implements Disposable {
     this.#partialSince = undefined
     this.#servers = this.#servers.slice(1)
   }
+}
+
+function hasWarnings(list: UpstreamList | NoAnswer): boolean {
+  return 'warnings' in list && list.warnings.length > 0
 }

@@ -18,7 +18,7 @@ import type { DnsServer } from './dns-connection.ts'
 import { ListFiles } from './list-files.ts'
 import { ListReader, type Lists } from './list-reader.ts'
 import type { Upstream } from './read-list.ts'
-import type { WatchArgs } from './usage.ts'
+import type { WatchArgs } from '../services/watch-usage.ts'
 
 const ROUND_MS = 1_000
 /** After seeing a change, wait this long for those that belong to it, and read all lists again. */

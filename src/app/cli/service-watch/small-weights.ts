@@ -14,10 +14,13 @@ const TOLERANCE = 0.02
 export function toSmallWeights(weights: readonly number[]): readonly number[] {
   const largest = weights.reduce((max, weight) => Math.max(max, weight), 0)
   const ratios = [...new Set(weights)].map((weight) => weight / largest)
-  const scale = (ratio: number, top: number): number => Math.max(1, Math.round(ratio * top))
   const fits = (top: number): boolean =>
     ratios.every((ratio) => Math.abs(scale(ratio, top) / top - ratio) <= TOLERANCE * ratio)
   let top = 1
   while (top < WEIGHT_MAX && !fits(top)) top++
   return weights.map((weight) => scale(weight / largest, top))
+}
+
+function scale(ratio: number, top: number): number {
+  return Math.max(1, Math.round(ratio * top))
 }

@@ -24,12 +24,7 @@ import {
   type ServiceArgs,
   type ServiceFlag,
 } from './usage.ts'
-import {
-  parseWatchCommand,
-  WATCH_FLAGS,
-  type WatchArgs,
-  type WatchFlag,
-} from '../service-watch/usage.ts'
+import { parseWatchCommand, WATCH_FLAGS, type WatchArgs, type WatchFlag } from './watch-usage.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 type CommonVerb = 'list' | 'add' | 'set' | 'delete'

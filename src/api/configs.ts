@@ -34,6 +34,11 @@ export interface ConfigClientsResponse {
      * report it.
      */
     readonly askedAt: string | null
+    /**
+     * Present for an HTTP client whose last poll ended at once, because its version was outdated.
+     * It is listed for 10 s after that poll, or until it polls with the current version.
+     */
+    readonly isBetweenPolls?: true | undefined
     readonly since: string | null
   }[]
 }

@@ -26,6 +26,7 @@ import {
   type LongPoll,
   type WatchedConfig,
 } from './listener.ts'
+import { OutdatedPolls, type PollReport } from './outdated-polls.ts'
 
 /** A client and the config versions that it holds. */
 export interface ConfigWatchList<W extends WatchedConfig> {
@@ -50,6 +51,8 @@ interface ListenerInfo {
   readonly isCurrent: boolean
   /** Wall-clock time of the client's last listen request, in seconds. */
   readonly requestedAt: number
+  /** True for an HTTP client that has no pending poll, because its last one was outdated. */
+  readonly isBetweenPolls?: true
 }
 
 /** The number of listeners that a scan examines between two pauses. */
@@ -90,6 +93,7 @@ export class ConfigListeners {
   readonly #deps: ConfigListenersDeps
   readonly #byConfig = new Map<string, Set<ConfigListener>>()
   readonly #byDeadline = new Map<number, Set<LongPoll>>()
+  readonly #outdatedPolls: OutdatedPolls
   #timer: Disposable | undefined
   #watches = 0
   #waiting = 0
@@ -97,6 +101,7 @@ export class ConfigListeners {
 
   constructor(deps: ConfigListenersDeps) {
     this.#deps = deps
+    this.#outdatedPolls = new OutdatedPolls(deps.clock)
   }
 
   /** The number of config subscriptions held by connected clients. */
@@ -130,13 +135,19 @@ export class ConfigListeners {
    * authorization.
    */
   *listenersAt(path: string): Iterable<ListenerInfo> {
-    for (const { reader, watched, md5, requestedAt } of this.#byConfig.get(path) ?? []) {
-      const { address, program, tag } = reader
-      const config = this.#deps.find(watched.ref)
-      const channel = config === undefined ? FORMAL : channelFor(config, reader)
-      const isCurrent = md5For(config, reader) === md5
-      yield { address, program, md5, tag, channel, isCurrent, requestedAt }
+    for (const listener of this.#byConfig.get(path) ?? []) yield this.#describe(listener)
+    for (const report of this.#outdatedPolls.list(path)) {
+      const listener = this.#describe(report)
+      if (!listener.isCurrent) yield { ...listener, isBetweenPolls: true }
     }
+  }
+
+  #describe({ reader, watched, md5, requestedAt }: PollReport): ListenerInfo {
+    const { address, program, tag } = reader
+    const config = this.#deps.find(watched.ref)
+    const channel = config === undefined ? FORMAL : channelFor(config, reader)
+    const isCurrent = md5For(config, reader) === md5
+    return { address, program, md5, tag, channel, isCurrent, requestedAt }
   }
 
   /**
@@ -222,6 +233,18 @@ export class ConfigListeners {
     return watched.filter(
       (entry) => this.#hasNews(reader, entry) && mayReadConfig(grant, entry.ref),
     )
+  }
+
+  /** Records an HTTP poll, with the configs that the `changed` method has returned for it. */
+  recordPoll<W extends WatchedConfig>(
+    { reader, watched }: ConfigWatchList<W>,
+    changed: readonly W[],
+  ): void {
+    const outdated = new Set(changed)
+    for (const entry of watched) {
+      if (outdated.has(entry)) this.#outdatedPolls.add(reader, entry, this.#nowSeconds())
+      else this.#outdatedPolls.settle(reader, entry)
+    }
   }
 
   /**

@@ -37,6 +37,8 @@ export interface ConfigClient {
    * serves the client does not report it.
    */
   readonly askedAt: number | undefined
+  /** True for an HTTP client that has no pending poll, because its last one was outdated. */
+  readonly isBetweenPolls?: true | undefined
 }
 
 const PROGRAM_LENGTH_MAX = 60
@@ -112,9 +114,11 @@ export class ConfigClientQueries {
         channel,
         isCurrent,
         requestedAt: askedAt,
+        isBetweenPolls,
       } = holder
       const name = program?.slice(0, PROGRAM_LENGTH_MAX)
-      return { address, program: name, md5, tag, release: channelName(channel), isCurrent, askedAt }
+      const release = channelName(channel)
+      return { address, program: name, md5, tag, release, isCurrent, askedAt, isBetweenPolls }
     })
   }
 
@@ -137,7 +141,7 @@ export class ConfigClientQueries {
 /** Parses the client list in a peer's reply. */
 function parseClients(text: string): readonly ConfigClient[] {
   return objectsIn(JSON.parse(text)).map(
-    ({ address, program, md5, tag, release, isCurrent, askedAt }) => ({
+    ({ address, program, md5, tag, release, isCurrent, askedAt, isBetweenPolls }) => ({
       address: String(address),
       program: typeof program === 'string' ? program : undefined,
       md5: String(md5),
@@ -145,6 +149,7 @@ function parseClients(text: string): readonly ConfigClient[] {
       release: typeof release === 'string' ? release : undefined,
       isCurrent: isCurrent === true,
       askedAt: typeof askedAt === 'number' ? askedAt : undefined,
+      isBetweenPolls: isBetweenPolls === true || undefined,
     }),
   )
 }

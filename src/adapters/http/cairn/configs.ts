@@ -335,7 +335,8 @@ function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
     access: readsConfig,
     async handle(_input, grant) {
       const { clients, isWhole } = await configClients.list(grant)
-      const rows = clients.map(({ address, program, md5, tag, release, isCurrent, askedAt }) => {
+      const rows = clients.map((client) => {
+        const { address, program, md5, tag, release, isCurrent, askedAt, isBetweenPolls } = client
         const requestedAt = isoDateOrNull(askedAt === undefined ? undefined : askedAt * 1_000)
         return {
           address,
@@ -345,6 +346,7 @@ function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
           tag: tag || null,
           release: release ?? null,
           askedAt: requestedAt,
+          isBetweenPolls,
           since: null,
         }
       })

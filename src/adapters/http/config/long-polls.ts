@@ -72,6 +72,7 @@ export function longPollEndpoint(
     },
     handle(poll, grant) {
       const changed = watches.changed(grant, poll)
+      watches.recordPoll(poll, changed)
       if (poll.holdMs === undefined) return probeReply(changed)
       if (changed.length > 0 || poll.holdMs === 0) return changedReply(changed)
       return waitForChange(watches, poll, poll.holdMs, grant)

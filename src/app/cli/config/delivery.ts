@@ -62,7 +62,10 @@ export class DeliveryWait {
     const query = { dataId: this.#dataId }
     const response = await this.#context.api.call('GET /config/clients', query)
     const listeners = response.clients
-    const present = Map.groupBy(listeners, ({ address }) => address)
+    // The server lists a client between polls until it has been silent for as long as an absence
+    // may last. If it counted as present here, a client that has left would be awaited twice.
+    const connected = listeners.filter(({ isBetweenPolls }) => isBetweenPolls !== true)
+    const present = Map.groupBy(connected, ({ address }) => address)
     for (const [address, { length: count }] of present) {
       if (!this.#expected.has(address)) this.#expected.set(address, { count })
     }
@@ -88,7 +91,10 @@ export class DeliveryWait {
         throw new CairnError('conflict', `${this.#dataId} was published, but has changed again`)
       }
       const outdated = listeners.filter((listener) => !isUpToDate(listener, md5))
-      const absent = this.#findAbsent((at) => now() - at < ABSENCE_MAX_MS)
+      const polling = outdated.filter(({ isBetweenPolls }) => isBetweenPolls === true)
+      const named = new Set(polling.map(({ address }) => address))
+      const missing = this.#findAbsent((at) => now() - at < ABSENCE_MAX_MS)
+      const absent = missing.filter((address) => !named.has(address))
       const behind = [...outdated.map(describeListener), ...absent]
       const isComplete = isWhole && behind.length === 0
       // The second look finds a listener that was between two polls.

@@ -50,3 +50,26 @@ test('the clients of a config are listed with the version they have', async () =
   fixture.clock.pass(40_000)
   expect((await poll).status).toBe(200)
 })
+
+test('a client whose polls end at once is listed until it fetches or falls silent', async () => {
+  await using fixture = new HttpFixture()
+  await fixture.text('POST /nacos/v1/cs/configs', 'dataId=a&group=g&content=new')
+  const headers = { 'long-pulling-timeout': '30000', 'long-pulling-timeout-no-hangup': 'true' }
+  const poll = (content: string): Promise<unknown> =>
+    fixture.request(LISTENER, `Listening-Configs=a%02g%02${md5(content)}%01`, headers)
+  const shown = (): Promise<object> =>
+    fixture.json('GET /cairn/v1/config/clients?dataId=a&groupName=g')
+  const behind = { clients: [{ md5: md5('old'), isCurrent: false, isBetweenPolls: true }] }
+
+  await poll('old')
+  expect(await shown()).toMatchObject(behind)
+  await poll('new')
+  expect(await shown()).toMatchObject({ clients: [] })
+
+  // A current neighbour on the same host does not hide a client that is stuck.
+  for (const content of ['old', 'old', 'new']) await poll(content)
+  fixture.clock.pass(9_000)
+  expect(await shown()).toMatchObject(behind)
+  fixture.clock.pass(1_000)
+  expect(await shown()).toMatchObject({ clients: [] })
+})

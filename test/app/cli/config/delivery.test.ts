@@ -4,6 +4,7 @@ import { md5 } from '../../../../src/kernel/hash.ts'
 
 const OLD = { address: 'a', md5: md5('old'), isCurrent: false, release: 'all' }
 const NEW = { ...OLD, md5: md5('new'), isCurrent: true }
+const POLLING = { ...OLD, isBetweenPolls: true }
 
 test.for<[string, (ms: number) => object, RegExp]>([
   ['nobody listens', () => ({}), /^warning: nobody listens to app\n$/],
@@ -23,6 +24,12 @@ test.for<[string, (ms: number) => object, RegExp]>([
     'one of two at an address leaves',
     (ms) => ({ clients: ms === 0 ? [OLD, OLD] : [NEW] }),
     /stopped listening meanwhile: a\n1 listener up to date\n$/,
+  ],
+  ['one polls without fetching', (ms) => ({ clients: [ms === 0 ? OLD : POLLING] }), /Behind: a$/],
+  [
+    'one polls once more and leaves, which delays the end only once',
+    (ms) => ({ clients: ms === 0 ? [OLD] : ms < 55_000 ? [POLLING] : [] }),
+    /stopped listening meanwhile: a\n.*nobody listens to app\n$/,
   ],
   ['one returns behind', (ms) => ({ clients: ms > 0 && ms < 5_000 ? [] : [OLD] }), /Behind: a$/],
   ['one reconnects behind', (ms) => ({ clients: ms < 1_500 ? [NEW] : [NEW, OLD] }), /Behind: a$/],

@@ -1,0 +1,83 @@
+import { configPath } from '../../core/config/keys.ts'
+import type { ConfigReader } from '../../core/config/state.ts'
+import { truncateClientText } from '../../core/nacos/body.ts'
+import type { EngineClock } from '../ports.ts'
+import type { ConfigListener, WatchedConfig } from './listener.ts'
+
+/** A client that has not polled for this long has stopped listening, as `--wait` also assumes. */
+const KEPT_MS = 10_000
+/** The oldest reports make room for new ones beyond this number. */
+const REPORTS_MAX = 10_000
+
+/** What a client said about one config in its last outdated poll. */
+export type PollReport = Pick<ConfigListener, 'reader' | 'watched' | 'md5' | 'requestedAt'>
+
+interface Entry {
+  readonly path: string
+  readonly report: PollReport
+  readonly expiresAt: number
+  /** The number of outdated polls that no current poll has followed. At least 1. */
+  unsettled: number
+}
+
+/**
+ * Remembers the HTTP clients whose polls ended at once, because they reported an outdated version.
+ * Such a poll never waits, so a client that keeps polling without fetching the change would
+ * otherwise look like one that has left.
+ *
+ * HTTP clients have no identity, so two copies of a program on one host share an entry. A current
+ * poll therefore settles only one outdated poll. A client that fetches leaves the list with its
+ * next poll, but cannot hide a neighbour that is stuck.
+ */
+export class OutdatedPolls {
+  readonly #clock: Pick<EngineClock, 'now'>
+  /** The entries by client and config, oldest first. */
+  readonly #entries = new Map<string, Entry>()
+
+  constructor(clock: Pick<EngineClock, 'now'>) {
+    this.#clock = clock
+  }
+
+  /** Records that a poll was told of a change at once. */
+  add(client: ConfigReader, { ref, md5: reported }: WatchedConfig, requestedAt: number): void {
+    this.#dropExpired()
+    const reader = { ...client, tag: truncateClientText(client.tag) }
+    const md5 = truncateClientText(reported)
+    // The copy keeps parts of strings from holding the whole request in memory.
+    const report = structuredClone({ reader, watched: { ref, md5 }, md5, requestedAt })
+    const path = configPath(report.watched.ref)
+    const key = keyOf(report.reader, path)
+    const unsettled = (this.#entries.get(key)?.unsettled ?? 0) + 1
+    this.#entries.delete(key)
+    this.#entries.set(key, { path, report, unsettled, expiresAt: this.#clock.now() + KEPT_MS })
+  }
+
+  /** Records that a poll had nothing to fetch for a config. */
+  settle(reader: ConfigReader, { ref }: WatchedConfig): void {
+    if (this.#entries.size === 0) return
+    const key = keyOf(reader, configPath(ref))
+    const entry = this.#entries.get(key)
+    if (entry === undefined) return
+    entry.unsettled -= 1
+    if (entry.unsettled === 0) this.#entries.delete(key)
+  }
+
+  /** Returns the reports about the config at `path`. */
+  list(path: string): readonly PollReport[] {
+    this.#dropExpired()
+    const entries = this.#entries.values().filter((entry) => entry.path === path)
+    return entries.map(({ report }) => report).toArray()
+  }
+
+  #dropExpired(): void {
+    const now = this.#clock.now()
+    for (const [key, { expiresAt }] of this.#entries) {
+      if (expiresAt > now && this.#entries.size <= REPORTS_MAX) return
+      this.#entries.delete(key)
+    }
+  }
+}
+
+function keyOf({ address, program = '', tag }: ConfigReader, path: string): string {
+  return [address, program, truncateClientText(tag), path].join('\n')
+}

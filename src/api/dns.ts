@@ -37,6 +37,8 @@ export interface DnsExplainResponse {
   readonly meantNamespace?: string | undefined
   /** Present for a service while the server has the problem `overloaded`. */
   readonly isOverloaded?: true | undefined
+  /** The bridges whose imports of the service may be out of date. Absent if there are none. */
+  readonly unconfirmedBridges?: readonly string[] | undefined
   /** The route of the name. Absent for a service's own name without a route or a split. */
   readonly route?: RouteJson | undefined
   /** Absent if all `dns.*` metadata of the service and its instances is valid. */

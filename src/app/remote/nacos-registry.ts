@@ -31,6 +31,11 @@ import type { Metadata } from '../../core/registry/instance.ts'
 import type { RawService } from './nacos-responses.ts'
 
 const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAME]'
+const ACCESS_LOST =
+  'this user may no longer list namespaces: restore its role in the remote registry'
+const LISTING_DENIED =
+  `this user may not list namespaces, which requires ${NAMESPACE_LIST_RESOURCE}: ` +
+  `check its roles in the remote registry, or ${NAMESPACES_ADVICE}`
 
 /**
  * The remote registry of a bridge, which is a Nacos or another Cairn. Services are listed over HTTP
@@ -39,6 +44,8 @@ const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAM
 export class NacosRegistry implements RemoteRegistry {
   readonly #server: RemoteNacos
   readonly #hasLogin: boolean
+  /** Whether the user has ever been allowed to list the namespaces. */
+  #hasListedNamespaces = false
   #nacos: Promise<NacosReadApi> | undefined
   #isCairn: Promise<boolean> | undefined
   /** The last config search in the queue. Undefined if no search is running. */
@@ -53,8 +60,8 @@ export class NacosRegistry implements RemoteRegistry {
     const items = await this.#request((nacos) => nacos.namespaces()).catch((error: unknown) => {
       if (!this.#hasLogin || error instanceof RemoteLoginError) throw error
       undefinedIfDenied(error)
-      const cause = `this user may not list namespaces, which requires ${NAMESPACE_LIST_RESOURCE}`
-      throw new CairnError('not_found', `${cause}: ${NAMESPACES_ADVICE}`, { cause: error })
+      const message = this.#hasListedNamespaces ? ACCESS_LOST : LISTING_DENIED
+      throw new CairnError('not_found', message, { cause: error })
     })
     if (items === undefined) {
       throw new CairnError(
@@ -62,6 +69,7 @@ export class NacosRegistry implements RemoteRegistry {
         `the remote registry does not list its namespaces: ${NAMESPACES_ADVICE}`,
       )
     }
+    this.#hasListedNamespaces = true
     // Skip namespace IDs that are invalid in Cairn, since Nacos allows longer ones.
     return items.flatMap(({ namespace = '' }) => {
       return tryParse(() => parseNamespaceId(namespace)) ?? []

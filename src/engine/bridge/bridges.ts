@@ -217,6 +217,11 @@ export class Bridges implements Disposable {
     this.#cleanup.schedule()
   }
 
+  /** Returns true if this member runs a bridge, and the remote registry feeds it a service. */
+  isFed(name: BridgeName, ref: ServiceRef): boolean {
+    return this.#sections.get(name)?.bridge?.find(ref)?.hasList === true
+  }
+
   /** Returns true if the remote registry does not currently confirm an imported instance. */
   isUnverified(ref: ServiceRef, imported: Instance): boolean {
     if (imported.copiedFrom === undefined) return false

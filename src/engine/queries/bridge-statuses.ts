@@ -1,7 +1,9 @@
 import type { BridgeJson } from '../../api/bridges.ts'
-import { groupedName } from '../../core/registry/state.ts'
+import type { BridgeName } from '../../core/registry/ids.ts'
+import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
+import { readServiceKey, serviceRecordKey } from '../../core/registry/storage-format.ts'
 import { asObjects, asString, asStrings, parseJson, type Unvalidated } from '../../kernel/json.ts'
-import type { AdminAction } from '../auth/actions.ts'
+import type { Action, AdminAction } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BridgeStatus } from '../bridge/bridge.ts'
 import type { Bridges } from '../bridge/bridges.ts'
@@ -9,11 +11,13 @@ import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 
 /** Topic of the cluster query for the status of the bridges that a member runs. */
 const TOPIC = 'bridge-status'
+/** Topic of the cluster query for the bridges of a member that are fed a service. */
+const FED_TOPIC = 'bridge-fed'
 /** Maximum number of errors reported per bridge. */
 const ERRORS_MAX = 100
 
 interface Deps {
-  readonly bridges: Pick<Bridges, 'read'>
+  readonly bridges: Pick<Bridges, 'read' | 'list' | 'isFed' | 'ownerOf'>
   /** Sends queries to the other members. Undefined in standalone mode. */
   readonly queries: Pick<ClusterQueries, 'query' | 'handle'> | undefined
 }
@@ -27,6 +31,28 @@ export class BridgeStatuses {
     deps.queries?.handle(TOPIC, () => {
       return JSON.stringify(this.#read().filter(({ holder }) => holder === null))
     })
+    deps.queries?.handle(FED_TOPIC, (key) => {
+      const ref = readServiceKey(key)
+      const names = deps.bridges.read().map(({ name }) => name)
+      return JSON.stringify(names.filter((name) => deps.bridges.isFed(name, ref)))
+    })
+  }
+
+  /**
+   * Returns the bridges whose imports of a service may be out of date: the remote registry does not
+   * feed them, or the member that runs them does not say that it does.
+   */
+  async findUnconfirmed(
+    grant: Pick<Grant<Action>, 'may'>,
+    ref: ServiceRef,
+  ): Promise<readonly BridgeName[]> {
+    const { bridges, queries } = this.#deps
+    const names = new Set(bridges.list(grant, ref).flatMap(({ copiedFrom }) => copiedFrom ?? []))
+    const unfed = [...names].filter((name) => !bridges.isFed(name, ref))
+    if (unfed.every((name) => bridges.ownerOf(name) === undefined)) return unfed
+    const { answers = [] } = (await queries?.query(FED_TOPIC, serviceRecordKey(ref))) ?? {}
+    const fed = answers.flatMap((text) => asStrings(parseJson(text)))
+    return unfed.filter((name) => !fed.includes(name))
   }
 
   /**

@@ -78,12 +78,18 @@ test.concurrent.for(DENIALS)(
     }
     const status = () => runCairn(['bridge', 'status', '--server', server.url])
     await eventually(async () => expect(await lookUp('orders')).toEqual([STAYS, DIES, LEAVES]))
+    const why = async (): Promise<string> =>
+      (await runCairn(['why', 'orders', '--server', server.url, '-o', 'table'])).stdout
+    expect(await why()).not.toContain('out of date')
 
     await runAll(withdraw)
+    await eventually(async () => expect(await why()).toMatch(/bridge west .*out of date/), WAIT_MS)
     for (const ip of [DIES, LEAVES]) await change('DELETE', 'orders', ip)
     await eventually(async () => expect(await lookUp('orders')).toEqual([STAYS, LEAVES]), WAIT_MS)
     const { code, stdout, stderr } = await status()
     expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('orders')])
+    if (what === 'its role') expect(stdout).toContain('restore its role')
+    expect(stdout).not.toContain('set namespaces')
     if (what === 'one service') {
       expect(stdout + stderr).not.toContain('billing')
       await change('DELETE', 'billing', LEAVES)
@@ -95,6 +101,7 @@ test.concurrent.for(DENIALS)(
     await eventually(async () => expect((await status()).code).toBe(0))
     await change('POST', 'orders', '127.0.0.4')
     await eventually(async () => expect(await lookUp('orders')).toContain('127.0.0.4'))
+    expect(await why()).not.toContain('out of date')
     // As after a reconnection, an instance that the list lacks stays while it passes its checks.
     expect(await lookUp('orders')).toEqual([STAYS, LEAVES, '127.0.0.4'])
   },

@@ -53,8 +53,8 @@ const ROW_COST = 10
  */
 const HINT_COST = 500
 /**
- * Rate limit cost of querying the other cluster members for denied heartbeats. Examining one
- * instance costs 1.
+ * Rate limit cost of querying the other cluster members for denied heartbeats or bridges.
+ * Examining one instance costs 1.
  */
 const CLUSTER_QUERY_COST = 100
 const UNKNOWN_KINDS: ReadonlySet<string> = new Set(['none', 'elsewhere'])
@@ -102,11 +102,17 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
       isOverloaded: explanation.service && (deps.load.overload !== undefined || undefined),
     }
     const { service } = explanation
-    if (service === undefined || !rows.some(mayHaveDeniedHeartbeats))
+    const mayBeDenied = rows.some(mayHaveDeniedHeartbeats)
+    const hasImports = service !== undefined && deps.bridges.list(grant, refOf(service)).length > 0
+    if (service === undefined || !(mayBeDenied || hasImports))
       return jsonReply({ ...head, instances: rows })
     charge(client, CLUSTER_QUERY_COST)
-    return withDenialReasons(deps.deniedHeartbeats, service, rows).then((all) => {
-      return jsonReply({ ...head, instances: all })
+    return Promise.all([
+      mayBeDenied ? withDenialReasons(deps.deniedHeartbeats, service, rows) : rows,
+      hasImports ? deps.bridgeStatuses.findUnconfirmed(grant, refOf(service)) : [],
+    ]).then(([all, bridges]) => {
+      const unconfirmedBridges = bridges.length > 0 ? bridges : undefined
+      return jsonReply({ ...head, unconfirmedBridges, instances: all })
     })
   }
   const explain = (request: ExplainRequest, grant: Grant<ReadOwnAccount>): ExplainResult => {

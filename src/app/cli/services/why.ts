@@ -60,6 +60,7 @@ export async function runWhy(
       ...(isTable ? await checkLines(url, explanation) : []),
       ...(explanation.aliases ? [`Aliases: ${explanation.aliases.join(', ')}`] : []),
       ...statusLines(explanation),
+      ...bridgeWarningLines(explanation),
       ...(explanation.isOverloaded === true ? [OVERLOAD_WARNING] : []),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
@@ -103,6 +104,14 @@ function expiryLines({ instances }: DnsExplainResponse): readonly string[] {
 function addressWarningLines({ instances }: DnsExplainResponse): readonly string[] {
   const hosts = new Set(instances.map(({ host }) => host))
   return [...hosts].flatMap((host) => addressWarning(host) ?? []).map((text) => `Warning: ${text}`)
+}
+
+function bridgeWarningLines({ unconfirmedBridges = [] }: DnsExplainResponse): readonly string[] {
+  return unconfirmedBridges.map(
+    (name) =>
+      `Warning: bridge ${name} cannot confirm the instances that it imported, ` +
+      'so they may be out of date. See cairn bridge status',
+  )
 }
 
 /** Says which members check the instances, and why some are not checked. */

@@ -1033,6 +1033,16 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} follows.
           runbook_url: docs/operations/alerts.md#cairnreplicasourceunknown
+      - alert: CairnSupersededLacksWrites
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="superseded_lacks_writes"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The writable server {{ $labels.subject }} of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} lacks transactions of the last primary.
+          runbook_url: docs/operations/alerts.md#cairnsupersededlackswrites
       - alert: CairnReplicaSuperseded
         expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
         for: 5m

@@ -132,6 +132,8 @@ export interface ExplainedInstance {
   readonly cause?: InstanceCause | undefined
   /** The database role, if the service has a role route and the role is confirmed. */
   readonly role?: 'primary' | 'replica' | 'superseded' | 'contested' | undefined
+  /** The recorded primary, if this superseded, writable server lacks some of its transactions. */
+  readonly lacksWritesOf?: string | undefined
   /** The error code of the last failed check, if checks made the instance unhealthy. */
   readonly error?: string | undefined
   /** Present if no member can run the check, so that the instance keeps its last health. */

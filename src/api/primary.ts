@@ -22,6 +22,8 @@ export interface PrimaryServerJson {
   readonly order: number | null
   /** True if `systemId` proves that the server shares no history with the recorded primary. */
   readonly isUnrelated?: boolean | undefined
+  /** The recorded primary, if this superseded, writable server lacks some of its transactions. */
+  readonly lacksWritesOf?: string | undefined
   /** PostgreSQL's timeline, which increases with every promotion. */
   readonly timeline: string | null
   /** PostgreSQL's system identifier, Redis' replication ID, or a UUID of MySQL or Galera. */
@@ -62,6 +64,8 @@ export interface NamePrimaryResponse {
   readonly primary: string
   /** False if the address already was the uncontested primary. */
   readonly changed: boolean
+  /** The previous primary, if the checks have shown that the new one lacks transactions of it. */
+  readonly lacksWritesOf?: string | undefined
   /** The servers that DNS does not return as the primary until they have replicated from it. */
   readonly superseded: readonly string[]
 }

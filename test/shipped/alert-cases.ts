@@ -544,6 +544,12 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: `${PAY},subject="x"`, also: [PROD], minute: 6 },
   ),
   simple(
+    'CairnSupersededLacksWrites',
+    [`cairn_service_problems{${PAY},problem="superseded_lacks_writes",subject="x"}`, 1, '_ _ 1 1'],
+    'The writable server x of pay in Production lacks transactions of the last primary.',
+    { labels: `${PAY},subject="x"`, also: [PROD] },
+  ),
+  simple(
     'CairnCrashLoop',
     [ownProblem('crash_loop'), 1, '0x6'],
     'Cairn keeps crashing on a. Its clients get no answer during each restart.',

@@ -96,6 +96,12 @@ export interface ServiceFacts {
   }[]
   /** The other replicas that lastingly do not follow a working primary. */
   readonly brokenReplicas: ServiceFacts['staleReplicas']
+  /** The superseded claimants that lack transactions of a recorded primary that is read-only. */
+  readonly missingWrites: readonly {
+    readonly ref: ServiceRef
+    readonly address: string
+    readonly primary: string
+  }[]
   /** The databases whose role names return SERVFAIL on this member. */
   readonly withoutRoles: readonly ServiceRef[]
 }

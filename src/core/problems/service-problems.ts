@@ -25,6 +25,14 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
     ...facts.blindMonitors.map(({ ref, addresses: subjects }) =>
       createProblem('monitor_lacks_grant', { ref, services: [ref], subjects }),
     ),
+    ...facts.missingWrites.map(({ ref, address, primary: detail }) =>
+      createProblem('superseded_lacks_writes', {
+        ref,
+        services: [ref],
+        subjects: [address],
+        detail,
+      }),
+    ),
     ...facts.staleReplicas.map((each) => createProblem('replica_superseded', replicaFacts(each))),
     ...facts.brokenReplicas.map((each) => createProblem('replica_broken', replicaFacts(each))),
   ]

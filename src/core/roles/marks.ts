@@ -149,6 +149,30 @@ function hasPrimaryJoined(
   return own !== undefined && ofClaimant !== undefined && !isBeyond(own, ofClaimant)
 }
 
+/** A marked claimant that lacks transactions of the recorded primary. */
+export interface MissingWrites {
+  readonly address: string
+  readonly primary: string
+  /** True if the recorded primary is read-only, so that the name is empty until an operator acts. */
+  readonly isPrimaryReadOnly: boolean
+}
+
+/** Lists the marked claimants whose checks prove that they lack writes of the recorded primary. */
+export function findMissingWrites(
+  { primary, superseded }: PrimaryRecord,
+  candidates: readonly Candidate[],
+): readonly MissingWrites[] {
+  const ofPrimary = candidates.find(({ address }) => address === primary)?.seen
+  const writes = ofPrimary?.lastWrites
+  if (writes === undefined) return []
+  const isPrimaryReadOnly = ofPrimary?.role === 'replica'
+  return candidates.flatMap(({ address, seen }) => {
+    if (address === primary || seen?.role !== 'primary' || !superseded.includes(address)) return []
+    const isLacking = seen.lastWrites !== undefined && isBeyond(writes, seen.lastWrites)
+    return isLacking ? { address, primary, isPrimaryReadOnly } : []
+  })
+}
+
 function limitAbsent(
   addresses: readonly string[],
   candidates: readonly Candidate[],

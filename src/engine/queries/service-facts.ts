@@ -33,7 +33,7 @@ interface Deps {
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
   readonly roles: Pick<
     RoleDriver,
-    'services' | 'findObstacles' | 'findBrokenReplicas' | 'findUnknownSources'
+    'services' | 'findObstacles' | 'findBrokenReplicas' | 'findUnknownSources' | 'findMissingWrites'
   >
   readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'after'>
@@ -70,6 +70,11 @@ export class ServiceFactQueries {
       unknownSources: listServers(databases, (each) => roles.findUnknownSources(each)),
       staleReplicas: listReplicas(databases, (each) => roles.findObstacles(each)),
       brokenReplicas: listReplicas(databases, (each) => roles.findBrokenReplicas(each)),
+      missingWrites: databases
+        .flatMap(({ ref }) => roles.findMissingWrites(ref).map((each) => ({ ref, ...each })))
+        // Beside a working primary, the status of the name already reports the superseded server.
+        .filter(({ isPrimaryReadOnly }) => isPrimaryReadOnly)
+        .slice(0, LISTED_MAX),
       withoutRoles: databases.filter((each) => rolesOf(each) === undefined).map(({ ref }) => ref),
     }
   }

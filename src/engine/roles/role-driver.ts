@@ -30,7 +30,12 @@ import {
   type RoleDecision,
 } from '../../core/roles/decide-roles.ts'
 import type { Obstacle } from '../../core/roles/following.ts'
-import { findObstacle, judgeMarked } from '../../core/roles/marks.ts'
+import {
+  findMissingWrites,
+  findObstacle,
+  judgeMarked,
+  type MissingWrites,
+} from '../../core/roles/marks.ts'
 import {
   updateCheckedRole,
   EXPIRY_INTERVALS,
@@ -221,6 +226,15 @@ export class RoleDriver implements Disposable {
         ? []
         : { address: each.address, obstacle }
     })
+  }
+
+  /** Lists the superseded claimants that lack transactions of the recorded primary. */
+  findMissingWrites(ref: ServiceRef): readonly MissingWrites[] {
+    const service = findService(this.#deps.registry.snapshot, ref)
+    const tenure = this.#services.get(serviceId(ref))?.tenure
+    const record = this.records.find(ref)?.record
+    if (service === undefined || tenure === undefined || record === undefined) return []
+    return findMissingWrites(record, this.#candidatesOf(service, tenure).candidates)
   }
 
   /** Lists the replicas with a role that lastingly do not follow the working primary. */

@@ -367,6 +367,7 @@ test.each([
     blindMonitors: [],
     blockedMonitors: [],
     unknownSources: [],
+    missingWrites: [],
     staleReplicas: [],
     brokenReplicas: [],
     withoutRoles: [],

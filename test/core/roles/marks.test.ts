@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { updateCheckedRole, type Candidate } from '../../../src/core/roles/checked-role.ts'
-import { findObstacle, withUpdatedMarks } from '../../../src/core/roles/marks.ts'
+import { findMissingWrites, findObstacle, withUpdatedMarks } from '../../../src/core/roles/marks.ts'
 import {
   readPrimaryRecord,
   withTrialsAsMarks,
@@ -71,6 +71,19 @@ test.each<[string, Report['lastWrites'], boolean]>([
   const claimant = { ...PRIMARY, lastWrites: { a: 9 } }
   const follower = { ...APPLYING, source: 'a', ...(lastWrites && { lastWrites }) }
   expect(play(true, [claimant, follower]).isMarked).toBe(isMarked)
+})
+
+test.each<[string, Report['lastWrites'], Report['lastWrites'], readonly string[]]>([
+  ['the primary has writes of its own', { a: 9 }, { a: 5, b: 1 }, ['a']],
+  ['it has all writes', { a: 9, b: 1 }, { a: 5, b: 1 }, []],
+  ['it shows no transactions', undefined, { a: 5, b: 1 }, []],
+  ['the primary shows no transactions', { a: 9 }, undefined, []],
+])('missing writes of a superseded claimant if %s', (_, ofClaimant, ofPrimary, addresses) => {
+  const { candidates } = play(true, [
+    { ...PRIMARY, lastWrites: ofClaimant },
+    { ...APPLYING, source: 'a', lastWrites: ofPrimary },
+  ])
+  expect(findMissingWrites(RECORD, candidates).map(({ address }) => address)).toEqual(addresses)
 })
 
 test('a PostgreSQL primary hands back the name only to a server that it is known to follow', () => {

@@ -222,6 +222,18 @@ test.skipIf(!HAS_MARIADB)(
       await each.waitForChecks(b, 3)
       expect(await each.resolve('db')).toEqual([])
     }
+
+    const [ofA, ofB] = [`${A}:${a.port}`, `${B}:${b.port}`]
+    const loss = `${ofA} lacks transactions of ${ofB}`
+    await names.granted.waitForProblem(/superseded_lacks_writes/)
+    expect(await names.granted.run('why', 'db', '-o', 'table')).toContain(loss)
+    const evidence = await names.granted.run('primary', 'db')
+    expect(evidence).toContain(loss)
+    expect(evidence).toContain(`To return to ${ofB}, stop its replication and make it writable`)
+    expect(await names.bare.run('primary', 'db', ofA)).toContain(`warning: ${loss}`)
+    // The advice works for the Cairn whose operator has not named A.
+    await b.promote()
+    await names.granted.waitFor(b)
   },
 )
 

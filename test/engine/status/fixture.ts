@@ -113,6 +113,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
           blindMonitors: [],
           blockedMonitors: [],
           unknownSources: [],
+          missingWrites: [],
           staleReplicas: [],
           brokenReplicas: [],
           withoutRoles: [],

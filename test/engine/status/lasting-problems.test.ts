@@ -143,6 +143,9 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   check_overruled: services({ unreached: [MISSED] }),
   monitor_lacks_grant: services({ blindMonitors: [MISSED] }),
   monitor_blocked: services({ blockedMonitors: [MISSED] }),
+  superseded_lacks_writes: services({
+    missingWrites: [{ ref: MISSED.ref, address: 'a', primary: 'b' }],
+  }),
   replica_source_unknown: services({ unknownSources: [MISSED] }),
   replica_broken: services({ brokenReplicas: [REPLICA] }),
   replica_superseded: services({ staleReplicas: [REPLICA] }),

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient } from '../dns-client.ts'
 import { NacosApi } from '../nacos-api.ts'
-import { eventually, TestServer } from '../server.ts'
+import { eventually, runCairn, TestServer } from '../server.ts'
 
 interface Address {
   readonly host: string
@@ -40,6 +40,13 @@ export class RoleNames implements AsyncDisposable {
   async resolve(name: string): Promise<readonly string[]> {
     const { answers = [] } = await this.#dns.query(`${name}.nacos`, 'A')
     return answers.flatMap((answer) => (answer.type === 'A' ? [answer.data] : [])).toSorted()
+  }
+
+  /** Runs a command that must succeed, and returns all that it prints. */
+  async run(...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await runCairn([...args, '--server', this.#server.url])
+    if (code !== 0) throw new Error(`exit code ${code}: ${stdout}${stderr}`)
+    return stdout + stderr
   }
 
   /** Waits until the two names return exactly these servers. */

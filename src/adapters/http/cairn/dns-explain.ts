@@ -13,6 +13,7 @@ import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { optionalParam, booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId, splitGroupedName } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
+import { addressOf } from '../../../core/roles/primary-record.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
@@ -248,7 +249,12 @@ function refOf({ namespace, name }: NonNullable<Explanation['service']>): Servic
  * imported from a remote registry, the name of the importing bridge.
  */
 function createDetailsLookup(
-  { overrides, bridges, serviceChecks }: Pick<HttpDeps, 'overrides' | 'bridges' | 'serviceChecks'>,
+  {
+    overrides,
+    bridges,
+    serviceChecks,
+    roles,
+  }: Pick<HttpDeps, 'overrides' | 'bridges' | 'serviceChecks' | 'roles'>,
   grant: Grant<ReadOwnAccount>,
   { service }: VisibleExplanation,
 ): (row: Pick<InstanceRowReader, 'host' | 'port' | 'cluster'>) => InstanceDetails {
@@ -258,6 +264,7 @@ function createDetailsLookup(
   const imported = bridges.list(grant, ref)
   const conditions = serviceChecks.conditions(grant, ref)
   if (overridden.length + imported.length + conditions.length === 0) return () => NO_DETAILS
+  const missingWrites = roles.findMissingWrites(ref)
   const conditionByKey = new Map(
     conditions.map(
       ({ instance: { ip, port, cluster, failure }, cause, role, isUnchecked, isLeftUnhealthy }) => [
@@ -265,6 +272,8 @@ function createDetailsLookup(
         {
           cause,
           role,
+          lacksWritesOf: missingWrites.find(({ address }) => address === addressOf({ ip, port }))
+            ?.primary,
           error: failure,
           isUnchecked: isUnchecked || undefined,
           isLeftUnhealthy: isLeftUnhealthy || undefined,
@@ -332,6 +341,7 @@ type InstanceDetails = Pick<
   | 'copiedFrom'
   | 'cause'
   | 'role'
+  | 'lacksWritesOf'
   | 'error'
   | 'expiry'
   | 'isUnchecked'

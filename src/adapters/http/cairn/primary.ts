@@ -46,6 +46,7 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
       const { isCurrent, statuses } = await serviceChecks.get(grant, listKeys)
       const service = naming.find(grant) ?? found
       const record = recordOf()
+      const missingWrites = roles.findMissingWrites(ref)
       const servers = listAddresses(record, instances).map((address) => {
         const keys = instances.get(address)?.map(({ key }) => key) ?? []
         const role = keys.map((key) => rolesOf(service)?.get(key)).find(Boolean)
@@ -59,6 +60,7 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
           isRegistered,
           isDrained,
           patroniPort,
+          lacksWritesOf: missingWrites.find((each) => each.address === address)?.primary,
           role,
           results,
         })
@@ -87,7 +89,10 @@ function listAddresses(
   return [...addresses].filter((address) => address !== '').slice(0, SERVERS_MAX)
 }
 
-interface DatabaseServer extends Pick<PrimaryServerJson, 'isDrained' | 'patroniPort'> {
+interface DatabaseServer extends Pick<
+  PrimaryServerJson,
+  'isDrained' | 'patroniPort' | 'lacksWritesOf'
+> {
   readonly address: string
   readonly isRegistered: boolean
   readonly role: InstanceRole | undefined
@@ -112,6 +117,7 @@ function serverToJson(
     error: results[0]?.error || null,
     isDrained: server.isDrained,
     patroniPort: server.patroniPort,
+    lacksWritesOf: server.lacksWritesOf,
     order: index < 0 ? null : index + 1,
     timeline: evidence?.timeline ?? null,
     systemId: evidence?.systemId ?? (address === primary ? lineage?.id : undefined) ?? null,
@@ -158,6 +164,10 @@ function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
     }),
     access: writesService,
     async handle({ ref, isForced, check, ...address }, grant) {
+      // Compare the servers first, because the new record no longer names the previous primary.
+      const missing = roles
+        .findMissingWrites(ref)
+        .find((each) => each.address === addressOf(address))
       const outcome = await roles.records.name(grant, address, isForced, ({ primary }) =>
         check({ recordedPrimary: primary || null }),
       )
@@ -167,6 +177,7 @@ function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
         service: groupedName(ref),
         primary: addressOf(address),
         changed: outcome === 'named',
+        lacksWritesOf: missing?.primary,
         superseded: roles.records.find(ref)?.record.superseded ?? [],
       })
     },

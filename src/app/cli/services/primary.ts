@@ -24,6 +24,7 @@ export async function runPrimary(
   else if (args.output === 'yaml') context.write(formatRows(rows, 'yaml'))
   else {
     const [summary = '', ...advice] = describeState(response, commandFor(args))
+    advice.unshift(...describeMissingWrites(response.servers))
     advice.push(...response.servers.flatMap(describeOmission))
     const isSilent = !response.isCurrent
     const notes = isSilent ? ['the checking member did not respond, so results are missing'] : []
@@ -35,11 +36,17 @@ export async function runPrimary(
 
 async function namePrimary(
   args: ServiceArgs,
-  { url, write }: ClientCommandContext,
+  { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
   const form = { ...instanceParams(args), force: String(isOn(args.flags, 'force')) }
   const response = await callRoute(url, 'PUT /service/primary', form)
-  const { service, primary, changed, superseded } = response
+  const { service, primary, changed, superseded, lacksWritesOf } = response
+  if (lacksWritesOf !== undefined) {
+    const warning =
+      `warning: ${primary} lacks transactions of ${lacksWritesOf}, so clients no longer see those ` +
+      `writes. Copy them from ${lacksWritesOf} before you rebuild it.`
+    writeStderr(formatLines([warning]))
+  }
   if (args.output === 'json') write(formatJson(response))
   else if (args.output === 'yaml')
     write(formatRows([{ service, primary, changed, superseded }], 'yaml'))
@@ -91,6 +98,17 @@ function describeOmission(server: PrimaryServerJson): readonly string[] {
   }
   if (server.role !== 'superseded' || server.reports !== 'replica') return []
   return [`${address} stays superseded until it replicates from the primary, or cairn reinstate.`]
+}
+
+/** Says which servers lack writes of the recorded primary, and how to return to that primary. */
+function describeMissingWrites(servers: readonly PrimaryServerJson[]): readonly string[] {
+  return servers.flatMap(({ address, lacksWritesOf: primary }) => {
+    if (primary === undefined) return []
+    const loss = `${address} lacks transactions of ${primary}. Naming it would lose those writes.`
+    const isReadOnly = servers.find((each) => each.address === primary)?.reports === 'replica'
+    const wayBack = `To return to ${primary}, stop its replication and make it writable.`
+    return isReadOnly ? [loss, wayBack] : [loss]
+  })
 }
 
 function describeMissingPrimary({ servers, recordedPrimary }: PrimaryResponse): string {

@@ -61,6 +61,7 @@ export async function runWhy(
       ...(explanation.aliases ? [`Aliases: ${explanation.aliases.join(', ')}`] : []),
       ...statusLines(explanation),
       ...bridgeWarningLines(explanation),
+      ...missingWritesLines(explanation),
       ...(explanation.isOverloaded === true ? [OVERLOAD_WARNING] : []),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
@@ -104,6 +105,14 @@ function expiryLines({ instances }: DnsExplainResponse): readonly string[] {
 function addressWarningLines({ instances }: DnsExplainResponse): readonly string[] {
   const hosts = new Set(instances.map(({ host }) => host))
   return [...hosts].flatMap((host) => addressWarning(host) ?? []).map((text) => `Warning: ${text}`)
+}
+
+function missingWritesLines({ instances }: DnsExplainResponse): readonly string[] {
+  return instances.flatMap(({ host, port, lacksWritesOf }) => {
+    if (lacksWritesOf === undefined) return []
+    const address = formatAddress(host, port)
+    return `Warning: ${address} lacks transactions of ${lacksWritesOf}. See cairn primary`
+  })
 }
 
 function bridgeWarningLines({ unconfirmedBridges = [] }: DnsExplainResponse): readonly string[] {

@@ -400,6 +400,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '切回原主库后，主库域名可能一直没有地址，直到手动指定主库。',
     '请授予检查账号查看复制状态的权限，并让从库使用服务中列出的地址指定复制源。查看这些地址：',
   ],
+  superseded_lacks_writes: [
+    '{services} 的服务器 {subjects} 缺少上一个主库 {detail} 的事务。',
+    '主库域名没有地址。将被取代的服务器指定为主库会丢失这些写入。',
+    '要切回 {detail}，请停止它的复制并将它设为可写。比较这些服务器：',
+  ],
   replica_broken: [
     '{services} 的从库 {subjects} 未跟随主库（{detail}）。',
     '从该服务器会读到旧数据；故障转移到该服务器将丢失写入。',

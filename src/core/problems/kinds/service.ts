@@ -27,6 +27,7 @@ export interface ServiceProblemFacts {
   readonly replica_broken: OfService & { readonly cause: string }
   readonly replica_source_unknown: OfService
   readonly replica_superseded: OfService & { readonly cause: string }
+  readonly superseded_lacks_writes: OfService
 }
 
 export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
@@ -177,6 +178,25 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       advice:
         "Give the check's account the grants to see replication, and let the replica name its " +
         'source by the address that the service lists. For the addresses',
+      command: formatScopedCommand('primary', ref),
+    }),
+  },
+  superseded_lacks_writes: {
+    severity: 'warning',
+    meaning:
+      'The recorded MySQL or MariaDB primary is read-only, and a [superseded ' +
+      'server](database-roles.md#superseded-primaries) that lacks some of its transactions ' +
+      'accepts writes.',
+    effect: "The primary's name is empty. Naming the superseded server would lose those writes.",
+    alert: {
+      name: 'CairnSupersededLacksWrites',
+      for: '2m',
+      severity: 'warning',
+      summary: 'The writable server {subject} of {service} lacks transactions of the last primary.',
+    },
+    describe: ({ ref, subject, detail }) => ({
+      message: `Server ${subject} of ${ref.name} lacks transactions of the last primary, ${detail}.`,
+      advice: `To return to ${detail}, stop its replication and make it writable. To compare the servers`,
       command: formatScopedCommand('primary', ref),
     }),
   },

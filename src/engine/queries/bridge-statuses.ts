@@ -51,8 +51,8 @@ export class BridgeStatuses {
     const unfed = [...names].filter((name) => !bridges.isFed(name, ref))
     if (unfed.every((name) => bridges.ownerOf(name) === undefined)) return unfed
     const { answers = [] } = (await queries?.query(FED_TOPIC, serviceRecordKey(ref))) ?? {}
-    const fed = answers.flatMap((text) => asStrings(parseJson(text)))
-    return unfed.filter((name) => !fed.includes(name))
+    const fed = new Set(answers.flatMap((text) => asStrings(parseJson(text))))
+    return unfed.filter((name) => !fed.has(name))
   }
 
   /**

@@ -71,7 +71,9 @@ export class ServiceFactQueries {
       staleReplicas: listReplicas(databases, (each) => roles.findObstacles(each)),
       brokenReplicas: listReplicas(databases, (each) => roles.findBrokenReplicas(each)),
       missingWrites: databases
-        .flatMap(({ ref }) => roles.findMissingWrites(ref).map((each) => ({ ref, ...each })))
+        .flatMap(({ ref }) =>
+          Array.from(roles.findMissingWrites(ref), (each) => ({ ref, ...each })),
+        )
         // Beside a working primary, the status of the name already reports the superseded server.
         .filter(({ isPrimaryReadOnly }) => isPrimaryReadOnly)
         .slice(0, LISTED_MAX),

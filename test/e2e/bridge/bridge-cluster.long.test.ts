@@ -47,6 +47,12 @@ test.skipIf(isSkipped)(
       const text = await status(cluster.servers[(owner + 1) % 3])
       expect(text).toContain('no subscribers left\nClients that poll')
     })
+    // The other members ask the owner whether the imports are current.
+    for (const { url } of cluster.servers) {
+      const { stdout } = await runCairn(['why', 'orders', '-o', 'table', '--server', url])
+      expect(stdout).toContain('Status: ok')
+      expect(stdout).not.toContain('out of date')
+    }
     const left = [0, 1, 2].filter((i) => i !== owner)
     const looking = new AbortController()
     const watching = (async () => {

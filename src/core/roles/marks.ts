@@ -153,7 +153,7 @@ function hasPrimaryJoined(
 export interface MissingWrites {
   readonly address: string
   readonly primary: string
-  /** True if the recorded primary is read-only, so that the name is empty until an operator acts. */
+  /** True if the recorded primary is read-only, which leaves the name empty. */
   readonly isPrimaryReadOnly: boolean
 }
 

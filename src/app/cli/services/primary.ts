@@ -43,8 +43,8 @@ async function namePrimary(
   const { service, primary, changed, superseded, lacksWritesOf } = response
   if (lacksWritesOf !== undefined) {
     const warning =
-      `warning: ${primary} lacks transactions of ${lacksWritesOf}, so clients no longer see those ` +
-      `writes. Copy them from ${lacksWritesOf} before you rebuild it.`
+      `warning: ${primary} lacks transactions of ${lacksWritesOf}, so clients no longer see ` +
+      `those writes. Copy them from ${lacksWritesOf} before you rebuild it.`
     writeStderr(formatLines([warning]))
   }
   if (args.output === 'json') write(formatJson(response))

@@ -196,7 +196,9 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     },
     describe: ({ ref, subject, detail }) => ({
       message: `Server ${subject} of ${ref.name} lacks transactions of the last primary, ${detail}.`,
-      advice: `To return to ${detail}, stop its replication and make it writable. To compare the servers`,
+      advice:
+        `To return to ${detail}, stop its replication and make it writable. ` +
+        'To compare the servers',
       command: formatScopedCommand('primary', ref),
     }),
   },

@@ -240,10 +240,12 @@ export class ConfigListeners {
     { reader, watched }: ConfigWatchList<W>,
     changed: readonly W[],
   ): void {
+    // Nobody waits for the delivery of a config that does not exist.
+    const existing = changed.filter(({ ref }) => this.#deps.find(ref) !== undefined)
+    this.#outdatedPolls.add(reader, existing, this.#nowSeconds())
     const outdated = new Set(changed)
     for (const entry of watched) {
-      if (outdated.has(entry)) this.#outdatedPolls.add(reader, entry, this.#nowSeconds())
-      else this.#outdatedPolls.settle(reader, entry)
+      if (!outdated.has(entry)) this.#outdatedPolls.settle(reader, entry)
     }
   }
 

@@ -38,18 +38,23 @@ export class OutdatedPolls {
     this.#clock = clock
   }
 
-  /** Records that a poll was told of a change at once. */
-  add(client: ConfigReader, { ref, md5: reported }: WatchedConfig, requestedAt: number): void {
+  /** Records that a poll was told at once that these configs have changed. */
+  add(client: ConfigReader, outdated: readonly WatchedConfig[], requestedAt: number): void {
+    // An expired entry must not pass its count on to a new one.
     this.#dropExpired()
+    if (outdated.length === 0) return
     const reader = { ...client, tag: truncateClientText(client.tag) }
-    const md5 = truncateClientText(reported)
-    // The copy keeps parts of strings from holding the whole request in memory.
-    const report = structuredClone({ reader, watched: { ref, md5 }, md5, requestedAt })
-    const path = configPath(report.watched.ref)
-    const key = keyOf(report.reader, path)
-    const unsettled = (this.#entries.get(key)?.unsettled ?? 0) + 1
-    this.#entries.delete(key)
-    this.#entries.set(key, { path, report, unsettled, expiresAt: this.#clock.now() + KEPT_MS })
+    const expiresAt = this.#clock.now() + KEPT_MS
+    for (const { ref, md5: reported } of outdated) {
+      const md5 = truncateClientText(reported)
+      const report = { reader, watched: { ref, md5 }, md5, requestedAt }
+      const path = configPath(ref)
+      const key = keyOf(reader, path)
+      const unsettled = (this.#entries.get(key)?.unsettled ?? 0) + 1
+      this.#entries.delete(key)
+      this.#entries.set(key, { path, report, unsettled, expiresAt })
+    }
+    this.#dropExpired()
   }
 
   /** Records that a poll had nothing to fetch for a config. */

@@ -195,7 +195,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       summary: 'The writable server {subject} of {service} lacks transactions of the last primary.',
     },
     describe: ({ ref, subject, detail }) => ({
-      message: `Server ${subject} of ${ref.name} lacks transactions of the last primary, ${detail}.`,
+      message: `Server ${subject} of ${ref.name} lacks transactions of its successor ${detail}.`,
       advice:
         `To return to ${detail}, stop its replication and make it writable. ` +
         'To compare the servers',

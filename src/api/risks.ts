@@ -22,7 +22,7 @@ export interface DefinitionChangeJson {
 export interface RolloutJson {
   /** The position of the service in `definitions`. */
   readonly position: number
-  /** True if a healthy instance would leave a name's answers, or a share would get less. */
+  /** True if an instance that serves would leave a name's answers, or a share would get less. */
   readonly movesTraffic: boolean
   /** True if the change has to wait for POST `service/definition/check/test`. */
   readonly needsTrial: boolean

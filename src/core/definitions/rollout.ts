@@ -9,7 +9,8 @@
  * outside the schedule. Only the latest trial of an instance counts.
  *
  * A change *moves traffic* if it takes a healthy instance out of a name's answers, or lowers a
- * share of a split. Such a change is made as soon as all of these hold for the name:
+ * share of a split. While a name fails open, the same goes for the unhealthy instances that it
+ * returns. Such a change is made as soon as all of these hold for the name:
  *
  * 1. Every new instance that would get traffic has passed, and is healthy. An instance that an
  *    earlier run has staged is still new.

@@ -38,7 +38,10 @@ export interface GainingGroup {
 }
 
 export interface TrafficShift {
-  /** True if a healthy instance leaves the answer, or a new split lowers a share. */
+  /**
+   * True if a healthy instance leaves the answer, or a new split lowers a share. While the name
+   * fails open, its unhealthy instances are all that its clients have, so they count too.
+   */
   readonly takesTraffic: boolean
   readonly groups: readonly GainingGroup[]
   /** The instances that the name returns after the change, if the gainers work. */
@@ -90,9 +93,13 @@ export function findTrafficShift(versions: ServiceVersions, label: NameLabel): T
   const losesInstance = before.instances.list.some(
     ({ key, healthy }) => healthy && present.places.has(key) && !expected.places.has(key),
   )
+  const lastResort = present.places.size === 0 ? findFailOpenKeys(before, label) : undefined
+  const keptKeys = lastResort && findFailOpenKeys(after, label)
+  const losesLastResort = keptKeys !== undefined && lastResort?.isSubsetOf(keptKeys) === false
+  const isEmptied = losesLastResort && keptKeys.size === 0 && expected.places.size === 0
   return {
-    takesTraffic: losesInstance || lowersShare(present, expected),
-    groups: [...findSkippedSelector(present, expected), ...groups],
+    takesTraffic: losesInstance || losesLastResort || lowersShare(present, expected),
+    groups: [...findSkippedSelector(present, expected, isEmptied), ...groups],
     servingKeys: new Set(expected.places.keys()),
     returnedKeys: new Set(immediate.places.keys()),
   }
@@ -126,14 +133,20 @@ function findMeantInstances(
 
 /**
  * Returns an empty group if the change replaces a name's first selector with one that has no
- * instance, as after a typo. The next selector would silently answer in its place.
+ * instance, as after a typo. The next selector would silently answer in its place, or a name that
+ * fails open `isEmptied`. No risk reports the latter, because that name is already down.
  */
-function findSkippedSelector(present: Answer, expected: Answer): readonly GainingGroup[] {
+function findSkippedSelector(
+  present: Answer,
+  expected: Answer,
+  isEmptied: boolean,
+): readonly GainingGroup[] {
   const [earlier, selector] = [present, expected].map(({ route }) => {
     return route?.steps[0] && formatSelector(route.steps[0])
   })
   if (earlier === undefined || selector === undefined) return []
-  return selector !== earlier && expected.step > 0 ? [{ selector, gainers: [] }] : []
+  const isSkipped = expected.step > 0 || isEmptied
+  return selector !== earlier && isSkipped ? [{ selector, gainers: [] }] : []
 }
 
 /** Returns true if the split changes, and the instances of one of its parts get less traffic. */
@@ -157,10 +170,24 @@ function isMore(share: number, other: number): boolean {
   return share > other + ROUNDING
 }
 
-/** Plans an answer as DNS does. It never fails open, because dead instances serve nobody. */
-function planAnswer(service: RegistryService, label: NameLabel): Answer {
+function routeOf(service: RegistryService, label: NameLabel): Route | undefined {
   const routing = serviceRoutingOf(service)
-  const route = label === undefined ? routing.route : routing.names.get(label)
+  return label === undefined ? routing.route : routing.names.get(label)
+}
+
+/**
+ * Returns the instances of a name's answer if it may fail open. Each member has its own setting
+ * `dns.fail_open`, so only the service's policy can rule that out.
+ */
+function findFailOpenKeys(service: RegistryService, label: NameLabel): ReadonlySet<InstanceKey> {
+  const route = routeOf(service, label)
+  const chosen = route === undefined ? [] : chooseForRoute(service, route, true).chosen
+  return new Set(chosen.map(({ key }) => key))
+}
+
+/** Plans an answer as DNS does. It never fails open, because only working instances have shares. */
+function planAnswer(service: RegistryService, label: NameLabel): Answer {
+  const route = routeOf(service, label)
   if (route === undefined) return { route, step: -1, places: new Map() }
   const { chosen, plan } = chooseForRoute(service, route, false)
   const returned = plan.failOpen && !chosen.some(({ healthy }) => healthy) ? [] : chosen

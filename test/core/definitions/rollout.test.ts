@@ -161,6 +161,36 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       expected: 'awaits b',
     },
   },
+  'a name that fails open': {
+    'gets a dead replacement': {
+      before: 'a down, b staged pending',
+      after: 'b',
+      failing: 'ab',
+      expected: 'awaits b',
+    },
+    'gets a replacement that is not staged yet': {
+      before: 'a down',
+      after: 'b',
+      expected: 'awaits b',
+    },
+    'gets a working replacement': { before: 'a down, b staged', after: 'b', expected: 'ready' },
+    'gets another instance': { before: 'a down', after: 'a, b', expected: 'no trial' },
+    'loses one of its dead instances': {
+      before: 'a down, b down',
+      after: 'a',
+      expected: 'no trial',
+    },
+    'gets a mistyped selector': {
+      before: ['a v=1 down', V1],
+      after: ['a v=1', V2],
+      expected: 'awaits v=2',
+    },
+    'is not one whose policy forbids that': {
+      before: ['a down', { fail_open: false }],
+      after: ['b', { fail_open: false }],
+      expected: 'no trial',
+    },
+  },
   'rule 1, new instances': {
     'are not staged yet': { before: 'a', after: 'b', expected: 'awaits b' },
     'have passed': { before: 'a, b staged, c staged', after: 'b, c', expected: 'ready' },

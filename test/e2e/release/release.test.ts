@@ -13,6 +13,7 @@ import { Backends } from './backends.ts'
 
 /** No scheduled check follows the first few, so a release depends on the checks that it starts. */
 const CHECK = 'check = { type = "http", path = "/ok", interval = "1h", rise = 1, fall = 1 }'
+const FAST_CHECK = CHECK.replace('1h', '1s')
 
 let server: TestServer
 let backends: Backends
@@ -184,6 +185,27 @@ test('turning a check off revives no instance, and the ways back work', async ()
   await expectAnswer('off', hosts[0], hosts[1])
   await cairn('service set off check=tcp,rise=1')
   await expectAnswer('off', ...hosts)
+})
+
+/** Stops an instance that has `FAST_CHECK`, and waits until it is unhealthy. */
+async function stopAndNotice(name: string, host: string): Promise<void> {
+  backends.stop(host)
+  await eventually(async () => {
+    expect((await cairn(`instance list ${name}`)).stdout).toMatch(RegExp(`${host}:.*unhealthy`))
+  })
+}
+
+test('a name that fails open keeps its instance until a new one works', async () => {
+  const [old, next] = ['127.3.7.1', '127.3.7.2']
+  await start(old)
+  await release('open', [at(old)], FAST_CHECK)
+  await stopAndNotice('open', old)
+  expect(await releaseAtOnce('open', [at(next)], FAST_CHECK)).toMatchObject({ code: 1 })
+  await expectAnswer('open', old)
+
+  await start(next)
+  expect(await release('open', [at(next)], FAST_CHECK)).toMatchObject({ code: 0 })
+  await expectAnswer('open', next)
 })
 
 /** Returns 60 instances, which are more than one write holds. */

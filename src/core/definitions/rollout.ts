@@ -17,6 +17,8 @@
  * 2. Every other instance that would gain traffic has passed, or is unhealthy and so gets none. One
  *    dead instance must not block the way back to the old colour. But if none of them is healthy
  *    when the command begins, the colour is taken to be starting, and they count as in rule 1.
+ *    That only gives the colour time, and ends with the command's last round. Refusing it then
+ *    would guard nothing, because a repeated command would find one of them healthy, and switch.
  * 3. Each selector or share that would gain traffic has an instance that has passed, and is
  *    healthy. A standby or a later selector does not count in its place.
  * 4. No risk is left. Risks span services, so the command asks for them separately.
@@ -58,7 +60,7 @@ export interface RolloutInput {
   readonly takenNames: readonly NameLabel[]
   /** Returns true for a name of `--accept`, for which no rule applies. */
   readonly isAccepted: (label: NameLabel) => boolean
-  /** The `startingKeys` of the command's first plan. Undefined for that plan itself. */
+  /** The `startingKeys` of the first plan. Undefined for that plan, and empty for the last. */
   readonly startingKeys: ReadonlySet<InstanceKey> | undefined
 }
 

@@ -205,7 +205,7 @@ type RecordParam =
   | 'transfer'
   | 'wait'
 
-type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected'
+type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected' | 'last'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
 const SHORT = 40
@@ -278,6 +278,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   allowEmpty: SHORT,
   owner: 128,
   ownUnit: SHORT,
+  last: SHORT,
   values: 262_144,
   to: 4 * 255,
   ttl: SHORT,

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { DnsClient } from '../../support/dns-client.ts'
@@ -206,6 +207,29 @@ test('a name that fails open keeps its instance until a new one works', async ()
   await start(next)
   expect(await release('open', [at(next)], FAST_CHECK)).toMatchObject({ code: 0 })
   await expectAnswer('open', next)
+})
+
+const BLUE = 'metadata = { colour = "blue" }'
+const GREEN = 'metadata = { colour = "green" }'
+
+function routeTo(colour: string, check = FAST_CHECK): string {
+  return `${check}\nroute = "colour=${colour}"`
+}
+
+test('a colour that starts only in part gets the verdict that a repeat would give', async () => {
+  const [blue, repaired, dead] = ['127.3.8.1', '127.3.8.2', '127.3.8.3']
+  const instances = [at(blue, BLUE), at(repaired, GREEN), at(dead, GREEN)]
+  await start(blue)
+  await release('partly', instances, routeTo('blue'))
+  expect(await releaseAtOnce('partly', instances, routeTo('green'))).toMatchObject({ code: 3 })
+
+  const flip = cairn(`${write('partly', instances, routeTo('green'))} --prune --timeout 2`)
+  await sleep(500)
+  await start(repaired)
+  const { code, stderr } = await flip
+  expect(code).toBe(0)
+  expect(stderr).toMatch(/127\.3\.8\.3:\d+ of partly.nacos gets no traffic/)
+  await expectAnswer('partly', repaired)
 })
 
 /** Returns 60 instances, which are more than one write holds. */

@@ -21,7 +21,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { noServiceError } from './instance-params.ts'
-import { readMemory, rolloutToJson, roundToJson } from './rollout-replies.ts'
+import { readMemory, rolloutToJson, roundToJson, toLastMemory } from './rollout-replies.ts'
 import type { NameLabel } from '../../../core/definitions/traffic-shift.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { formatAddress } from '../../../kernel/address.ts'
@@ -186,14 +186,16 @@ function trialEndpoint(deps: HttpDeps): AnyEndpoint {
       ...parsePut(params),
       accepted: parseAccepted(params),
       memoryText: optionalParam(params, 'memory'),
+      isLast: booleanParam(params, 'last', false),
     }),
     access: writesService,
-    async handle({ ref, text = '', accepted, memoryText, ...options }, grant) {
+    async handle({ ref, text = '', accepted, memoryText, isLast, ...options }, grant) {
       if (!grant.may({ verb: 'read', subject: 'naming', ...ref }))
         throw new CairnError('permission_denied', 'a trial also requires read permission')
       const definition = readDefinition(text, limits.metadata)
       const request = { ...options, definition, step: 'switch', limits: limits.metadata } as const
-      const memory = memoryText === '' ? undefined : readMemory(memoryText)
+      const given = memoryText === '' ? undefined : readMemory(memoryText)
+      const memory = isLast ? toLastMemory(given) : given
       const isAccepted = (label: NameLabel): boolean => accepted.has(nameOf(deps, ref, label))
       const round = await rollouts.tryRound(grant, request, isAccepted, memory)
       // An unsaved check can run any query with the stored password, and leaves no history entry.

@@ -55,3 +55,8 @@ export function readMemory(text: string): RolloutMemory {
     passedKeys: new Set(asStrings(json['passed']).map(parseInstanceKey)),
   }
 }
+
+/** Returns the memory for a command's last round, in which no colour is taken to be starting. */
+export function toLastMemory(memory: RolloutMemory | undefined): RolloutMemory {
+  return { startingKeys: new Set(), passedKeys: memory?.passedKeys ?? new Set() }
+}

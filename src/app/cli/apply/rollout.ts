@@ -63,6 +63,8 @@ class Preparation {
   readonly #staged = new Map<Target, ServiceResult>()
   readonly #withSavedCheck = new Map<Target, ServiceResult>()
   #hasSaidWaiting = false
+  /** True once the timeout has passed. The server then stops waiting for a colour to start. */
+  #isLastRound = false
 
   constructor(
     changed: readonly Target[],
@@ -82,6 +84,7 @@ class Preparation {
     if (!this.#hasRisks() && this.#listUntried().length === 0) return
     for (;;) {
       const startedAt = performance.now()
+      this.#isLastRound = startedAt >= deadline
       const writeCount = this.#writeCount
       await this.#stage()
       // The caller reports these errors, and says that nothing was applied.
@@ -89,7 +92,7 @@ class Preparation {
       if (errors.length === 0 && (await this.#tryRoundBefore(deadline))) return this.#reportReady()
       const hasWritten = this.#writeCount > writeCount
       // Even after the timeout, the instances get the chance to show the effect of a write.
-      if (errors.length > 0 || (!hasWritten && performance.now() >= deadline)) throw this.#fail()
+      if (errors.length > 0 || (!hasWritten && this.#isLastRound)) throw this.#fail()
       this.#sayWaiting()
       progress?.show(describeProgress(this.#listTrials(), deadline - performance.now()))
       const nextAt = Math.min(startedAt + ROUND_MS, deadline)
@@ -183,6 +186,7 @@ class Preparation {
       definition: JSON.stringify(target.json),
       accept: [...acceptedNamesOf(args)].join(','),
       memory: memory ?? '',
+      last: String(this.#isLastRound),
     }
     const signal = AbortSignal.timeout(TRIAL_TIMEOUT_MS)
     return callRoute(url, 'POST /service/definition/check/test', form, signal)

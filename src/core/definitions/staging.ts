@@ -4,12 +4,15 @@
  * - `prepare` stages the new instances. It adds them with weight 0, so that they are checked but
  *   get no traffic.
  * - `check` saves only the checks. It is needed if the instances pass the new check, but stay
- *   unhealthy because they fail the saved one.
+ *   unhealthy because they fail the saved one. See `withInterimChecks`.
  * - `switch` makes all other changes in one write.
  *
  * Each step is planned from the current state, so a run can be repeated after any of them.
  */
-import { computedWeight } from '../registry/ids.ts'
+import { STREAK_MAX } from '../registry/checkers/check-options.ts'
+import type { Checker } from '../registry/checkers/checker.ts'
+import { ownCheckerOf } from '../registry/clusters.ts'
+import { computedWeight, type ClusterName } from '../registry/ids.ts'
 import { STAGED_KEY } from '../registry/owners.ts'
 import { isRoutingKey, usesRoles } from '../registry/routing.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
@@ -60,6 +63,27 @@ function toStaged(instance: InstanceDefinition): InstanceDefinition {
   if (instance.weight === 0) return instance
   const metadata = new Map(instance.metadata).set(STAGED_KEY, 'true')
   return { ...instance, weight: computedWeight(0), metadata }
+}
+
+/**
+ * Returns the settings that the step `check` saves: the `saved` ones, with the checks of `final`.
+ *
+ * The old instances run the new check too, and may fail it. They must stay healthy until the new
+ * ones are, or a fallback would answer in between. So each changed check gets the lowest `rise` and
+ * the highest `fall`. The switch then saves it with the thresholds of the files.
+ */
+export function withInterimChecks(saved: ServiceSettings, final: ServiceSettings): ServiceSettings {
+  const toInterim = (checker: Checker, cluster?: ClusterName): Checker => {
+    const key = checkPolicyKey(cluster)
+    const isSame = describeCheck(saved, key) === describeCheck(final, key)
+    return isSame || checker.type === 'NONE' ? checker : { ...checker, rise: 1, fall: STREAK_MAX }
+  }
+  const clusters = new Map(final.clusters)
+  for (const [name, cluster] of final.clusters) {
+    if (ownCheckerOf(cluster) === undefined) continue
+    clusters.set(name, { ...cluster, checker: toInterim(cluster.checker, name) })
+  }
+  return { ...saved, check: final.check && toInterim(final.check), clusters }
 }
 
 /** Returns true if the service's names select other metadata after a change. */

@@ -37,6 +37,7 @@ import {
   changesRouting,
   findStagingObstacle,
   toPreparation,
+  withInterimChecks,
   type StagingObstacle,
 } from '../../core/definitions/staging.ts'
 import { withHealthy } from '../../core/definitions/traffic-shift.ts'
@@ -278,9 +279,9 @@ export class Definitions {
     const settings = finalSettingsOf(plan)
     if (step === 'check') {
       const saved = findService(this.#deps.registry.snapshot, ref)?.settings
-      if (saved === undefined || settings === undefined || !changesChecks(saved, settings)) return
-      const { check, clusters } = settings
-      yield [this.#putSettings(grant, { ...saved, check, clusters }, owner)]
+      if (saved === undefined || settings === undefined) return
+      const interim = withInterimChecks(saved, settings)
+      if (changesChecks(saved, interim)) yield [this.#putSettings(grant, interim, owner)]
       return
     }
     if (step === 'switch' && settings && !usesRoles(settings) && fitsOneWrite(plan)) {

@@ -232,6 +232,28 @@ test('a colour that starts only in part gets the verdict that a repeat would giv
   await expectAnswer('partly', repaired)
 })
 
+test('the old colour serves until the switch, although it fails the new check', async () => {
+  const [blue, green, spare] = ['127.3.9.1', '127.3.9.2', '127.3.9.3']
+  const instances = [at(blue, BLUE), at(green, GREEN), at(spare, `${BLUE}, standby = true`)]
+  await backends.start(blue, ['/ok'])
+  await start(green, spare)
+  await release('moved', instances, routeTo('blue'))
+  await eventually(() => expect(backends.checkCounts.get(green)).toBeGreaterThan(1))
+  await stopAndNotice('moved', green)
+  await backends.start(green, ['/ready'])
+
+  using dns = new DnsClient(server.dns)
+  const answers = new Set<string>()
+  const check = FAST_CHECK.replace('/ok', '/ready').replace('rise = 1', 'rise = 5')
+  const flip = releaseAtOnce('moved', instances, routeTo('green', check))
+  do answers.add((await dns.addresses('moved.nacos')).join())
+  while ((await Promise.race([flip, sleep(20)])) === undefined)
+  expect(await flip).toMatchObject({ code: 0 })
+  expect(answers.difference(new Set([blue, green]))).toEqual(new Set())
+  await expectAnswer('moved', green)
+  expect((await cairn('export moved')).stdout).toMatch(/rise = 5, fall = 1\b/)
+})
+
 /** Returns 60 instances, which are more than one write holds. */
 function listFleet(version: number): readonly string[] {
   const label = `metadata = { v = "${version}" }`

@@ -131,7 +131,7 @@ export function describeTimeout(
       ? 'the new instances are not ready, so the old ones keep serving. Any added ones stay, ' +
         'with weight 0. Repeat the command, or apply the old files with --prune'
       : `the instances are not ready, so ${outcome}`,
-    hasSavedCheck && 'The new check is already saved',
+    hasSavedCheck && 'The new check is already saved, with rise 1 and fall 10 until the switch',
     flags.length > 0 && `To switch anyway, add ${listed.join(' ')}`,
   ]
   return sentences.filter((sentence) => sentence !== false).join('. ')

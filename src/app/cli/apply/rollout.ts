@@ -32,6 +32,11 @@ const ROUND_MS = 1_000
  * is healthy well before a whole round has passed.
  */
 const PAUSE_AFTER_WRITE_MS = 200
+/**
+ * Once the new check is saved, the old instances may begin to fail it. So the command goes on for
+ * this long even after its timeout, to complete the switch that it has begun.
+ */
+const GRACE_AFTER_CHECK_MS = 5_000
 /** A check may take 30 s, and the other members then repeat it. */
 const TRIAL_TIMEOUT_MS = 90_000
 
@@ -65,6 +70,7 @@ class Preparation {
   #hasSaidWaiting = false
   /** True once the timeout has passed. The server then stops waiting for a colour to start. */
   #isLastRound = false
+  #graceEndsAt = 0
 
   constructor(
     changed: readonly Target[],
@@ -92,10 +98,11 @@ class Preparation {
       if (errors.length === 0 && (await this.#tryRoundBefore(deadline))) return this.#reportReady()
       const hasWritten = this.#writeCount > writeCount
       // Even after the timeout, the instances get the chance to show the effect of a write.
-      if (errors.length > 0 || (!hasWritten && this.#isLastRound)) throw this.#fail()
+      const isOver = this.#isLastRound && !hasWritten && startedAt >= this.#graceEndsAt
+      if (errors.length > 0 || isOver) throw this.#fail()
       this.#sayWaiting()
       progress?.show(describeProgress(this.#listTrials(), deadline - performance.now()))
-      const nextAt = Math.min(startedAt + ROUND_MS, deadline)
+      const nextAt = Math.min(startedAt + ROUND_MS, Math.max(deadline, this.#graceEndsAt))
       await sleep(hasWritten ? PAUSE_AFTER_WRITE_MS : Math.max(0, nextAt - performance.now()))
     }
   }
@@ -161,6 +168,8 @@ class Preparation {
     if (listIn('waiting').length > 0) return false
     const needingCheck = listIn('needs_check')
     if (needingCheck.length > 0) {
+      if (this.#withSavedCheck.size === 0)
+        this.#graceEndsAt = performance.now() + GRACE_AFTER_CHECK_MS
       await sendAll(
         needingCheck,
         'check',

@@ -6,6 +6,9 @@ import { parseCertificates } from './certificates.ts'
 import type { OptionName } from './check-types.ts'
 import { MAX_LAG_MAX_MS, type CheckerField } from './checker.ts'
 
+/** The highest `rise` and `fall` of a check. */
+export const STREAK_MAX = 10
+
 interface OptionType {
   /** Describes the valid values. Completes "must be …". */
   readonly expects: string
@@ -78,8 +81,18 @@ const QUERY = { ...text('an SQL query', /\S/, 4_096), load: asString }
 export const CHECK_OPTIONS: Readonly<Record<OptionName, CheckOption>> = {
   interval: row('intervalMs', duration(1_000, 3_600_000), 'V0_3', 'time between two checks'),
   timeout: row('timeoutMs', duration(100, 30_000), 'V0_3', 'time limit of one check'),
-  rise: row('rise', integer(10), 'V0_3', 'consecutive successes that make an instance healthy'),
-  fall: row('fall', integer(10), 'V0_3', 'consecutive failures that make an instance unhealthy'),
+  rise: row(
+    'rise',
+    integer(STREAK_MAX),
+    'V0_3',
+    'consecutive successes that make an instance healthy',
+  ),
+  fall: row(
+    'fall',
+    integer(STREAK_MAX),
+    'V0_3',
+    'consecutive failures that make an instance unhealthy',
+  ),
   port: row('port', integer(65_535), 'V0_3', 'the port to check'),
   path: row('path', PATH, 'V0_2', 'the request path and query string'),
   headers: row('headers', HEADERS, 'V0_2', 'request headers'),

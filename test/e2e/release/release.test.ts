@@ -123,7 +123,7 @@ test('a stopped standby, a disabled instance and an idle colour hold up nothing'
     at('127.3.3.5', 'metadata = { colour = "green" }'),
   ]
   const { code, stderr } = await release('idle', instances, policy)
-  expect(code).toBe(0)
+  expect(code, stderr).toBe(0)
   expect(stderr.match(/127[\d.]+(?=:\d+ of idle.nacos gets no traffic)/g)).toEqual([
     '127.3.3.3',
     '127.3.3.5',
@@ -227,7 +227,7 @@ test('a colour that starts only in part gets the verdict that a repeat would giv
   await sleep(500)
   await start(repaired)
   const { code, stderr } = await flip
-  expect(code).toBe(0)
+  expect(code, stderr).toBe(0)
   expect(stderr).toMatch(/127\.3\.8\.3:\d+ of partly.nacos gets no traffic/)
   await expectAnswer('partly', repaired)
 })
@@ -252,6 +252,23 @@ test('the old colour serves until the switch, although it fails the new check', 
   expect(answers.difference(new Set([blue, green]))).toEqual(new Set())
   await expectAnswer('moved', green)
   expect((await cairn('export moved')).stdout).toMatch(/rise = 5, fall = 1\b/)
+})
+
+test('a change that begins to move traffic during the wait stages its instances', async () => {
+  const [kept, pruned, added] = ['127.3.30.1', '127.3.30.2', '127.3.30.3']
+  await backends.start(kept, ['/ok'])
+  await release('late', [at(kept), at(pruned)], FAST_CHECK)
+  // The command waits for `kept` to pass the new check. Pruning a dead instance moves nothing.
+  const check = FAST_CHECK.replace('/ok', '/ready')
+  const late = cairn(`${write('late', [at(kept), at(added)], check)} --prune --timeout 10`)
+  await sleep(500)
+  await start(pruned, added)
+  // Only a registered instance is checked.
+  await eventually(() => expect(backends.checkCounts.has(added)).toBe(true))
+  backends.stop(kept)
+  await start(kept)
+  expect(await late).toMatchObject({ code: 0 })
+  await expectAnswer('late', kept, added)
 })
 
 /** Returns 60 instances, which are more than one write holds. */

@@ -124,18 +124,22 @@ class Preparation {
   }
 
   /**
-   * Adds the new instances of the services that move traffic. While there is a risk, it adds those
-   * of all services, because an instance with a host name can make one service depend on another.
+   * Returns the services that move traffic, and whose new instances are not added yet. While there
+   * is a risk, all services count, because a host name can make one service depend on another.
    */
-  async #stage(): Promise<void> {
+  #listUnstaged(): readonly Target[] {
     const { preparable = [], rollouts } = this.#risks ?? {}
     const hasRisks = this.#hasRisks()
     const growing = preparable
       .filter((target) => hasRisks || rollouts?.get(target)?.movesTraffic === true)
       .filter((target) => this.#run.planned.get(target)?.changes.some(isAddition))
-    const unstaged = growing.filter((target) => !this.#staged.has(target))
+    return growing.filter((target) => !this.#staged.has(target))
+  }
+
+  async #stage(): Promise<void> {
+    const unstaged = this.#listUnstaged()
     await sendAll(unstaged, 'prepare', { ...this.#run, progress: undefined }, this.#staged)
-    if (rollouts === undefined) return
+    if (this.#risks?.rollouts === undefined) return
     for (const target of [...this.#listUntried(), ...unstaged]) this.#trials.set(target, undefined)
   }
 
@@ -165,7 +169,9 @@ class Preparation {
     if (failures.length > 0) throw failures[0]
     const listIn = (state: TrialResponse['state']): readonly Target[] =>
       [...this.#trials].flatMap(([target, trial]) => (trial?.state === state ? [target] : []))
-    if (listIn('waiting').length > 0) return false
+    // Health changes during a wait, so a change can begin to move traffic in any round.
+    this.#risks = await fetchRisks(this.#changed, args, url)
+    if (listIn('waiting').length > 0 || this.#listUnstaged().length > 0) return false
     const needingCheck = listIn('needs_check')
     if (needingCheck.length > 0) {
       if (this.#withSavedCheck.size === 0)
@@ -178,7 +184,6 @@ class Preparation {
       )
       return false
     }
-    this.#risks = await fetchRisks(this.#changed, args, url)
     // A server of 0.10.0 tries nothing. It can only say whether the new instances have a result.
     const awaitsResults = this.#risks?.rollouts === undefined && this.#risks?.isChecking === true
     return !this.#hasRisks() && !awaitsResults && this.#listUntried().length === 0
@@ -229,7 +234,7 @@ class Preparation {
     const { write, writeStderr } = this.#context
     const trials = this.#listTrials()
     progress?.[Symbol.dispose]()
-    // The risks are fetched only when the trials are ready, so they may be outdated otherwise.
+    // While instances are awaited, their lines say more than the risks that follow from them.
     const risks = trials.every(({ state }) => state === 'ready') ? (this.#risks ?? {}) : {}
     printRisks(this.#context, risks)
     warn(this.#context, ...errors.map(({ what }) => what))

@@ -271,6 +271,17 @@ test('a change that begins to move traffic during the wait stages its instances'
   await expectAnswer('late', kept, added)
 })
 
+test('the advice for an emergency covers the aliases of the name', async () => {
+  const instances = [at('127.3.31.1', BLUE), at('127.3.31.2', GREEN)]
+  await start('127.3.31.1')
+  await release('aliased', instances, routeTo('blue'))
+  expect(await cairn('record add shop.corp.example aliased.nacos')).toMatchObject({ code: 0 })
+  const flip = `${write('aliased', instances, routeTo('green'))} --prune --timeout 0`
+  const [, flags] = /To switch anyway, add (.*)/.exec((await cairn(flip)).stderr) ?? []
+  expect(flags).toContain('--accept shop.corp.example')
+  expect((await cairn(`${flip} ${flags}`)).stderr).toContain('the files are applied')
+})
+
 /** Returns 60 instances, which are more than one write holds. */
 function listFleet(version: number): readonly string[] {
   const label = `metadata = { v = "${version}" }`

@@ -112,10 +112,13 @@ export function describeUnchecked(trials: readonly ServiceTrial[]): readonly str
   })
 }
 
-/** Returns the last line of a command that has not switched: the state, and the ways on. */
+/**
+ * Returns the last line of a command that has not switched: the state, and the ways on. To switch
+ * anyway, the caller must also accept the risks that the switch has now, such as those of aliases.
+ */
 export function describeTimeout(
   trials: readonly ServiceTrial[],
-  { risks = [] }: MaybeReport,
+  { risks = [], unlistedRisks = 0 }: MaybeReport,
   { hasStaged, hasSavedCheck }: Readonly<Record<'hasStaged' | 'hasSavedCheck', boolean>>,
 ): string {
   const names = new Set([
@@ -132,7 +135,10 @@ export function describeTimeout(
         'with weight 0. Repeat the command, or apply the old files with --prune'
       : `the instances are not ready, so ${outcome}`,
     hasSavedCheck && 'The new check is already saved, with rise 1 and fall 10 until the switch',
-    flags.length > 0 && `To switch anyway, add ${listed.join(' ')}`,
+    unlistedRisks > 0
+      ? 'To switch anyway, omit --safe, because --accept cannot cover a name that is not shown, ' +
+        'such as an alias that you may not read'
+      : flags.length > 0 && `To switch anyway, add ${listed.join(' ')}`,
   ]
   return sentences.filter((sentence) => sentence !== false).join('. ')
 }

@@ -248,7 +248,7 @@ class Preparation {
     const hasWritten = hasStaged || hasSavedCheck
     if (hasWritten || args.output === 'json')
       write(formatReport([...this.#staged.values()], args, toRiskFields(risks)))
-    const message = describeTimeout(trials, risks, { hasStaged, hasSavedCheck })
+    const message = describeTimeout(trials, this.#risks ?? {}, { hasStaged, hasSavedCheck })
     return hasWritten ? new Error(message) : new RiskError(sanitizeForTerminal(message))
   }
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   describeAwaited,
+  describeTimeout,
   describeUnchecked,
   type ServiceTrial,
 } from '../../../../src/app/cli/apply/rollout-text.ts'
@@ -20,4 +21,11 @@ test.each([
 ])('an instance that is unchecked with the error "%s" is explained', (error, reason) => {
   expect(describeAwaited([trialOf(error, false)])).toEqual([expect.stringContaining(reason)])
   expect(describeUnchecked([trialOf(error, true)])).toEqual([expect.stringContaining(reason)])
+})
+
+test('a timeout does not advise --accept if a hidden name is at risk', () => {
+  const writes = { hasStaged: false, hasSavedCheck: false }
+  const message = describeTimeout([trialOf('', false)], { risks: [], unlistedRisks: 1 }, writes)
+  expect(message).toContain('To switch anyway, omit --safe')
+  expect(message).not.toContain('--accept db.nacos')
 })

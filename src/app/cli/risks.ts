@@ -160,7 +160,9 @@ function describeEffect(risk: Risk): string {
     case 'empty_share':
       return `the ${percent}% of ${name} for ${part} would have no healthy instance`
     case 'zero_share_lifted': {
-      const advice = 'Stop or drain those instances first'
+      const advice =
+        'To promote those instances, first give them 100% in the split. To retire them, first ' +
+        'stop or drain them'
       return `the split of ${name} gives 0% to ${part}, which would get traffic again. ${advice}`
     }
     case 'address_lost': {

@@ -282,6 +282,17 @@ test('the advice for an emergency covers the aliases of the name', async () => {
   expect((await cairn(`${flip} ${flags}`)).stderr).toContain('the files are applied')
 })
 
+test('a canary with 0% is promoted in the two runs that the refusal advises', async () => {
+  const [stable, canary] = [at('127.3.32.1'), at('127.3.32.2', 'metadata = { v = "2" }')]
+  await start('127.3.32.1', '127.3.32.2')
+  await release('promoted', [stable, canary], withCanary(0))
+  const stderr = expect.stringContaining('first give them 100% in the split')
+  expect(await release('promoted', [canary])).toMatchObject({ code: 3, stderr })
+  expect(await release('promoted', [stable, canary], withCanary(100))).toMatchObject({ code: 0 })
+  expect(await release('promoted', [canary])).toMatchObject({ code: 0 })
+  await expectAnswer('promoted', '127.3.32.2')
+})
+
 /** Returns 60 instances, which are more than one write holds. */
 function listFleet(version: number): readonly string[] {
   const label = `metadata = { v = "${version}" }`

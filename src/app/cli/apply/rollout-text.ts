@@ -129,10 +129,13 @@ export function describeTimeout(
   const flags = Array.from(names, (name) => `--accept ${quoteWord(name)}`)
   const listed = flags.length > FLAGS_MAX ? [...flags.slice(0, FLAGS_MAX), '...'] : flags
   const outcome = hasSavedCheck ? 'no traffic was moved' : 'nothing was changed'
+  const cause = awaitsOnlyExisting(trials)
+    ? 'existing instances are not ready, so no traffic was moved'
+    : 'the new instances are not ready, so the old ones keep serving'
   const sentences = [
     hasStaged
-      ? 'the new instances are not ready, so the old ones keep serving. Any added ones stay, ' +
-        'with weight 0. Repeat the command, or apply the old files with --prune'
+      ? `${cause}. Any added ones stay, with weight 0. Repeat the command, or apply the old ` +
+        'files with --prune'
       : `the instances are not ready, so ${outcome}`,
     hasSavedCheck && 'The new check is already saved, with rise 1 and fall 10 until the switch',
     unlistedRisks > 0
@@ -141,6 +144,12 @@ export function describeTimeout(
       : flags.length > 0 && `To switch anyway, add ${listed.join(' ')}`,
   ]
   return sentences.filter((sentence) => sentence !== false).join('. ')
+}
+
+/** Returns true if instances hold up the switch, and none of them is new. */
+export function awaitsOnlyExisting(trials: readonly ServiceTrial[]): boolean {
+  const awaited = trials.flatMap(({ instances }) => instances).filter(({ isAwaited }) => isAwaited)
+  return awaited.length > 0 && !awaited.some(({ isStaged }) => isStaged)
 }
 
 function addressOf({ address, cluster }: TriedInstanceJson): string {

@@ -17,6 +17,7 @@ import { findRefusal, printRisks, toRiskFields } from '../risks.ts'
 import { formatReport, type ServiceResult } from './report.ts'
 import { acceptedNamesOf, fetchRisks, type ApplyRisks, type Target } from './risks.ts'
 import {
+  awaitsOnlyExisting,
   describeAwaited,
   describeBystanders,
   describeProgress,
@@ -216,7 +217,8 @@ class Preparation {
   #sayWaiting(): void {
     if (this.#hasSaidWaiting) return
     this.#hasSaidWaiting = true
-    const subject = this.#staged.size > 0 ? 'the new instances' : 'the instances'
+    const awaitsNew = this.#staged.size > 0 && !awaitsOnlyExisting(this.#listTrials())
+    const subject = awaitsNew ? 'the new instances' : 'the instances'
     this.#context.writeStderr(`waiting for ${subject} to pass their checks\n`)
   }
 

@@ -29,3 +29,13 @@ test('a timeout does not advise --accept if a hidden name is at risk', () => {
   expect(message).toContain('To switch anyway, omit --safe')
   expect(message).not.toContain('--accept db.nacos')
 })
+
+test.each([
+  [true, /^the new instances are not ready/],
+  [false, /^existing instances are not ready/],
+])('a timeout blames the instances that are awaited (staged: %s)', (isStaged, expected) => {
+  const trial = trialOf('', false)
+  const instances = trial.instances.map((instance) => ({ ...instance, isStaged }))
+  const writes = { hasStaged: true, hasSavedCheck: false }
+  expect(describeTimeout([{ ...trial, instances }], {}, writes)).toMatch(expected)
+})

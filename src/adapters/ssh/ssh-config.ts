@@ -15,6 +15,10 @@ const METHOD_OPTIONS = [
 
 type LoginMethod = (typeof METHOD_OPTIONS)[number][0]
 
+const PROMPTING_METHODS: ReadonlySet<LoginMethod> = new Set(['keyboard-interactive', 'password'])
+/** The signatures that ssh2 makes, whether or not `PubkeyAcceptedAlgorithms` allows them. */
+const SSH2_SIGNATURES = ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'rsa-sha2-256']
+
 /** The effective OpenSSH configuration for a host, as resolved by `ssh -G`. */
 export interface HostConfig {
   readonly host: string
@@ -60,6 +64,7 @@ const OPENSSH_ONLY_OPTIONS: Readonly<Record<string, string>> = {
   CheckHostIP: 'no',
   KnownHostsCommand: 'none',
   NoHostAuthenticationForLocalhost: 'no',
+  NumberOfPasswordPrompts: '3',
   RequiredRSASize: '1024',
   RevokedHostKeys: 'none',
   VerifyHostKeyDNS: 'false',
@@ -144,7 +149,9 @@ function loginMethodsOf(valueOf: (name: string) => string | undefined): readonly
     ([, option]) => !['no', 'false'].includes(valueOf(option) ?? 'no'),
   ).map(([method]) => method)
   const preferred = valueOf('preferredauthentications')?.split(',') ?? enabled
-  return preferred.flatMap((name) => enabled.filter((method) => method === name))
+  const methods = preferred.flatMap((name) => enabled.filter((method) => method === name))
+  const mayPrompt = valueOf('batchmode') !== 'yes'
+  return methods.filter((method) => mayPrompt || !PROMPTING_METHODS.has(method))
 }
 
 function findUnsupportedOption(
@@ -155,6 +162,8 @@ function findUnsupportedOption(
   // `ssh -G` does not quote paths, so a relative path may be the tail of a path with a space.
   if (userFiles.length === 0 || !userFiles.every(isAbsolute)) return 'UserKnownHostsFile'
   if (!globalFiles.every(isAbsolute)) return 'GlobalKnownHostsFile'
+  const accepted = valueOf('pubkeyacceptedalgorithms')?.split(',') ?? SSH2_SIGNATURES
+  if (!SSH2_SIGNATURES.every((name) => accepted.includes(name))) return 'PubkeyAcceptedAlgorithms'
   const enabled = Object.entries(OPENSSH_ONLY_OPTIONS).find(
     ([name, off]) => (valueOf(name.toLowerCase()) ?? off) !== off,
   )

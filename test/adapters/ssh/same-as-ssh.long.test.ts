@@ -66,6 +66,11 @@ const CASES = [
     async (sshd: Sshd) => [...wrongKeys(sshd), await agentWith(sshd, ['k1', 'k2', 'k3'])],
   ],
   ['a jump host', 'ssh2', async (sshd: Sshd) => [...wrongKeys(sshd), ...throughItself(sshd)]],
+  [
+    'wrong keys of a type that the client excludes',
+    'ssh',
+    async (sshd: Sshd) => [...wrongKeys(sshd, 'ecdsa'), 'PubkeyAcceptedAlgorithms ssh-ed25519'],
+  ],
   ['a certificate', 'ssh', async (sshd: Sshd) => [certifiedKey(sshd)]],
   [
     'a certificate in the agent',

@@ -121,9 +121,11 @@ function ServiceHeader({
 }) {
   const texts = serviceTexts()
   const answered = service?.instances.filter(({ share }) => share > 0).length ?? 0
+  // `status` is that of the worst name, which may be an extra name.
+  const ownStatus = service?.statuses?.find(({ extraName }) => !extraName) ?? service?.status
   const note = service && (
     <>
-      <Copyable text={service.dns} isShown /> {service.status.status === 'down' && texts.isDown}
+      <Copyable text={service.dns} isShown /> {ownStatus?.status === 'down' && texts.isDown}
       {texts.answersWith(answered, service.instances.length)}
     </>
   )

@@ -155,7 +155,7 @@ function describeState(response: PrimaryResponse, command: string): readonly str
     case 'contested':
       return [
         `the primary of ${service} is contested${since}, so DNS returns none`,
-        'Restarting or stopping a server decides nothing, and neither does the evidence alone.',
+        'Cairn waits for your choice, even if you restart or stop one of these servers.',
         `Choose the server that has the data to keep, and run: ${command}`,
       ]
     case 'pending':

@@ -37,7 +37,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'An address has no healthy instance, and at least two services are down or degraded with ' +
       'a failed instance there. A removed instance counts only if it was the last of its ' +
       'service, and expired or lost its connection without deregistering.',
-    effect: 'Services without a healthy instance on another host are down.',
+    effect: 'Services have lost their instances on this host, and are down if they have no other.',
     alert: 'CairnHostDown',
     describe: ({ ref, subject, detail }) => ({
       message: `Host ${subject} has no healthy instance left, which affects ${detail} services.`,

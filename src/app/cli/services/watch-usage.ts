@@ -4,7 +4,7 @@ import { choiceFlag, switchFlag, valueFlag } from '../define-command.ts'
 import { isOn, type FlagSpecs, type FlagValues } from '../flags.ts'
 
 export type WatchFlag = 'to' | 'run' | 'timeout' | 'once' | 'format' | 'dns-server'
-export type ListFormat = 'nginx' | 'json'
+type ListFormat = 'nginx' | 'json'
 
 export const WATCH_FLAGS: FlagSpecs<WatchFlag> = {
   to: valueFlag('DIRECTORY', 'keep NAME.conf there; a NAME without a dot means NAME.nacos'),

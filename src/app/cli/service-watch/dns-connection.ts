@@ -35,6 +35,8 @@ export interface DnsAnswer {
 /** Why a query has no definite answer. */
 export interface NoAnswer {
   readonly problem: string
+  /** True if the connection failed, which says nothing about the name. */
+  readonly isServerLost?: boolean
 }
 
 export type Ask = (name: string, type: 'A' | 'AAAA' | 'SRV') => Promise<DnsAnswer | NoAnswer>
@@ -68,23 +70,36 @@ export class DnsConnection implements Disposable {
     this.#socket.destroy()
   }
 
+  /**
+   * Silence can mean that the server is lost, or only that this name is slow, as a forwarded one
+   * can be. To tell them apart, a silent server gets a query that it need not forward. Only if it
+   * answers nothing at all has the connection failed.
+   */
   async #exchange(name: string, type: number): Promise<Packet | NoAnswer> {
-    const id = (this.#lastId = (this.#lastId + 1) & 0xffff)
-    const query = new Packet()
-    Object.assign(query.header, { id, rd: 1 })
-    query.questions.push(new Packet.Question(name, type, Packet.CLASS.IN))
-    const message = query.toBuffer()
     const { promise, resolve } = Promise.withResolvers<Packet | NoAnswer>()
     const responsesBefore = this.#responses
-    using _ = setTimeout(() => {
-      // If other queries were answered meanwhile, only this name is slow, as a forwarded one can
-      // be.
-      if (this.#responses === responsesBefore) this.#fail('no response')
+    const isSilent = (): boolean => this.#responses === responsesBefore
+    using _probe = setTimeout(() => {
+      if (isSilent()) this.#send('localhost', Packet.TYPE.A, { rd: 0 })
+    }, QUERY_TIMEOUT_MS / 2)
+    using _timeout = setTimeout(() => {
+      if (isSilent()) this.#fail('no response')
       resolve({ problem: 'no response' })
     }, QUERY_TIMEOUT_MS)
+    const id = this.#send(name, type, { rd: 1 })
     this.#waiting.set(id, resolve)
-    this.#socket.write(Buffer.concat([Buffer.of(message.length >> 8, message.length), message]))
     return await promise.finally(() => this.#waiting.delete(id))
+  }
+
+  /** Sends a query, and returns its ID. `rd` is the flag that asks for recursion. */
+  #send(name: string, type: number, { rd }: { readonly rd: 0 | 1 }): number {
+    const id = (this.#lastId = (this.#lastId + 1) & 0xffff)
+    const query = new Packet()
+    Object.assign(query.header, { id, rd })
+    query.questions.push(new Packet.Question(name, type, Packet.CLASS.IN))
+    const message = query.toBuffer()
+    this.#socket.write(Buffer.concat([Buffer.of(message.length >> 8, message.length), message]))
+    return id
   }
 
   /** Splits the stream into messages, each of which follows its length (RFC 1035 §4.2.2). */
@@ -106,7 +121,7 @@ export class DnsConnection implements Disposable {
   }
 
   #fail(problem: string): void {
-    this.failure ??= { problem }
+    this.failure ??= { problem, isServerLost: true }
     for (const resolve of this.#waiting.values()) resolve(this.failure)
     this.#socket.destroy()
   }

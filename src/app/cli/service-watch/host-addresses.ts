@@ -52,7 +52,11 @@ export class HostAddresses {
 async function lookUp(host: string, ask: Ask): Promise<Lookup> {
   for (const type of ['A', 'AAAA'] as const) {
     const answer = await ask(host, type)
-    if ('problem' in answer) break
+    if ('problem' in answer) {
+      // The next server must be asked at once, or its list would lack this host.
+      if (answer.isServerLost) return { addresses: undefined, ttl: 0 }
+      break
+    }
     const { records, isUnknown, isAuthoritative } = answer
     if (records.length > 0) {
       return { addresses: addressesOf(records), ttl: Math.min(...records.map(({ ttl }) => ttl)) }

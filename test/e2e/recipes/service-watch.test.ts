@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
@@ -54,4 +54,20 @@ test.concurrent('the next start repeats a failed command, and creates missing fi
   expect(await once('orders', 'web', '--dns-server', `127.0.0.1:${await freePort()}`)).toBe(75)
   expect(read('orders')).toEqual([{ address: '10.0.0.1', port: 8080, weight: 1 }])
   expect(read('web')).toEqual([])
+})
+
+test.concurrent('a file that cannot be written does not hold back the others', async () => {
+  await using server = await TestServer.start()
+  const flags = ['--dns-server', `127.0.0.1:${server.dns}`, '--run', 'echo run >>runs']
+  await using watch = startWatch(server.folder, ['orders', 'web', ...flags])
+  const runs = () => readFileSync(join(server.folder, 'runs'), 'utf8').match(/run/g)?.length
+  await eventually(() => expect(runs()).toBe(1))
+  const broken = join(server.folder, 'lists', 'orders.conf')
+  rmSync(broken)
+  mkdirSync(broken)
+  await eventually(() => expect(watch.stderr()).toMatch(/orders\.conf.*; retrying/))
+
+  await new NacosApi(server.url).register('web', '10.0.0.3', 80, '&ephemeral=false')
+  await eventually(() => expect(watch.read('web.conf')).toBe('server 10.0.0.3:80 weight=1;\n'))
+  await eventually(() => expect(runs()).toBe(2))
 })

@@ -36,21 +36,29 @@ export class ListFiles {
     return join(this.#args.directory, this.#fileOf(name))
   }
 
-  /** Returns true if the file already has this list. */
+  /** Returns true if the file already has this list. Writing reports a file that is unreadable. */
   has(name: string, upstreams: readonly Upstream[]): boolean {
-    const path = this.pathOf(name)
-    const read = (): string => withFileErrors(path, () => readFileSync(path, 'utf8'))
-    return existsSync(path) && read() === this.#format(upstreams)
+    try {
+      return readFileSync(this.pathOf(name), 'utf8') === this.#format(upstreams)
+    } catch {
+      return false
+    }
   }
 
   write(name: string, upstreams: readonly Upstream[]): void {
     const { directory, command } = this.#args
-    withFileErrors(directory, () => {
-      mkdirSync(directory, { recursive: true })
-      if (command !== undefined && !this.needsRun) writeFileSync(this.#marker, '', { flag: 'wx' })
-    })
+    const needsMarker = command !== undefined && !this.needsRun
+    withFileErrors(directory, () => mkdirSync(directory, { recursive: true }))
     using staged = stageFile(this.pathOf(name), this.#format(upstreams))
-    staged?.commit()
+    if (needsMarker)
+      withFileErrors(directory, () => writeFileSync(this.#marker, '', { flag: 'wx' }))
+    try {
+      staged?.commit()
+    } catch (error) {
+      // Otherwise, a file that cannot be written would reload the proxy in every round.
+      if (needsMarker) rmSync(this.#marker, { force: true })
+      throw error
+    }
   }
 
   #fileOf(name: string | undefined): string {

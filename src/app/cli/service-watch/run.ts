@@ -61,20 +61,15 @@ class Watch implements Disposable {
     const { isOnce } = this.#args
     for (let isFirst = true; !this.#signal.aborted; isFirst = false) {
       let lists = await this.#reader.read()
-      const warnings = new Set<string>()
-      let hasChanged = false
-      try {
-        if (!isFirst && this.#findChanges(lists).size > 0) {
-          await this.#pause(SETTLE_MS)
-          lists = await this.#reader.read()
-        }
-        hasChanged = this.#write(lists)
-      } catch (error) {
-        // At the start, somebody is watching who can correct the directory or its permissions.
-        if (isFirst) throw error
-        warnings.add(`${errorMessage(error)}; retrying`)
+      if (!isFirst && this.#findChanges(lists).size > 0) {
+        await this.#pause(SETTLE_MS)
+        lists = await this.#reader.read()
       }
-      this.#report(warnings.union(new Set(describeLists(lists))))
+      const { hasChanged, errors } = this.#write(lists)
+      // At the start, somebody is watching who can correct the directory or its permissions.
+      if (isFirst && errors.length > 0) throw errors[0]
+      const failures = errors.map((error) => `${errorMessage(error)}; retrying`)
+      this.#report(new Set([...failures, ...describeLists(lists)]))
       await this.#runCommand(hasChanged)
       if (isOnce) return this.#exitCodeOf(lists)
       await this.#pause(hasChanged ? AFTER_CHANGE_MS : ROUND_MS)
@@ -102,15 +97,20 @@ class Watch implements Disposable {
     return changes
   }
 
-  /** Returns true if a file has changed. */
-  #write(lists: Lists): boolean {
+  /** Writes the files that differ. One that cannot be written does not hold back the others. */
+  #write(lists: Lists): { readonly hasChanged: boolean; readonly errors: readonly unknown[] } {
     const changes = this.#findChanges(lists)
+    const errors: unknown[] = []
     for (const [name, upstreams] of changes) {
-      this.#files.write(name, upstreams)
-      const count = `${upstreams.length} ${upstreams.length === 1 ? 'instance' : 'instances'}`
-      this.#context.writeStderr(`wrote ${this.#files.pathOf(name)} with ${count}\n`)
+      try {
+        this.#files.write(name, upstreams)
+        const count = `${upstreams.length} ${upstreams.length === 1 ? 'instance' : 'instances'}`
+        this.#context.writeStderr(`wrote ${this.#files.pathOf(name)} with ${count}\n`)
+      } catch (error) {
+        errors.push(error)
+      }
     }
-    return changes.size > 0
+    return { hasChanged: errors.length < changes.size, errors }
   }
 
   #report(warnings: ReadonlySet<string>): void {

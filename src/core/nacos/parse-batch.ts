@@ -118,6 +118,17 @@ export function parseInstanceUpdate(
   return (before) => ({ ...input, ...health, ...(metadata === undefined ? {} : merge(before)) })
 }
 
+/**
+ * Keeps the fields of an update that decide about traffic. The second entry of an address gets only
+ * these, so that a client's metadata does not replace that of a service file.
+ */
+export function trafficFieldsOf(update: InstanceUpdater): InstanceUpdater {
+  return (instance) => {
+    const { enabled, weight } = update(instance)
+    return { ...(enabled !== undefined && { enabled }), ...(weight !== undefined && { weight }) }
+  }
+}
+
 function incorrect(): CairnError {
   return new CairnError('invalid_argument', messages.INSTANCES_INCORRECT)
 }

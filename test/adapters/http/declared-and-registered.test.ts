@@ -51,3 +51,14 @@ test.each(['PUT', 'PATCH'])('%s without a kind takes both offline, and back', as
   await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1`)
   expect(await listed(fixture)).toBe('file other')
 })
+
+test("an operator's override covers both, and so does its end", async () => {
+  await using fixture = await start()
+  const override = '/cairn/v1/instance/override?serviceName=orders&port=80&ip=10.0.0.1'
+  await fixture.text(`POST ${override}&enabled=false`)
+  expect(await listed(fixture)).toBe('other')
+  await fixture.text(`DELETE ${override}`)
+  expect(await listed(fixture)).toBe('application other')
+  await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1`)
+  expect(await listed(fixture)).toBe('file other')
+})

@@ -1,7 +1,7 @@
 import type { AddressOverrideJson, OverrideJson, OverriddenFields } from '../../../api/services.ts'
-import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
+import { findTwin, resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
-import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
+import { parseInstanceUpdate, trafficFieldsOf } from '../../../core/nacos/parse-batch.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance, Override, OverridableFields } from '../../../core/registry/instance.ts'
 import { overriddenValues, type AddressOverride } from '../../../core/registry/override.ts'
@@ -38,6 +38,13 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     async handle(input, grant) {
       const { ref } = input
       const instance = requireInstance(naming.find(grant), input)
+      // The twin is persistent, and so cannot have an override that expires.
+      const isTemporary = input.forMs !== undefined || input.scope === 'address'
+      const twin = isTemporary ? undefined : findTwin(naming.find(grant), input, instance)
+      if (twin !== undefined) {
+        const makePatch = trafficFieldsOf(input.makePatch)
+        await overrides.set(grant, twin.key, { ...input, makePatch })
+      }
       const pending = overrides.set(grant, instance.key, input)
       const after = await audit.log(
         grant,
@@ -61,6 +68,9 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       const { ref } = address
       const key = resolveInstanceKey(naming.find(grant), address)
       const location = splitInstanceKey(key)
+      const instance = naming.find(grant)?.instances.get(key)
+      const twin = instance && findTwin(naming.find(grant), address, instance)
+      if (twin !== undefined) await overrides.clear(grant, twin.key)
       const pending = overrides.clear(grant, key)
       const outcome = await audit.log(
         grant,

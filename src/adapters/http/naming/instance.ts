@@ -8,7 +8,11 @@ import {
 } from '../../../core/nacos/find-instance.ts'
 import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
-import { parseInstanceUpdate, type InstanceUpdater } from '../../../core/nacos/parse-batch.ts'
+import {
+  parseInstanceUpdate,
+  trafficFieldsOf,
+  type InstanceUpdater,
+} from '../../../core/nacos/parse-batch.ts'
 import {
   parseInstance,
   parseInstanceAddress,
@@ -106,10 +110,7 @@ export function updateInstanceEndpoint(
   })
 }
 
-/**
- * Updates an instance. Its twin gets only the fields that decide about traffic, so that a client's
- * metadata does not replace that of a service file.
- */
+/** Updates an instance, and the other entry of its address if there is one. */
 function patchAddress(
   overrides: HttpDeps['overrides'],
   grant: Grant<WriteService>,
@@ -117,11 +118,7 @@ function patchAddress(
   amendment: InstanceUpdater,
 ): MaybePromise<readonly Instance[]> {
   if (twin === undefined) return overrides.patch(grant, existing.key, amendment)
-  const trafficOnly: InstanceUpdater = (instance) => {
-    const { enabled, weight } = amendment(instance)
-    return { ...(enabled !== undefined && { enabled }), ...(weight !== undefined && { weight }) }
-  }
-  return Promise.resolve(overrides.patch(grant, twin.key, trafficOnly)).then(() =>
+  return Promise.resolve(overrides.patch(grant, twin.key, trafficFieldsOf(amendment))).then(() =>
     overrides.patch(grant, existing.key, amendment),
   )
 }

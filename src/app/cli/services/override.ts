@@ -34,8 +34,9 @@ export async function setInstance(
   const { url } = context
   const edit = editOf(args.flags)
   // The override of an address can outlive its instance.
-  const [before] = await (edit.reset ? findInstances(args, url) : requireInstances(args, url))
-  const risks = await confirmEdit(args, context, before, edit)
+  const found = await (edit.reset ? findInstances(args, url) : requireInstances(args, url))
+  const [before] = found
+  const risks = await confirmEdit(args, context, found, edit)
   const entries = Object.entries(edit.metadata ?? {})
   const removed = entries.filter(([, value]) => value === '').map(([key]) => key)
   if (removed.length > 0 && (args.flags.has('for') || args.flags.has('address'))) {
@@ -74,8 +75,7 @@ export async function runOverride(
 ): Promise<number> {
   const { url, write } = context
   const { flags, output } = args
-  const [before] = await findInstances(args, url)
-  const risks = await confirmEdit(args, context, before, editOf(flags))
+  const risks = await confirmEdit(args, context, await findInstances(args, url), editOf(flags))
   const { override: result, changed, ...target } = await sendEdit(args, url, editOf(flags))
   const suffix = changed === false ? '; nothing changed' : ''
   if (output === 'table') write(`${humanize(describeResult(target, result, flags))}${suffix}\n`)
@@ -125,7 +125,7 @@ function editOf(flags: ServiceArgs['flags']): Edit {
 async function confirmEdit(
   args: ServiceArgs,
   context: ClientCommandContext,
-  instance: InstanceJson | undefined,
+  [instance, ...others]: readonly InstanceJson[],
   edit: Edit,
 ): Promise<RiskFields> {
   if (instance === undefined && !isOn(args.flags, 'safe')) return {}
@@ -135,9 +135,19 @@ async function confirmEdit(
       warn(context, 'without --address, later instances at this address do not get the new values')
     }
   }
+  // An address that is both declared and self-registered has a twin, which a lasting edit covers.
+  const hasTwin = others.some(
+    ({ cluster, isEphemeral }) =>
+      cluster === instance?.cluster && isEphemeral !== instance.isEphemeral,
+  )
+  const isTemporary = args.flags.has('for') || isOn(args.flags, 'address')
+  if (hasTwin && isTemporary) {
+    warn(context, "the address's declared entry keeps its values; cairn instance drain covers both")
+  }
   const change = instanceEdit(args, {
     ...edit,
-    ...(instance && { cluster: instance.cluster, isEphemeral: instance.isEphemeral }),
+    ...(instance && { cluster: instance.cluster }),
+    ...(instance && (isTemporary || !hasTwin) && { isEphemeral: instance.isEphemeral }),
   })
   return confirmImpact(args, context, await fetchImpact(args, context.url, change))
 }

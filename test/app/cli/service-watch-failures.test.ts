@@ -39,20 +39,20 @@ test.concurrent('a server that is lost during the lookups leaves no trace in a l
     return !socket.destroyed
   })
   using next = await startDns(() => true)
-  using reader = new ListReader(['orders.test'], async () => [lost, next])
+  using reader = new ListReader(['orders.test'], async () => [lost, next], 'nacos')
   expect((await reader.read()).get('orders.test')).toEqual(LIST)
 })
 
 test.concurrent('a silent server is left for the next', async () => {
   using silent = await startDns(() => false)
   using next = await startDns(() => true)
-  using reader = new ListReader(['orders.test'], async () => [silent, next])
+  using reader = new ListReader(['orders.test'], async () => [silent, next], 'nacos')
   expect((await reader.read()).get('orders.test')).toEqual(LIST)
 })
 
 test.concurrent('slow names do not keep the later names from being read', async () => {
   using server = await startDns((name) => !name.startsWith('slow'))
   const slow = Array.from({ length: 8 }, (_, index) => `slow${index}.test`)
-  using reader = new ListReader([...slow, 'orders.test'], async () => [server])
+  using reader = new ListReader([...slow, 'orders.test'], async () => [server], 'nacos')
   expect((await reader.read()).get('orders.test')).toEqual(LIST)
 })

@@ -29,6 +29,9 @@ describe('a list', () => {
     'A two.test': ['10.0.0.2', '10.0.0.1'],
     'AAAA two.test': ['fd00::1'],
     'AAAA six.test': ['FD00:0::6'],
+    'A web.nacos': ['10.0.1.1'],
+    'A _all.web.nacos': ['10.0.1.1', '10.0.1.2'],
+    'A 10-0-1-3.nacos': ['10.0.1.3'],
     'A one.test': ['10.0.0.3'],
     'A evil.test': ['10.0.0.9; include /etc/shadow'],
   }
@@ -39,7 +42,7 @@ describe('a list', () => {
       const records = type === 'SRV' ? targets : found.map((address) => record(address))
       return { records, addresses: [], isUnknown: false, isAuthoritative: true }
     }
-    const list = await readList('orders.nacos', ask, new HostAddresses())
+    const list = await readList('orders.nacos', ask, new HostAddresses('nacos'))
     if ('problem' in list) return [list.problem]
     return [...list.upstreams.map((each) => Object.values(each).join(' ')), ...list.warnings]
   }
@@ -49,6 +52,14 @@ describe('a list', () => {
       '10.0.0.1 80 1',
       '10.0.0.2 80 1',
       'fd00::6 80 2',
+    ])
+  })
+
+  test('has all addresses of a host that is a service itself', async () => {
+    expect(await read(record('web.nacos'), record('10-0-1-3.nacos'))).toEqual([
+      '10.0.1.1 80 1',
+      '10.0.1.2 80 1',
+      '10.0.1.3 80 2',
     ])
   })
 

@@ -28,7 +28,7 @@ test.concurrent('files follow DNS, and stay while no server answers', async () =
   expect(watch.read('web.nacos.conf')).toBe('server 10.0.0.3:80 weight=1;\n')
 
   await server.stop('SIGKILL')
-  await eventually(() => expect(watch.stderr()).toContain('the files stay'))
+  await eventually(() => expect(watch.stderr()).toContain('existing files stay'))
   expect(watch.read('orders.conf')).toBe(orders)
   expect(runs()).toBe(2)
 })

@@ -7,6 +7,8 @@ import { QUERY_TIMEOUT_MS, type Ask, type DnsRecord } from './dns-connection.ts'
 /** How long to keep a result that has no TTL: that of the host's resolver, or of a failure. */
 const DEFAULT_TTL_S = 5
 const HOST_NAME = /^(?=.{1,253}$)[\w-]{1,63}(?:\.[\w-]{1,63})*$/
+/** The name of an instance's address, such as `10-0-0-7.nacos`, or of a prefixed query. */
+const ADDRESS_NAME = /^(?:_|[\da-f]*(?:-[\da-f]*){2,}\.)/
 
 interface Lookup {
   /** Empty if the host does not exist, and undefined if nobody could tell. */
@@ -27,6 +29,12 @@ interface Entry {
  */
 export class HostAddresses {
   readonly #entries = new Map<string, Entry>()
+  readonly #zone: string
+
+  /** `zone` is that of Cairn's services, without a final dot. */
+  constructor(zone: string) {
+    this.#zone = zone
+  }
 
   async find(host: string, ask: Ask): Promise<Lookup['addresses']> {
     if (!HOST_NAME.test(host)) return []
@@ -34,10 +42,16 @@ export class HostAddresses {
     this.#entries.set(host, entry)
     entry.isUsed = true
     if (performance.now() < entry.expiresAt) return entry.addresses
-    const { addresses, ttl } = await lookUp(host, ask)
+    const { addresses, ttl } = await lookUp(this.#queryNameOf(host), ask)
     entry.addresses = addresses ?? entry.addresses
     entry.expiresAt = performance.now() + ttl * 1_000
     return entry.addresses
+  }
+
+  /** A host can be another service, whose plain name may return other addresses each time. */
+  #queryNameOf(host: string): string {
+    const isService = host.endsWith(`.${this.#zone}`) && !ADDRESS_NAME.test(host)
+    return isService ? `_all.${host}` : host
   }
 
   /** Forgets the hosts that nobody has asked for since the last call. */

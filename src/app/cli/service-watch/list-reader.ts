@@ -20,13 +20,18 @@ export type Lists = ReadonlyMap<string, UpstreamList | NoAnswer>
 export class ListReader implements Disposable {
   readonly #names: readonly string[]
   readonly #findServers: () => Promise<readonly DnsServer[]>
-  readonly #hosts = new HostAddresses()
+  readonly #hosts: HostAddresses
   #servers: readonly DnsServer[] = []
   #connection: DnsConnection | undefined
   #partialSince: number | undefined
 
   /** `findServers` is called again whenever all of its servers have failed. */
-  constructor(names: readonly string[], findServers: () => Promise<readonly DnsServer[]>) {
+  constructor(
+    names: readonly string[],
+    findServers: () => Promise<readonly DnsServer[]>,
+    zone: string,
+  ) {
+    this.#hosts = new HostAddresses(zone)
     this.#names = names
     this.#findServers = findServers
   }

@@ -54,7 +54,7 @@ class Watch implements Disposable {
     this.#signal = signal
     this.#files = new ListFiles(args)
     const dnsNames = new Set(args.names.map((name) => this.#dnsNameOf(name)))
-    this.#reader = new ListReader([...dnsNames], () => findServers(args, context))
+    this.#reader = new ListReader([...dnsNames], () => findServers(args, context), this.#zone)
   }
 
   async run(): Promise<number> {
@@ -81,8 +81,12 @@ class Watch implements Disposable {
     this.#reader[Symbol.dispose]()
   }
 
+  get #zone(): string {
+    return this.#context.zone.replace(/\.$/, '').toLowerCase()
+  }
+
   #dnsNameOf(name: string): string {
-    return name.includes('.') ? name : `${name}.${this.#context.zone.replace(/\.$/, '')}`
+    return name.includes('.') ? name : `${name}.${this.#zone}`
   }
 
   /** Returns the lists to write, by the name of their file. */
@@ -161,7 +165,8 @@ function* describeLists(lists: Lists): Generator<string> {
     else yield* list.warnings
   }
   for (const [problem, names] of unanswered) {
-    yield `no answer for ${listNames(names.toSorted())} (${problem}); the files stay as they are`
+    const listed = listNames(names.toSorted())
+    yield `no answer for ${listed} (${problem}); existing files stay as they are`
   }
 }
 

@@ -52,7 +52,9 @@ export async function showService(
   const rows = Array.from(service.instances.slice(0, SHOWN_MAX), (instance) => {
     const { note = '', ...row } = instanceRow({ ...instance, error: null })
     const { last = '', role = '' } = results.get(keyOf(row)) ?? {}
-    return { ...row, role, 'last check': last === 'not checked' ? '' : last, note }
+    // The result of a skipped entry would be that of the other entry at its address.
+    const hasResult = last !== 'not checked' && instance.isCheckSkipped !== true
+    return { ...row, role, 'last check': hasResult ? last : '', note }
   })
   write(
     formatObject({ ...summarize(service, checks), lookups: summarizeLookups(lookups) }, 'table'),

@@ -34,6 +34,15 @@ async function send(request: string): Promise<ReceivedGrpcMessage | undefined> {
   return undefined
 }
 
+/** Fetches the configs that a message reports as changed, as a real client would. */
+async function fetchChanged(client: GrpcClient, message?: ReceivedGrpcMessage): Promise<void> {
+  const { changedConfigs = [] } = Object(message?.json)
+  const changed = message?.type === 'ConfigChangeNotifyRequest' ? [message.json] : changedConfigs
+  for (const { dataId, group, tenant } of changed) {
+    await client.request('ConfigQueryRequest', JSON.stringify({ dataId, group, tenant }))
+  }
+}
+
 /** Sorts all arrays recursively, because list order is not significant. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) {
@@ -57,6 +66,8 @@ test.each(scenarios.map((scene) => scene.trimEnd().split('\n')))('%s', async (_t
     const received = name === '' ? answer : await clientOf(name).next()
     expect(received?.type).toBe(type)
     expect(sorted(received?.json)).toMatchObject(sorted(JSON.parse(json)) as object)
+    // Unlike Nacos, Cairn would otherwise repeat its notice.
+    await fetchChanged(clientOf(name || request.charAt('> '.length)), received)
   }
   // Nothing else is pushed to anybody.
   const open = [...clients.values()].filter(({ session }) => !session.destroyed)

@@ -118,7 +118,8 @@ export class NamingModel {
 
   /** Returns what consumers get from a query or a push, in all clusters or in one. */
   list(protocol: 'grpc' | 'http' = 'grpc', cluster?: string): readonly Instance[] {
-    const all = this.instances().filter((each) => each.cluster === (cluster ?? each.cluster))
+    const entries = this.instances().filter((each) => each.cluster === (cluster ?? each.cluster))
+    const all = entries.filter((each) => !entries.some((other) => isPreferredKind(other, each)))
     const enabled = all.filter((each) => each.enabled)
     const [counted, threshold] =
       protocol === 'http' && this.#has('http-list-protects')
@@ -296,6 +297,14 @@ export function describeInstance(instance: Instance): string {
     !healthy && 'unhealthy',
   ]
   return words.filter(Boolean).join(' ')
+}
+
+/** With `mixed-kinds`, an address can have both kinds, of which consumers get the more usable. */
+function isPreferredKind(a: Instance, b: Instance): boolean {
+  const rank = ({ enabled, weight, healthy, ephemeral }: Instance): number =>
+    (enabled ? 8 + (weight > 0 ? 4 + 2 * Number(healthy) : 0) : 0) + Number(ephemeral)
+  const isPair = a.address === b.address && a.cluster === b.cluster && a.ephemeral !== b.ephemeral
+  return isPair && rank(a) > rank(b)
 }
 
 function withValues(instance: Instance, values: Partial<Values> = {}): Instance {

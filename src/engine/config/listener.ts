@@ -65,11 +65,16 @@ export class ConnectedListener extends CallbackListener<WatchedConfig> implement
    * Later, a matching report proves nothing: Python reports its old MD5 just before each fetch.
    */
   isUntouched = false
+  /**
+   * True from a notice until the client fetches the config or listens again. If a change is undone,
+   * the recorded MD5 looks current, although the client may have fetched the change unseen.
+   */
+  isNoticeUnanswered = false
   owner: ListenerOwner | undefined
 
   /** Returns true if the client has neither reported nor fetched the content that it would get. */
   isOutdated(): boolean {
-    return this.owner?.isOutdated(this) === true
+    return this.isNoticeUnanswered || this.owner?.isOutdated(this) === true
   }
 
   countListeners(): number {

@@ -192,6 +192,7 @@ export class ConfigListeners {
       if (listener.isUntouched && !this.#isOutdated(reader, watched)) return false
       if (!mayStillReadConfig(grant, watched.ref)) return 'refused'
       listener.isUntouched = false
+      listener.isNoticeUnanswered = true
       notify(end)
       return true
     })
@@ -222,6 +223,7 @@ export class ConfigListeners {
     if (!(listener instanceof ConnectedListener) || tag !== listener.reader.tag) return
     listener.isUntouched &&= md5 === listener.md5
     listener.md5 = md5
+    listener.isNoticeUnanswered = false
     this.#deps.deliveries.review(listener)
   }
 

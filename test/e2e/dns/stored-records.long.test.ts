@@ -97,21 +97,24 @@ test.skipIf(!HAS_KNOT)('IXFR distrusts serials that a file or a secondary has us
   expect(await output('record add ns.corp.test 10.0.0.1')).toContain('AAAA')
   await run(server, `zone add ${ZONE} --serial 100 --yes`)
   await eventually(async () => expect(await output(`zone show ${ZONE}`)).toContain('ahead'))
+  await run(server, 'record add a.corp.test 10.0.0.2')
+  // The change skips the secondary's serial.
+  await eventually(async () => expect(await serialOf(server.dns, ZONE)).toBe(102))
   expect(await isWhole(1)).toBe(true)
-  for (const name of ['a', 'b']) await run(server, `record add ${name}.corp.test 10.0.0.2`)
-  expect([await isWhole(100), await isWhole(101)]).toEqual([false, true])
+  await run(server, 'record add b.corp.test 10.0.0.2')
+  expect([await isWhole(102), await isWhole(101)]).toEqual([false, true])
 
   const file = join(folder, 'zones', `${ZONE}zone`)
   // After a file with the zone's own serial, a jump tells the other members.
   for (const [ofFile, afterwards] of [
-    [100, 102],
-    [102, 104],
+    [100, 103],
+    [103, 105],
   ] as const) {
     writeFileSync(file, zoneText(ofFile))
     await eventually(async () => expect(String(await axfr(server.dns, ZONE))).toContain('fd00::1'))
     rmSync(file)
     await eventually(async () => expect(await serialOf(server.dns, ZONE)).toBe(afterwards))
-    expect(await isWhole(100)).toBe(true)
+    expect(await isWhole(102)).toBe(true)
   }
 })
 

@@ -29,7 +29,7 @@ const BACKOFF_MS_MAX = 30_000
  * core for each open window. So two requests are also at least this multiple of their duration
  * apart.
  */
-const PAUSE_FACTOR = 40
+const PAUSE_FACTOR = 70
 /** The longest such pause. It is below the 2 s after which the console says that it is updating. */
 const PAUSE_MS_MAX = 1_500
 /**

@@ -14,6 +14,20 @@ const VERSION_DIGITS = 16
 
 const NAME = /^[\w\-.:]+$/
 
+/**
+ * Explains why a data ID or a group has illegal characters, and suggests a valid name. Returns
+ * undefined if it has none. Nacos' own error, which `parseDataId` throws, names neither.
+ */
+export function explainIllegalName(kind: 'data ID' | 'group', raw: string): string | undefined {
+  if (raw === '' || NAME.test(raw)) return undefined
+  const rule = `a ${kind} may contain only ASCII letters, digits and _ - . :`
+  // A key such as `web/max_conns` is a path, for which data IDs commonly use dots.
+  const segments = raw.split('/').map((segment) => segment.match(/[\w\-.:]+/g)?.join('_') ?? '')
+  const suggestion = segments.filter((segment) => segment !== '').join('.')
+  const advice = suggestion === '' ? '' : ` (try ${suggestion})`
+  return `${JSON.stringify(raw)} is not a valid name: ${rule}${advice}`
+}
+
 export function parseDataId(raw: string): DataId {
   return parseName('dataId', raw, 256) as DataId
 }

@@ -6,6 +6,7 @@ import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { ContentChecker } from '../../../adapters/config-syntax/content-checker.ts'
 import { typeFromExtension } from '../../../core/config/content-type.ts'
+import { explainIllegalName } from '../../../core/config/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { assert } from '../../../kernel/assert.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
@@ -56,6 +57,7 @@ interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr' | 'ask
 
 /** Runs `cairn config` and returns the exit code. */
 export async function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
+  rejectIllegalNames(args)
   if (args.verb === 'watch' && args.sync !== undefined) return syncToFile(args, args.sync, context)
   if (args.backup !== undefined) return exportFromBackup(args.backup, args, context)
   const { url, write, writeContent = write, writeStderr, ask } = context
@@ -72,6 +74,18 @@ export async function runConfig(args: ConfigArgs, context: ConfigContext): Promi
   )
   await delivery?.finish(args.waitMs ?? 0)
   return exitCode
+}
+
+/** The subcommands that take patterns or an archive, instead of naming one config. */
+const BULK_VERBS: ReadonlySet<ConfigArgs['verb']> = new Set(['list', 'export', 'import'])
+
+/** Throws a helpful error for a name that the server would reject with Nacos' terse one. */
+function rejectIllegalNames({ verb, gray, positionals, group = '' }: ConfigArgs): void {
+  if (BULK_VERBS.has(verb)) return
+  // The server ignores spaces around a parameter.
+  const dataId = (gray?.dataId ?? positionals[0]).trim()
+  const message = explainIllegalName('data ID', dataId) ?? explainIllegalName('group', group.trim())
+  if (message !== undefined) throw invalid(message)
 }
 
 type VerbHandler = (

@@ -271,9 +271,18 @@ const COMPLETION_USAGE = defineCommand({
     names: { synopsis: '[KIND] [PREFIX]', flags: SCOPE_FLAGS },
   },
   lenientVerbs: ['bash', 'zsh'],
-  notes: `  cairn completion bash >/usr/share/bash-completion/completions/cairn
-  eval "$(cairn completion zsh)"      in ~/.zshrc
+  notes: [
+    {
+      verbs: ['bash'],
+      text: `  cairn completion bash >/usr/share/bash-completion/completions/cairn
 `,
+    },
+    {
+      verbs: ['zsh'],
+      text: `  eval "$(cairn completion zsh)"      in ~/.zshrc
+`,
+    },
+  ],
 })
 
 const COMPLETION = implement(

@@ -64,6 +64,14 @@ interface Subcommand {
   readonly needsOneOf?: readonly string[]
 }
 
+/** A paragraph at the end of the help of a command with subcommands. */
+export interface HelpNote {
+  /** The subcommands whose help shows the note. The help of the whole command shows all notes. */
+  readonly verbs: readonly string[] | 'all'
+  /** Already indented. */
+  readonly text: string
+}
+
 /** The input of `defineCommand`. A command has either a synopsis or subcommands. */
 export interface CommandDeclaration extends Partial<Subcommand> {
   readonly name: string
@@ -71,8 +79,11 @@ export interface CommandDeclaration extends Partial<Subcommand> {
   readonly subcommands?: Readonly<Record<string, Subcommand>>
   /** The subcommand that runs if none is named. */
   readonly defaultVerb?: string
-  /** The end of the help, already indented. */
-  readonly notes?: string
+  /**
+   * The end of the help, already indented. A command with subcommands gives a list instead, in
+   * which each note names the subcommands that it concerns.
+   */
+  readonly notes?: string | readonly HelpNote[]
   /** The verbs in which a release ignored the flags of other verbs. Such a flag gives a warning. */
   readonly lenientVerbs?: readonly string[]
 }

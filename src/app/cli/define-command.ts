@@ -1,5 +1,5 @@
 /** Declares commands, and derives their help and their parsing. */
-import type { CommandUsage, CommandDeclaration } from './command-types.ts'
+import type { CommandUsage, CommandDeclaration, HelpNote } from './command-types.ts'
 import {
   isOn,
   BOOLEAN_VALUES,
@@ -75,7 +75,8 @@ export function defineCommand(declaration: CommandDeclaration): CommandUsage {
   const { name, notes = '', flags = {}, subcommands } = declaration
   const all = Object.entries(subcommands ?? {})
   const allFlags = [flags, ...all.map(([, subcommand]) => subcommand.flags ?? {})]
-  const describe = (specs: FlagSpecs): string => joinParagraphs(formatFlags(specs, '  '), notes)
+  const describe = (specs: FlagSpecs, verb?: string): string =>
+    joinParagraphs(formatFlags(specs, '  '), ...selectNotes(notes, verb))
   const command = {
     ...declaration,
     usage: `${name} ${declaration.synopsis ?? ''}`.trimEnd(),
@@ -91,7 +92,7 @@ export function defineCommand(declaration: CommandDeclaration): CommandUsage {
   })
   const verbHelp = shown.map(([verb, { synopsis, summary = '', flags: own }]) => {
     const usage = `${name} ${verb} ${synopsis}`.trimEnd()
-    return [verb, { usage, summary, details: describe({ ...own, ...flags }) }] as const
+    return [verb, { usage, summary, details: describe({ ...own, ...flags }, verb) }] as const
   })
   return {
     ...command,
@@ -100,6 +101,14 @@ export function defineCommand(declaration: CommandDeclaration): CommandUsage {
     details: joinParagraphs(rows.join(''), command.details),
     verbHelp: new Map(verbHelp),
   }
+}
+
+/** Returns the notes that concern a subcommand, or all notes if `verb` is undefined. */
+function selectNotes(notes: string | readonly HelpNote[], verb?: string): readonly string[] {
+  if (typeof notes === 'string') return [notes]
+  return notes
+    .filter(({ verbs }) => verb === undefined || verbs === 'all' || verbs.includes(verb))
+    .map(({ text }) => text)
 }
 
 function joinParagraphs(...paragraphs: readonly string[]): string {

@@ -31,7 +31,7 @@ export function* findForwardWarnings({
   const listed = new Set([dns.forward, ...dns.forwardZones.values()].flat())
   for (const server of dns.resolvConf === undefined ? dns.forwardTrusted : []) {
     if (!listed.has(server))
-      yield ['dns.forward_trusted', `${server} has no effect, because it is no upstream server`]
+      yield ['dns.forward_trusted', `${server} has no effect, because Cairn does not forward to it`]
   }
   const limits = {
     'dns.forward_per_client_max': dns.forwardPerClientMax,

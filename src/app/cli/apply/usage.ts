@@ -34,10 +34,11 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   stands for its .toml files, including those in subdirectories. Drains and
   health do not change.
 
-  --safe --wait is a safe release. If it succeeds, every instance that has
-  gained traffic passed the check in the files while the command ran. If it
-  fails before the switch, all answers are as they were. It warns of a change
-  that this does not cover. --accept NAME switches that name without checks.
+  To release safely, use --safe --wait. The command runs the check in the files
+  on each instance that would gain traffic, and moves the traffic only to those
+  that pass. If the command fails before that, DNS answers as it did before. It
+  warns if it cannot check a service first, as with a route by database role.
+  To move the traffic of one name without checks, add --accept NAME.
 
       [service.web]
       instances = ["10.0.0.11:8080", ":8080"]      # :8080 is this host

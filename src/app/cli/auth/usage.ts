@@ -58,12 +58,29 @@ const USER: CommandUsage<string, UserFlag> = defineCommand({
     key: { synopsis: 'NAME', flags: { ...KEY_FLAGS, 'remove-key': valueFlag('ID', '') } },
   },
   lenientVerbs: ['list', 'show', 'add', 'remove', 'password', 'key'],
-  notes: `  add and set prompt for the password on a terminal, and otherwise read one line
+  notes: [
+    {
+      verbs: ['add', 'set'],
+      text: `  add and set prompt for the password on a terminal, and otherwise read one line
   from standard input. If it is empty, a random one is generated and printed.
-  To change a user's roles, use cairn role grant and cairn role revoke.
-  Subscriptions outlive a password. To end them, delete the user.
-
-${CREDENTIALS}`,
+`,
+    },
+    {
+      verbs: ['add', 'set'],
+      text: `  To change a user's roles, use cairn role grant and cairn role revoke.
+`,
+    },
+    {
+      verbs: ['set', 'delete'],
+      text: `  A client keeps its subscriptions after its password has changed. To end them,
+  delete the user.
+`,
+    },
+    {
+      verbs: 'all',
+      text: CREDENTIALS,
+    },
+  ],
 })
 
 const ROLE = defineCommand({
@@ -86,20 +103,28 @@ const ROLE = defineCommand({
       flags: YES_FLAG,
     },
   },
-  notes: `  Built-in roles, where prod can be any namespace ID:
+  notes: [
+    {
+      verbs: ['list', 'show', 'grant', 'revoke'],
+      text: `  Built-in roles, where prod can be any namespace ID:
     client@prod     register and discover services and read configs in prod
     reader@prod     read everything in prod
     writer@prod     read and write everything in prod
     admin           all permissions
     metrics         read /metrics
-
-  RESOURCE is NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID,
+`,
+    },
+    {
+      verbs: ['allow', 'disallow'],
+      text: `  RESOURCE is NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID,
   where * matches any text:
     cairn role allow deploy 'prod:*:config/*' rw
     cairn role allow auditor '*:*:*' r
   Only the resource record/NAME covers DNS records:
     cairn role allow lab 'record/*.lab.corp.example' rw
 `,
+    },
+  ],
 })
 
 const KEY: CommandUsage<string, KeyFlag> = defineCommand({
@@ -111,10 +136,18 @@ const KEY: CommandUsage<string, KeyFlag> = defineCommand({
     add: { synopsis: 'USER', summary: 'create an API key and print it once', flags: KEY_FLAGS },
     delete: { synopsis: 'ID', summary: 'revoke an API key', flags: YES_FLAG },
   },
-  notes: `  A key starts with cairn_ID_. Applications use it as a password, and scripts as
+  notes: [
+    {
+      verbs: ['add', 'delete'],
+      text: `  A key starts with cairn_ID_. Applications use it as a password, and scripts as
   a bearer token (Authorization: Bearer KEY).
-
-${CREDENTIALS}`,
+`,
+    },
+    {
+      verbs: 'all',
+      text: CREDENTIALS,
+    },
+  ],
 })
 
 const AUTH: CommandUsage<string, AuthFlag> = defineCommand({

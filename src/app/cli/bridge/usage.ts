@@ -28,9 +28,19 @@ export const BRIDGE_USAGE: CommandUsage<'status' | 'check', BridgeFlag> = define
   },
   flags: OUTPUT_FLAG,
   lenientVerbs: ['status'],
-  notes: `  Without URL, check tests the bridges in this host's settings file. To
-  configure a bridge, add a section [bridge.NAME] with url = "http://HOST:8848".
+  notes: [
+    {
+      verbs: ['check'],
+      text: `  Without URL, check tests the bridges in this host's settings file.
 `,
+    },
+    {
+      verbs: 'all',
+      text: `  To configure a bridge, add a section [bridge.NAME] with url =
+  "http://HOST:8848".
+`,
+    },
+  ],
 })
 
 /** The parsed arguments of `cairn bridge`. */

@@ -11,7 +11,12 @@ export const CACHE_NOUN: CommandUsage = defineCommand({
       summary: 'drop NAME and the names below it, or all names; exit 1 if a member is missed',
     },
   },
-  notes: `  A flush reaches all members. It also drops the stale answers that Cairn serves
+  notes: [
+    {
+      verbs: ['flush'],
+      text: `  A flush reaches all members. It also drops the stale answers that Cairn serves
   while upstream servers are down. To see a cached answer, run cairn why NAME.
 `,
+    },
+  ],
 })

@@ -21,14 +21,17 @@ export const CALLERS_USAGE: CommandUsage<string, CallersFlag> = defineCommand({
   summary: 'list who has asked for a service or a record',
   flags: {
     from: valueFlag('ADDRESS', 'list the names that this address has asked for'),
-    reset: switchFlag('erase all addresses on all members, and keep the times'),
+    reset: switchFlag(
+      'erase the addresses of callers on all members; keep when each name was last asked for',
+    ),
     ...YES_FLAG,
     ...SCOPE_FLAGS,
     ...OUTPUT_FLAG,
   },
   notes: `  NAME is a service, one of its DNS names, or the name of a record or wildcard.
-  Only administrators see the addresses of DNS clients. A resolver in front of
-  Cairn hides its clients, and an open connection needs no lookup.
+  Only administrators see the addresses of DNS clients. If clients ask through
+  a resolver, you see only the resolver. A client that keeps its connection open
+  appears only when it looks the name up again.
 `,
 })
 

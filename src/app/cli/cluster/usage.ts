@@ -144,8 +144,13 @@ export const CLUSTER_USAGE: CommandUsage<(typeof VERBS)[number], ClusterFlag> = 
     ...MEMBER_FILE_VERBS,
   },
   lenientVerbs: VERBS,
-  notes: `  To use member files instead of tokens, see cairn help member-files.
+  notes: [
+    {
+      verbs: ['init', 'join'],
+      text: `  To use member files instead of tokens, see cairn help member-files.
 `,
+    },
+  ],
 })
 
 export const MEMBER_FILES_HELP: CommandHelp = defineCommand({

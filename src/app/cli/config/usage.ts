@@ -128,9 +128,23 @@ export const CONFIG_USAGE: CommandUsage<Verb, ConfigFlag> = defineCommand({
   },
   flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
   lenientVerbs: RELEASED_VERBS,
-  notes: `  The FILE - is standard input. In PATTERN, * matches any text. To compare two
-  versions, give diff their numbers: cairn config diff app.yaml 1 2
+  notes: [
+    {
+      verbs: ['add', 'set', 'diff', 'gray'],
+      text: `  To read standard input, give - as FILE.
 `,
+    },
+    {
+      verbs: ['list', 'export'],
+      text: `  In PATTERN, * matches any text.
+`,
+    },
+    {
+      verbs: ['diff'],
+      text: `  To compare two versions, give their numbers: cairn config diff app.yaml 1 2
+`,
+    },
+  ],
 })
 
 const DEFAULT_TIMEOUT = '60s'

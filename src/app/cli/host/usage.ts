@@ -33,11 +33,20 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
     },
     undrain: {
       synopsis: 'HOST',
-      summary: 'end a host drain; other drains stay',
+      summary: 'end a host drain; an instance with its own drain stays drained',
       flags: SAFE_FLAGS,
     },
   },
-  notes: `  HOST is an address or a host name, as instances have registered it. The
-  commands cover all namespaces that you may read.
+  notes: [
+    {
+      verbs: ['show', 'drain', 'undrain'],
+      text: `  HOST is an address or a host name, as instances have registered it.
 `,
+    },
+    {
+      verbs: 'all',
+      text: `  The commands cover all namespaces that you may read.
+`,
+    },
+  ],
 })

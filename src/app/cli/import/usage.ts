@@ -38,8 +38,13 @@ export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
     ...GRPC_FLAGS,
     ...JSON_FLAG,
   },
-  notes: `  gRPC is used for cipher- configs.
+  notes: [
+    {
+      verbs: ['nacos'],
+      text: `  gRPC is used for cipher- configs.
 `,
+    },
+  ],
 })
 
 /** The parsed arguments of `cairn import nacos`. */

@@ -42,9 +42,19 @@ export const NAMESPACE_NOUN: CommandUsage<NamespaceVerb, NamespaceFlag> = define
     alias: { synopsis: 'NAMESPACE [LABEL]', flags: { undo: switchFlag('') } },
   },
   lenientVerbs: ['list'],
-  notes: `  NAMESPACE is an ID, a name or an alias. With the alias prod, a service has a
-  name such as orders.default.prod.nacos. --alias= removes the alias.
+  notes: [
+    {
+      verbs: ['show', 'set', 'delete'],
+      text: `  NAMESPACE is an ID, a name or an alias.
 `,
+    },
+    {
+      verbs: ['add', 'set'],
+      text: `  With the alias prod, a service has a name such as orders.default.prod.nacos.
+  --alias= removes the alias.
+`,
+    },
+  ],
 })
 
 /** Parses the arguments of `cairn namespace`. Returns an error message if they are invalid. */

@@ -31,9 +31,18 @@ export const PROMETHEUS_USAGE: CommandUsage<'job' | 'rules', PrometheusFlag> = d
   flags: {
     job: valueFlag('NAME', 'name of the job; default: cairn. Give each cluster its own name'),
   },
-  notes: `  job needs an administrator, and its key may read only metrics. rules needs no
-  server.
+  notes: [
+    {
+      verbs: ['job'],
+      text: `  Run job as an administrator. The key that it creates may read only metrics.
 `,
+    },
+    {
+      verbs: ['rules'],
+      text: `  You can run rules without a server.
+`,
+    },
+  ],
 })
 
 /** The parsed arguments of `cairn prometheus`. */

@@ -69,7 +69,7 @@ const WRITE_FLAGS = {
   'dry-run': switchFlag('show the changes without making them'),
   wait: switchFlag('wait until all members serve the change; exit 1 if one does not'),
   ...SAFE_FLAGS,
-  'skip-upstream': switchFlag('do not look up outside names to find risks'),
+  'skip-upstream': switchFlag('find risks without asking the upstream DNS servers'),
 }
 const VALUE_FLAGS = {
   ttl: valueFlag('DURATION', "default: the record's current TTL, or 60s"),
@@ -115,8 +115,8 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
       summary: 'import hosts files, zone files and dnsmasq.conf; - is standard input',
       flags: {
         domain: valueFlag('DOMAIN', "add this domain to short names, or use it as a zone's origin"),
-        owner: valueFlag('LABEL', 'mark the records as those of these files'),
-        prune: switchFlag("delete the owner's records that the files lack"),
+        owner: valueFlag('LABEL', 'record LABEL as the owner of the imported records'),
+        prune: switchFlag("also delete this owner's records that the files no longer list"),
         force: switchFlag('replace records that differ and have another owner, or none'),
         'exit-code': switchFlag('with --dry-run, exit 1 if the import would change something'),
         ...WRITE_FLAGS,
@@ -142,17 +142,38 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
       summary: 'let users change records again after authentication was disabled on a network',
     },
   },
-  notes: `  Names are absolute, but one label is completed with the domain of your hosts.
-  An address implies the type A or AAAA, and a host name CNAME. Quote a value
-  that has spaces. An ALIAS gives a name the addresses of a service, also beside
-  other records and at the name of a zone.
-    cairn record add nas.corp.example 10.0.0.5 --reverse
+  notes: [
+    {
+      verbs: ['show', 'add', 'set', 'delete', 'history'],
+      text: `  Names are absolute, but one label is completed with the domain of your hosts.
+`,
+    },
+    {
+      verbs: ['add', 'set'],
+      text: `  An address implies the type A or AAAA, and a host name CNAME. Quote a value
+  that has spaces. To give a name the addresses of a service, add an ALIAS.
+  Unlike a CNAME, it also works beside other records and at the name of a zone.
+`,
+    },
+    {
+      verbs: ['add'],
+      text: `    cairn record add nas.corp.example 10.0.0.5 --reverse
     cairn record add '*.apps.corp.example' ingress.nacos
     cairn record add corp.example MX '10 mail.corp.example'
     cairn record add shop.example ALIAS shop.nacos
-    cairn record move 10.0.0.5 10.0.0.6
-    cairn record import /etc/hosts --domain corp.example
 `,
+    },
+    {
+      verbs: ['move'],
+      text: `    cairn record move 10.0.0.5 10.0.0.6
+`,
+    },
+    {
+      verbs: ['import'],
+      text: `    cairn record import /etc/hosts --domain corp.example
+`,
+    },
+  ],
 })
 
 const APEX_FLAGS = {
@@ -204,7 +225,7 @@ export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
       synopsis: 'ZONE KEY',
       summary: 'make a key for dynamic updates, and print it once, as a file for nsupdate -k',
       flags: {
-        file: valueFlag('FILE', 'take the key from this file of BIND instead of making one'),
+        file: valueFlag('FILE', 'read the key from this BIND key file instead of making one'),
         ...KEY_FLAGS,
       },
     },
@@ -220,12 +241,25 @@ export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
       flags: { wait: WRITE_FLAGS.wait, ...YES_FLAG },
     },
   },
-  notes: `  Records need no zone. With one, unknown names get NXDOMAIN instead of being
-  forwarded, and secondary servers can transfer the domain. To import or export
-  a zone file, see cairn help record. For a key of several zones, separate them
-  with commas.
+  notes: [
+    {
+      verbs: ['add', 'delete'],
+      text: `  You can add records without a zone. With one, unknown names get NXDOMAIN
+  instead of being forwarded, and secondary servers can transfer the domain.
+`,
+    },
+    {
+      verbs: ['add', 'show'],
+      text: `  To import or export a zone file, see cairn help record.
+`,
+    },
+    {
+      verbs: ['key add'],
+      text: `  To make one key for several zones, separate the zones with commas.
     cairn zone key add corp.example dhcp --names '*.dyn.corp.example' >dhcp.key
 `,
+    },
+  ],
 })
 
 export function parseRecordCommand(

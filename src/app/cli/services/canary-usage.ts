@@ -22,11 +22,24 @@ export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | Sa
       finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
     },
     flags: { ...SAFE_FLAGS, ...SCOPE_FLAGS, ...OUTPUT_FLAG },
-    notes: `  To start a canary: cairn service set SERVICE split=version=v2:5
-  SERVICE is a service name or a DNS name. SELECTOR, such as version=v2, is
-  required if the split has several parts. cairn apply does not undo these
+    notes: [
+      {
+        verbs: 'all',
+        text: `  To start a canary: cairn service set SERVICE split=version=v2:5
+`,
+      },
+      {
+        verbs: 'all',
+        text: `  SERVICE is a service name or a DNS name. cairn apply does not undo these
   commands until the split in the service file changes.
 `,
+      },
+      {
+        verbs: ['promote', 'rollback'],
+        text: `  If the split has several parts, name one with SELECTOR, such as version=v2.
+`,
+      },
+    ],
   })
 
 export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag | SafeFlag> {

@@ -79,17 +79,32 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb | 'watch', ServiceNounFl
       },
     },
     flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },
-    notes: `  SERVICE is a service name or a DNS name. PATTERN matches any part of a name,
-  and * matches any text.
-
-  The keys of add and set, where KEY= removes a value:
+    notes: [
+      {
+        verbs: ['show', 'set', 'delete'],
+        text: `  SERVICE is a service name or a DNS name.
+`,
+      },
+      {
+        verbs: ['list'],
+        text: `  PATTERN matches any part of a name, and * matches any text.
+`,
+      },
+      {
+        verbs: ['add', 'set'],
+        text: `  The keys of add and set, where KEY= removes a value:
 ${POLICY_HELP}  names.LABEL=version=v2        an extra DNS name with its own route
   check=CHECK                   the health check
   protect_threshold=0.5         Nacos' protect threshold, from 0 to 1
   metadata.KEY=VALUE            other metadata
   Separate the selectors of a route, and the parts of a split, with ;
-
-${CHECK_HELP}`,
+`,
+      },
+      {
+        verbs: ['add', 'set'],
+        text: CHECK_HELP,
+      },
+    ],
   })
 
 const VALUES = {
@@ -165,10 +180,22 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
     },
   },
   flags: INSTANCE_SCOPE,
-  notes: `  SERVICE is a service name or a DNS name. :PORT means this host's address on
-  the route to the server.
-
-${CHECK_HELP}`,
+  notes: [
+    {
+      verbs: 'all',
+      text: `  SERVICE is a service name or a DNS name.
+`,
+    },
+    {
+      verbs: ['add', 'set', 'delete', 'drain', 'undrain'],
+      text: `  :PORT means this host's address on the route to the server.
+`,
+    },
+    {
+      verbs: ['add'],
+      text: CHECK_HELP,
+    },
+  ],
 })
 
 /** Parses the arguments of `cairn service` or `cairn instance`, or returns an error message. */

@@ -15,8 +15,13 @@ export const TLS_USAGE: CommandUsage<'install', 'force'> = defineCommand({
       },
     },
   },
-  notes: `  Run it as root, with PEM files. The first time, it changes the settings and
+  notes: [
+    {
+      verbs: ['install'],
+      text: `  Run it as root, with PEM files. The first time, it changes the settings and
   asks for a restart. Later, it waits until the server serves the new
   certificate, and exits with 1 otherwise. It suits a renewal hook.
 `,
+    },
+  ],
 })

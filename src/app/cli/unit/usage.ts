@@ -20,14 +20,24 @@ export const UNIT_USAGE: CommandUsage<Verb> = defineCommand({
       summary: 'drain the instances if others can take over, and wait at most 30 s for DNS caches',
     },
   },
-  notes: `  To keep nginx.service in DNS, write /etc/cairn/services/nginx.toml,
+  notes: [
+    {
+      verbs: 'all',
+      text: `  To keep nginx.service in DNS, write /etc/cairn/services/nginx.toml,
   set CAIRN_SERVER and CAIRN_KEY in ${ENVIRONMENT_FILE}, and run:
 
       systemctl enable --now cairn-register@nginx
 
-  If the server is unreachable or the application is not yet listening, start
-  runs retry in the background. See docs/services/ordinary-programs.md.
+  See docs/services/ordinary-programs.md.
 `,
+    },
+    {
+      verbs: ['start', 'retry'],
+      text: `  If the server is unreachable or the application is not yet listening, start
+  runs retry in the background.
+`,
+    },
+  ],
 })
 
 export interface UnitArgs {

@@ -12,7 +12,17 @@ export const WEBHOOK_NOUN: CommandUsage = defineCommand({
     },
     test: { synopsis: 'NAME', summary: 'send a test notification; exit 1 if delivery fails' },
   },
-  notes: `  To add a webhook, add a section [notify.NAME] with url = "https://..." to the
-  settings file. Such a webhook can be tested without a running server.
+  notes: [
+    {
+      verbs: 'all',
+      text: `  To add a webhook, add a section [notify.NAME] with url = "https://..." to the
+  settings file.
 `,
+    },
+    {
+      verbs: ['test'],
+      text: `  You can test a webhook of the settings file without a running server.
+`,
+    },
+  ],
 })

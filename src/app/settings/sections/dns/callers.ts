@@ -5,13 +5,13 @@ import { choice, integer } from '../../value-types.ts'
 export function describeDnsCallers(define: DefineSetting) {
   return {
     callers: define('dns.callers', choice(['memory', 'disk', 'none']), 'memory', {
-      doc: 'Where the addresses that ask for a name are kept for 35 days: memory, disk or none.',
+      doc: 'Where to keep the addresses of DNS clients for 35 days: memory, disk or none.',
     }),
     callersMax: define('dns.callers_max', integer(1, 10_000_000), 200_000, {
-      doc: 'Maximum pairs of a name and an address that has asked for it. Each takes 40 bytes.',
+      doc: 'Maximum callers to remember. A client counts once per name, and takes 40 bytes for each.',
     }),
     askedNamesMax: define('dns.asked_names_max', integer(1, 10_000_000), 500_000, {
-      doc: 'Maximum names whose last lookup is kept. Each takes 32 bytes.',
+      doc: 'Maximum names for which Cairn remembers the last lookup. Each takes 32 bytes.',
     }),
   }
 }

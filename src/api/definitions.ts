@@ -31,6 +31,8 @@ export interface TriedInstanceJson {
   readonly outcome: 'passed' | 'failed' | 'unchecked' | 'untried'
   /** The error code of the latest trial, or ''. */
   readonly error: string
+  /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
+  readonly waitedMs?: number | undefined
   readonly healthy: boolean
   /** True if a rollout has added the instance with weight 0. */
   readonly isStaged: boolean

@@ -31,7 +31,7 @@ export interface DnsExplainResponse {
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
   /** The status of a service's name, including that of a vanished service that is down. */
   readonly status?: NameStatusJson | undefined
-  /** Up to 100 stored names that lead to the service. Absent if the caller may read none. */
+  /** Up to 100 stored names that lead to this name of the service, if the caller may read any. */
   readonly aliases?: readonly string[] | undefined
   /** The display name of the namespace of `meant`, if the query named another namespace. */
   readonly meantNamespace?: string | undefined
@@ -136,6 +136,8 @@ export interface ExplainedInstance {
   readonly lacksWritesOf?: string | undefined
   /** The error code of the last failed check, if checks made the instance unhealthy. */
   readonly error?: string | undefined
+  /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
+  readonly waitedMs?: number | undefined
   /** Present if no member can run the check, so that the instance keeps its last health. */
   readonly isUnchecked?: true | undefined
   /** Present if the instance failed a check that has since been turned off, and stays unhealthy. */

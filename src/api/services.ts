@@ -138,6 +138,8 @@ export interface InstanceJson {
   /** Present if the instance failed a check that has since been turned off, and stays unhealthy. */
   readonly isLeftUnhealthy?: true | undefined
   readonly error: string | null
+  /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
+  readonly waitedMs?: number | undefined
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.
    * Present only if these denials appear to cause its missed heartbeats.
@@ -323,6 +325,8 @@ export interface ChecksResponse {
     readonly result: string
     /** An error code such as `refused`, or '' if the check passed. */
     readonly error: string
+    /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
+    readonly waitedMs?: number | undefined
     /** What each member found, if the first got no response. `result` is the best of these. */
     readonly members?: readonly { readonly member: string; readonly result: string }[] | undefined
     /** The role that the database reported to this check. */

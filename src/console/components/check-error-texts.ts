@@ -1,4 +1,9 @@
-import { FAILURE_TEXTS, meaningOf } from '../../core/registry/check-failures.ts'
+import {
+  FAILURE_TEXTS,
+  describeFailure,
+  formatWait,
+  meaningOf,
+} from '../../core/registry/check-failures.ts'
 import { defineTexts, language } from '../i18n.ts'
 
 const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
@@ -87,9 +92,14 @@ const LABELS: Readonly<Record<string, string>> = {
 
 /**
  * Describes the error code of a health check, such as `HTTP 503` for `status_503`. Returns an
- * unknown code unchanged.
+ * unknown code unchanged. The server sends `waitedMs` only with a timeout.
  */
-export function describeCheckError(code: string): string {
+export function describeCheckError(code: string, waitedMs?: number): string {
+  if (waitedMs !== undefined) {
+    return language.value === 'zh'
+      ? `${describeCheckError(code)}，已等待 ${formatWait(waitedMs)}`
+      : (describeFailure(code, waitedMs) ?? code)
+  }
   const text =
     checkErrorTexts()[code] ??
     code.replace(/^([a-z]+)_(?=[\dA-Z])/, (prefix, name: string) => LABELS[name] ?? prefix)
@@ -99,6 +109,6 @@ export function describeCheckError(code: string): string {
 }
 
 /** Appends the cause of the last failed check, if there is one, to the text of a reason. */
-export function withCheckError(text: string, code: string | undefined): string {
-  return code === undefined ? text : `${text} (${describeCheckError(code)})`
+export function withCheckError(text: string, code: string | undefined, waitedMs?: number): string {
+  return code === undefined ? text : `${text} (${describeCheckError(code, waitedMs)})`
 }

@@ -1,3 +1,4 @@
+import { isTimeoutFailure } from '../registry/check-failures.ts'
 import { checkTypeOf, type CheckerType } from '../registry/checkers/check-types.ts'
 import { isSameChecker, passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import {
@@ -181,6 +182,17 @@ export function thresholdsOf({ checker, reportsRole }: HealthCheck): CheckThresh
 /** Returns a health check's timeout in ms. */
 export function checkTimeoutMs({ checker }: HealthCheck): number {
   return checker.timeoutMs ?? checkTypeOf(checker.type).timeoutMs ?? TIMEOUT_MS
+}
+
+/**
+ * Returns how long a check has waited if it failed with a timeout, and otherwise undefined. Members
+ * store and exchange only the error code, so the time is taken from the check's settings.
+ */
+export function waitedMsOf(
+  error: string | undefined,
+  check: HealthCheck | undefined,
+): number | undefined {
+  return check !== undefined && isTimeoutFailure(error) ? checkTimeoutMs(check) : undefined
 }
 
 /**

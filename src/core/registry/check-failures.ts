@@ -80,9 +80,27 @@ export function meaningOf(code: string): string | undefined {
   return Object.entries(DATABASE_ERRORS).find(([, codes]) => codes.split(' ').includes(code))?.[0]
 }
 
-/** Describes a cause, such as `HTTP 503` for `status_503`. Returns undefined if it is unknown. */
-export function describeFailure(code: string | undefined): string | undefined {
+/** Returns true if a cause means that the check gave up at its timeout. */
+export function isTimeoutFailure(code: string | undefined): boolean {
+  return code === 'no_answer' || code === 'timeout'
+}
+
+/** Formats the time for which a check has waited, as `500 ms` or `1.5 s`. */
+export function formatWait(waitedMs: number): string {
+  return waitedMs < 1_000 ? `${waitedMs} ms` : `${waitedMs / 1_000} s`
+}
+
+/**
+ * Describes a cause, such as `HTTP 503` for `status_503`. Returns undefined if it is unknown. With
+ * `waitedMs`, the text of a timeout says how long the check waited, so that the reader can tell a
+ * dead instance from a limit that is too short.
+ */
+export function describeFailure(code: string | undefined, waitedMs?: number): string | undefined {
   if (code === undefined) return undefined
+  if (waitedMs !== undefined && code === 'no_answer')
+    return `${FAILURE_TEXTS.no_answer} within ${formatWait(waitedMs)}`
+  if (waitedMs !== undefined && code === 'timeout')
+    return `${FAILURE_TEXTS.timeout} after ${formatWait(waitedMs)}`
   for (const [pattern, label] of NUMBERED_FAILURES) {
     const number = pattern.exec(code)?.[1]
     if (number === undefined) continue
@@ -98,7 +116,7 @@ export function readFailure(value: unknown): string | undefined {
 }
 
 /** Appends the cause to a text about an unhealthy instance, if the cause is known. */
-export function withFailureText(text: string, code: string | undefined): string {
-  const cause = describeFailure(code)
+export function withFailureText(text: string, code: string | undefined, waitedMs?: number): string {
+  const cause = describeFailure(code, waitedMs)
   return cause === undefined ? text : `${text} (last check: ${cause})`
 }

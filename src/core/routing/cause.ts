@@ -52,6 +52,8 @@ export function readCause(value: unknown): InstanceCause | undefined {
 interface CauseDetails {
   /** The error code of the instance's last check. */
   readonly error?: string | undefined
+  /** How long that check has waited, if it failed with a timeout. */
+  readonly waitedMs?: number | undefined
   /** The bridge that imported the instance. */
   readonly copiedFrom?: string | undefined
   /** True if the check that the instance has failed no longer runs. */
@@ -59,13 +61,15 @@ interface CauseDetails {
 }
 
 export function describeCause(cause: InstanceCause, details: CauseDetails): string {
-  const { error, copiedFrom, isLeftUnhealthy } = details
+  const { error, waitedMs, copiedFrom, isLeftUnhealthy } = details
   if (cause === 'check_failed' && isLeftUnhealthy) return LEFT_UNHEALTHY_TEXT
   if (cause === 'deregistered') return 'deregistered'
   if (cause === 'disconnected') return "the client's connection was closed"
   if (cause === 'unhealthy' && copiedFrom !== undefined)
     return `reported unhealthy by ${copiedFrom}`
-  return cause === 'silent' ? REASON_TEXT[cause] : withFailureText(REASON_TEXT[cause], error)
+  return cause === 'silent'
+    ? REASON_TEXT[cause]
+    : withFailureText(REASON_TEXT[cause], error, waitedMs)
 }
 
 /** Describes why DNS includes or omits an instance, with the cause if the reason lacks it. */

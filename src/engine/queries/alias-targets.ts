@@ -5,6 +5,7 @@ import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { AliasEnd, NameView } from '../../core/risks/name-view.ts'
+import type { ServiceAnswer } from '../../core/risks/service-view.ts'
 import { aliasTargetOf } from '../../core/risks/target-index.ts'
 import type { TargetState, TargetStatus } from '../../core/risks/target-status.ts'
 import type { Action } from '../auth/actions.ts'
@@ -52,9 +53,16 @@ export class AliasTargets {
     this.#deps = deps
   }
 
-  /** Returns the stored names that lead to a service, or undefined if the user may read none. */
-  listAliases(grant: Reader, ref: ServiceRef): readonly string[] | undefined {
-    const all = this.#deps.localNames.listAliases(ref).take(NAMES_MAX).toArray()
+  /**
+   * Returns the stored names that lead to a service, or with `only` to one of its names. Returns
+   * undefined if the user may read none.
+   */
+  listAliases(
+    grant: Reader,
+    ref: ServiceRef,
+    only?: Pick<ServiceAnswer, 'extraName'>,
+  ): readonly string[] | undefined {
+    const all = this.#deps.localNames.listAliases(ref, only).take(NAMES_MAX).toArray()
     const names = all.filter((name) => grant.mayAccessRecords('read', name, false))
     return names.length === 0 ? undefined : names.map((name) => name.slice(0, -1)).toSorted()
   }

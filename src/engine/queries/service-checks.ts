@@ -1,7 +1,7 @@
 import { causeOfInstance } from '../../core/routing/cause.ts'
 import type { InstanceCause } from '../../core/routing/reasons.ts'
 import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
-import { isLeftUnhealthy } from '../../core/health/check.ts'
+import { healthCheckOf, isLeftUnhealthy, waitedMsOf } from '../../core/health/check.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import { readFinding, readOpinions } from '../../core/health/opinions.ts'
 import { readEvidence } from '../../core/health/evidence.ts'
@@ -39,6 +39,8 @@ interface InstanceCondition {
   readonly role: InstanceRole | undefined
   readonly isUnchecked: boolean
   readonly isLeftUnhealthy: boolean
+  /** How long the instance's check has waited, if it failed with a timeout. */
+  readonly waitedMs: number | undefined
 }
 
 interface Deps {
@@ -103,6 +105,7 @@ export class ServiceCheckQueries {
           role,
           isUnchecked,
           isLeftUnhealthy: isLeftUnhealthy(instance, service.settings),
+          waitedMs: waitedMsOf(instance.failure, healthCheckOf(instance, service.settings)),
         })
     }
     return conditions

@@ -1,4 +1,4 @@
-import { isLeftUnhealthy } from '../../core/health/check.ts'
+import { healthCheckOf, isLeftUnhealthy, waitedMsOf } from '../../core/health/check.ts'
 import type { InstanceJson, InstanceStateCode, RouteJson, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
@@ -47,6 +47,8 @@ export interface InstanceView {
   readonly reason: StateReason | undefined
   /** Error code of the last failed health check, if checks made the instance unhealthy. */
   readonly error: string | undefined
+  /** How long that check has waited, if it failed with a timeout. */
+  readonly waitedMs: number | undefined
   /**
    * Why the server denies this instance's heartbeats. Set only if the instance has missed
    * heartbeats and the server has recorded a denial for it.
@@ -281,6 +283,7 @@ export class ServiceDetails {
       isUnchecked,
       isCheckSkipped: this.#deps.probes.isSkipped(service, instance),
       isLeftUnhealthy: isLeftUnhealthy(instance, service.settings),
+      waitedMs: waitedMsOf(error, healthCheckOf(instance, service.settings)),
     }
     return { instance, state, reason, error, lastSeenAt, removedAt, role, client, ...checking }
   }

@@ -1,5 +1,5 @@
 import type { FailedHost, MissedInstances, ServiceFacts } from '../../core/problems/facts.ts'
-import type { ProbeResult } from '../../core/health/check.ts'
+import { waitedMsOf, type ProbeResult } from '../../core/health/check.ts'
 import { describeFailure, HOST_BLOCKED } from '../../core/registry/check-failures.ts'
 import { isClosed, type Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
@@ -178,7 +178,7 @@ function groupGaps(gaps: readonly CheckGap[]): readonly MissedInstances[] {
   for (const [{ ref, check }, all] of byTarget) {
     const members = [...new Set(all.map(({ member }) => member))].toSorted()
     const error = all.find((gap) => gap.error !== '')?.error ?? ''
-    const cause = describeFailure(error) ?? error
+    const cause = describeFailure(error, waitedMsOf(error, check)) ?? error
     const group = services.getOrInsert(serviceId(ref), { ref, members, cause, addresses: [] })
     const isListed = group.members.join() === members.join() && group.addresses.length < LISTED_MAX
     if (isListed) group.addresses.push(formatAddress(check.ip, check.port))

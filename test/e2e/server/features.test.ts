@@ -309,6 +309,18 @@ test('a service shows its aliases, and a host is known by its record', async () 
   expect(await hosts.json()).toMatchObject({ hosts: [{ hostName: 'vm7.example' }] })
 })
 
+test('why lists only the aliases of the name that it explains', async () => {
+  await outputOf('service add pg names.pg-master=kind=a names.pg-replica=kind=b check=none')
+  await outputOf('instance add pg 10.9.7.2:80 --metadata kind=a')
+  await outputOf('instance add pg 10.9.7.3:80 --metadata kind=b')
+  await outputOf('record add pg.example pg.nacos')
+  for (const label of ['master', 'replica'])
+    await outputOf(`record add ${label}.pg.example pg-${label}.nacos`)
+  expect(await outputOf('why replica.pg.example')).toContain('Aliases: replica.pg.example\n')
+  expect(await outputOf('why pg')).toContain('Aliases: pg.example\n')
+  expect(await outputOf('service show pg')).toMatch(/master\.pg\.example[^]*replica\.pg\.example/)
+})
+
 test('a service notes unequal shares of two ports on one address', async () => {
   const instances = [{ address: '10.9.8.1:81', weight: 9 }, '10.9.8.1:82']
   await define('twins', { instances, check: { type: 'none' } })

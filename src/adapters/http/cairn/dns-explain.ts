@@ -99,7 +99,10 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
       ...explanationToJson(question, explanation, instances),
       ...routingToJson(deps, grant, explanation),
       aliases:
-        explanation.service && deps.aliasTargets.listAliases(grant, refOf(explanation.service)),
+        explanation.service &&
+        deps.aliasTargets.listAliases(grant, refOf(explanation.service), {
+          extraName: explanation.extraName,
+        }),
       isOverloaded: explanation.service && (deps.load.overload !== undefined || undefined),
     }
     const { service } = explanation
@@ -266,20 +269,19 @@ function createDetailsLookup(
   if (overridden.length + imported.length + conditions.length === 0) return () => NO_DETAILS
   const missingWrites = roles.findMissingWrites(ref)
   const conditionByKey = new Map(
-    conditions.map(
-      ({ instance: { ip, port, cluster, failure }, cause, role, isUnchecked, isLeftUnhealthy }) => [
-        `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
-        {
-          cause,
-          role,
-          lacksWritesOf: missingWrites.find(({ address }) => address === addressOf({ ip, port }))
-            ?.primary,
-          error: failure,
-          isUnchecked: isUnchecked || undefined,
-          isLeftUnhealthy: isLeftUnhealthy || undefined,
-        },
-      ],
-    ),
+    conditions.map(({ instance: { ip, port, cluster, failure }, cause, role, ...check }) => [
+      `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
+      {
+        cause,
+        role,
+        lacksWritesOf: missingWrites.find(({ address }) => address === addressOf({ ip, port }))
+          ?.primary,
+        error: failure,
+        waitedMs: check.waitedMs,
+        isUnchecked: check.isUnchecked || undefined,
+        isLeftUnhealthy: check.isLeftUnhealthy || undefined,
+      },
+    ]),
   )
   const overrideByKey = new Map(
     overridden.map((instance) => [
@@ -343,6 +345,7 @@ type InstanceDetails = Pick<
   | 'role'
   | 'lacksWritesOf'
   | 'error'
+  | 'waitedMs'
   | 'expiry'
   | 'isUnchecked'
   | 'isLeftUnhealthy'

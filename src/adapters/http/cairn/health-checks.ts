@@ -4,6 +4,7 @@ import type {
   CheckUpdateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
+import { waitedMsOf, type HealthCheck } from '../../../core/health/check.ts'
 import type { CheckResult } from '../../../core/health/check-log.ts'
 import {
   booleanParam,
@@ -243,11 +244,11 @@ function checksToJson(checked: InstanceCheckStatus | undefined): ChecksResponse 
     checker: check.checker.type,
     port: check.port,
     nextInMs: Math.round(nextInMs),
-    results: results.map(resultToJson),
+    results: results.map((result) => resultToJson(result, check)),
   }
 }
 
-function resultToJson(result: CheckResult): CheckResultJson {
+function resultToJson(result: CheckResult, check?: HealthCheck): CheckResultJson {
   const { at, tookMs, outcome, error, role, certificateExpiresAt: expiry } = result
   return exactly({
     at: isoDate(at),
@@ -255,6 +256,7 @@ function resultToJson(result: CheckResult): CheckResultJson {
     result: outcome,
     members: result.opinions?.map((each) => ({ member: each.member, result: each.outcome })),
     error,
+    waitedMs: waitedMsOf(error, check),
     role,
     certificateExpiresAt: expiry === undefined ? undefined : isoDate(expiry),
   })

@@ -2,6 +2,7 @@ import type { TriedInstanceJson, TrialResponse } from '../../../api/definitions.
 import type { RolloutJson } from '../../../api/risks.ts'
 import { needsTrial } from '../../../core/definitions/rollout.ts'
 import type { NameLabel } from '../../../core/definitions/traffic-shift.ts'
+import { waitedMsOf } from '../../../core/health/check.ts'
 import { countJsonValues } from '../../../core/nacos/json.ts'
 import { parseInstanceKey } from '../../../core/registry/ids.ts'
 import type { Projection } from '../../../engine/naming/definitions.ts'
@@ -31,6 +32,7 @@ export function roundToJson(
       cluster: instance.cluster,
       outcome,
       error,
+      waitedMs: waitedMsOf(error, candidate.check),
       healthy: instance.healthy,
       isStaged: isNew && isRegistered,
       hasUnsavedCheck,

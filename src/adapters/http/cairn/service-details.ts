@@ -126,6 +126,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     state: view.state,
     reason: view.reason ?? null,
     error: view.error ?? null,
+    waitedMs: view.waitedMs,
     refused: view.refused,
     since: isoDate(since),
     heardAt: isoDateOrNull(view.lastSeenAt),

@@ -164,9 +164,10 @@ function explainUnchecked({ error }: TriedInstanceJson): string {
 }
 
 function describeResult(instance: TriedInstanceJson): string {
-  const { outcome, error, hasUnsavedCheck } = instance
+  const { outcome, error, waitedMs, hasUnsavedCheck } = instance
   if (outcome === 'passed') return 'has passed its check, but is not healthy yet'
   if (outcome === 'unchecked') return `is unhealthy, and ${explainUnchecked(instance)}`
   if (outcome === 'untried') return 'has no result yet'
-  return `fails ${hasUnsavedCheck ? 'the new' : 'its'} check: ${describeFailure(error) ?? error}`
+  const cause = describeFailure(error, waitedMs) ?? error
+  return `fails ${hasUnsavedCheck ? 'the new' : 'its'} check: ${cause}`
 }

@@ -15,7 +15,7 @@ import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../
 import { formatCheck } from './check-spec.ts'
 import { serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
-import { humanize } from '../terminal.ts'
+import { findTerminal, humanize } from '../terminal.ts'
 import { warnOfOwnedKeys } from './impact.ts'
 import { findService } from './resolve-service.ts'
 import { ignore } from '../../../kernel/errors.ts'
@@ -188,13 +188,15 @@ function instanceRow(instance: CheckedInstance, isTable: boolean): OutputRow {
   const [last] = recent
   const passed = recent.filter(({ result }) => result === 'passed').length
   const missing = checker === 'NONE' ? 'not checked' : 'no result yet'
+  // In a pipe and in YAML, the result keeps its released words.
+  const waitedMs = isTable && findTerminal() !== undefined ? last?.waitedMs : undefined
   return {
     address: formatAddress(instance.ip, instance.port),
     cluster: instance.cluster,
     health: healthOf(instance, isTable),
     role: instance.role || (last?.role ?? ''),
     passed: last === undefined ? '' : `${passed}/${recent.length}`,
-    last: last === undefined ? missing : describeResult(last),
+    last: last === undefined ? missing : describeResult({ ...last, waitedMs }),
     at: last?.at ?? '',
   }
 }
@@ -221,6 +223,7 @@ function describeMembers({ members }: Partial<CheckResultJson>): string {
 function describeResult({
   result,
   error,
+  waitedMs,
   ms,
   members,
   certificateExpiresAt,
@@ -229,6 +232,6 @@ function describeResult({
   const expiry = (certificateExpiresAt ?? '').slice(0, 10)
   const certificate = expiry === '' ? '' : `; certificate expires ${expiry}`
   if (result === 'passed') return `passed in ${ms} ms${certificate}`
-  const cause = describeFailure(error) ?? error
+  const cause = describeFailure(error, waitedMs) ?? error
   return `${result === 'untried' ? 'not run' : 'failed'}: ${cause}${certificate}`
 }

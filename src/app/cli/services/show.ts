@@ -14,7 +14,13 @@ import { type JsonObject } from '../../../kernel/json.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { formatJson, formatObject, formatRows, type OutputRow } from '../format-output.ts'
+import {
+  formatJson,
+  formatObject,
+  formatRows,
+  sanitizeForTerminal,
+  type OutputRow,
+} from '../format-output.ts'
 import { checkingLines, checkRows, checkSettingsOf } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
 import { describeState, valuesOf } from './instance-state.ts'
@@ -39,8 +45,9 @@ const STAGED_TEXT =
 /** Runs `cairn service show`. */
 export async function showService(
   args: ServiceArgs,
-  { url, write, writeStderr }: ClientCommandContext,
+  context: ClientCommandContext,
 ): Promise<number> {
+  const { url, write, writeStderr } = context
   const service = await requireService(args, url)
   const checks = await callRoute(url, 'GET /service/checks', serviceParams(args))
   const lookups = await fetchLookups(url, 'GET /service/callers', serviceParams(args))
@@ -49,8 +56,9 @@ export async function showService(
     return 0
   }
   const results = new Map(checkRows(checks, true).map((row) => [keyOf(row), row]))
-  const rows = Array.from(service.instances.slice(0, SHOWN_MAX), (instance) => {
-    const { note = '', ...row } = instanceRow({ ...instance, error: null })
+  const shown = service.instances.slice(0, SHOWN_MAX)
+  const rows = Array.from(shown, (instance) => {
+    const { note = '', ...row } = instanceRow({ ...instance, error: null }, args)
     const { last = '', role = '' } = results.get(keyOf(row)) ?? {}
     // The result of a skipped entry would be that of the other entry at its address.
     const hasResult = last !== 'not checked' && instance.isCheckSkipped !== true
@@ -62,6 +70,7 @@ export async function showService(
   if (rows.length > 0) write(`\n${formatRows(rows, 'table')}`)
   const more = totalOf(service) - rows.length
   if (more > 0) write(`For ${more} more: ${formatCommand('instance list', [service.dns])}\n`)
+  writeOmittedNotes(shown, args, context)
   if (hasUnequalPorts(service)) {
     writeStderr('several instances have one address, and only SRV answers tell their ports apart\n')
   }
@@ -154,10 +163,9 @@ export async function listInstances(
       isUnchecked: undefined,
       isCheckSkipped: undefined,
       isStaged: undefined,
-      isLeftUnhealthy: undefined,
     }
     return {
-      ...instanceRow(args.output === 'yaml' ? released : shown),
+      ...instanceRow(args.output === 'yaml' ? released : shown, args),
       kind: instance.isEphemeral ? 'ephemeral' : 'persistent',
       metadata: metadataOf(instance),
     }
@@ -168,6 +176,7 @@ export async function listInstances(
     .filter(({ isCheckSkipped }) => isPiped && isCheckSkipped)
     .map(({ ip, port }) => formatAddress(ip, port))
   if (skipped.length > 0) warn(context, `the check does not run on ${listNames(skipped)}`)
+  writeOmittedNotes(instances, args, context)
   if (all.length < totalOf(service))
     warn(context, `showing ${all.length} of ${totalOf(service)} instances`)
   return 0
@@ -202,11 +211,12 @@ async function listUnhealthy(args: ServiceArgs, context: ClientCommandContext): 
   const labelOf = await fetchNamespaceLabels(url)
   const rows = found.map(({ service, group, namespace, ...instance }) => {
     const shown = args.output === 'yaml' ? { ...instance, isCheckSkipped: undefined } : instance
-    const { address = '', status = '', note = '' } = instanceRow(shown)
+    const { address = '', status = '', note = '' } = instanceRow(shown, args)
     return { service, address, status, group, namespace: labelOf(namespace), note }
   })
   context.write(args.output === 'json' ? formatJson(found) : formatRows(rows, args.output))
   if (rows.length === 0 && args.output === 'table') context.writeStderr('no unhealthy instances\n')
+  writeOmittedNotes(found, args, context)
   return 0
 }
 
@@ -221,16 +231,49 @@ function metadataOf(instance: InstanceJson): string {
   return text.length > METADATA_WIDTH ? 'see -o json' : text
 }
 
-function instanceRow(instance: InstanceJson): OutputRow {
+/**
+ * Returns the notes that rows of 0.10.0 did not have. Scripts split a piped row into fields, and
+ * more words would change its last field or shift the later ones. So only a terminal gets these
+ * notes in the row, and a pipe gets them on standard error.
+ */
+function listTerminalNotes({ isLeftUnhealthy, excluded }: InstanceJson): readonly string[] {
+  const notes = [
+    isLeftUnhealthy === true && 'check turned off',
+    excluded === 'duplicate' && 'duplicate: callers get the other entry',
+  ]
+  return notes.filter((note) => note !== false)
+}
+
+/** Writes to standard error what a terminal would show in the rows of a piped table. */
+function writeOmittedNotes(
+  instances: readonly InstanceJson[],
+  { output }: ServiceArgs,
+  { writeStderr }: ClientCommandContext,
+): void {
+  if (output !== 'table' || findTerminal() !== undefined) return
+  const notes = instances.flatMap((instance) => {
+    const { ip, port, error, waitedMs } = instance
+    const timeout = waitedMs === undefined ? undefined : describeFailure(error ?? '', waitedMs)
+    const texts = listTerminalNotes(instance).concat(timeout ?? [])
+    return texts.map((text) => ({ address: formatAddress(ip, port), text }))
+  })
+  for (const [text, group] of Map.groupBy(notes, (note) => note.text)) {
+    const addresses = listNames(group.map(({ address }) => address))
+    writeStderr(`note: ${sanitizeForTerminal(addresses)}: ${text}\n`)
+  }
+}
+
+function instanceRow(instance: InstanceJson, { output }: ServiceArgs): OutputRow {
   const { reason, error, override, copiedFrom } = instance
+  const isOnTerminal = output === 'table' && findTerminal() !== undefined
+  const waitedMs = isOnTerminal ? instance.waitedMs : undefined
   const notes = [
     reason === 'silent' && 'no heartbeat',
     instance.isCheckSkipped === true && 'check does not run',
-    instance.isLeftUnhealthy === true && 'check turned off',
+    ...(isOnTerminal ? listTerminalNotes(instance) : []),
     reason === 'told_unhealthy' && 'marked unhealthy',
-    typeof error === 'string' && (describeFailure(error) ?? error),
+    typeof error === 'string' && (describeFailure(error, waitedMs) ?? error),
     valuesOf(instance)['standby'] === 'true' && 'standby',
-    instance.excluded === 'duplicate' && 'duplicate: callers get the other entry',
     Boolean(override) && instance.isDrained !== true && 'overridden',
     copiedFrom !== undefined && `from ${copiedFrom}`,
   ]

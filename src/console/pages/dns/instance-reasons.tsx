@@ -53,7 +53,7 @@ function describeReason(instance: ExplainedInstance): string {
   const { reason, refused, error, noCname, isLeftUnhealthy } = instance
   if (reason === 'check_failed' && isLeftUnhealthy) return instanceNoteTexts().leftUnhealthy
   if (noCname !== undefined) return noCnameTexts()[noCname]
-  const text = withCheckError(answerReasonTexts()[reason], error)
+  const text = withCheckError(answerReasonTexts()[reason], error, instance.waitedMs)
   if (refused === undefined) return text
   const denial = denialTexts().heartbeats(refused)
   return reason === 'silent' ? denial : `${text}; ${denial}`

@@ -323,14 +323,17 @@ function noteOf(instance: InstanceJson, warning: string | undefined) {
     return { variant: 'bad', text }
   }
   if (reason === 'pending') {
-    const text = texts.pending(bold(since), describeCheckError(error ?? ''))
+    const text = texts.pending(bold(since), describeCheckError(error ?? '', instance.waitedMs))
     return { variant: error === null ? 'warn' : 'bad', text }
   }
   if (instance.isStaged) return { variant: 'warn', text: texts.staged }
   if (reason === 'failed_check' && instance.isLeftUnhealthy)
     return { variant: 'bad', text: texts.leftUnhealthy }
   if (reason === 'failed_check')
-    return { variant: 'bad', text: texts.failedCheck(bold(since), describeCheckError(error ?? '')) }
+    return {
+      variant: 'bad',
+      text: texts.failedCheck(bold(since), describeCheckError(error ?? '', instance.waitedMs)),
+    }
   if (reason === 'told_unhealthy')
     return { variant: 'bad', text: texts.markedUnhealthy(bold(since)) }
   if (reason === 'weight_zero') return { variant: '', text: texts.weightZero }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
 import { describeState } from '../../../../src/app/cli/services/instance-state.ts'
-import { listInstances } from '../../../../src/app/cli/services/show.ts'
+import { listInstances, showService } from '../../../../src/app/cli/services/show.ts'
 import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import type { InstanceJson } from '../../../../src/api/services.ts'
@@ -112,4 +112,33 @@ test('the YAML list of all unhealthy instances keeps its released notes', async 
   })
   expect(piped.stdout).not.toContain('does not run')
   expect(piped.stderr).toContain('the check does not run on 127.0.0.2:9')
+})
+
+test.each([
+  ['no_answer', 'failed', 'no response', 'within 700 ms'],
+  ['timeout', 'silent', 'timed out', 'after 700 ms'],
+] as const)('%s comes with its time, except in a piped row', async (code, outcome, text, time) => {
+  await using fixture = new HttpFixture()
+  fixture.members = []
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  fixture.prober.targets.set('slow.test:80', { afterMs: 1, finding: { outcome, error: code } })
+  await cairn(url, 'policy web check=http:/,timeout=700ms')
+  await cairn(url, 'register web slow.test:80', { persistent: 'true' })
+  for (let i = 0; i < 60; i++) fixture.clock.pass(500)
+  expect(await cairn(url, 'why web')).toContain(`(last check: ${text} ${time})`)
+  const args = parseServiceCommand('checks', ['web'], new Map())
+  if (typeof args === 'string') throw new Error(args)
+  for (const command of [showService, listInstances]) {
+    const piped = { stdout: '', stderr: '' }
+    await command(args, {
+      url,
+      zone: 'nacos.',
+      write: (part) => (piped.stdout += part),
+      writeStderr: (part) => (piped.stderr += part),
+      waitForSignal: () => Promise.resolve(true),
+    })
+    expect(piped.stdout).toContain(text)
+    expect(piped.stdout).not.toContain(time)
+    expect(piped.stderr).toBe(`note: slow.test:80: ${text} ${time}\n`)
+  }
 })

@@ -25,7 +25,7 @@ test.each<ProbeResult>([
   expect(health()).toEqual([true])
   const members = [owner.name, blind.name].toSorted()
   expect((await sighted.member?.serviceFacts.read())?.unreached).toMatchObject([
-    { members, cause: describeFailure(finding.error) },
+    { members, cause: describeFailure(finding.error, 1_500) },
   ])
 })
 

@@ -203,3 +203,33 @@ test.skipIf(!HAS_CHROMIUM)(
     })
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  'a record takes one line on a wide screen (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    await api.register('web', '10.0.0.31', 80)
+    for (const record of [
+      'name=web.service.consul&type=CNAME&values=web.nacos&note=Moved from Consul',
+      'name=vm1.corp.example&type=A&values=10.0.0.31&reverse=true',
+      'name=plain.corp.example&type=TXT&values=text',
+    ]) {
+      await api.call('POST', `/cairn/v1/record?${encodeURI(record)}`)
+    }
+    const wide = { viewport: { width: 1_440, height: 900 } }
+    await browser.visit(
+      `${server.url}/#/records`,
+      async (page) => {
+        await page.getByText('target healthy').waitFor()
+        await page.getByText('Moved from Consul').waitFor()
+        const rows = await page.locator('tr:has(.record-value)').all()
+        expect(rows).toHaveLength(3)
+        // A row with one line is about 40 px high, and a second line adds 20 px.
+        for (const row of rows) expect((await row.boundingBox())?.height).toBeLessThan(50)
+        expect(await auditLanguages(page, 'record-lines')).toEqual([])
+      },
+      wide,
+    )
+  },
+)

@@ -123,18 +123,22 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
       </td>
       <td>{type}</td>
       <td class="long tall">
-        {values.slice(0, VALUES_SHOWN).map((value) => (
-          <div key={value} class="mono">
-            {type === 'A' || type === 'TXT' ? value : breakAtDots(value)}
+        <div class="record-value">
+          <div>
+            {values.slice(0, VALUES_SHOWN).map((value) => (
+              <div key={value} class="mono">
+                {type === 'A' || type === 'TXT' ? value : breakAtDots(value)}
+              </div>
+            ))}
+            {values.length > VALUES_SHOWN && <div>…</div>}
           </div>
-        ))}
-        {values.length > VALUES_SHOWN && <div>…</div>}
-        {set.note !== null && <div class="quiet">{set.note}</div>}
-        <Tags tags={tags} />
-        {set.target && <Target {...set.target} />}
+          {set.note !== null && <div class="quiet">{set.note}</div>}
+          <Tags tags={tags} />
+          {set.target && <Target {...set.target} />}
+        </div>
       </td>
       <td class="num narrow">{ttl}</td>
-      <td class="num">
+      <td class="num record-actions">
         <a class="quiet nowrap" href={linkTo(['records', name])}>
           {callerTexts().callers}
         </a>{' '}

@@ -47,9 +47,32 @@ function HostList() {
   )
 }
 
+type Host = HostListResponse['hosts'][number]
+type HealthCounts = Pick<Host, 'well' | 'unhealthy'>
+
+/**
+ * Returns true if every instance that should serve on the host is unhealthy. Drained and offline
+ * instances do not count, because somebody took them out of traffic on purpose.
+ */
+function isDown({ well, unhealthy }: HealthCounts): boolean {
+  return unhealthy > 0 && well === 0
+}
+
+/** Puts the hosts that are down first, and orders both groups by address. */
+function compareHosts(a: Host, b: Host): number {
+  return Number(isDown(b)) - Number(isDown(a)) || ADDRESS_ORDER.compare(a.ip, b.ip)
+}
+
+function UnhealthyTag(counts: HealthCounts) {
+  const texts = hostTexts()
+  if (counts.unhealthy === 0) return null
+  if (isDown(counts)) return <span class="tag long bad">{texts.down(counts.unhealthy)}</span>
+  return <span class="tag long warn">{texts.unhealthy(counts.unhealthy)}</span>
+}
+
 function HostTable({ count, hosts }: HostListResponse) {
   const texts = hostTexts()
-  const rows = useMemo(() => hosts.toSorted((a, b) => ADDRESS_ORDER.compare(a.ip, b.ip)), [hosts])
+  const rows = useMemo(() => hosts.toSorted(compareHosts), [hosts])
   return (
     <>
       <VirtualTable
@@ -69,9 +92,7 @@ function HostTable({ count, hosts }: HostListResponse) {
               <span class="health">
                 <InstanceDots {...counts} />
                 <span class="quiet">{number(totalInstances(counts))}</span>
-                {counts.unhealthy > 0 && (
-                  <span class="tag long">{texts.unhealthy(counts.unhealthy)}</span>
-                )}
+                <UnhealthyTag {...counts} />
                 {counts.isKept && <span class="tag long">{hostTexts().kept}</span>}
               </span>
             </td>

@@ -4,11 +4,13 @@ import { defineTexts, number, plural } from '../../i18n.ts'
 export const ownerTexts = defineTexts(
   {
     mark: (owners: string) => `service file: ${owners}`,
+    shared: (owner: string) => `All instances come from the service file of ${owner}.`,
     warning: (owners: string) =>
       `Set by the service file of ${owners}. The next cairn apply overwrites changes made here.`,
   },
   {
     mark: (owners) => `服务文件：${owners}`,
+    shared: (owner) => `所有实例均来自 ${owner} 的服务文件。`,
     warning: (owners) => `由 ${owners} 的服务文件管理。下次执行 cairn apply 会覆盖此处的修改。`,
   },
 )

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceResponse } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../foundation/router.ts'
@@ -7,6 +8,7 @@ import { Select } from '../../components/select.tsx'
 import { Copyable } from '../../components/copyable.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
+import { AnswerStatus, answerStateOf } from './answer-status.tsx'
 import { sideTexts } from './texts.tsx'
 
 const TYPES = ['A', 'AAAA', 'SRV'] as const
@@ -32,36 +34,50 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
         <Button variant="small" text={texts.queryAgain} onClick={query.refetch} />
       </div>
       <QueryResult query={query}>
-        {({ rcode, answer, decided }) => (
-          <>
-            <pre class="screen" tabIndex={0}>
-              <i>{dns}</i> {type}
-              {answer.length === 0 && (
-                <>
-                  {'\n'}
-                  <i>{rcode === 'NOERROR' ? texts.noRecords : rcode}</i>
-                </>
-              )}
-              {answer.map(({ data, ttl }) => (
-                <>
-                  {'\n'}
-                  <em>{data}</em> <i>{texts.ttl(ttl)}</i>
-                </>
-              ))}
-            </pre>
-            {decided?.because !== undefined && (
-              <p class="inset quiet">
-                {texts.selectionReasons[decided.because]}{' '}
-                {decided.because !== 'cname' && decided.candidates > answer.length && (
-                  <>
-                    {texts.all} <Copyable text={`_all.${dns}`} isShown />
-                  </>
-                )}
-              </p>
-            )}
-          </>
-        )}
+        {(explanation) => <LookupResult {...{ dns, type, explanation }} />}
       </QueryResult>
     </Panel>
+  )
+}
+
+function LookupResult(props: { dns: string; type: string; explanation: DnsExplainResponse }) {
+  const { dns, type, explanation } = props
+  const { rcode, answer, decided } = explanation
+  const texts = sideTexts()
+  const state = answerStateOf(explanation)
+  const isFault = state !== 'served' && state !== 'noRecords'
+  return (
+    <>
+      <pre class="screen" tabIndex={0}>
+        <i>{dns}</i> {type}
+        {answer.length === 0 && (
+          <>
+            {'\n'}
+            <i>{rcode === 'NOERROR' ? texts.noRecords : rcode}</i>
+          </>
+        )}
+        {answer.map(({ data, ttl }) => (
+          <>
+            {'\n'}
+            <em>{data}</em> <i>{texts.ttl(ttl)}</i>
+          </>
+        ))}
+      </pre>
+      {isFault && (
+        <p class="inset">
+          <AnswerStatus explanation={explanation} />
+        </p>
+      )}
+      {!isFault && decided?.because !== undefined && (
+        <p class="inset quiet">
+          {texts.selectionReasons[decided.because]}{' '}
+          {decided.because !== 'cname' && decided.candidates > answer.length && (
+            <>
+              {texts.all} <Copyable text={`_all.${dns}`} isShown />
+            </>
+          )}
+        </p>
+      )}
+    </>
   )
 }

@@ -13,7 +13,7 @@ import {
   type ServiceIdParams,
 } from './instance-params.ts'
 import { describeOverride } from './override-note.tsx'
-import { instanceOwners, OwnerMark } from './owners.tsx'
+import { findSharedOwner, instanceOwners, OwnerMark } from './owners.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
 
 const POLL_MS = 3_000
@@ -35,7 +35,10 @@ export function RoleTag({ role }: Pick<InstanceJson, 'role'>) {
   return <span class={`tag ${ROLE_VARIANTS[role]}`}>{roleTexts()[role]}</span>
 }
 
-/** The tags beside an instance's address: its cluster, role, standby flag and owner. */
+/**
+ * The tags beside an instance's address: its cluster, role, standby flag and owner. An owner that
+ * all instances share is left out, because the Instances tab names it once, above the list.
+ */
 export function InstanceTags({ service, instance }: Props) {
   const { cluster, metadata } = instance
   return (
@@ -48,7 +51,7 @@ export function InstanceTags({ service, instance }: Props) {
       <RoleTag role={roleOf(service, instance)} />
       {metadata[STANDBY_KEY] === 'true' && <span class="tag">{detailTexts().standby}</span>}
       {instance.isCheckSkipped && <span class="tag">{detailTexts().checkSkipped}</span>}
-      <OwnerMark owners={instanceOwners(instance)} />
+      {findSharedOwner(service) === undefined && <OwnerMark owners={instanceOwners(instance)} />}
     </span>
   )
 }

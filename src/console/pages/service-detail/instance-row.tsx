@@ -152,7 +152,7 @@ function rankOf(key: string): number {
 }
 
 function Metadata({ instance }: { instance: InstanceJson }) {
-  // `OwnerMark` already shows the owner.
+  // `OwnerMark` or `SharedOwnerNote` already shows the owner.
   const hasMark = instanceOwners(instance).length > 0
   const all = Object.entries(instance.metadata)
     .filter(([key]) => !hasMark || key !== 'cairn.owner')

@@ -19,7 +19,7 @@ import { useRefetchAtDeadline } from './drain-safety.ts'
 import { InstanceTableRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
 import { InstanceDetails } from './instance-details.tsx'
-import { instanceOwners, OwnerWarning } from './owners.tsx'
+import { instanceOwners, OwnerWarning, SharedOwnerNote } from './owners.tsx'
 import { PrimaryPanel } from './primary-panel.tsx'
 import { CanaryNotes } from './canary-notes.tsx'
 import {
@@ -106,6 +106,7 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
   const total = totalInstances(service)
   return (
     <>
+      <SharedOwnerNote service={service} />
       <div class="scroll">
         <VirtualTable
           caption={texts.tabs['']}

@@ -2,6 +2,7 @@ import { useQuery } from '../../api/use-query.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { linkTo } from '../../foundation/router.ts'
+import { AnswerStatus } from './answer-status.tsx'
 import type { ServiceTabProps } from './instance-params.ts'
 import { tabTexts } from './texts.tsx'
 import { affectsService, type ServiceIdParams } from './instance-params.ts'
@@ -23,7 +24,7 @@ export function NamesTab({ serviceId, service }: ServiceTabProps) {
             <td class="narrow quiet nowrap">
               {texts.nameKinds[finds]} {steps && <code>{steps.join('; ')}</code>}
             </td>
-            <td class="mono">
+            <td>
               <Answer serviceId={serviceId} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
             </td>
           </tr>
@@ -59,15 +60,19 @@ function Answer({
     affectsService(serviceId),
   )
   if (value === undefined) return null
-  const { answer, rcode } = value
-  if (answer.length === 0) return <span class="faint">{rcode}</span>
+  const { answer } = value
   const more = answer.length - RECORDS_MAX
   return (
-    <ul class="lines">
-      {answer.slice(0, RECORDS_MAX).map(({ data }) => (
-        <li key={data}>{data}</li>
-      ))}
-      {more > 0 && <li class="faint">+{more}</li>}
-    </ul>
+    <>
+      <AnswerStatus explanation={value} />
+      {answer.length > 0 && (
+        <ul class="lines mono">
+          {answer.slice(0, RECORDS_MAX).map(({ data }) => (
+            <li key={data}>{data}</li>
+          ))}
+          {more > 0 && <li class="faint">+{more}</li>}
+        </ul>
+      )}
+    </>
   )
 }

@@ -1,0 +1,54 @@
+// Decides whether the DNS answer for one of a service's names is an outage. The response code
+// cannot tell: a name without a healthy instance gets NOERROR with no records, and so does an A
+// query for a healthy IPv6 service. The cases, in the order in which they are tested:
+//
+// 1. The answer has records. It is an outage only if none of the name's instances is healthy, so
+//    that fail-open returns the unhealthy ones.
+// 2. The answer is empty, and the service is stopped, as when all instances are drained.
+// 3. The answer is empty, and the name is down or has no healthy instance. The second test is for
+//    the name of a cluster, which has no status of its own.
+// 4. Otherwise, the name works, and only lacks records of the queried type.
+import type { DnsExplainResponse } from '../../../api/dns.ts'
+import { StatusBadge } from '../../components/state.tsx'
+import { defineTexts } from '../../i18n.ts'
+
+const answerTexts = defineTexts(
+  {
+    failOpen: 'Down: clients get unhealthy instances',
+    stopped: 'Stopped: clients get no address',
+    down: 'Down: clients get no address',
+    noRecords: (type: string) => `No ${type} records`,
+    withCode: (text: string, rcode: string) => `${text} (${rcode})`,
+  },
+  {
+    failOpen: '不可用：客户端解析到不健康的实例',
+    stopped: '已停止：客户端解析不到地址',
+    down: '不可用：客户端解析不到地址',
+    noRecords: (type) => `没有 ${type} 记录`,
+    withCode: (text, rcode) => `${text}（${rcode}）`,
+  },
+)
+
+type AnswerState = 'served' | 'failOpen' | 'stopped' | 'down' | 'noRecords'
+
+export function answerStateOf({ answer, status, decided }: DnsExplainResponse): AnswerState {
+  const lacksHealthy = decided?.healthy === 0
+  if (answer.length > 0) return lacksHealthy && decided.isProtected ? 'failOpen' : 'served'
+  if (status?.status === 'stopped') return 'stopped'
+  if (status?.status === 'down' || lacksHealthy) return 'down'
+  return 'noRecords'
+}
+
+/** Says what clients get for a name. Shows nothing if they get healthy instances. */
+export function AnswerStatus({ explanation }: { explanation: DnsExplainResponse }) {
+  const texts = answerTexts()
+  const { rcode, type } = explanation
+  const state = answerStateOf(explanation)
+  if (state === 'served') return null
+  const summary = state === 'noRecords' ? texts.noRecords(type) : texts[state]
+  // NOERROR would read as a success, so only an error code is shown.
+  const text = rcode === 'NOERROR' ? summary : texts.withCode(summary, rcode)
+  if (state === 'noRecords') return <span class="faint">{text}</span>
+  const icon = state === 'stopped' ? 'off' : 'bad'
+  return <StatusBadge icon={icon} variant={`${icon} answer-status`} text={text} />
+}

@@ -135,9 +135,7 @@ export const isClustered = computed(() => (me.value?.members ?? 1) > 1)
 
 /** The selected namespace, with the current user's permissions in it. */
 export const namespace = computed(() =>
-  me.value?.namespaces.find(
-    ({ id }) => id === namespaceId.value || isPublic(id, namespaceId.value),
-  ),
+  me.value?.namespaces.find(({ id }) => id === namespaceId.value),
 )
 
 /** Returns a namespace's display name, followed by its ID if another namespace has that name. */
@@ -148,16 +146,12 @@ export function namespaceLabel(id: string): string {
   return isShared ? `${name} (${id})` : name
 }
 
-export const namespaceName = computed(() => namespaceLabel(namespaceId.value || 'public'))
+export const namespaceName = computed(() => namespaceLabel(namespaceId.value))
 
 /** The other namespaces whose configs the current user may read. */
 export const otherNamespaces = computed(() =>
   (me.value?.namespaces ?? []).filter((entry) => entry !== namespace.value && entry.mayReadConfigs),
 )
-
-export function isPublic(...ids: readonly string[]): boolean {
-  return ids.every((id) => id === '' || id === 'public')
-}
 
 export const mayWriteServices = computed(() => namespace.value?.mayWriteServices ?? false)
 export const mayWriteConfigs = computed(() => namespace.value?.mayWriteConfigs ?? false)

@@ -45,7 +45,7 @@ export function QueryError({
     return (
       <p class="note">
         <span>
-          <b>{texts.permissionDenied}</b> {texts.requestPermission(namespaceId.value || 'public')}
+          <b>{texts.permissionDenied}</b> {texts.requestPermission(namespaceId.value)}
         </span>
       </p>
     )

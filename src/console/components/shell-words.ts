@@ -1,6 +1,6 @@
 import { formatCommand, formatScopedCommand, quoteWord } from '../../kernel/command-line.ts'
 
-/** Returns a command that registers an example instance. An empty namespace ID means `public`. */
+/** Returns a command that registers an example instance. */
 export function registerCommand(name: string, group: string, namespaceId: string): string {
   return formatScopedCommand('register', { name, group, namespace: namespaceId }, ['10.0.0.7:8080'])
 }

@@ -1,4 +1,5 @@
 import { computed, signal } from '@preact/signals'
+import { normalizeNamespaceId, PUBLIC_NAMESPACE_ID } from './namespace-id.ts'
 
 /** The route parsed from the URL hash. Every view, including its filters, has a route. */
 export interface HashRoute {
@@ -17,11 +18,10 @@ addEventListener('hashchange', () => {
 
 export const currentRoute = computed(() => parseRoute(hash.value))
 
-/** The ID of the selected namespace; '' means `public`. */
-export const namespaceId = computed(() => {
-  const id = currentRoute.value.query.get('namespace') ?? ''
-  return id === 'public' ? '' : id
-})
+/** The ID of the selected namespace. It is never empty: a URL that names none selects `public`. */
+export const namespaceId = computed(() =>
+  normalizeNamespaceId(currentRoute.value.query.get('namespace')),
+)
 
 function parseRoute(text: string): HashRoute {
   const [path = '', query = ''] = text.replace(/^#\/?/, '').split('?')
@@ -44,7 +44,7 @@ function decode(part: string): string {
 export function linkTo(path: readonly string[], query: RouteQuery = {}): string {
   const params = new URLSearchParams()
   for (const [name, value] of Object.entries({ namespace: namespaceId.value, ...query })) {
-    const isDefault = name === 'namespace' && value === 'public'
+    const isDefault = name === 'namespace' && value === PUBLIC_NAMESPACE_ID
     if (value !== undefined && value !== '' && !isDefault) params.set(name, value)
   }
   const text = params.toString()

@@ -109,7 +109,7 @@ function useOtherServices(text: string): readonly SearchHit[] {
   const isEnabled = text !== '' && (me.value?.namespaces.length ?? 0) > 1
   const { value, isEarlier } = useQuery(
     isEnabled ? 'GET /services/search' : undefined,
-    { search: text, exceptNamespaceId: namespaceId.value || 'public', limit: OTHER_SERVICES_MAX },
+    { search: text, exceptNamespaceId: namespaceId.value, limit: OTHER_SERVICES_MAX },
     'once',
   )
   return (value?.services ?? []).map(({ namespace: id, group, name }) => {

@@ -102,7 +102,7 @@ function AccountMenu({ name }: { name: string }) {
 function NamespaceSwitcher() {
   const texts = shellTexts()
   const namespaces = me.value?.namespaces ?? []
-  const currentId = namespaceId.value || 'public'
+  const currentId = namespaceId.value
   const isKnown = namespaces.some(({ id }) => id === currentId)
   const { path } = currentRoute.value
   return (

@@ -11,7 +11,7 @@ function wordsOf(command: string): readonly string[] {
 test.each(['Outer$Inner', 'a$(true)b', 'a`true`', "it's", 'a;true', '*', String.raw`a\032b`, '~'])(
   'the name %s stays one word of a copied command',
   (name) => {
-    const register = registerCommand(name, 'DEFAULT_GROUP', '')
+    const register = registerCommand(name, 'DEFAULT_GROUP', 'public')
     expect(wordsOf(register)).toEqual(['cairn', 'register', name, '10.0.0.7:8080'])
     expect(wordsOf(digArguments(name, 'A'))).toEqual([name, 'A'])
   },

@@ -39,6 +39,16 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     })
   })
 
+  test('a draft in public keeps the storage key of earlier releases', async () => {
+    await new OtherUser(server().url).publish('published', { type: 'text' })
+    await browser.visit(urlOf('?namespace=public'), async (page) => {
+      await write(page, 'unpublished')
+      await expect
+        .poll(() => page.evaluate("localStorage.getItem('cairn.draft./shop/orders.yaml')"))
+        .toContain('unpublished')
+    })
+  })
+
   test('plain text needs a confirmation, and a rollback restores key and attributes', async () => {
     const api = new NacosApi(server().url)
     const read = async (): Promise<unknown> =>

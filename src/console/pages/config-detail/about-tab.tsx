@@ -5,6 +5,7 @@ import { mayWriteConfigs } from '../../api/me.ts'
 import { deferredGoTo } from '../../foundation/router.ts'
 import { Button } from '../../components/button.tsx'
 import { Copyable } from '../../components/copyable.tsx'
+import { PUBLIC_NAMESPACE_ID } from '../../foundation/namespace-id.ts'
 import { confirmAndDeleteConfig } from '../config-list/delete-config.ts'
 import { grayReleasesOf } from '../config-list/gray-releases.ts'
 import { configsTexts } from '../config-list/texts.ts'
@@ -21,7 +22,7 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const [isEditing, setEditing] = useState(false)
   const { namespaceId, groupName, dataId } = configId
   const query = new URLSearchParams({ namespaceId, groupName, dataId })
-  if (namespaceId === '') query.delete('namespaceId')
+  if (namespaceId === PUBLIC_NAMESPACE_ID) query.delete('namespaceId')
   const path = relativeUrl(`nacos/v3/client/cs/config?${query}`)
   const url = new URL(path, location.href.replace(/#.*/, ''))
   const remove = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ConfigResponse, ConfigText, ConfigVersion } from '../../../api/configs.ts'
 import { writeLocalStorage, readLocalStorage } from '../../foundation/local-storage.ts'
+import { PUBLIC_NAMESPACE_ID } from '../../foundation/namespace-id.ts'
 import type { ConfigIdParams } from '../config-list/publish.ts'
 import { splitTextLines } from './line-diff.ts'
 import { mergeThreeWay, mergedTextOf, type MergeSection } from './merge.ts'
@@ -110,9 +111,18 @@ export interface DraftState {
   readonly isSaved: boolean
 }
 
+/**
+ * Returns the key of a draft in browser storage. The key leaves the namespace `public` empty,
+ * because browsers hold the drafts of earlier releases under such keys.
+ */
+function storageKeyOf({ namespaceId, groupName, dataId }: ConfigIdParams): string {
+  const namespace = namespaceId === PUBLIC_NAMESPACE_ID ? '' : namespaceId
+  return `draft.${namespace}/${groupName}/${dataId}`
+}
+
 /** Stores the draft of one config in browser storage, shared by all windows. */
-export function useDraft({ namespaceId, groupName, dataId }: ConfigIdParams): DraftState {
-  const name = `draft.${namespaceId}/${groupName}/${dataId}`
+export function useDraft(configId: ConfigIdParams): DraftState {
+  const name = storageKeyOf(configId)
   const [state, setState] = useState(() => ({ draft: loadDraft(name), isSaved: true }))
   useEffect(() => {
     const onStorage = ({ key }: StorageEvent): void => {

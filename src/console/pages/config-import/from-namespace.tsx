@@ -45,7 +45,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
   const texts = importTexts()
   const sourceQuery = useQuery('GET /configs', { namespaceId: id }, 'once')
   const { path, query } = currentRoute.value
-  const reversed = { namespace: id, from: namespaceId.value || 'public', chosen: '' }
+  const reversed = { namespace: id, from: namespaceId.value, chosen: '' }
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })
   const source = useMemo((): ImportSource | undefined => {
     if (sourceQuery.value === undefined) return undefined

@@ -16,7 +16,7 @@ const CIPHER_PREFIX = /^cipher-[^-]*/
 
 /** Returns the namespaces into which the user may clone, with the current namespace last. */
 export function cloneTargets(): Me['namespaces'] {
-  const current = namespaceId.value || 'public'
+  const current = namespaceId.value
   return (me.value?.namespaces ?? [])
     .filter(({ mayReadConfigs, mayWriteConfigs }) => mayReadConfigs && mayWriteConfigs)
     .toSorted((a, b) => Number(a.id === current) - Number(b.id === current))
@@ -31,7 +31,7 @@ export function CloneDialog({
   onClose: () => void
 }) {
   const texts = configsTexts()
-  const from = namespaceId.value || 'public'
+  const from = namespaceId.value
   const rules = { required: true, pattern: NAME_PATTERN, title: texts.nameRule, spellcheck: false }
   const preview = async (values: FormValues): Promise<void> => {
     const names = readCloneNames(rows, values)

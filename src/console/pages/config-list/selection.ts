@@ -7,15 +7,12 @@ type ConfigSelection = ReadonlySet<string>
 const NONE: ConfigSelection = new Set()
 const selection = signal({ space: '', names: NONE })
 
-/** The default namespace, which URLs omit. */
-const DEFAULT_NAMESPACE = 'public'
-
 /**
  * Returns the keys of the configs that the user has selected in a namespace. Only one namespace has
  * a selection at a time.
  */
 export function selectedConfigsIn(nsId: string): ConfigSelection {
-  return selection.value.space === (nsId || DEFAULT_NAMESPACE) ? selection.value.names : NONE
+  return selection.value.space === nsId ? selection.value.names : NONE
 }
 
 /** Selects or deselects configs in the current namespace. */
@@ -26,7 +23,7 @@ export function setConfigsSelected(names: readonly string[], isSelected: boolean
     if (isSelected) all.add(name)
     else all.delete(name)
   }
-  selection.value = { space: nsId || DEFAULT_NAMESPACE, names: all }
+  selection.value = { space: nsId, names: all }
 }
 
 export function clearConfigSelection(): void {

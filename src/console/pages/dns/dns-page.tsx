@@ -104,7 +104,7 @@ function ScopeNote({
   otherGroups: readonly ServiceSummaryJson[]
 }) {
   const texts = dnsTexts()
-  if (service !== undefined && service.namespace !== (namespaceId.value || 'public')) {
+  if (service !== undefined && service.namespace !== namespaceId.value) {
     return (
       <p class="note warn above">
         {texts.otherNamespace(namespaceLabel(service.namespace), namespaceName.value)}

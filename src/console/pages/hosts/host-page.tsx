@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { HostInstanceJson, HostResponse } from '../../../api/hosts.ts'
 import { callRoute } from '../../api/client.ts'
-import { isPublic, me, namespaceLabel } from '../../api/me.ts'
+import { me, namespaceLabel } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
@@ -39,7 +39,7 @@ const NO_INSTANCES: HostResponse['instances'] = []
 const POLL_MS = 5_000
 
 function namespaceOf({ namespace }: HostInstanceJson) {
-  return me.value?.namespaces.find(({ id }) => id === namespace || isPublic(id, namespace))
+  return me.value?.namespaces.find(({ id }) => id === namespace)
 }
 
 /** Lists the instances on one address in all namespaces, and drains them together. */

@@ -1,5 +1,6 @@
 import type { Me } from '../../../api/administration.ts'
 import type { NacosNamespace } from '../../api/routes.ts'
+import { normalizeNamespaceId, PUBLIC_NAMESPACE_ID } from '../../foundation/namespace-id.ts'
 
 export interface NamespaceListItem extends Pick<
   Me['namespaces'][number],
@@ -12,18 +13,12 @@ export interface NamespaceListItem extends Pick<
   readonly isCreated: boolean
 }
 
-/** The ID of the built-in namespace, which cannot be renamed or deleted. */
-export const PUBLIC_NAMESPACE_ID = 'public'
-
 export function buildNamespaceRows(
   visible: Me['namespaces'],
   created: readonly NacosNamespace[],
 ): readonly NamespaceListItem[] {
   const descriptions = new Map(
-    created.map(({ namespace, namespaceDesc }) => [
-      namespace || PUBLIC_NAMESPACE_ID,
-      namespaceDesc,
-    ]),
+    created.map(({ namespace, namespaceDesc }) => [normalizeNamespaceId(namespace), namespaceDesc]),
   )
   return visible.map((entry) => {
     const description = descriptions.get(entry.id)

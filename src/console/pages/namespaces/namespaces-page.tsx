@@ -9,13 +9,10 @@ import { Menu } from '../../components/menu.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { number } from '../../i18n.ts'
+import { PUBLIC_NAMESPACE_ID } from '../../foundation/namespace-id.ts'
 import { setStrict } from './actions.ts'
 import { NamespaceDialog, type NamespaceDialogState } from './dialogs.tsx'
-import {
-  PUBLIC_NAMESPACE_ID,
-  buildNamespaceRows,
-  type NamespaceListItem,
-} from './namespace-rows.ts'
+import { buildNamespaceRows, type NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
 
 /**

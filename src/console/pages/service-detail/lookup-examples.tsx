@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { ServiceResponse } from '../../../api/services.ts'
-import { isPublic, me } from '../../api/me.ts'
+import { me } from '../../api/me.ts'
 import { copyToClipboard } from '../../foundation/toast.tsx'
 import { digCommand } from '../../components/cli-command.ts'
 import { SegmentedControl } from '../../components/select.tsx'
@@ -9,6 +9,7 @@ import { Icon } from '../../components/icon.tsx'
 import { sideTexts } from './texts.tsx'
 import type { ServiceIdParams } from './instance-params.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { PUBLIC_NAMESPACE_ID } from '../../foundation/namespace-id.ts'
 
 const TOOLS = ['dig', 'curl', 'Spring', 'proxy'] as const
 type Tool = (typeof TOOLS)[number]
@@ -100,7 +101,9 @@ function exampleFor(
     `spring.application.name=${serviceName}`,
     `spring.cloud.nacos.server-addr=${server}`,
     ...(groupName === 'DEFAULT_GROUP' ? [] : [`spring.cloud.nacos.discovery.group=${groupName}`]),
-    ...(isPublic(namespaceId) ? [] : [`spring.cloud.nacos.discovery.namespace=${namespaceId}`]),
+    ...(namespaceId === PUBLIC_NAMESPACE_ID
+      ? []
+      : [`spring.cloud.nacos.discovery.namespace=${namespaceId}`]),
   ].join('\n')
 }
 

@@ -1,6 +1,6 @@
-import { me, namespace } from '../../api/me.ts'
+import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { linkTo } from '../../foundation/router.ts'
+import { linkTo, namespaceId } from '../../foundation/router.ts'
 import { servicesTexts } from './texts.ts'
 
 /** Change events cover only the selected namespace. */
@@ -8,7 +8,7 @@ const POLL_MS = 10_000
 
 /** Links to the other namespaces in which a service is down. */
 export function OutagesElsewhere() {
-  const others = me.value?.namespaces.filter(({ id }) => id !== namespace.value?.id) ?? []
+  const others = me.value?.namespaces.filter(({ id }) => id !== namespaceId.value) ?? []
   const { value } = useQuery(
     others.length > 0 ? 'GET /overview' : undefined,
     { limit: 500 },

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { RoleJson } from '../../../api/administration.ts'
 import { me, namespace } from '../../api/me.ts'
 import type { FormValues } from '../../components/form-dialog.tsx'
+import { PUBLIC_NAMESPACE_ID } from '../../foundation/namespace-id.ts'
 import { usersTexts } from './texts.ts'
 
 /** Built-in roles that exist per namespace, such as `reader@prod`. */
@@ -59,7 +60,7 @@ export function RoleFields({ roles, mayBeNone = false }: Props) {
 
 /** A namespace dropdown. `all` is the label of an optional entry for all namespaces. */
 export function NamespaceSelect({ all }: { all?: string }) {
-  const [selected, setSelected] = useState(namespace.value?.id ?? 'public')
+  const [selected, setSelected] = useState(namespace.value?.id ?? PUBLIC_NAMESPACE_ID)
   return (
     <select
       name="namespace"

@@ -7,7 +7,7 @@ import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
-import { auditPage, LOCALES } from './page-audit.ts'
+import { auditLanguages, auditPage, LOCALES } from './page-audit.ts'
 import {
   DUBBO_SERVICE,
   loadRealisticData,
@@ -28,6 +28,13 @@ const waitForShare = (within: Page | Locator, last: number, text: string): Promi
     .getByRole('row', { name: `127.0.1.${last}:80` })
     .getByText(text, { exact: true })
     .waitFor()
+/** Finds the current answer of a name on the tab of DNS names. */
+const answerOf = (page: Page, name: string): Locator =>
+  page
+    .getByRole('row')
+    .filter({ has: page.getByText(name, { exact: true }) })
+    .getByRole('cell')
+    .last()
 const encode = (value: unknown): string => encodeURIComponent(JSON.stringify(value))
 
 /** Clicks a button of the open dialog and waits until the dialog has closed. */
@@ -363,3 +370,103 @@ test.skipIf(!HAS_CHROMIUM)(
     )
   },
 )
+
+describe.skipIf(!HAS_CHROMIUM)('what is down stands out (skipped without Chromium)', () => {
+  const server = sharedServer(async () => await TestServer.start())
+  const api = (): NacosApi => new NacosApi(server().url)
+  const urlOf = (path: string): string => `${server().url}/#/services/DEFAULT_GROUP/${path}`
+  const apply = (name: string, definition: object): Promise<string> => {
+    const text = encode({ check: { type: 'none' }, ...definition })
+    const query = `serviceName=${name}&owner=git&definition=${text}`
+    return api().call('PUT', `/cairn/v1/service/definition?${query}`)
+  }
+  const markUnhealthy = (name: string, ip: string, cluster = 'DEFAULT'): Promise<string> => {
+    const query = `serviceName=${name}&ip=${ip}&port=80&clusterName=${cluster}&ephemeral=false`
+    return api().call('PUT', `/nacos/v3/admin/ns/instance/partial?${query}&healthy=false`)
+  }
+
+  test('a dead name says what clients get, and a name without A records is not dead', async () => {
+    const instances = [
+      '10.1.0.1:80',
+      { address: '10.1.0.2:80', cluster: 'b', metadata: { v: '2' } },
+    ]
+    await apply('web', { instances, names: { 'web-v2': 'v=2' }, fail_open: false })
+    await markUnhealthy('web', '10.1.0.2', 'b')
+    await apply('open', { instances: ['10.1.0.3:80'], fail_open: true })
+    await markUnhealthy('open', '10.1.0.3')
+    await apply('six', { instances: ['[fd00::1]:80'] })
+    await api().register('parked', '10.1.0.4', 80, '&enabled=false')
+    await browser.visit(urlOf('web/names'), async (page) => {
+      const dead = answerOf(page, 'web-v2.nacos').locator('.state.bad')
+      await dead.getByText('Down: clients get no address').waitFor()
+      await answerOf(page, 'web.nacos').getByText('10.1.0.1').waitFor()
+      // The extra name and the name of the cluster `b` are down.
+      await expect.poll(() => page.locator('td .state.bad').count()).toBe(2)
+      expect(await page.getByRole('main').innerText()).not.toContain('NOERROR')
+      expect(await auditLanguages(page, 'dead-name')).toEqual([])
+      for (const [name, text] of [
+        ['open', /^Down: clients get unhealthy instances\s*10.1.0.3$/],
+        ['six', /^No A records$/],
+        ['parked', /^Stopped: clients get no address/],
+      ] as const) {
+        await page.goto(urlOf(`${name}/names`))
+        await expect.poll(() => answerOf(page, `${name}.nacos`).innerText()).toMatch(text)
+      }
+      await page.goto(urlOf('open'))
+      await page.getByText('Down: clients get unhealthy instances').waitFor()
+      expect(await auditPage(page, 'dead-service')).toEqual([])
+      await page.goto(urlOf('web/names'))
+      await button(page, '中文').click()
+      await dead.getByText('不可用：客户端解析不到地址').waitFor()
+    })
+  })
+
+  test('an owner is named once while all instances share it', async () => {
+    await apply('db', { instances: ['10.2.0.1:80', '10.2.0.2:80'] })
+    await browser.visit(urlOf('db'), async (page) => {
+      const note = page.getByText('All instances come from the service file of git.')
+      const marks = page.getByRole('row').getByText('service file: git')
+      await note.waitFor()
+      expect(await marks.count()).toBe(0)
+      expect(await auditLanguages(page, 'shared-owner')).toEqual([])
+      await button(page, '中文').click()
+      await page.getByText('所有实例均来自 git 的服务文件。').waitFor()
+      await page.locator('.top-end > button[lang="en"]').click()
+      await note.waitFor()
+      await api().register('db', '10.2.0.3', 80)
+      await note.waitFor({ state: 'detached' })
+      expect(await marks.count()).toBe(2)
+    })
+  })
+
+  test('hosts that are down come first, and look like an outage', async () => {
+    for (const last of [1, 2, 9, 10]) await api().register('a', `10.3.0.${last}`, 80)
+    await api().register('b', '10.3.0.2', 80)
+    await api().register('b', '10.3.0.3', 80, '&enabled=false')
+    for (const last of [2, 9, 10]) await markUnhealthy('a', `10.3.0.${last}`)
+    await browser.visit(`${server().url}/#/hosts?search=10.3.`, async (page) => {
+      await expect
+        .poll(() => page.locator('td .name').allInnerTexts())
+        .toEqual(['10.3.0.9', '10.3.0.10', '10.3.0.1', '10.3.0.2', '10.3.0.3'])
+      const down = 'down: 1 unhealthy'
+      expect(await page.locator('td .tag.bad').allInnerTexts()).toEqual([down, down])
+      expect(await page.locator('td .tag.warn').allInnerTexts()).toEqual(['1 unhealthy'])
+      expect(await auditLanguages(page, 'dead-hosts')).toEqual([])
+      await button(page, '中文').click()
+      await page.getByText('不可用：1 个不健康').first().waitFor()
+    })
+  })
+
+  test('every spelling of public in a URL selects the same namespace', async () => {
+    await api().register('gone', '10.4.0.1', 80)
+    await markUnhealthy('gone', '10.4.0.1')
+    for (const query of ['', '?namespace=', '?namespace=public']) {
+      await browser.visit(`${server().url}/#/services${query}`, async (page) => {
+        const link = page.getByRole('link', { name: 'gone', exact: true })
+        expect(await link.getAttribute('href')).toBe('#/services/DEFAULT_GROUP/gone')
+        expect(await page.getByRole('combobox', { name: 'Namespace' }).inputValue()).toBe('public')
+        expect(await page.getByText('down in other namespaces').count()).toBe(0)
+      })
+    }
+  })
+})

@@ -2,11 +2,13 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { decode, encode, RECURSION_AVAILABLE, type Answer } from 'dns-packet'
-import { rcodeOf, type DnsClient } from '../../support/dns-client.ts'
+import { queryOverTcp, rcodeOf, type DnsClient } from '../../support/dns-client.ts'
 import { VERSIONS, WILDCARD_OCTET } from './changes.ts'
 
 const PUBLIC_ADDRESS = '192.0.2.1'
 const NXDOMAIN = 3
+/** A canary with 10% wins this many lookups in a row by chance once in a billion times. */
+const CANARY_LOOKUPS = 9
 
 /** The source address of each kind of client. Only `inside` and `west` are in the view. */
 export const CLIENTS = {
@@ -18,6 +20,7 @@ export const CLIENTS = {
 export const CLIENT_FLAGS: readonly string[] = [
   '--dns.localities=127.1.0.0/16=east,127.2.0.0/16=west',
   '--dns.namespace-networks=hidden=127.2.0.0/15',
+  `--dns.transfer-allow=${CLIENTS.outside}/32`,
 ]
 export type ClientName = keyof typeof CLIENTS
 
@@ -143,6 +146,26 @@ export async function observe(
   // An alias leads to its target's ordinary name, where a split picks a random version.
   const ownAddresses = answer.chain.length === 0 ? addresses : []
   return { ...answer, others, target, emptyShares, addresses: ownAddresses }
+}
+
+/** Returns true if a client gets the address of the version `v2`, and never another one. */
+export async function getsOnlyCanary(dns: DnsClient, name: string): Promise<boolean> {
+  for (let lookup = 0; lookup < CANARY_LOOKUPS; lookup++) {
+    const addresses = await listAddresses(dns, name)
+    if (addresses.length === 0 || addresses.some((ip) => VERSIONS[ip] !== 'v2')) return false
+  }
+  return true
+}
+
+/** Returns the names that a secondary would get with an address, or undefined without the zone. */
+export async function transferAddressNames(
+  port: number,
+  zone: string,
+): Promise<ReadonlySet<string> | undefined> {
+  const { answers = [] } = await queryOverTcp(port, zone, 'AXFR')
+  if (answers.length === 0) return undefined
+  if (answers.at(-1)?.type !== 'SOA') throw new Error(`the transfer of ${zone} is incomplete`)
+  return new Set(answers.filter(({ type }) => type === 'A').map(({ name }) => name))
 }
 
 /** Returns the kinds of risk that a name in use has suffered. */

@@ -41,6 +41,8 @@ export const VERSIONS: Readonly<Record<string, string>> = {
 export const WILDCARD_OCTET = 9
 /** A service that only the clients of one view can resolve. */
 export const SECRET = { namespaceId: 'hidden', serviceName: 'secret', ip: '127.0.0.7', port: 0 }
+/** The target of every ALIAS. It always has an IPv4 address, for every client. */
+export const ANCHOR = { serviceName: 'anchor', ip: '127.0.0.6', port: 0 }
 const HOSTS = Object.keys(VERSIONS)
 const ROUTES = ['', 'version=v1', 'version=v2', 'version=v2;version=v1']
 const SPLITS = ['', 'version=v2:0', 'version=v2:10', 'version=v2:100']
@@ -55,6 +57,11 @@ export function serviceName(id: string, label: string): string {
 /** Returns the stored names that clients ask for. The upstream server also has `www`. */
 export function recordNames(id: string): readonly string[] {
   return ['a', 'b', 'c', 'd.sub', '*.apps', 'www'].map((label) => `${label}.${id}.example`)
+}
+
+/** Returns the only name that gets an ALIAS, with or without static addresses for secondaries. */
+export function aliasName(id: string): string {
+  return `shop.${id}.example`
 }
 
 function pickTarget({ id, pick }: Scene): string {
@@ -88,6 +95,8 @@ function putRecord(verb: string): (scene: Scene) => Change {
   return (scene) => {
     const form = scene.pick([
       ...Array.from({ length: 8 }, () => pickRecord(scene)),
+      { name: aliasName(scene.id), type: 'ALIAS', values: `${ANCHOR.serviceName}.nacos` },
+      { name: aliasName(scene.id), type: 'A', values: pickAddress(scene) },
       { name: `sub.${scene.id}.example`, type: 'NS', values: 'ns.elsewhere.example' },
       { name: `quiet.${scene.id}.example`, type: 'A', values: pickAddress(scene) },
       { name: `*.${scene.id}.example`, type: 'A', values: pickAddress(scene, [WILDCARD_OCTET]) },
@@ -214,6 +223,7 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
   'DELETE /record'({ id, pick }) {
     const name = pick([
       ...recordNames(id),
+      aliasName(id),
       ...['sub', 'quiet', '*'].map((it) => `${it}.${id}.example`),
     ])
     const type = pick(['', '', 'A', 'AAAA'])

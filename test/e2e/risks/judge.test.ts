@@ -20,6 +20,8 @@ const KINDS = [
   'name_in_use',
   'has_subscribers',
   'site_unserved',
+  'site_on_canary',
+  'secondaries_unserved',
   'address_lost',
   'target_hidden',
   'zero_share_lifted',

@@ -1,8 +1,8 @@
 /**
  * Makes seeded random changes on a real server, and resolves the names before and after each.
- * It asks for A and AAAA from each site and each view, and a Nacos client subscribes in every
- * second round. Every name that gets worse must be announced, and every announced name must get
- * worse.
+ * It asks for A and AAAA from each site and each view, transfers the zone as a secondary does, and
+ * lets a Nacos client subscribe in every second round. Every name that gets worse must be
+ * announced, and every announced name must get worse.
  */
 import { createSocket } from 'node:dgram'
 import { writeFileSync } from 'node:fs'
@@ -20,13 +20,17 @@ import {
   CLIENT_FLAGS,
   CLIENTS,
   exists,
+  getsOnlyCanary,
   listHarms,
   observe,
+  transferAddressNames,
   type ClientName,
   type Observed,
   type Upstream,
 } from './answers.ts'
 import {
+  aliasName,
+  ANCHOR,
   CHANGES,
   recordNames,
   SECRET,
@@ -46,6 +50,10 @@ const JSON_ROUTES = new Set(['PUT /service/metadata', 'PUT /service/weights'])
 
 interface Site extends Pick<Scene, 'services'> {
   readonly names: ReadonlyMap<string, Observed>
+  /** By a service's name, the site whose own canary gets all of the site's lookups. */
+  readonly sitesOnCanary: ReadonlyMap<string, string>
+  /** The names that have an address in a transfer of the round's zone, if that zone exists. */
+  readonly transferred: ReadonlySet<string> | undefined
 }
 
 interface Announcement extends Partial<RiskReport> {
@@ -90,7 +98,7 @@ export class Judge implements Disposable {
 
   /** Makes `count` changes that the server accepts. Each round has new names. */
   async run(count: number): Promise<void> {
-    await this.#send(['PUT /instance', SECRET])
+    for (const service of [SECRET, ANCHOR]) await this.#send(['PUT /instance', service])
     for (let made = 0; made < count;) {
       const id = `r${made / ROUND}`
       let site = await this.#observe(id)
@@ -211,6 +219,7 @@ export class Judge implements Disposable {
         ['api', 'web', 'link', 'extra'].map((it) => serviceName(ns, it)),
       ),
       ...recordNames(id),
+      aliasName(id),
       `${id}.example`,
       ...['sub', 'apps', '*'].map((label) => `${label}.${id}.example`),
     ]
@@ -219,9 +228,30 @@ export class Judge implements Disposable {
       const split = services.get(name.split('.')[0] ?? '')?.metadata['dns.split']
       return [name, await observe(this.#clients, name, split)] as const
     })
-    const site = { services, names: new Map(await Promise.all(observed)) }
+    const site = {
+      services,
+      names: new Map(await Promise.all(observed)),
+      sitesOnCanary: await this.#findSitesOnCanary(id, services),
+      transferred: await transferAddressNames(this.#server.dns, `${id}.example`),
+    }
     await this.#flushFirstLookups(site)
     return site
+  }
+
+  /** The version `v2` is a canary while it has 10%. With 100%, it is the stable version. */
+  async #findSitesOnCanary(id: string, services: Site['services']): Promise<Site['sitesOnCanary']> {
+    const found = new Map<string, string>()
+    for (const [label, { metadata, instances }] of services) {
+      if (metadata['dns.split'] !== 'version=v2:10') continue
+      const name = serviceName(id, label)
+      for (const site of ['east', 'west'] as const) {
+        const hasCanary = instances.some(
+          ({ ip, cluster, state }) => VERSIONS[ip] === 'v2' && cluster === site && state === 'well',
+        )
+        if (hasCanary && (await getsOnlyCanary(this.#clients[site], name))) found.set(name, site)
+      }
+    }
+    return found
   }
 
   /** Subscribes to `quiet` as a Java 1.x client does, or renews that subscription. */
@@ -266,6 +296,11 @@ export class Judge implements Disposable {
     for (const name of ['api', 'web'])
       if (hasLiftedZeroShare(id, name, before, after))
         harms.add(`zero_share_lifted ${serviceName(id, name)}`)
+    for (const [name, site] of after.sitesOnCanary)
+      if (before.names.get(name)?.state === 'ok' && before.sitesOnCanary.get(name) !== site)
+        harms.add(`site_on_canary ${name}`)
+    if (hasLostStaticAddress(aliasName(id), before, after))
+      harms.add(`secondaries_unserved ${aliasName(id)}`)
     for (const [name, is] of after.names) {
       const was = before.names.get(name) ?? is
       // In a zone, a name with records below it is out of a wildcard's reach.
@@ -309,9 +344,7 @@ export class Judge implements Disposable {
       instances.some(({ cluster }) => cluster === 'dead'),
     )
     const isUnverifiable = (harm: string): boolean =>
-      // Only many answers could show that a site gets nothing but the canary.
-      harm.startsWith('site_on_canary') ||
-      (harm.startsWith('address_lost') && hasPending && /apply|definition/.test(change))
+      harm.startsWith('address_lost') && hasPending && /apply|definition/.test(change)
     for (const harm of announced.keys())
       if (!harms.has(harm) && !isUnverifiable(harm)) fail('false', harm)
   }
@@ -346,6 +379,12 @@ function hasLiftedZeroShare(id: string, name: string, before: Site, after: Site)
       answering.includes(ip) &&
       !answered.includes(ip),
   )
+}
+
+/** Returns true if Cairn still has an address for a name, but its secondaries no longer have. */
+function hasLostStaticAddress(name: string, before: Site, after: Site): boolean {
+  const isLost = before.transferred?.has(name) === true && after.transferred?.has(name) === false
+  return isLost && after.names.get(name)?.state === 'ok'
 }
 
 /** Both spellings of a service are one name. */

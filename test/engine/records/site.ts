@@ -2,6 +2,7 @@ import type { DnsEntry } from '../../../src/core/dns/stored/storage-format.ts'
 import { parseEdits, type RecordEdit } from '../../../src/core/dns/stored/edits.ts'
 import { parseRecordName } from '../../../src/core/dns/stored/names.ts'
 import { storedTypeNumber } from '../../../src/core/dns/rdata/type-names.ts'
+import { openEntry, packEntry } from '../../../src/core/dns/stored/packed-entries.ts'
 import { TransferredZones } from '../../../src/core/dns/stored/transferred-zones.ts'
 import type { ReadRecords, WriteRecords } from '../../../src/engine/auth/actions.ts'
 import { internalGrant, type Grant } from '../../../src/engine/auth/authorizer.ts'
@@ -50,7 +51,7 @@ export class Site {
   }: SiteOptions) {
     this.dns = dns
     const onRecordsServed = (entries: readonly DnsEntry[]): void =>
-      void this.transferred.apply(entries)
+      void this.transferred.apply(entries.map(packEntry).map(openEntry))
     const ports = { ...settings.ports, zoneTable: dns.table, onRecordsServed }
     this.fixture = buildUnstarted({ ...settings, ports }, undefined, store ?? new MemoryStore())
     this.records = this.fixture.member.records

@@ -3,6 +3,7 @@ import {
   RejectedSecondaries,
   type SecondaryRequest,
 } from '../../../core/dns/transfer/secondary-requests.ts'
+import { packEntry } from '../../../core/dns/stored/packed-entries.ts'
 import type { DnsEntry } from '../../../core/dns/stored/storage-format.ts'
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
@@ -117,7 +118,7 @@ export class TransferThread {
   }
 
   changeStored(entries: readonly DnsEntry[]): void {
-    this.#send({ kind: 'stored', entries })
+    this.#send({ kind: 'stored', entries: entries.map(packEntry) })
   }
 
   setStoredKeys(keys: readonly TsigKey[]): void {

@@ -1,6 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { TransferZones } from '../../../core/dns/transfer/zones.ts'
 import { formatName, lowerName, nameKey, parseName } from '../../../core/dns/name.ts'
+import { openEntry } from '../../../core/dns/stored/packed-entries.ts'
 import { TransferredZones } from '../../../core/dns/stored/transferred-zones.ts'
 import { unpackRecords } from '../../../core/dns/zone-file/packed-records.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
@@ -65,7 +66,8 @@ class TransferWorker {
       if (this.#stored.has(formatName(command.apex))) this.#notifier.onZoneChanged(command.apex)
       this.#reportZones()
     } else if (command.kind === 'stored') {
-      for (const apex of this.#stored.apply(command.entries).map((name) => parseName(name))) {
+      const changedZones = this.#stored.apply(command.entries.map(openEntry))
+      for (const apex of changedZones.map((name) => parseName(name))) {
         if (this.#zones.find(nameKey(apex)) === undefined) this.#notifier.onZoneChanged(apex)
       }
     } else if (command.kind === 'stored_keys') {

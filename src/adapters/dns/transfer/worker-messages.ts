@@ -1,5 +1,5 @@
 import type { SecondaryRequest } from '../../../core/dns/transfer/secondary-requests.ts'
-import type { DnsEntry } from '../../../core/dns/stored/storage-format.ts'
+import type { PackedDnsEntry } from '../../../core/dns/stored/packed-entries.ts'
 import type { TsigKey } from '../../../core/dns/transfer/tsig.ts'
 import type { StuckZone } from '../../../core/dns/transfer/zones.ts'
 import type { LogFields, LogLevel } from '../../../engine/ports.ts'
@@ -80,7 +80,7 @@ export type ToTransferThread =
       readonly records: Uint8Array<ArrayBuffer>
     }
   /** Whole writes of stored records and zones. */
-  | { readonly kind: 'stored'; readonly entries: readonly DnsEntry[] }
+  | { readonly kind: 'stored'; readonly entries: readonly PackedDnsEntry[] }
   | { readonly kind: 'stored_keys'; readonly keys: readonly TsigKey[] }
   | { readonly kind: 'unload'; readonly apex: Uint8Array }
   /**

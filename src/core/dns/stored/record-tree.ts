@@ -138,11 +138,12 @@ export class RecordTree {
   #putName(name: string, entry: NameEntry | undefined): void {
     const node = this.#ensure(name)
     const before = node.entry?.sets
+    const after = entry?.sets
     node.entry = entry
-    this.#recordCount += countValues(entry?.sets) - countValues(before)
-    this.#length += lengthOf(name, entry?.sets) - lengthOf(name, before)
+    this.#recordCount += countValues(after) - countValues(before)
+    this.#length += lengthOf(name, after) - lengthOf(name, before)
     const domain = node.parent?.name
-    const growth = Number(hasShortName(entry?.sets)) - Number(hasShortName(before))
+    const growth = Number(hasShortName(after)) - Number(hasShortName(before))
     const shortCount = (this.#shortCounts.get(domain) ?? 0) + growth
     if (shortCount > 0) this.#shortCounts.set(domain, shortCount)
     else this.#shortCounts.delete(domain)
@@ -152,7 +153,7 @@ export class RecordTree {
       target.claims = others?.length === 0 ? undefined : others
       this.#prune(target)
     }
-    for (const claimed of listClaimedNames(name, entry?.sets)) {
+    for (const claimed of listClaimedNames(name, after)) {
       const target = this.#ensure(claimed)
       target.claims = target.claims?.concat(node).toSorted(compareNames) ?? [node]
     }

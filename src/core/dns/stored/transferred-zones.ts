@@ -6,7 +6,14 @@ import { isNewerSerial } from '../transfer/serial.ts'
 import type { ZoneRecord } from '../zone-file/diagnostics.ts'
 import { nextSerial } from './draft.ts'
 import { listSuffixes } from './names.ts'
-import { isComplete, listServedSets, RecordTree } from './record-tree.ts'
+import {
+  isComplete,
+  isStaged,
+  listReadable,
+  listServedSets,
+  RecordTree,
+  type NameNode,
+} from './record-tree.ts'
 import { findSet, isSameEntry, listClaimedNames, mailboxIn } from './storage-format.ts'
 import type { DnsEntry, RecordSet, ZoneEntry } from './storage-format.ts'
 import { toRdata } from './values.ts'
@@ -158,16 +165,19 @@ export class TransferredZones {
   }
 
   /**
-   * Lists a whole zone. The sets are immutable, so the list stays one version for as long as a
-   * transfer takes. It is kept as two flat arrays, because a pair for each name would take several
-   * times the memory.
+   * Lists a whole zone. Entries are immutable, so the list stays one version for as long as a
+   * transfer takes. To need little memory, it is kept as two flat arrays, and a name that serves
+   * only its own records is represented by its entry, whose sets are unpacked when they are sent.
    */
   #listAll(apex: string): Iterable<NamedSets> {
     const nodes = this.#tree.listZone(apex)
-    const sets = nodes.map(listServedSets)
+    const contents = nodes.map((node) =>
+      servesOnlyItsEntry(node) ? node.entry : { sets: listServedSets(node) },
+    )
     const delegations = this.#tree.listDelegations(apex)
     return (function* (): Generator<NamedSets> {
-      for (const [index, { name }] of nodes.entries()) yield [name, sets[index] ?? []]
+      for (const [index, { name }] of nodes.entries())
+        yield [name, listReadable(contents[index]?.sets ?? [])]
       yield* delegations
     })()
   }
@@ -182,6 +192,11 @@ export class TransferredZones {
   #serialOf(apex: string): number {
     return this.#tree.zones.get(apex)?.serial ?? 0
   }
+}
+
+/** Returns true if no PTR, short name or zone adds records to a name, and no import hides it. */
+function servesOnlyItsEntry(node: NameNode): boolean {
+  return node.claims === undefined && node.zone === undefined && !isStaged(node)
 }
 
 /** Returns the former sets of the names that differ. */

@@ -3,6 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { Packet } from 'dns2'
 import { expect, test } from 'vitest'
 import { ListReader } from '../../../src/app/cli/service-watch/list-reader.ts'
+import { eventually } from '../../support/server.ts'
 
 /** If the host's resolver is asked for this name, it gives another address, without a query. */
 const HOST = 'localhost'
@@ -55,4 +56,35 @@ test.concurrent('slow names do not keep the later names from being read', async 
   const slow = Array.from({ length: 8 }, (_, index) => `slow${index}.test`)
   using reader = new ListReader([...slow, 'orders.test'], async () => [server], 'nacos')
   expect((await reader.read()).get('orders.test')).toEqual(LIST)
+})
+
+test.concurrent('a round does not wait for a name that has become slow', async () => {
+  const asked: string[] = []
+  using server = await startDns((name) => {
+    asked.push(name)
+    return name !== 'slow.test' || asked.filter((each) => each === name).length === 1
+  })
+  using reader = new ListReader(['slow.test', 'orders.test'], async () => [server], 'nacos')
+  await reader.read()
+  // Had the round waited, the slow name would have no answer instead of its previous list.
+  expect(Object.fromEntries(await reader.read())).toEqual({
+    'slow.test': LIST,
+    'orders.test': LIST,
+  })
+  expect(asked.filter((name) => name === 'orders.test')).toHaveLength(2)
+  await eventually(async () =>
+    expect((await reader.read()).get('slow.test')).toEqual({ problem: 'no response' }),
+  )
+})
+
+test.concurrent('a server that freezes is left in the same round', async () => {
+  let isFrozen = false
+  using first = await startDns(() => !isFrozen)
+  const askedOfNext: string[] = []
+  using next = await startDns((name) => askedOfNext.push(name) > 0)
+  using reader = new ListReader(['orders.test'], async () => [first, next], 'nacos')
+  await reader.read()
+  isFrozen = true
+  expect((await reader.read()).get('orders.test')).toEqual(LIST)
+  expect(askedOfNext).toContain('orders.test')
 })

@@ -1,13 +1,9 @@
-import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
-import { DnsConnection, type DnsServer, type NoAnswer } from './dns-connection.ts'
+import type { DnsServer } from './dns-connection.ts'
 import { HostAddresses } from './host-addresses.ts'
-import { readList, type UpstreamList } from './read-list.ts'
+import { ServerLists, type Lists } from './server-lists.ts'
 
-const NAME_CONCURRENCY = 8
 /** A server that answers only some of the names is left for the next after this time. */
 const PARTIAL_MAX_MS = 5_000
-
-export type Lists = ReadonlyMap<string, UpstreamList | NoAnswer>
 
 /**
  * Reads the lists of some DNS names from one server, and stays with that server until it fails. It
@@ -22,7 +18,7 @@ export class ListReader implements Disposable {
   readonly #findServers: () => Promise<readonly DnsServer[]>
   readonly #hosts: HostAddresses
   #servers: readonly DnsServer[] = []
-  #connection: DnsConnection | undefined
+  #current: ServerLists | undefined
   #partialSince: number | undefined
 
   /** `findServers` is called again whenever all of its servers have failed. */
@@ -53,7 +49,7 @@ export class ListReader implements Disposable {
         this.#noteAnswers(failures.length === 0)
         return lists
       }
-      problems.add(`${this.#connection?.label}: ${failures[0]?.problem}`)
+      problems.add(`${this.#current?.label}: ${failures[0]?.problem}`)
       this.#leaveServer()
     }
     const problem = [...problems].toSorted().join('; ') || 'no server was found'
@@ -61,39 +57,27 @@ export class ListReader implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#connection?.[Symbol.dispose]()
+    this.#current?.[Symbol.dispose]()
   }
 
-  async #readFrom(server: DnsServer): Promise<Lists> {
+  #readFrom(server: DnsServer): Promise<Lists> {
     // A server closes idle connections, as during a long `--run`. That is no failure.
-    const isOpen = this.#connection !== undefined && this.#connection.failure === undefined
-    const connection = (isOpen ? this.#connection : undefined) ?? new DnsConnection(server)
-    this.#connection = connection
-    const lists = new Map<string, UpstreamList | NoAnswer>()
-    await forEachConcurrent(this.#names, NAME_CONCURRENCY, async (name) => {
-      lists.set(name, await readList(name, connection.ask, this.#hosts))
-    })
-    const { failure } = connection
-    if (failure === undefined) return lists
-    // A list may lack the hosts that were still to be looked up when the connection failed.
-    return new Map(Array.from(lists, ([name, list]) => [name, hasWarnings(list) ? failure : list]))
+    if (this.#current?.isOpen !== true) this.#current = new ServerLists(server, this.#hosts)
+    return this.#current.readRound(this.#names)
   }
 
   #noteAnswers(isComplete: boolean): void {
-    if (isComplete) this.#hosts.forgetUnused()
+    // A name that is still being read may need hosts that this round has not used.
+    if (isComplete && this.#current?.isReading === false) this.#hosts.forgetUnused()
     this.#partialSince = isComplete ? undefined : (this.#partialSince ?? performance.now())
     const partialMs = performance.now() - (this.#partialSince ?? Infinity)
     if (partialMs >= PARTIAL_MAX_MS) this.#leaveServer()
   }
 
   #leaveServer(): void {
-    this.#connection?.[Symbol.dispose]()
-    this.#connection = undefined
+    this.#current?.[Symbol.dispose]()
+    this.#current = undefined
     this.#partialSince = undefined
     this.#servers = this.#servers.slice(1)
   }
-}
-
-function hasWarnings(list: UpstreamList | NoAnswer): boolean {
-  return 'warnings' in list && list.warnings.length > 0
 }

@@ -251,6 +251,11 @@ export class ConfigListeners {
     }
   }
 
+  /** Records that an HTTP client was served a config, for which a poll may have sent it. */
+  recordHttpFetch(reader: ConfigReader, ref: ConfigRef): void {
+    this.#outdatedPolls.recordFetch(reader, ref)
+  }
+
   /**
    * Starts a long poll. Calls `respond` once, with the first readable config that changes or with
    * undefined after `holdMs`. Configs that are already outdated are not reported, so call the

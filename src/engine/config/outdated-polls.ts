@@ -1,5 +1,5 @@
 import { configPath } from '../../core/config/keys.ts'
-import type { ConfigReader } from '../../core/config/state.ts'
+import type { ConfigReader, ConfigRef } from '../../core/config/state.ts'
 import { truncateClientText } from '../../core/nacos/body.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ConfigListener, WatchedConfig } from './listener.ts'
@@ -16,8 +16,10 @@ interface Entry {
   readonly path: string
   readonly report: PollReport
   readonly expiresAt: number
-  /** The number of outdated polls that no current poll has followed. At least 1. */
+  /** The number of outdated polls that neither a fetch nor a current poll has followed. */
   unsettled: number
+  /** The number of outdated polls that a fetch has followed, but no current poll yet. */
+  fetched: number
 }
 
 /**
@@ -25,9 +27,10 @@ interface Entry {
  * Such a poll never waits, so a client that keeps polling without fetching the change would
  * otherwise look like one that has left.
  *
- * HTTP clients have no identity, so two copies of a program on one host share an entry. A current
- * poll therefore settles only one outdated poll. A client that fetches leaves the list with its
- * next poll, but cannot hide a neighbour that is stuck.
+ * HTTP clients have no identity, so two copies of a program on one host share an entry. A client
+ * therefore settles only one outdated poll, and cannot hide a neighbour that is stuck. It does so
+ * by fetching the config, which is all that a script without state ever does. If it fetched from
+ * another member, its next poll is current, and that settles the outdated one.
  */
 export class OutdatedPolls {
   readonly #clock: Pick<EngineClock, 'now'>
@@ -50,9 +53,9 @@ export class OutdatedPolls {
       const report = { reader, watched: { ref, md5 }, md5, requestedAt }
       const path = configPath(ref)
       const key = keyOf(reader, path)
-      const unsettled = (this.#entries.get(key)?.unsettled ?? 0) + 1
+      const { unsettled = 0, fetched = 0 } = this.#entries.get(key) ?? {}
       this.#entries.delete(key)
-      this.#entries.set(key, { path, report, unsettled, expiresAt })
+      this.#entries.set(key, { path, report, unsettled: unsettled + 1, fetched, expiresAt })
     }
     this.#dropExpired()
   }
@@ -63,14 +66,26 @@ export class OutdatedPolls {
     const key = keyOf(reader, configPath(ref))
     const entry = this.#entries.get(key)
     if (entry === undefined) return
+    if (entry.fetched > 0) entry.fetched -= 1
+    else entry.unsettled -= 1
+    if (entry.unsettled + entry.fetched === 0) this.#entries.delete(key)
+  }
+
+  /** Records that a client has fetched the current version of a config. */
+  recordFetch(reader: ConfigReader, ref: ConfigRef): void {
+    if (this.#entries.size === 0) return
+    const entry = this.#entries.get(keyOf(reader, configPath(ref)))
+    if (entry === undefined || entry.unsettled === 0) return
     entry.unsettled -= 1
-    if (entry.unsettled === 0) this.#entries.delete(key)
+    entry.fetched += 1
   }
 
   /** Returns the reports about the config at `path`. */
   list(path: string): readonly PollReport[] {
     this.#dropExpired()
-    const entries = this.#entries.values().filter((entry) => entry.path === path)
+    const entries = this.#entries
+      .values()
+      .filter((entry) => entry.path === path && entry.unsettled > 0)
     return entries.map(({ report }) => report).toArray()
   }
 
@@ -84,5 +99,5 @@ export class OutdatedPolls {
 }
 
 function keyOf({ address, program = '', tag }: ConfigReader, path: string): string {
-  return [address, program, truncateClientText(tag), path].join('\n')
+  return [address, truncateClientText(program), truncateClientText(tag), path].join('\n')
 }

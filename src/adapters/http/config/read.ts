@@ -2,6 +2,7 @@ import type { ReleaseChannel } from '../../../core/config/state.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseConfigRef } from '../../../core/nacos/parse-config.ts'
 import type { ConfigStore, ServedConfig as Found } from '../../../engine/config/store.ts'
+import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { readsConfig } from '../auth-actions.ts'
@@ -11,7 +12,7 @@ type ToReply = (served: Found | undefined) => HttpReply
 
 /** Returns the endpoint that reads the config release that applies to the requesting client. */
 export function readConfigEndpoint(
-  configs: ConfigStore,
+  { configs, watches }: Pick<HttpDeps, 'configs' | 'watches'>,
   path: `/${string}`,
   { dialect }: ConfigApiVersion,
   toReply: ToReply,
@@ -21,11 +22,16 @@ export function readConfigEndpoint(
     parse(request) {
       const tagParam = optionalParam(request.params, 'tag')
       const tag = tagParam || request.header('vipserver-tag')
-      const reader = { address: request.address, tag, isTagRequired: tagParam !== '' }
+      const { address, agent: program } = request
+      const reader = { address, tag, isTagRequired: tagParam !== '', program }
       return { config: parseConfigRef(request.params, dialect), reader }
     },
     access: readsConfig,
-    handle: ({ reader }, grant) => mapMaybePromise(configs.read(grant, reader), toReply),
+    handle: ({ config, reader }, grant) =>
+      mapMaybePromise(configs.read(grant, reader), (served) => {
+        if (served !== undefined) watches.recordHttpFetch(reader, config)
+        return toReply(served)
+      }),
   })
 }
 

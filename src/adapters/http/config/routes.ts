@@ -6,7 +6,6 @@ import {
 } from '../../../core/nacos/encode-config-v3.ts'
 import { jsonString } from '../../../core/nacos/json.ts'
 import { resultJson } from '../../../core/nacos/result.ts'
-import type { ConfigStore } from '../../../engine/config/store.ts'
 import { simpleGet, type AnyEndpoint } from '../endpoint.ts'
 import {
   createConfigErrorHandler,
@@ -57,7 +56,7 @@ export function configRoutes(routes: HttpRouter, deps: HttpDeps): void {
   routes.add({ prefix: '/nacos/v2/cs', errors }, endpointsV2(deps))
   // Errors are plain text, as in v1.
   const client = { prefix: '/nacos/v3/client/cs', errors: plain }
-  routes.add(client, [readV3(deps.configs)])
+  routes.add(client, [readV3(deps)])
   routes.add({ prefix: '/nacos/v3/admin/cs', errors }, adminEndpointsV3(deps))
   const own = { prefix: '/cairn/v1', errors: createErrorHandler(deps, CAIRN_ERRORS) }
   routes.add(own, archiveEndpoints(deps))
@@ -90,9 +89,10 @@ const SEARCH_DIALECT = { ...CONFIG_V2.dialect, namespace: 'tenant', labels: 'con
 const BODIES_V2 = new SharedBodies()
 const MISSING_V2 = errorResultReply(404, 20004, 'config data not exist')
 
-function endpointsV2({ configs, limits }: HttpDeps): readonly AnyEndpoint[] {
+function endpointsV2(deps: HttpDeps): readonly AnyEndpoint[] {
+  const { configs, limits } = deps
   return [
-    readConfigEndpoint(configs, '/config', CONFIG_V2, (served) => {
+    readConfigEndpoint(deps, '/config', CONFIG_V2, (served) => {
       if (served === undefined) return MISSING_V2
       const data = BODIES_V2.get(served.release, () => jsonString(served.content))
       return { ...sharedReply(resultReply, data), headers: contentHeaders(served) }
@@ -109,9 +109,9 @@ function endpointsV2({ configs, limits }: HttpDeps): readonly AnyEndpoint[] {
 }
 
 /** Returns the v3 endpoint that reads a config, for clients without gRPC. */
-function readV3(configs: ConfigStore): AnyEndpoint {
+function readV3(deps: HttpDeps): AnyEndpoint {
   const bodies = new SharedBodies()
-  return readConfigEndpoint(configs, '/config', CONFIG_V3, (served) => {
+  return readConfigEndpoint(deps, '/config', CONFIG_V3, (served) => {
     // Status 200, because clients check only the result code.
     if (served === undefined) return rawJsonReply(resultJson(20004, 'null'))
     const { release, channel, content } = served

@@ -49,7 +49,7 @@ function getEndpoint(deps: HttpDeps): AnyEndpoint {
   const { configs } = deps
   const bodies = new SharedBodies()
   // Always served as plain text, so that a browser never renders a config as a page of this origin.
-  const content = readConfigEndpoint(configs, PATH, CONFIG_V1, (served) => {
+  const content = readConfigEndpoint(deps, PATH, CONFIG_V1, (served) => {
     if (served === undefined) return MISSING
     const body = bodies.get(served.release, () => served.content)
     return { ...sharedReply(textReply, body), headers: contentHeaders(served) }

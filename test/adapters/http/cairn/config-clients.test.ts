@@ -66,6 +66,19 @@ test('a client whose polls end at once is listed until it fetches or falls silen
   await poll('new')
   expect(await shown()).toMatchObject({ clients: [] })
 
+  // A script without state fetches, and never reports the new version.
+  const fetch = (): Promise<string> => fixture.text('GET /nacos/v1/cs/configs?dataId=a&group=g')
+  await poll('old')
+  await fetch()
+  expect(await shown()).toMatchObject({ clients: [] })
+
+  // A neighbour's fetch and its current poll together settle only its own outdated poll.
+  await poll('old')
+  await poll('new')
+  expect(await shown()).toMatchObject(behind)
+  await fetch()
+  fixture.clock.pass(10_000)
+
   // A current neighbour on the same host does not hide a client that is stuck.
   for (const content of ['old', 'old', 'new']) await poll(content)
   fixture.clock.pass(9_000)

@@ -119,14 +119,19 @@ export function parseInstanceUpdate(
 }
 
 /**
- * Keeps the fields of an update that decide about traffic. The second entry of an address gets only
- * these, so that a client's metadata does not replace that of a service file.
+ * Returns the part of an update that the second entry of an address gets too: what takes that entry
+ * offline, or brings it back. Returns undefined if the update does neither. Metadata and ordinary
+ * changes of weight are left out, so that a client does not replace the values of a service file.
  */
-export function trafficFieldsOf(update: InstanceUpdater): InstanceUpdater {
-  return (instance) => {
-    const { enabled, weight } = update(instance)
-    return { ...(enabled !== undefined && { enabled }), ...(weight !== undefined && { weight }) }
-  }
+export function twinPatchOf(
+  update: InstanceUpdater,
+  twin: Registration,
+): InstancePatch | undefined {
+  const { enabled = twin.enabled, weight = twin.weight } = update(twin)
+  const switchesEnabled = enabled !== twin.enabled
+  const crossesZero = weight > 0 !== twin.weight > 0
+  if (!switchesEnabled && !crossesZero) return undefined
+  return { ...(switchesEnabled && { enabled }), ...(crossesZero && { weight }) }
 }
 
 function incorrect(): CairnError {

@@ -62,3 +62,18 @@ test("an operator's override covers both, and so does its end", async () => {
   await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1`)
   expect(await listed(fixture)).toBe('file other')
 })
+
+test.each([`PUT ${INSTANCE}`, 'POST /cairn/v1/instance/override?serviceName=orders&port=80'])(
+  '%s changes the declared weight only to go offline, and back',
+  async (route) => {
+    await using fixture = await start()
+    const declared = (): Promise<object> =>
+      fixture.json(`GET ${INSTANCE}&ip=10.0.0.1&ephemeral=false`)
+    await fixture.text(`${route}&ip=10.0.0.1&weight=3&enabled=true`)
+    expect(await declared()).toMatchObject({ weight: 1, metadata: { from: 'file' } })
+    await fixture.text(`${route}&ip=10.0.0.1&weight=0`)
+    expect(await declared()).toMatchObject({ weight: 0 })
+    await fixture.text(`${route}&ip=10.0.0.1&weight=1`)
+    expect(await declared()).toMatchObject({ weight: 1 })
+  },
+)

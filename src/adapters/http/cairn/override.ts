@@ -1,7 +1,7 @@
 import type { AddressOverrideJson, OverrideJson, OverriddenFields } from '../../../api/services.ts'
 import { findTwin, resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
-import { parseInstanceUpdate, trafficFieldsOf } from '../../../core/nacos/parse-batch.ts'
+import { parseInstanceUpdate, twinPatchOf } from '../../../core/nacos/parse-batch.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance, Override, OverridableFields } from '../../../core/registry/instance.ts'
 import { overriddenValues, type AddressOverride } from '../../../core/registry/override.ts'
@@ -41,10 +41,9 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       // The twin is persistent, and so cannot have an override that expires.
       const isTemporary = input.forMs !== undefined || input.scope === 'address'
       const twin = isTemporary ? undefined : findTwin(naming.find(grant), input, instance)
-      if (twin !== undefined) {
-        const makePatch = trafficFieldsOf(input.makePatch)
-        await overrides.set(grant, twin.key, { ...input, makePatch })
-      }
+      const twinPatch = twin && twinPatchOf(input.makePatch, twin)
+      if (twin !== undefined && twinPatch !== undefined)
+        await overrides.set(grant, twin.key, { ...input, makePatch: () => twinPatch })
       const pending = overrides.set(grant, instance.key, input)
       const after = await audit.log(
         grant,

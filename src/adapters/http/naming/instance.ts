@@ -10,7 +10,7 @@ import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import {
   parseInstanceUpdate,
-  trafficFieldsOf,
+  twinPatchOf,
   type InstanceUpdater,
 } from '../../../core/nacos/parse-batch.ts'
 import {
@@ -117,8 +117,10 @@ function patchAddress(
   { existing, twin }: { readonly existing: Instance; readonly twin: Instance | undefined },
   amendment: InstanceUpdater,
 ): MaybePromise<readonly Instance[]> {
-  if (twin === undefined) return overrides.patch(grant, existing.key, amendment)
-  return Promise.resolve(overrides.patch(grant, twin.key, trafficFieldsOf(amendment))).then(() =>
+  const twinPatch = twin && twinPatchOf(amendment, twin)
+  if (twin === undefined || twinPatch === undefined)
+    return overrides.patch(grant, existing.key, amendment)
+  return Promise.resolve(overrides.patch(grant, twin.key, () => twinPatch)).then(() =>
     overrides.patch(grant, existing.key, amendment),
   )
 }

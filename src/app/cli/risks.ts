@@ -162,7 +162,7 @@ function describeEffect(risk: Risk): string {
     case 'zero_share_lifted': {
       const advice =
         'To promote those instances, first give them 100% in the split. To retire them, first ' +
-        'stop or drain them'
+        'delete or drain them'
       return `the split of ${name} gives 0% to ${part}, which would get traffic again. ${advice}`
     }
     case 'address_lost': {

@@ -12,10 +12,14 @@ export function declareCallerMetrics({ gauge }: MetricCollectors<CallerTable>): 
     'Maximum number of such pairs (dns.callers_max), or 0 if none are kept.',
     ({ pairs }) => pairs.capacity,
   )
-  gauge('cairn_dns_asked_names', 'Names whose last lookup is kept.', ({ names }) => names.size)
+  gauge(
+    'cairn_dns_asked_names',
+    'Kept times at which names were last asked for, or added.',
+    ({ names }) => names.size,
+  )
   gauge(
     'cairn_dns_asked_names_limit',
-    'Maximum number of such names (dns.asked_names_max).',
+    'Maximum number of such times (dns.asked_names_max).',
     ({ names }) => names.capacity,
   )
 }
